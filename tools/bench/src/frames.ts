@@ -10,7 +10,7 @@ export type Message = Buffer | 'ended' | 'gone' | NetworkNews;
  * Of a network state or change only the version goes over the pipe, and is acknowledged. For real each node has a
  * connection and a processor of its own for its bytes; here all would wait for those of one another.
  */
-export interface NetworkNews {
+interface NetworkNews {
   readonly version: number;
 }
 
