@@ -47,6 +47,16 @@ describe("a manager's metrics", () => {
     expect(await linesOf('skep_service_tasks')).toEqual([]);
   });
 
+  it.each(['new', 'pending'] as const)('tell once how long a task that was %s waited for its node', async (state) => {
+    const { metrics, store, linesOf } = setUp();
+    metrics.follow(store, () => 0);
+    const assigned = aTask({ nodeId: anId('n1'), status: { state: 'assigned' } });
+    store.seed({ action: 'create', kind: 'task', object: aTask({ status: { state } }) });
+    store.seed({ action: 'update', kind: 'task', object: assigned });
+    store.seed({ action: 'update', kind: 'task', object: { ...assigned, desiredState: 'shutdown' } });
+    expect(await linesOf('skep_scheduler_task_duration_seconds_count')).toEqual([expect.stringMatching(/ 1$/)]);
+  });
+
   it('tell which members are reached, and forget those that left', async () => {
     const { metrics, store, linesOf } = setUp();
     metrics.follow(store, () => 0);

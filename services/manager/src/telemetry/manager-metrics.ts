@@ -165,7 +165,7 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
 
   private observeScheduling(event: ChangeEvent): void {
     if (event.kind !== 'task' || event.action !== 'updated') return;
-    if (event.previous.status.state !== 'pending' || event.object.status.state !== 'assigned') return;
+    if (event.previous.status.state === 'assigned' || event.object.status.state !== 'assigned') return;
     const waitedMs = Math.max(0, this.clock.wallTimeMs() - event.object.meta.createdAtMs);
     this.scheduling.observe(waitedMs / 1000);
   }
