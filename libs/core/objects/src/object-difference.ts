@@ -2,6 +2,8 @@ import type { FieldChange } from '@skep/contracts';
 import { deepEqual } from './spec-equality.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
+/** A copy that nobody else holds yet. */
+type Draft = Record<string, unknown>;
 
 /** A longer text that has not changed is not said again for the sake of those beside it. */
 const REPEATED_TEXT_MAX = 64;
@@ -50,10 +52,10 @@ export function roughChangesOf(from: object, to: object): readonly PartChange[] 
 
 /**
  * `from` with the changes made: `applyChanges(from, changesOf(from, to))` equals `to`. What did not change is shared by
- * both.
+ * both; the result itself is always a new object.
  */
 export function applyChanges<T extends object>(from: T, changes: readonly PartChange[]): T {
-  let fields = from as Fields;
+  let fields: Draft = { ...(from as Fields) };
   for (const change of changes) fields = withPart(fields, change, 0);
   return fields as T;
 }
@@ -125,20 +127,28 @@ function isFlat(part: Fields): boolean {
   });
 }
 
-function withPart(fields: Fields, change: PartChange, depth: number): Fields {
+/** Changes the draft in place where it can: a task that gets its node would else be copied for each of its parts. */
+function withPart(draft: Draft, change: PartChange, depth: number): Draft {
   const { path, value, kept } = change;
   const name = path[depth];
-  if (name === undefined) return fields;
+  if (name === undefined) return draft;
   if (depth < path.length - 1) {
-    const inner = own(fields, name);
-    return { ...fields, [name]: withPart(isFields(inner) ? inner : {}, change, depth + 1) };
+    const inner = own(draft, name);
+    return withField(draft, name, withPart(isFields(inner) ? { ...inner } : {}, change, depth + 1));
   }
   if (kept !== undefined) {
-    const before = own(fields, name) as readonly unknown[];
-    return { ...fields, [name]: [...(value as readonly unknown[]), ...before.slice(0, kept)] };
+    const before = own(draft, name) as readonly unknown[];
+    return withField(draft, name, [...(value as readonly unknown[]), ...before.slice(0, kept)]);
   }
-  if (value !== undefined) return { ...fields, [name]: value };
-  return Object.fromEntries(Object.entries(fields).filter(([other]) => other !== name));
+  if (value !== undefined) return withField(draft, name, value);
+  return Object.fromEntries(Object.entries(draft).filter(([other]) => other !== name));
+}
+
+function withField(draft: Draft, name: string, value: unknown): Draft {
+  // To assign to this name would change the object's prototype.
+  if (name === '__proto__') return { ...draft, [name]: value };
+  draft[name] = value;
+  return draft;
 }
 
 /** Labels may have any name, those of an object's prototype included. */

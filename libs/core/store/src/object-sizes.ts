@@ -1,4 +1,5 @@
 import { assert } from '@skep/base';
+import type { Task, TaskSpec } from '@skep/contracts';
 import { describeOversize, findOversize, OBJECT_BYTES_MAX } from './transaction-codec.ts';
 import type { Change, StoreView, Transaction } from './types.ts';
 
@@ -6,6 +7,10 @@ import type { Change, StoreView, Transaction } from './types.ts';
 const OBJECTS_MAX = 10_000;
 /** Of a unit of UTF-16 in UTF-8. */
 const UNIT_BYTES_MAX = 3;
+/** Of one that JSON has to escape, as in `\u001b`. */
+const ESCAPED_BYTES_MAX = 6;
+/** Of the longest number that JSON writes, with the punctuation around any value. */
+const VALUE_BYTES_MAX = 32;
 
 /**
  * Keeps objects that are changed in parts within their limit, without measuring them each time: what an object took at
@@ -15,6 +20,7 @@ export class ObjectSizes {
   private readonly view: StoreView;
   /** By kind and id: what the object takes at most in one of its versions. */
   private readonly known = new Map<string, { readonly versionIndex: number; readonly bytesMax: number }>();
+  private readonly specBytesMax = new WeakMap<TaskSpec, number>();
 
   constructor(view: StoreView) {
     this.view = view;
@@ -27,13 +33,14 @@ export class ObjectSizes {
   findOversize(change: Change, transaction: Transaction, encoded: string): string | undefined {
     for (const [at, patch] of transaction.actions.entries()) {
       if (patch.action !== 'patch') continue;
+      const update = change.actions[at];
+      assert(update?.action === 'update', 'a patch must stand for an update');
+      if (update.kind === 'task' && this.taskBytesMax(update.object) <= OBJECT_BYTES_MAX) continue;
       const { versionIndex } = patch;
       const key = `${patch.kind}/${patch.id}`;
       const before = this.known.get(key);
       const isKnown = before?.versionIndex === versionIndex;
       if (isKnown && before.bytesMax + encoded.length * UNIT_BYTES_MAX <= OBJECT_BYTES_MAX) continue;
-      const update = change.actions[at];
-      assert(update?.action === 'update', 'a patch must stand for an update');
       const oversize = describeOversize(update);
       if (oversize !== undefined) return oversize;
       if (this.known.size >= OBJECTS_MAX) this.known.clear();
@@ -46,11 +53,35 @@ export class ObjectSizes {
   /** The transaction was applied, and is the objects' version `versionIndex` now. */
   noteApplied(transaction: Transaction, encoded: string, versionIndex: number): void {
     for (const patch of transaction.actions) {
-      if (patch.action !== 'patch') continue;
+      if (patch.action !== 'patch' || patch.kind === 'task') continue;
       const key = `${patch.kind}/${patch.id}`;
       const before = this.known.get(key);
       if (before?.versionIndex !== patch.versionIndex) continue;
       this.known.set(key, { versionIndex, bytesMax: before.bytesMax + encoded.length * UNIT_BYTES_MAX });
     }
   }
+
+  /** Tasks are too many to be remembered; but most of each is the spec, which those of a service hold in common. */
+  private taskBytesMax(task: Task): number {
+    let specBytes = this.specBytesMax.get(task.spec);
+    if (specBytes === undefined) {
+      specBytes = bytesMaxOf(task.spec);
+      this.specBytesMax.set(task.spec, specBytes);
+    }
+    return specBytes + bytesMaxOf(task, task.spec);
+  }
+}
+
+/** What a value takes at most as JSON, without the part `leftOut`; found without writing it. */
+function bytesMaxOf(value: unknown, leftOut?: object): number {
+  if (typeof value === 'string') return VALUE_BYTES_MAX + value.length * ESCAPED_BYTES_MAX;
+  if (typeof value !== 'object' || value === leftOut) return VALUE_BYTES_MAX;
+  let bytes = VALUE_BYTES_MAX;
+  if (Array.isArray(value)) {
+    for (const item of value) bytes += bytesMaxOf(item);
+    return bytes;
+  }
+  const fields = value as Readonly<Record<string, unknown>>;
+  for (const name in fields) bytes += name.length * ESCAPED_BYTES_MAX + bytesMaxOf(fields[name], leftOut);
+  return bytes;
 }

@@ -1,18 +1,26 @@
 import { mustExist } from '@skep/base';
 
-/** Objects in one chunk. Large enough that a million make few chunks, small enough that copying one costs nothing. */
-const CHUNK_SIZE_MAX = 512;
+/** Objects in one chunk. Large enough that a million make few chunks, small enough that shifting one costs little. */
+const CHUNK_SIZE_MAX = 128;
+/** Characters of an id in its rank, of seven bits each: a number that V8 keeps within the slot. */
+const RANKED_LENGTH = 4;
+const RANKED_UNIT_MAX = 0x7f;
 
 interface Identified {
   readonly id: string;
+}
+
+/** An id, with a number that decides most comparisons: to fetch characters is most of what a search costs. */
+interface SortKey extends Identified {
+  /** Of two ids the later one never has the lower rank. */
+  readonly rank: number;
 }
 
 /**
  * Where an object is held, in a table and in the indexes over it alike: a new version of it is put here once for all.
  * Like a chunk it may be changed only during the epoch in which it was made.
  */
-export interface Slot<T> {
-  readonly id: string;
+export interface Slot<T> extends SortKey {
   object: T;
   readonly epoch: number;
 }
@@ -52,7 +60,7 @@ export class OrderedObjects<T extends Identified> {
 
   /** Takes in an object whose id is new. */
   add(object: T): Slot<T> {
-    const slot = { id: object.id, object, epoch: this.epoch };
+    const slot = { id: object.id, rank: rankOf(object.id), object, epoch: this.epoch };
     this.hold(slot);
     return slot;
   }
@@ -79,10 +87,10 @@ export class OrderedObjects<T extends Identified> {
       return;
     }
     // Objects that arrive in order, as from a snapshot, need no search.
-    const isLast = slot.id > mustExist(this.chunks.at(-1)?.items.at(-1), 'last object').id;
-    const at = isLast ? this.chunks.length - 1 : this.chunkFor(slot.id);
+    const isLast = precedes(mustExist(this.chunks.at(-1)?.items.at(-1), 'last object'), slot);
+    const at = isLast ? this.chunks.length - 1 : this.chunkFor(slot);
     const chunk = this.ownChunk(at);
-    const index = isLast ? chunk.items.length : lowerBound(chunk.items, slot.id);
+    const index = isLast ? chunk.items.length : lowerBound(chunk.items, slot);
     if (chunk.items[index]?.id === slot.id) {
       chunk.items[index] = slot;
       return;
@@ -100,8 +108,9 @@ export class OrderedObjects<T extends Identified> {
   /** Takes the object with this id out; nothing happens when there is none. */
   delete(id: string): void {
     if (this.chunks.length === 0) return;
-    const at = this.chunkFor(id);
-    const index = lowerBound(mustExist(this.chunks[at], 'chunk').items, id);
+    const key = { id, rank: rankOf(id) };
+    const at = this.chunkFor(key);
+    const index = lowerBound(mustExist(this.chunks[at], 'chunk').items, key);
     if (this.chunks[at]?.items[index]?.id !== id) return;
     this.flat = undefined;
     this.length -= 1;
@@ -120,8 +129,9 @@ export class OrderedObjects<T extends Identified> {
   withPrefix(prefix: string, limit: number): readonly T[] {
     const found: T[] = [];
     if (this.chunks.length === 0) return found;
-    let at = this.chunkFor(prefix);
-    let index = lowerBound(mustExist(this.chunks[at], 'chunk').items, prefix);
+    const key = { id: prefix, rank: rankOf(prefix) };
+    let at = this.chunkFor(key);
+    let index = lowerBound(mustExist(this.chunks[at], 'chunk').items, key);
     while (found.length < limit) {
       const chunk = this.chunks[at];
       if (chunk === undefined) break;
@@ -144,14 +154,14 @@ export class OrderedObjects<T extends Identified> {
     return iterate(this.chunks.map((chunk) => chunk.items));
   }
 
-  /** Position of the last chunk whose first id is not over `id`; the first chunk when there is none. */
-  private chunkFor(id: string): number {
+  /** Position of the last chunk whose first id is not over the key; the first chunk when there is none. */
+  private chunkFor(key: SortKey): number {
     let low = 0;
     let high = this.chunks.length;
     while (high - low > 1) {
       const middle = (low + high) >>> 1;
-      if (firstId(this.chunks[middle]) <= id) low = middle;
-      else high = middle;
+      if (precedes(key, mustExist(this.chunks[middle]?.items[0], 'first object of a chunk'))) high = middle;
+      else low = middle;
     }
     return low;
   }
@@ -172,17 +182,28 @@ export class OrderedObjects<T extends Identified> {
   }
 }
 
-function firstId(chunk: Chunk<unknown> | undefined): string {
-  return mustExist(chunk?.items[0], 'first object of a chunk').id;
+function rankOf(id: string): number {
+  let rank = 0;
+  let unit = 0;
+  for (let at = 0; at < RANKED_LENGTH; at += 1) {
+    // Behind a character that does not fit, the others no longer tell which id is first.
+    if (unit < RANKED_UNIT_MAX) unit = at < id.length ? Math.min(id.charCodeAt(at), RANKED_UNIT_MAX) : 0;
+    rank = rank * (RANKED_UNIT_MAX + 1) + unit;
+  }
+  return rank;
 }
 
-/** Position of the first object whose id is not under `id`. */
-function lowerBound(items: readonly Identified[], id: string): number {
+function precedes(a: SortKey, b: SortKey): boolean {
+  return a.rank === b.rank ? a.id < b.id : a.rank < b.rank;
+}
+
+/** Position of the first object whose id is not under the key. */
+function lowerBound(items: readonly SortKey[], key: SortKey): number {
   let low = 0;
   let high = items.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (mustExist(items[middle], 'object').id < id) low = middle + 1;
+    if (precedes(mustExist(items[middle], 'object'), key)) low = middle + 1;
     else high = middle;
   }
   return low;

@@ -131,6 +131,21 @@ describe('an update in the log', () => {
     expect(refusal).toContain(`at most ${OBJECT_BYTES_MAX}`);
     expect(steps).toBe(4);
   });
+
+  it.each([
+    { name: 'letters that fit', error: 'e'.repeat(100_000), isRefused: false },
+    { name: 'as many characters that have to be escaped', error: '\u001b'.repeat(100_000), isRefused: true },
+  ])("counts a task's spec and a status of $name together", ({ error, isRefused }) => {
+    const task = aTask({ spec: { container: { env: [`A=${'\u001b'.repeat(100_000)}`] } } });
+    store.apply(2, { preconditions: [], actions: [{ action: 'create', kind: 'task', object: task }], atMs: 2 });
+    const change: Change = {
+      preconditions: [{ kind: 'task', id: task.id, versionIndex: 2 }],
+      actions: [{ action: 'update', kind: 'task', object: { ...task, status: { ...task.status, error } } }],
+    };
+    const transaction = toTransaction(store, change, 5);
+    const refusal = new ObjectSizes(store).findOversize(change, transaction, encodeTransaction(transaction));
+    expect(refusal !== undefined).toBe(isRefused);
+  });
 });
 
 describe('tasks that are created together', () => {

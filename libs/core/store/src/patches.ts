@@ -23,17 +23,17 @@ export function toTransaction(view: StoreView, change: Change, atMs: number): Tr
   const { preconditions } = change;
   const featureLevel = featureLevelOf(view.cluster());
   if (featureLevel < LEVEL_OF_PATCHES) return { atMs, preconditions, actions: change.actions };
-  const basedOn = new Map(preconditions.map((one) => [keyOf(one.kind, one.id), one]));
+  const basedOn = Map.groupBy(preconditions, ({ id }) => id);
   const left = new Set(preconditions);
   const actions = change.actions.map((action, at) => {
     if (action.action === 'create') {
       return (featureLevel < LEVEL_OF_COPIES ? undefined : copyOf(change.actions[at - 1], action)) ?? action;
     }
-    const key = keyOf(action.kind, action.action === 'remove' ? action.id : action.object.id);
-    const precondition = basedOn.get(key);
+    const id = action.action === 'remove' ? action.id : action.object.id;
+    const precondition = basedOn.get(id)?.findLast(({ kind }) => kind === action.kind);
     if (precondition === undefined) return action;
     // Whatever comes behind it in this transaction finds another version.
-    basedOn.delete(key);
+    basedOn.delete(id);
     const patch = patchOf(view, action, precondition.versionIndex);
     // Says by itself what it is based on.
     if (patch !== undefined) left.delete(precondition);
@@ -44,7 +44,7 @@ export function toTransaction(view: StoreView, change: Change, atMs: number): Tr
 
 /**
  * The object as the action wants it, but for its meta: what came of it, for whoever applies the transaction. `before` is
- * what has its id. Undefined when what it is made from is not there.
+ * what has its id. Always a new object; undefined when what it is made from is not there.
  */
 export function wantedObject(
   view: Pick<StoreView, 'get'>,
@@ -52,9 +52,9 @@ export function wantedObject(
   before: StoredObjects[ObjectKind] | undefined,
 ): StoredObjects[ObjectKind] | undefined {
   if (action.action === 'patch') return before && applyChanges(before, action.changes);
-  if (action.action !== 'copy') return action.object;
+  if (action.action !== 'copy') return { ...action.object };
   const model = view.get('task', action.of);
-  return model && { ...applyChanges(model, action.changes), id: action.id };
+  return model && applyChanges(model, [...action.changes, { path: ['id'], value: action.id }]);
 }
 
 function patchOf(view: StoreView, action: StoreAction, versionIndex: number): PatchAction | undefined {
@@ -77,8 +77,4 @@ function copyOf(before: StoreAction | undefined, action: StoreAction): CopyActio
   return changes.length > PARTS_CHANGED_MAX
     ? undefined
     : { action: 'copy', kind: 'task', id: task.id, of: model.id, changes };
-}
-
-function keyOf(kind: ObjectKind, id: string): string {
-  return `${kind}/${id}`;
 }

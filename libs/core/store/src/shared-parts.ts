@@ -8,7 +8,7 @@ type Parts = Record<string, unknown>;
  * writes with the same characters is shared.
  */
 export class SharedParts {
-  /** The task that came or changed last, by service and version of its specification. */
+  /** The task that came last, by service and version of its specification. */
   private readonly models = new Map<string, Task>();
 
   /** `task` is new or changed, and nobody else holds it yet: it is made to share in place. */
@@ -24,6 +24,8 @@ export class SharedParts {
 
   /** To be told of every change; either may be absent. */
   replace(before: Task | undefined, after: Task | undefined): void {
+    if (after !== undefined && after.specVersion === before?.specVersion && after.serviceId === before.serviceId)
+      return;
     if (after !== undefined) this.models.set(keyOf(after), after);
     else if (before !== undefined && this.modelOf(before)?.id === before.id) this.models.delete(keyOf(before));
   }

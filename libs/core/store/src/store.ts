@@ -315,9 +315,9 @@ export class Store implements StoreView {
     }
     const { versionIndex, atMs } = stamp;
     const meta: Meta = { versionIndex, createdAtMs: before?.meta.createdAtMs ?? atMs, updatedAtMs: atMs };
-    const whole = wantedObject(this, action, before);
-    if (whole === undefined) return { kind: 'conflict', objectKind: kind, id, wanted: ANY_VERSION, found: 0 };
-    const after = { ...whole, meta } as AnyObject;
+    const after = wantedObject(this, action, before);
+    if (after === undefined) return { kind: 'conflict', objectKind: kind, id, wanted: ANY_VERSION, found: 0 };
+    (after as { meta: Meta }).meta = meta;
     const holder = (this.tables[kind] as ObjectTable<AnyObject>).holderOfName(after);
     if (holder !== undefined) {
       return { kind: 'name-taken', objectKind: kind, name: nameOf(holder), holderId: holder.id };

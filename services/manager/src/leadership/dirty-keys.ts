@@ -11,7 +11,7 @@ const WOKEN = 'woken';
  * events for one key cost one look; bounded by the number of keys there are.
  */
 export class DirtyKeys {
-  private readonly keys = new Set<string>();
+  private keys = new Set<string>();
   private wake: (() => void) | undefined;
   /** Listened to once for all waits: a listener each time is most of what a heartbeat costs. */
   private followed: AbortSignal | undefined;
@@ -32,8 +32,8 @@ export class DirtyKeys {
 
   /** Takes all marked keys. */
   take(): ReadonlySet<string> {
-    const taken = new Set(this.keys);
-    this.keys.clear();
+    const taken = this.keys;
+    this.keys = new Set();
     return taken;
   }
 
