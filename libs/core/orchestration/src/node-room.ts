@@ -26,6 +26,14 @@ export function tasksWithoutRoom(view: StoreView, node: Node): ReadonlySet<strin
   return new Set(inOrderOfImportance(view, tasks).flatMap((task) => (rest.take(task) ? [] : [task.id])));
 }
 
+/**
+ * Whether the scheduler has found room for the task on the node as it is now, so that its neighbours need no look. The
+ * version is asked as well, since the clocks of two leaders may differ.
+ */
+export function isPlacedSinceLastChange({ meta }: Task, node: Node): boolean {
+  return meta.createdAtMs > node.meta.updatedAtMs && meta.versionIndex > node.meta.versionIndex;
+}
+
 /** Whether the node has what a further task would reserve, beside all that others do. */
 export function hasRoomFor(view: StoreView, node: Node, spec: TaskSpec): boolean {
   if (node.description === undefined) return false;

@@ -2,7 +2,7 @@ import type { Placement, Service } from '@skep/contracts';
 import { emptyPlacement } from '@skep/objects';
 import type { DeepPartial } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { type Given, type GivenTask, planFor, summarise } from '../testing/plan-summary.ts';
+import { type Given, type GivenTask, NOW, planFor, summarise } from '../testing/plan-summary.ts';
 
 const GIB = 1024 ** 3;
 const SSD = ['node.labels.disk == ssd'];
@@ -151,6 +151,7 @@ describe('a node that has become smaller', () => {
       want: ['a: shutdown', 'slot 1: create ready'],
     },
   ])('$name', ({ given, want }) => {
-    expect(summarise(planFor(given))).toEqual(want);
+    // Also by a clock that is far behind the one by which the tasks were made.
+    for (const nodesChangedAtMs of [NOW, 1]) expect(summarise(planFor({ ...given, nodesChangedAtMs }))).toEqual(want);
   });
 });

@@ -12,7 +12,7 @@ import {
 import type { StoreView } from '@skep/store';
 import { isHeldFor } from './hold.ts';
 import { fenceHorizonMs, replacementDueAtMs } from './lost-node.ts';
-import { tasksWithoutRoom } from './node-room.ts';
+import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
 import { rollbackTarget } from './service-versions.ts';
 import { lostVolumeReason } from './volumes/lost-volume.ts';
 
@@ -191,6 +191,7 @@ export class Situation {
   }
 
   private lacksRoom(task: Task, node: Node): boolean {
+    if (isPlacedSinceLastChange(task, node)) return false;
     let without = this.withoutRoom.get(node.id);
     if (without === undefined) {
       without = tasksWithoutRoom(this.view, node);

@@ -15,6 +15,8 @@ export interface Given {
   readonly cluster?: DeepPartial<Cluster>;
   /** By name. */
   readonly nodes?: Readonly<Record<string, DeepPartial<Node>>>;
+  /** The nodes became what they are after the tasks were made, at this time by the clock of that leader. */
+  readonly nodesChangedAtMs?: number;
   /** By name. */
   readonly volumes?: Readonly<Record<string, DeepPartial<Volume>>>;
   /** By name. A task with a node is running there unless it says otherwise. */
@@ -53,6 +55,10 @@ export function storeOf(given: Given): Store {
       status: { state: on === undefined ? 'new' : 'running', timestampMs: NOW - 100_000, ...task.status },
     });
     create({ action: 'create', kind: 'task', object }, createdAtMs ?? NOW - 200_000);
+  }
+  const { nodesChangedAtMs } = given;
+  if (nodesChangedAtMs !== undefined) {
+    for (const object of store.list('node')) create({ action: 'update', kind: 'node', object }, nodesChangedAtMs);
   }
   return store;
 }
