@@ -154,7 +154,7 @@ export interface Registered {
 
 /** One for each heartbeat, in their order. */
 export interface HeartbeatAcknowledgement {
-  /** Until the next heartbeat: the cluster's period with jitter. */
+  /** Until the next heartbeat: the cluster's period with jitter, longer where there are thousands of nodes. */
   readonly heartbeatPeriodMs: number;
   /** What the node was sent is still all that it must hold, as of this log index. Absent: something is on its way. */
   readonly asOfIndex?: number;

@@ -16,7 +16,7 @@ import type { ReplicatedStore } from '../replicated-store.ts';
 import { Admission } from './admission.ts';
 import { membershipChanged, nodesOfTaskEvent } from './event-concerns.ts';
 import { ExposureTracker } from './exposure-tracker.ts';
-import { computeLiveness, computeTakeover, nodeDownGraceMs } from './node-liveness.ts';
+import { computeLiveness, computeTakeover } from './node-liveness.ts';
 import {
   CONTAINER_ATTACHMENTS_MAX,
   HELD_FILES_MAX,
@@ -43,8 +43,6 @@ const LIVENESS_PERIOD_MS = 200;
 const NODE_CHANGES_IN_FLIGHT_MAX = 32;
 /** A pause of this process that is longer than garbage collection and a turn of the event loop explain. */
 const STALL_MS = 300;
-/** Heartbeats are spread by a tenth either way, so that nodes that registered together do not stay together. */
-const HEARTBEAT_JITTER = 0.1;
 /** What races with other changes of the node object is tried again this often. */
 const NOTE_ATTEMPTS_MAX = 5;
 
@@ -166,7 +164,7 @@ export class Dispatcher implements Runnable {
         kind: 'registered',
         sessionId: session.sessionId,
         nodeId,
-        heartbeatPeriodMs: this.nextHeartbeatMs(),
+        heartbeatPeriodMs: session.nextHeartbeatMs(),
         managerAddresses: this.managerAddresses(),
       });
       const stop = (): void => session.end();
@@ -221,7 +219,7 @@ export class Dispatcher implements Runnable {
       networkLack: (parts) => (held === undefined ? undefined : this.network.digests.changeFrom(held, parts)),
       withheldStops: () => this.exposures.withheldStops,
       onCarried: () => this.exposures.wake(),
-      nextHeartbeatMs: () => this.nextHeartbeatMs(),
+      random,
       managerAddresses: () => this.managerAddresses(),
     });
     this.sessions.set(nodeId, { session, lastHeardAtMs: clock.monotonicMs() });
@@ -302,7 +300,7 @@ export class Dispatcher implements Runnable {
   private async watchLiveness(signal: AbortSignal): Promise<void> {
     const { store, clock, logger } = this.dependencies;
     while (!signal.aborted) {
-      const graceMs = nodeDownGraceMs(mustExist(store.view.cluster(), 'the cluster object'));
+      const graceMs = mustExist(store.view.cluster(), 'the cluster object').spec.nodeDownGraceMs;
       const attendance = {
         sessions: this.sessions,
         waiting: this.waiting.nodeIds,
@@ -366,13 +364,6 @@ export class Dispatcher implements Runnable {
       if (event.kind === 'volume') for (const { nodeId } of attachmentsIn(event)) nodes.add(nodeId);
     }
     return nodes;
-  }
-
-  private nextHeartbeatMs(): number {
-    const { store, random } = this.dependencies;
-    const periodMs = mustExist(store.view.cluster(), 'the cluster object').spec.heartbeatPeriodMs;
-    const spread = Math.max(1, Math.round(periodMs * HEARTBEAT_JITTER));
-    return periodMs + random.nextInt(-spread, spread + 1);
   }
 
   private managerAddresses(): readonly string[] {

@@ -1,6 +1,6 @@
 import type { NodeState } from '@skep/contracts';
 import { Store } from '@skep/store';
-import { aNode } from '@skep/testing';
+import { aCluster, aNode } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { type Attendance, computeLiveness, computeTakeover, type LivenessPlan } from './node-liveness.ts';
 
@@ -13,6 +13,7 @@ function storeWith(state: NodeState, address = '10.0.0.1'): Store {
   const store = new Store();
   const node = aNode({ id: 'n1', status: { state, sinceAtMs: 1, address, message: '' } });
   store.apply(1, { preconditions: [], actions: [{ action: 'create', kind: 'node', object: node }], atMs: 1 });
+  store.apply(2, { preconditions: [], actions: [{ action: 'create', kind: 'cluster', object: aCluster() }], atMs: 1 });
   return store;
 }
 
@@ -60,6 +61,17 @@ describe('a node', () => {
     },
   ])('$name', ({ state, seen, next }) => {
     expect(stateAfter(look(storeWith(state), seen))).toBe(next);
+  });
+
+  it('among thousands may be silent for as much longer as its heartbeats are apart', () => {
+    const store = storeWith('ready');
+    const idle = aNode({ status: { state: 'down' } });
+    const actions = Array.from({ length: 3_999 }, (_, at) => {
+      return { action: 'create', kind: 'node', object: { ...idle, id: `other${at}` } } as const;
+    });
+    store.apply(3, { preconditions: [], actions, atMs: 1 });
+    expect(stateAfter(look(store, heard(GRACE_MS + 999)))).toBeUndefined();
+    expect(stateAfter(look(store, heard(GRACE_MS + 1_000)))).toBe('down');
   });
 
   it('that never had a worker is not held to any time', () => {

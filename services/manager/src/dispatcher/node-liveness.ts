@@ -1,5 +1,6 @@
-import type { Cluster, Node, NodeState, NodeStatus } from '@skep/contracts';
+import type { Node, NodeState, NodeStatus } from '@skep/contracts';
 import type { Change, StoreView } from '@skep/store';
+import { heartbeatStretchMs } from './heartbeat-period.ts';
 
 /**
  * What this leader has seen of nodes itself. It is compared by monotonic time, so that nobody is lost because a clock
@@ -39,11 +40,12 @@ export function computeLiveness(view: StoreView, attendance: Attendance, graceMs
   const changes: Change[] = [];
   const expired: string[] = [];
   const missedSinceMs = new Map<string, number>();
+  const silenceMaxMs = graceMs + heartbeatStretchMs(view);
   for (const node of view.list('node')) {
     if (waiting.has(node.id)) continue;
     const session = sessions.get(node.id);
     if (session !== undefined) {
-      if (nowMs - session.lastHeardAtMs < graceMs) continue;
+      if (nowMs - session.lastHeardAtMs < silenceMaxMs) continue;
       expired.push(node.id);
       changes.push(changeState(node, 'down', 'no heartbeat', wallTimeMs));
       continue;
@@ -101,9 +103,4 @@ function changeState(node: Node, state: NodeState, message: string, nowMs: numbe
       },
     ],
   };
-}
-
-/** The grace period in force. */
-export function nodeDownGraceMs(cluster: Cluster): number {
-  return cluster.spec.nodeDownGraceMs;
 }

@@ -14,9 +14,11 @@ import {
   type UnversionedNetworkChange,
 } from '@skep/assignments';
 import type { HeldAssignments, NodeDirectives, NodeQuestion, SessionResponse, Task } from '@skep/contracts';
+import type { Random } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { DirtyKeys } from '../leadership/dirty-keys.ts';
 import { CarriedGeneration } from './carried-generation.ts';
+import { nextHeartbeatMs } from './heartbeat-period.ts';
 import type { NetworkPartsAsOf } from './network-news.ts';
 import { NodeReports } from './node-reports.ts';
 
@@ -48,8 +50,7 @@ export interface NodeSessionOptions {
   readonly onCarried: () => void;
   /** Differences between states; undefined for a worker that does not understand them. */
   readonly networkDifferences: NetworkDifferences | undefined;
-  /** Until the next heartbeat, with jitter. */
-  readonly nextHeartbeatMs: () => number;
+  readonly random: Random;
   readonly managerAddresses: () => readonly string[];
 }
 
@@ -79,6 +80,8 @@ export class NodeSession {
   private readonly carried = new CarriedGeneration();
   private readonly questions: NodeQuestion[] = [];
   private heartbeatsOwed = 0;
+  /** Taken to be so until its assignments have been looked at. */
+  private hasFencedTasks = true;
 
   constructor(options: NodeSessionOptions) {
     this.options = options;
@@ -110,6 +113,11 @@ export class NodeSession {
   ask(question: NodeQuestion): void {
     this.questions.push(question);
     this.mark('questions');
+  }
+
+  /** Until the node's next heartbeat, with jitter. */
+  nextHeartbeatMs(): number {
+    return nextHeartbeatMs(this.options.view, this.options.random, this.hasFencedTasks);
   }
 
   /** Each is answered, in order: by that the node knows when it was last heard. */
@@ -145,10 +153,10 @@ export class NodeSession {
       await this.topics.wait(undefined, this.signal);
       if (this.signal.aborted) return;
       const due = this.topics.take();
-      const isUpToDate = this.sent !== undefined && ![due, this.nextRound].some((topics) => topics.has('assignments'));
+      const isUpToDate = this.sent !== undefined && !due.has('assignments') && !this.nextRound.has('assignments');
       const asOf = isUpToDate ? { asOfIndex: this.options.view.versionIndex } : {};
       for (; this.heartbeatsOwed > 0; this.heartbeatsOwed -= 1) {
-        await write({ kind: 'heartbeat-acknowledgement', heartbeatPeriodMs: this.options.nextHeartbeatMs(), ...asOf });
+        await write({ kind: 'heartbeat-acknowledgement', heartbeatPeriodMs: this.nextHeartbeatMs(), ...asOf });
       }
       if (due.has('managers')) {
         await write({ kind: 'managers-changed', managerAddresses: this.options.managerAddresses() });
@@ -209,6 +217,7 @@ export class NodeSession {
   private async writeAssignments(write: (response: SessionResponse) => Promise<void>): Promise<void> {
     const { view, heldAssignments: held } = this.options;
     const all = computeAssignments(view, this.nodeId, this.options.withheldStops());
+    this.hasFencedTasks = all.some(({ spec }) => spec.fenceAfterMs !== undefined);
     const previous = this.sent;
     const results = (previous?.results ?? HELD_BEFORE) + 1;
     if (previous === undefined) {
