@@ -1,12 +1,13 @@
 import { decode, digestOf, encode } from '@skep/adapter-grpc';
-import { applyNetworkChange, DRAIN_BOUND_MS, NetworkDigests, SETTLE_MAX_MS } from '@skep/assignments';
-import type { NetworkState, Register, SessionRequest, SessionResponse, TaskState } from '@skep/contracts';
+import { DRAIN_BOUND_MS, NetworkDigests, SETTLE_MAX_MS } from '@skep/assignments';
+import type { NetworkState, Register, SessionResponse } from '@skep/contracts';
 import { aSecret } from '@skep/objects/testing';
 import type { Random } from '@skep/ports';
 import { aCluster, aNetwork, aNode, anId, aService, aTask, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import { UsageBoard } from '../autoscaling/usage-board.ts';
 import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
+import { NodeEnd } from '../testing/node-end.ts';
 import { silentLogger } from '../testing/silent-logger.ts';
 import { Dispatcher } from './dispatcher.ts';
 
@@ -15,65 +16,6 @@ const NETWORK = anId('network');
 /** More than the pause that a replica is given after the last acknowledgement, and less than any bound. */
 const SOON_MS = SETTLE_MAX_MS + 50;
 const random: Random = { bytes: (length) => new Uint8Array(length), nextInt: (low) => low, objectId: () => anId('s') };
-
-/** A node's end of its session. */
-class NodeEnd {
-  readonly nodeId: string;
-  readonly received: SessionResponse[] = [];
-  /** Why its session has ended; empty when nothing was wrong. */
-  ended: Promise<string> | undefined;
-  network: NetworkState | undefined;
-  private readonly queue: SessionRequest[] = [];
-  private wake: () => void = () => undefined;
-
-  constructor(nodeId: string) {
-    this.nodeId = nodeId;
-  }
-
-  say(request: SessionRequest): void {
-    this.queue.push(request);
-    this.wake();
-  }
-
-  async *requests(): AsyncGenerator<SessionRequest> {
-    for (;;) {
-      const next = this.queue.shift();
-      if (next !== undefined) yield next;
-      else {
-        await new Promise<void>((resolve) => {
-          this.wake = resolve;
-        });
-      }
-    }
-  }
-
-  take(response: SessionResponse): void {
-    this.received.push(response);
-    if (response.kind === 'network-state') this.network = response;
-    if (response.kind !== 'network-change') return;
-    if (this.network?.version !== response.appliesTo) throw new Error('the change does not follow');
-    this.network = applyNetworkChange(this.network, response);
-  }
-
-  /** Acknowledges the newest network state. */
-  acknowledge(): void {
-    this.say({ kind: 'network-acknowledgement', version: this.network?.version ?? 0 });
-  }
-
-  /** Replicas that the node sends connections to its published ports to. */
-  backends(): string[] {
-    return this.network?.ports.flatMap(({ backends }) => backends.map(({ taskId }) => taskId)) ?? [];
-  }
-
-  /** What the node was last told to make of the task. */
-  order(): TaskState | undefined {
-    const told = this.received.flatMap((one) => {
-      if (one.kind === 'assignment-set') return one.tasks;
-      return one.kind === 'assignment-change' ? one.updated : [];
-    });
-    return told.findLast((task) => task.id === TASK)?.desiredState;
-  }
-}
 
 const disposals: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -330,23 +272,23 @@ describe('a worker', () => {
     await world.orderStop();
     expect([world.end(N1).backends(), world.end(N2).backends()]).toEqual([[TASK], []]);
     await world.clock.advance(SOON_MS);
-    expect(world.end(N1).order()).toBe('running');
+    expect(world.end(N1).order(TASK)).toBe('running');
     await world.acknowledge(N2);
     expect(world.end(N1).backends()).toEqual([]);
     await world.clock.advance(SOON_MS);
-    expect(world.end(N1).order()).toBe('running');
+    expect(world.end(N1).order(TASK)).toBe('running');
     await world.acknowledge(N1);
     await world.clock.advance(SOON_MS);
-    expect(world.end(N1).order()).toBe('shutdown');
+    expect(world.end(N1).order(TASK)).toBe('shutdown');
   });
 
   it('hears of it within the bound when a node acknowledges nothing', async () => {
     const world = await aWorld();
     await world.orderStop();
     await world.clock.advance(DRAIN_BOUND_MS - 1);
-    expect(world.end(N1).order()).toBe('running');
+    expect(world.end(N1).order(TASK)).toBe('running');
     await world.clock.advance(1);
-    expect(world.end(N1).order()).toBe('shutdown');
+    expect(world.end(N1).order(TASK)).toBe('shutdown');
   });
 
   it('hears of it from the next leader only after the same care', async () => {
@@ -354,11 +296,11 @@ describe('a worker', () => {
     await world.orderStop();
     await world.lead();
     await world.clock.advance(SOON_MS);
-    expect(world.end(N1).order()).toBe('running');
+    expect(world.end(N1).order(TASK)).toBe('running');
     await world.acknowledge(N1, N2);
     await world.acknowledge(N1);
     await world.clock.advance(SOON_MS);
-    expect(world.end(N1).order()).toBe('shutdown');
+    expect(world.end(N1).order(TASK)).toBe('shutdown');
   });
 
   it('is not left out of the published ports by a new leader while its replica runs', async () => {
@@ -380,6 +322,19 @@ describe('a worker', () => {
 });
 
 describe('a leader that was stalled', () => {
+  it('holds no silence against nodes when it was in the midst of its look at them', async () => {
+    const world = await aWorld();
+    const { clock, store } = world;
+    const [monotonicMs, count] = [clock.monotonicMs.bind(clock), store.view.count.bind(store.view)];
+    store.view.count = (kind) => {
+      clock.monotonicMs = () => monotonicMs() + 120_000;
+      return count(kind);
+    };
+    await clock.advance(1_000);
+    expect(clock.monotonicMs()).toBeGreaterThan(120_000);
+    expect(store.view.list('node').map(({ status }) => status.state)).toEqual(['ready', 'ready']);
+  });
+
   it('holds nobody silent for the time in which it could not listen', async () => {
     const world = await aWorld();
     await world.clock.advance(59_000);

@@ -316,9 +316,8 @@ export class Dispatcher implements Runnable {
         logger.warn('session-expired', { nodeId });
       }
       await proposeChanges(store, plan.changes, logger);
-      const sleptAtMs = clock.monotonicMs();
       await clock.sleep(LIVENESS_PERIOD_MS, signal);
-      this.excuseSilence(clock.monotonicMs() - sleptAtMs - LIVENESS_PERIOD_MS);
+      this.excuseSilence(clock.monotonicMs() - attendance.nowMs - LIVENESS_PERIOD_MS);
     }
   }
 
