@@ -7,6 +7,7 @@ import {
   selectNetworkParts,
   toNetworkState,
 } from '@skep/assignments';
+import { atOnce } from '@skep/base';
 import { aCluster, aNetwork, aNode, anId, aService, aTask } from '@skep/objects/testing';
 import { type ChangeEvent, Store, type StoreAction } from '@skep/store';
 import { median } from './latency.ts';
@@ -48,7 +49,8 @@ export function benchNetworkGrowth(): void {
 
 function measure(size: Size): void {
   const store = storeOf(size);
-  const keeper = new NetworkModelKeeper(store);
+  const keeper = new NetworkModelKeeper();
+  atOnce(keeper.survey(store, NO_EXPOSURES));
   keeper.update(store, NO_EXPOSURES);
   const told = new Map(store.list('node').map(({ id }) => [id, selectNetworkParts(keeper.model, id)]));
   const modelMs: number[] = [];

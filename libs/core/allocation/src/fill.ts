@@ -1,3 +1,4 @@
+import { inSteps, raise, type Steps } from '@skep/base';
 import type { Cluster, Network } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -34,14 +35,16 @@ function computeNetworkFill(network: Network, holderCount: number): Fill {
 }
 
 /** The networks' fills, with one look at the store for all of them. */
-export function computeNetworkFills(view: StoreView): ReadonlyMap<string, Fill> {
+export function* computeNetworkFills(view: StoreView): Steps<ReadonlyMap<string, Fill>> {
   // No two have the same address, so they need not be looked at: this is asked at every scrape of the metrics.
   const holders = new Map<string, number>();
   const count = ({ networkId, address }: { readonly networkId: string; readonly address: string }): void => {
-    if (address !== '') holders.set(networkId, (holders.get(networkId) ?? 0) + 1);
+    if (address !== '') raise(holders, networkId, 1);
   };
-  for (const task of view.list('task')) if (!isTerminal(task.status.state)) task.networks.forEach(count);
-  for (const service of view.list('service')) service.endpoint.virtualIps.forEach(count);
+  yield* inSteps(view.capture('task'), ({ status, networks }) => {
+    if (!isTerminal(status.state)) networks.forEach(count);
+  });
+  yield* inSteps(view.list('service'), ({ endpoint }) => endpoint.virtualIps.forEach(count));
   return new Map(
     view.list('network').map((network) => [network.id, computeNetworkFill(network, holders.get(network.id) ?? 0)]),
   );

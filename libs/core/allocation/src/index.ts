@@ -26,3 +26,4 @@ export { computeRouteConflicts, describeConflict, type RouteConflict } from './r
 export { subnetProblem, VNI_MAX, VNI_MIN } from './networks.ts';
 export { DYNAMIC_PORT_MAX, DYNAMIC_PORT_MIN } from './published-ports.ts';
 export { NetworkUsers } from './network-users.ts';
+export { TASKS_PER_ALLOCATION_MAX } from './task-addresses.ts';

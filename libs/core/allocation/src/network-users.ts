@@ -1,4 +1,4 @@
-import { compareText } from '@skep/base';
+import { atOnce, compareText, inSteps, type Steps } from '@skep/base';
 import type { Service, Task } from '@skep/contracts';
 import { compareTaskStates } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
@@ -18,9 +18,14 @@ export class NetworkUsers {
   private readonly publishers = new Set<string>();
 
   static fromView(view: StoreView): NetworkUsers {
+    return atOnce(NetworkUsers.build(view.list('service'), view.list('task')));
+  }
+
+  /** The same in steps, from lists of one version of the store. */
+  static *build(services: readonly Service[], tasks: Iterable<Task>): Steps<NetworkUsers> {
     const users = new NetworkUsers();
-    for (const service of view.list('service')) users.enterService(service);
-    for (const task of view.list('task')) users.enterTask(task);
+    yield* inSteps(services, (service) => users.enterService(service));
+    yield* inSteps(tasks, (task) => users.enterTask(task));
     return users;
   }
 

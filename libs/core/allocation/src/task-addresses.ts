@@ -10,6 +10,9 @@ import { ipv6Beside } from './ipv6-subnets.ts';
 import { type NetworkUsers, waitsForAddresses } from './network-users.ts';
 import type { AllocationOutcome } from './outcome.ts';
 
+/** Tasks changed by one plan: some tens of milliseconds. After a plan so long, another is due. */
+export const TASKS_PER_ALLOCATION_MAX = 3_200;
+
 export interface TaskContext {
   readonly view: StoreView;
   readonly books: AddressBooks;
@@ -23,13 +26,22 @@ export interface TaskContext {
  * that can't have them stays and says why in `status.error`, which is written only when it changes.
  */
 export function computeTaskAddresses(context: TaskContext, users?: NetworkUsers): Change[] {
-  const waiting = [...(users?.waitingTasks() ?? context.view.waitingTasks().filter(waitsForAddresses))].sort(
-    (a, b) => a.meta.createdAtMs - b.meta.createdAtMs || compareText(a.id, b.id),
-  );
-  return waiting.flatMap((task) => {
+  const waiting = users?.waitingTasks() ?? context.view.waitingTasks().filter(waitsForAddresses);
+  const changes: Change[] = [];
+  for (const task of byAge(waiting)) {
     const change = computeTask(context, task);
-    return change === undefined ? [] : [change];
-  });
+    if (change !== undefined) changes.push(change);
+    if (changes.length === TASKS_PER_ALLOCATION_MAX) break;
+  }
+  return changes;
+}
+
+/** The oldest first, within as many as one plan takes: they come roughly by age, and may be hundreds of thousands. */
+function* byAge(tasks: Iterable<Task>): Generator<Task, void, undefined> {
+  const compare = (a: Task, b: Task): number => a.meta.createdAtMs - b.meta.createdAtMs || compareText(a.id, b.id);
+  const part: Task[] = [];
+  for (const task of tasks) if (part.push(task) === TASKS_PER_ALLOCATION_MAX) yield* part.splice(0).sort(compare);
+  yield* part.sort(compare);
 }
 
 function computeTask(context: TaskContext, task: Task): Change | undefined {

@@ -23,7 +23,11 @@ export function computeAssignments(
   return view
     .tasksOnNode(nodeId)
     .filter(isHeld)
-    .map((task) => (withheldStops.has(task.id) ? { ...task, desiredState: 'running' } : task));
+    .map((task) => {
+      return task.desiredState !== 'running' && withheldStops.has(task.id)
+        ? { ...task, desiredState: 'running' }
+        : task;
+    });
 }
 
 /**

@@ -113,8 +113,7 @@ export class ExposureKeeper implements Exposures {
   begin(view: StoreView, wallTimeMs: number, nowMs: number): readonly ExposureStep[] {
     const since = this.newest + 1;
     const steps: ExposureStep[] = [];
-    for (const task of view.list('task')) {
-      if (task.status.state !== 'running' || !isToldToStop(task)) continue;
+    for (const task of view.stoppingTasks()) {
       // Its status may have been written since; then it is given a little more time than it needs.
       const ageMs = Math.max(0, wallTimeMs - task.meta.updatedAtMs);
       if (ageMs >= DRAIN_BOUND_MS) continue;
@@ -151,7 +150,8 @@ export class ExposureKeeper implements Exposures {
     const since = this.newest + 1;
     const acknowledgements = { carriers, behind: nodesBehind(this.onTheWay, carriers) };
     const entering = new Set<string>();
-    for (const one of this.onTheWay.values()) {
+    // Only replicas that are to stop wait for those that enter.
+    for (const one of this.withheld.size === 0 ? [] : this.onTheWay.values()) {
       if (one.stage === 'entering' && !hasEntered(one, acknowledgements, nowMs)) entering.add(one.serviceId);
     }
     for (const [taskId, before] of this.onTheWay) {
@@ -213,6 +213,8 @@ function followOne(
   if (!wasOpen || !isToldToStop(after)) return present;
   // Its addresses and ports have gone with the service.
   if (view.get('service', after.serviceId) === undefined) return undefined;
+  // They went when its node was lost, and nobody is there to keep the order from.
+  if (view.get('node', after.nodeId)?.status.state === 'down') return undefined;
   return stageOf(after, present?.stage === 'entering' ? 'leaving' : 'held', from);
 }
 

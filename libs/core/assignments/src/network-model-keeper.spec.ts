@@ -115,18 +115,17 @@ function aServiceOf(which: number, how: number, other: number) {
 /** A store with its keeper, which hears of every change. */
 class World {
   readonly store = new Store();
-  readonly keeper: NetworkModelKeeper;
+  keeper = new NetworkModelKeeper();
   exposures: Exposures = NO_EXPOSURES;
 
   constructor() {
     this.apply({ action: 'create', kind: 'cluster', object: aCluster() });
-    this.keeper = new NetworkModelKeeper(this.store);
   }
 
   apply(action: StoreAction): void {
     const outcome = this.store.apply(this.store.versionIndex + 1, { preconditions: [], actions: [action], atMs: 1 });
     if (outcome.kind !== 'applied') return;
-    for (const event of outcome.commit.events) this.keeper?.follow(event, this.store);
+    for (const event of outcome.commit.events) this.keeper.follow(event, this.store);
   }
 
   change(drawn: DrawnChange): void {
@@ -137,6 +136,15 @@ class World {
     if (isThere && drawn.how === 3 && action.kind !== 'cluster') {
       this.apply({ action: 'remove', kind: action.kind, id: action.object.id });
     } else this.apply({ ...action, action: isThere ? 'update' : 'create' });
+  }
+
+  /** With some of everything. */
+  fill(): void {
+    for (const at of [0, 1, 2, 3, 4, 5]) {
+      for (const target of ['node', 'network', 'service', 'task'] as const) {
+        this.change({ target, which: at, how: target === 'task' ? 0 : 2, other: target === 'network' ? 0 : at });
+      }
+    }
   }
 
   states(model: NetworkModel): ReadonlyMap<string, UnversionedNetworkState> {
@@ -187,15 +195,43 @@ class Holder {
 }
 
 describe('a network model kept up by events', () => {
+  it('is right after a survey, whatever changes between its steps', () => {
+    const changes = fc.array(
+      aChange.filter(({ target }) => target !== 'exposure'),
+      { maxLength: 20 },
+    );
+    // They come first, so that the survey is interrupted before it has counted the tasks that change.
+    const others = Array.from({ length: 1_000 }, (_, at) => aTask({ id: anId(`0${at}x`) }));
+    fc.assert(
+      fc.property(fc.array(changes, { minLength: 5, maxLength: 5 }), (batches) => {
+        const world = new World();
+        for (const object of others) world.apply({ action: 'create', kind: 'task', object });
+        world.fill();
+        world.keeper = new NetworkModelKeeper();
+        const survey = world.keeper.survey(world.store, NO_EXPOSURES);
+        for (let step = 0; survey.next().done !== true; step += 1) {
+          for (const drawn of batches[step] ?? []) world.change(drawn);
+        }
+        world.keeper.update(world.store, NO_EXPOSURES);
+        expect(world.states(world.keeper.model)).toEqual(world.states(computeNetworkModel(world.store)));
+      }),
+    );
+  });
+
+  it('names the nodes that an update in steps has found when another overtakes it', () => {
+    const [whole, stepped] = [new World(), new World()];
+    whole.fill();
+    stepped.fill();
+    const steps = stepped.keeper.updateInSteps(stepped.store, NO_EXPOSURES);
+    while (stepped.keeper.model.networksOfNode.size === 0) expect(steps.next().done).toBe(false);
+    expect(stepped.keeper.update(stepped.store, NO_EXPOSURES)).toEqual(whole.keeper.update(whole.store, NO_EXPOSURES));
+  });
+
   it('equals the one made from the whole store, and names every node whose state changes', () => {
     fc.assert(
       fc.property(fc.array(fc.array(aChange, { minLength: 1, maxLength: 3 }), { maxLength: 60 }), (batches) => {
         const world = new World();
-        for (const at of [0, 1, 2, 3, 4, 5]) {
-          for (const target of ['node', 'network', 'service', 'task'] as const) {
-            world.change({ target, which: at, how: target === 'task' ? 0 : 2, other: target === 'network' ? 0 : at });
-          }
-        }
+        world.fill();
         world.keeper.update(world.store, world.exposures);
         let told = world.states(computeNetworkModel(world.store));
         const holders = NODES.map((nodeId) => new Holder(world.keeper, nodeId));

@@ -1,8 +1,9 @@
-import { compareText, mustExist } from '@skep/base';
+import { atOnce, compareText, inSteps, mustExist, raise, type Steps } from '@skep/base';
 import type { Network, NetworkPeer, Node, NodeNetwork, PublishedPort, Service, Task } from '@skep/contracts';
-import { compareTaskStates, deepEqual, isTerminal } from '@skep/objects';
+import { deepEqual } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import type { Exposures, ExposureStage, ExposureStep } from './exposure.ts';
+import { hasPlace, isSameHost, isSamePeer, looksTheSame } from './network-concerns.ts';
 import {
   comparePorts,
   concernsNetworkModel,
@@ -16,7 +17,16 @@ import {
   vxlanPortOf,
 } from './network-model.ts';
 import { carriedOver, patchedNetwork } from './network-patch.ts';
-import { buildNetwork, isPlaced, ownNodes, type PortReplica, portsOf, reachAt, reachOf } from './network-parts.ts';
+import {
+  buildNetwork,
+  isPlaced,
+  ownNodes,
+  placedIn,
+  type PortReplica,
+  portsOf,
+  reachAt,
+  reachOf,
+} from './network-parts.ts';
 
 /** Which nodes may have to be told something after an update of the model. */
 export interface ConcernedNodes {
@@ -31,8 +41,9 @@ export interface ConcernedNodes {
  * Invariant: after `update` the model equals what `computeNetworkModel` makes of the same view and exposures.
  */
 export class NetworkModelKeeper {
-  /** Tasks that are placed, and services with a virtual address, by network. */
-  private readonly tasksOf = new Map<string, Set<string>>();
+  /** By network: how many tasks of each service are placed in it. Counts, so that events may overtake the survey. */
+  private readonly taskCounts = new Map<string, Map<string, number>>();
+  /** Services with a virtual address, by network. */
   private readonly servicesOf = new Map<string, Set<string>>();
   private readonly nodesOf = new Map<string, ReadonlySet<string>>();
   /** Nodes that have reported containers. */
@@ -43,6 +54,8 @@ export class NetworkModelKeeper {
   /** Networks to look at, and in them the services; or everything. */
   private readonly dirtyNetworks = new Map<string, Set<string> | typeof EVERYTHING>();
   private readonly dirtyServices = new Set<string>();
+  /** Nodes whose networks have changed, and that no update has named yet. */
+  private concerned = new Set<string>();
   private isMeshDirty = true;
   private isClusterDirty = true;
   private vxlanPort = 0;
@@ -53,12 +66,16 @@ export class NetworkModelKeeper {
   private readonly networks = new Map<string, NodeNetwork>();
   private readonly networksOfNode = new Map<string, Set<string>>();
 
-  /** Takes in everything there is. */
-  constructor(view: StoreView) {
-    for (const network of view.list('network')) this.dirtyNetworks.set(network.id, EVERYTHING);
+  /**
+   * Takes in everything there is; once, and to its end before the first `update`. The view and the exposures may go on
+   * between the steps, as long as the keeper follows them from the first step on.
+   */
+  *survey(view: StoreView, exposures: Exposures): Steps<void> {
     for (const node of view.list('node')) if (node.containerAttachments.length > 0) this.containerHosts.add(node.id);
     for (const service of view.list('service')) this.enterService(service);
-    for (const task of view.list('task')) this.enterTask(task);
+    yield* inSteps(view.capture('task'), (task) => this.countTask(task, 1));
+    for (const { id } of view.list('network')) this.dirtyNetworks.set(id, EVERYTHING);
+    yield* this.updateInSteps(view, exposures);
   }
 
   get isDirty(): boolean {
@@ -105,12 +122,23 @@ export class NetworkModelKeeper {
 
   /** Brings the model up to the view, and says who may have to be told. */
   update(view: StoreView, exposures: Exposures): ConcernedNodes {
-    const nodeIds = new Set<string>();
-    let everyone = false;
-    for (const [networkId, dirty] of this.dirtyNetworks) {
-      this.updateNetwork(networkId, dirty, { view, exposures, concerned: nodeIds });
+    return atOnce(this.updateInSteps(view, exposures));
+  }
+
+  /**
+   * The same, one network at a time: the loss of some nodes touches nearly all. At the end the model holds at least
+   * what had been followed at the first step. An `update` in between names the nodes that were found so far, too.
+   */
+  *updateInSteps(view: StoreView, exposures: Exposures): Steps<ConcernedNodes> {
+    for (const networkId of [...this.dirtyNetworks.keys()]) {
+      yield;
+      const dirty = this.dirtyNetworks.get(networkId);
+      if (dirty !== undefined) this.updateNetwork(networkId, dirty, { view, exposures, concerned: this.concerned });
+      this.dirtyNetworks.delete(networkId);
     }
-    this.dirtyNetworks.clear();
+    const nodeIds = this.concerned;
+    this.concerned = new Set();
+    let everyone = false;
     if (this.dirtyServices.size > 0) everyone = this.rebuildPorts(view, exposures) || everyone;
     if (this.isMeshDirty) everyone = this.rebuildMesh(view) || everyone;
     if (this.isClusterDirty) {
@@ -123,27 +151,21 @@ export class NetworkModelKeeper {
 
   private followTask(event: Extract<ChangeEvent, { kind: 'task' }>): void {
     const before = event.action === 'updated' ? event.previous : undefined;
-    if (event.action === 'removed') this.leaveTask(event.object);
-    else if (before === undefined) this.enterTask(event.object);
+    if (event.action === 'removed') this.countTask(event.object, -1);
+    else if (before === undefined) this.countTask(event.object, 1);
     else if (!looksTheSame(before, event.object)) {
-      this.leaveTask(before);
-      this.enterTask(event.object);
+      this.countTask(event.object, 1);
+      this.countTask(before, -1);
     }
   }
 
-  private enterTask(task: Task): void {
+  private countTask(task: Task, sign: 1 | -1): void {
     if (!hasPlace(task)) return;
     for (const { networkId } of task.networks) {
-      setOf(this.tasksOf, networkId).add(task.id);
-      this.touch(networkId, task.serviceId);
-    }
-    this.touchPorts(task.serviceId);
-  }
-
-  private leaveTask(task: Task): void {
-    if (!hasPlace(task)) return;
-    for (const { networkId } of task.networks) {
-      dropFrom(this.tasksOf, networkId, task.id);
+      const counts = this.taskCounts.get(networkId) ?? new Map<string, number>();
+      raise(counts, task.serviceId, sign);
+      if (counts.size === 0) this.taskCounts.delete(networkId);
+      else this.taskCounts.set(networkId, counts);
       this.touch(networkId, task.serviceId);
     }
     this.touchPorts(task.serviceId);
@@ -252,17 +274,10 @@ export class NetworkModelKeeper {
   }
 
   private buildWhole(network: Network, view: StoreView, exposures: Exposures): NodeNetwork {
-    const tasks = this.placedIn(network.id, view);
+    const tasks = placedIn(view, network.id, this.taskCounts.get(network.id)?.keys() ?? []);
     const services = this.servicesIn(network.id, tasks, view);
     const containers = containersIn(this.hostsOfContainers(view), network.id);
     return buildNetwork(view, network, exposures, { tasks, services, containers });
-  }
-
-  private placedIn(networkId: string, view: StoreView): readonly Task[] {
-    return [...(this.tasksOf.get(networkId) ?? NOBODY)]
-      .sort(compareText)
-      .flatMap((taskId) => view.get('task', taskId) ?? [])
-      .filter((task) => isPlaced(view, task));
   }
 
   private servicesIn(networkId: string, tasks: readonly Task[], view: StoreView): readonly Service[] {
@@ -350,42 +365,6 @@ interface NetworkUpdate {
   readonly exposures: Exposures;
   /** Takes up the nodes that may have to be told. */
   readonly concerned: Set<string>;
-}
-
-/** What `isPlaced` asks of the task itself. */
-function hasPlace({ nodeId, status: { state } }: Task): boolean {
-  return nodeId !== '' && compareTaskStates(state, 'assigned') >= 0 && !isTerminal(state);
-}
-
-/** Whether the model need not look at a task again: most reports are about steps that it does not tell apart. */
-function looksTheSame(before: Task, after: Task): boolean {
-  if (hasPlace(before) !== hasPlace(after)) return false;
-  if (!hasPlace(after)) return true;
-  const ranBefore = before.status.state === 'running';
-  const runs = after.status.state === 'running';
-  return (
-    before.nodeId === after.nodeId &&
-    before.serviceId === after.serviceId &&
-    ranBefore === runs &&
-    (!runs || before.desiredState === after.desiredState) &&
-    deepEqual(before.networks, after.networks)
-  );
-}
-
-function isSamePeer(before: Node, after: Node): boolean {
-  return (
-    before.meshIndex === after.meshIndex &&
-    before.status.address === after.status.address &&
-    before.status.ipv6Address === after.status.ipv6Address &&
-    before.description?.underlayMtuBytes === after.description?.underlayMtuBytes &&
-    deepEqual(before.description?.encryption, after.description?.encryption)
-  );
-}
-
-/** Whether what is told of the node's tasks is the same. */
-function isSameHost(before: Node, after: Node): boolean {
-  const isDown = (node: Node): boolean => node.status.state === 'down';
-  return isDown(before) === isDown(after) && deepEqual(before.spec.labels, after.spec.labels);
 }
 
 function dropFrom(sets: Map<string, Set<string>>, key: string, value: string): void {

@@ -1,3 +1,4 @@
+import { compareText } from '@skep/base';
 import type {
   Network,
   NetworkAttachment,
@@ -110,6 +111,17 @@ function endpointOf(task: Task, attachment: NetworkAttachment): NetworkEndpoint 
 }
 
 const made = new WeakMap<NetworkAttachment, NetworkEndpoint>();
+
+/** The tasks of these services that are placed in the network, ordered by id. */
+export function placedIn(view: StoreView, networkId: string, serviceIds: Iterable<string>): readonly Task[] {
+  const tasks: Task[] = [];
+  for (const serviceId of serviceIds) {
+    for (const task of view.tasksOfService(serviceId)) {
+      if (task.networks.some((one) => one.networkId === networkId) && isPlaced(view, task)) tasks.push(task);
+    }
+  }
+  return tasks.sort((a, b) => compareText(a.id, b.id));
+}
 
 /** Whether the task is on a node that there is, and has not ended. */
 export function isPlaced(view: StoreView, task: Task): boolean {

@@ -3,7 +3,7 @@ import type { Network, NetworkEndpoint, NetworkService, NodeNetwork } from '@ske
 import { deepEqual } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { Exposures } from './exposure.ts';
-import { buildNetwork, isPlaced } from './network-parts.ts';
+import { buildNetwork, placedIn } from './network-parts.ts';
 import { diffOrdered, type KeyOf, patchOrdered } from './ordered-lists.ts';
 
 const endpointKey = (endpoint: NetworkEndpoint): string => endpoint.taskId;
@@ -19,10 +19,7 @@ export function patchedNetwork(
   changed: { readonly dirty: ReadonlySet<string>; readonly view: StoreView; readonly exposures: Exposures },
 ): NodeNetwork {
   const { dirty, view, exposures } = changed;
-  const tasks = [...dirty]
-    .flatMap((serviceId) => view.tasksOfService(serviceId))
-    .filter((task) => task.networks.some(({ networkId }) => networkId === network.id) && isPlaced(view, task))
-    .sort((a, b) => compareText(a.id, b.id));
+  const tasks = placedIn(view, network.id, dirty);
   const services = [...dirty].sort(compareText).flatMap((serviceId) => view.get('service', serviceId) ?? []);
   const part = buildNetwork(view, network, exposures, { tasks, services, containers: before.containers });
   const isDirty = ({ names }: NetworkEndpoint): boolean => dirty.has(names?.serviceId ?? '');

@@ -2,6 +2,7 @@ import { compareText } from '@skep/base';
 import type { NetworkPeer, NetworkState, NodeNetwork, PublishedPort } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import type { NetworkModel } from './network-model.ts';
+import { withoutKey } from './ordered-lists.ts';
 
 /** Everything a node's kernel must know, but for the version, which the session counts. */
 export type UnversionedNetworkState = Omit<NetworkState, 'version'>;
@@ -29,14 +30,14 @@ export function selectNetworkParts(model: NetworkModel, nodeId: string): Network
     vxlanPort: model.vxlanPort,
     meshIndex: model.meshIndexes.get(nodeId) ?? 0,
     peers: model.peers,
-    networks: joined.flatMap((networkId) => model.networks.get(networkId) ?? []),
+    networks: joined.map((networkId) => model.networks.get(networkId)).filter((network) => network !== undefined),
     ports: model.portsOfNode.get(nodeId) ?? model.ports,
   };
 }
 
 /** The state as the node is told it. Lists are shared with the model and must not be changed. */
 export function toNetworkState({ nodeId, ...parts }: NetworkStateParts): UnversionedNetworkState {
-  return { ...parts, peers: parts.peers.filter((peer) => peer.nodeId !== nodeId) };
+  return { ...parts, peers: withoutKey(parts.peers, nodeId, (peer) => peer.nodeId) };
 }
 
 export function computeNetworkState(model: NetworkModel, nodeId: string): UnversionedNetworkState {

@@ -21,6 +21,10 @@ export function diffOrdered<T>(
   const removed: string[] = [];
   let at = 0;
   for (const item of after) {
+    if (before[at] === item) {
+      at += 1;
+      continue;
+    }
     const key = keyOf(item);
     let old = before[at];
     while (old !== undefined && keyOf(old) < key) {
@@ -36,6 +40,18 @@ export function diffOrdered<T>(
   }
   for (const old of before.slice(at)) removed.push(keyOf(old));
   return { updated, removed };
+}
+
+/** The list without the item that has the key, found by bisection; the same list when there is none. */
+export function withoutKey<T>(list: readonly T[], key: string, keyOf: KeyOf<T>): readonly T[] {
+  for (let [low, high] = [0, list.length]; low < high; ) {
+    const middle = (low + high) >>> 1;
+    const found = keyOf(list[middle] as T);
+    if (found === key) return list.toSpliced(middle, 1);
+    if (found < key) low = middle + 1;
+    else high = middle;
+  }
+  return list;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { assert } from '@skep/base';
+import { assert, atOnce, inSteps, type Steps } from '@skep/base';
 import type { Node, Service, Task } from '@skep/contracts';
 import { compareTaskStates, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -19,7 +19,7 @@ export const ORPHAN_AFTER_MS = 24 * 60 * 60 * 1000;
  * whose node was removed or has been down for too long are marked `orphaned`. `ownerIds` are services and nodes to look
  * at: to be asked for each that is removed or goes down, and at `requeueAtMs`; without them, for all there are.
  */
-export function computeOrphans(view: StoreView, now: number, ownerIds = findLostOwners(view)): ServicePlan {
+export function computeOrphans(view: StoreView, now: number, ownerIds = atOnce(findLostOwners(view))): ServicePlan {
   const plan = new PlanBuilder();
   for (const id of ownerIds) {
     if (view.get('service', id) === undefined && view.tasksOfService(id).length > 0) {
@@ -38,12 +38,12 @@ export function computeOrphans(view: StoreView, now: number, ownerIds = findLost
  * Services that are gone, and nodes that are gone or down, but still have tasks. Looks at every task: for the start of
  * a term.
  */
-export function findLostOwners(view: StoreView): readonly string[] {
+export function* findLostOwners(view: StoreView): Steps<readonly string[]> {
   const ids = new Set<string>();
-  for (const { serviceId, nodeId } of view.list('task')) {
+  yield* inSteps(view.capture('task'), ({ serviceId, nodeId }) => {
     if (view.get('service', serviceId) === undefined) ids.add(serviceId);
     if (nodeId !== '' && (view.get('node', nodeId)?.status.state ?? 'down') === 'down') ids.add(nodeId);
-  }
+  });
   return [...ids];
 }
 

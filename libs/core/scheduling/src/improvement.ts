@@ -1,6 +1,6 @@
+import { raise } from '@skep/base';
 import { type SpreadDescriptor, spreadValueOf } from '@skep/objects';
 import { emptinessPermille } from './node-classes.ts';
-import { raise } from './node-usage.ts';
 import type { Candidate, PlacementIndex } from './placement-index.ts';
 import { notedFailures, type Rank } from './ranking.ts';
 import type { Wishes } from './wishes.ts';

@@ -1,3 +1,4 @@
+import { raise } from '@skep/base';
 import type { GenericResource, Node, Task } from '@skep/contracts';
 import { isTerminal, resolvePort, TASK_STATE_RANK } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -116,10 +117,4 @@ export function holdsNode({ status }: Task): boolean {
 
 function permille(used: number, has: number): number {
   return has <= 0 ? 0 : Math.min(1000, Math.max(0, Math.floor((used * 1000) / has)));
-}
-
-export function raise<K>(counts: Map<K, number>, key: K, by: number): void {
-  const count = (counts.get(key) ?? 0) + by;
-  if (count === 0) counts.delete(key);
-  else counts.set(key, count);
 }

@@ -1,10 +1,10 @@
-import { assert, compareText } from '@skep/base';
+import { atOnce, compareText, inSteps, raise, type Steps } from '@skep/base';
 import type { Node, Task } from '@skep/contracts';
 import { isTerminal, TASK_STATE_RANK } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import { NodeAddresses } from './node-addresses.ts';
 import { NodeClasses } from './node-classes.ts';
-import { countTask, emptyUsage, type NodeUsage, raise } from './node-usage.ts';
+import { countTask, emptyUsage, type NodeUsage } from './node-usage.ts';
 import { WaitingTasks } from './waiting-tasks.ts';
 import { VolumeUses } from './volume-uses.ts';
 
@@ -55,24 +55,17 @@ export class PlacementIndex {
   private addresses: NodeAddresses | undefined;
 
   static fromView(view: StoreView): PlacementIndex {
-    const step = PlacementIndex.build(view.list('node'), view.list('task'), Number.POSITIVE_INFINITY).next();
-    assert(step.done === true, 'an index made in one step must end with it');
-    return step.value;
+    return atOnce(PlacementIndex.build(view.list('node'), view.list('task')));
   }
 
-  /** The same in steps of `stepTasks` tasks, from lists of one version of the store. */
-  static *build(
-    nodes: readonly Node[],
-    tasks: readonly Task[],
-    stepTasks: number,
-  ): Generator<void, PlacementIndex, void> {
+  /** The same in steps, from lists of one version of the store. */
+  static *build(nodes: readonly Node[], tasks: Iterable<Task>): Steps<PlacementIndex> {
     const index = new PlacementIndex();
     for (const node of nodes) index.nodes.set(node.id, node);
-    for (const [at, task] of tasks.entries()) {
-      if (at > 0 && at % stepTasks === 0) yield;
+    yield* inSteps(tasks, (task) => {
       index.countIn(task, 1);
       if (waits(task)) index.waiting.enter(task);
-    }
+    });
     return index;
   }
 

@@ -21,7 +21,7 @@ export class VolumeUses {
 
   static fromView(view: StoreView): VolumeUses {
     const uses = new VolumeUses();
-    for (const task of view.list('task')) if (hasItsVolumes(task)) uses.count(task.nodeId, task, 1);
+    for (const task of view.tasksWithVolumes()) if (hasItsVolumes(task)) uses.count(task.nodeId, task, 1);
     return uses;
   }
 

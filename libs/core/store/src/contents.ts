@@ -1,6 +1,6 @@
 import type { Node, Task } from '@skep/contracts';
 import { GroupedObjects } from './grouped-objects.ts';
-import { hostnameOf, isWaiting } from './object-facts.ts';
+import { hasVolumes, hostnameOf, isStopping, isWaiting } from './object-facts.ts';
 import { ObjectTable } from './object-table.ts';
 import { SelectedObjects } from './selected-objects.ts';
 import { SharedParts } from './shared-parts.ts';
@@ -12,6 +12,8 @@ export interface Contents {
   readonly tasksByService: GroupedObjects<Task>;
   readonly tasksByNode: GroupedObjects<Task>;
   readonly tasksWaiting: SelectedObjects<Task>;
+  readonly tasksStopping: SelectedObjects<Task>;
+  readonly tasksWithVolumes: SelectedObjects<Task>;
   readonly nodesByName: GroupedObjects<Node>;
   readonly taskParts: SharedParts;
 }
@@ -33,7 +35,29 @@ export function emptyContents(): Contents {
     tasksByService: new GroupedObjects<Task>((task) => task.serviceId),
     tasksByNode: new GroupedObjects<Task>((task) => (task.nodeId === '' ? undefined : task.nodeId)),
     tasksWaiting: new SelectedObjects<Task>(isWaiting),
+    tasksStopping: new SelectedObjects<Task>(isStopping),
+    tasksWithVolumes: new SelectedObjects<Task>(hasVolumes),
     nodesByName: new GroupedObjects<Node>(hostnameOf),
     taskParts: new SharedParts(),
   };
+}
+
+/** Puts `after` in the place of `before` in the table and in every index; one of them may be absent. */
+export function replaceTask(contents: Contents, before: Task | undefined, after: Task | undefined): void {
+  const replacement = contents.tables.task.replace(before, after);
+  contents.tasksByService.replace(before, after, replacement);
+  contents.tasksByNode.replace(before, after, replacement);
+  contents.tasksWaiting.replace(before, after);
+  contents.tasksStopping.replace(before, after);
+  contents.tasksWithVolumes.replace(before, after);
+  contents.taskParts.replace(before, after);
+}
+
+/** As replaceTask. */
+export function replaceNode(
+  { tables, nodesByName }: Contents,
+  before: Node | undefined,
+  after: Node | undefined,
+): void {
+  nodesByName.replace(before, after, tables.node.replace(before, after));
 }

@@ -7,6 +7,16 @@ export function isWaiting(task: Task): boolean {
   return compareTaskStates(task.status.state, 'pending') <= 0;
 }
 
+/** Whether it runs, and was told to stop. */
+export function isStopping({ desiredState, status }: Task): boolean {
+  return compareTaskStates(desiredState, 'shutdown') >= 0 && status.state === 'running';
+}
+
+/** Whether it was given cluster volumes. */
+export function hasVolumes(task: Task): boolean {
+  return task.volumes !== undefined;
+}
+
 /** The host name that a node is called by, in lower case. */
 export function hostnameOf(node: Node): string | undefined {
   return node.description?.hostname.toLowerCase();

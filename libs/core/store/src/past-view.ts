@@ -2,7 +2,7 @@ import { compareText } from '@skep/base';
 import type { Cluster, Node, Task } from '@skep/contracts';
 import type { RecentChanges } from './change-history.ts';
 import { OBJECT_KINDS } from './kinds.ts';
-import { hostnameOf, isWaiting, nameOf } from './object-facts.ts';
+import { hasVolumes, hostnameOf, isStopping, isWaiting, nameOf } from './object-facts.ts';
 import type {
   ChangeEvent,
   CommitEvent,
@@ -54,6 +54,10 @@ export class PastView implements StoreView {
     return this.asTheyWere(kind, this.present.list(kind), () => true);
   }
 
+  capture<K extends ObjectKind>(kind: K): Iterable<StoredObjects[K]> {
+    return this.list(kind);
+  }
+
   count(kind: ObjectKind): number {
     return this.list(kind).length;
   }
@@ -91,6 +95,14 @@ export class PastView implements StoreView {
 
   waitingTasks(): readonly Task[] {
     return this.asTheyWere('task', this.present.waitingTasks(), isWaiting);
+  }
+
+  stoppingTasks(): readonly Task[] {
+    return this.asTheyWere('task', this.present.stoppingTasks(), isStopping);
+  }
+
+  tasksWithVolumes(): readonly Task[] {
+    return this.asTheyWere('task', this.present.tasksWithVolumes(), hasVolumes);
   }
 
   cluster(): Cluster | undefined {

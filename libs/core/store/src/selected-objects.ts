@@ -22,7 +22,8 @@ export class SelectedObjects<T extends { readonly id: string }> {
   /** Puts `after` in the place of `before`; either may be absent. */
   replace(before: T | undefined, after: T | undefined): void {
     if (after !== undefined && this.selects(after)) this.byId.set(after.id, after);
-    else if (before === undefined || !this.byId.delete(before.id)) return;
+    else if (before !== undefined && this.selects(before)) this.byId.delete(before.id);
+    else return;
     this.ordered = undefined;
   }
 }

@@ -9,6 +9,10 @@ import type { StoreAction, StoreView, Transaction } from './types.ts';
 const id = fc.constantFrom('a', 'b', 'c', 'd').map(anId);
 const name = fc.constantFrom('web', 'Web', 'api', 'db');
 const state = fc.constantFrom('new' as const, 'pending' as const, 'running' as const, 'failed' as const);
+const extras = fc.record(
+  { desiredState: fc.constantFrom('complete' as const, 'shutdown' as const), volumes: fc.constant({ items: [] }) },
+  { requiredKeys: [], noNullPrototype: true },
+);
 
 const object = fc.oneof(
   fc.tuple(id, name).map(([key, given]) => ({
@@ -22,9 +26,9 @@ const object = fc.oneof(
   fc
     .tuple(id, name)
     .map(([key, hostname]) => ({ kind: 'node' as const, object: aNode({ id: key, description: { hostname } }) })),
-  fc.tuple(id, id, fc.option(id, { nil: '' }), state).map(([key, serviceId, nodeId, observed]) => ({
+  fc.tuple(id, id, fc.option(id, { nil: '' }), state, extras).map(([key, serviceId, nodeId, observed, extra]) => ({
     kind: 'task' as const,
-    object: aTask({ id: key, serviceId, nodeId, status: { state: observed } }),
+    object: aTask({ id: key, serviceId, nodeId, status: { state: observed }, ...extra }),
   })),
 );
 const action: fc.Arbitrary<StoreAction> = fc.oneof(
@@ -61,6 +65,10 @@ function expectIndexesToAgree(view: StoreView): void {
     expect(view.get('task', key)).toBe(tasks.find((task) => task.id === key));
   }
   expect(view.waitingTasks()).toEqual(tasks.filter((task) => ['new', 'pending'].includes(task.status.state)));
+  expect(view.stoppingTasks()).toEqual(
+    tasks.filter((task) => task.desiredState === 'shutdown' && task.status.state === 'running'),
+  );
+  expect(view.tasksWithVolumes()).toEqual(tasks.filter((task) => 'volumes' in task));
   for (const given of ['web', 'api', 'db']) {
     for (const kind of ['service', 'network'] as const) {
       const holders = view.list(kind).filter((found) => found.spec.annotations.name.toLowerCase() === given);
@@ -76,6 +84,24 @@ function expectIndexesToAgree(view: StoreView): void {
 }
 
 describe('a store', () => {
+  it('lists by code units, whatever ids begin with, and keeps a capture as it was', () => {
+    const anyId = fc.string({ unit: fc.constantFrom('\0', '0', 'z', '\u007f', 'é', '€'), minLength: 1, maxLength: 6 });
+    const model = aTask();
+    fc.assert(
+      fc.property(fc.uniqueArray(anyId, { maxLength: 400, size: 'max' }), (ids) => {
+        const store = Store.of(
+          1,
+          ids.map((key) => ({ kind: 'task', object: { ...model, id: key } })),
+        );
+        const captured = store.capture('task');
+        const actions = ids.slice(100).map((key): StoreAction => ({ action: 'remove', kind: 'task', id: key }));
+        store.apply(2, { atMs: 1, preconditions: [], actions });
+        expect(Array.from(captured, (task) => task.id)).toEqual(ids.toSorted());
+        expect(store.list('task').map((task) => task.id)).toEqual(ids.slice(0, 100).sort());
+      }),
+    );
+  });
+
   it('is the same on two managers that apply the same log, one of which was restored from a snapshot on the way', () => {
     fc.assert(
       fc.property(history, fc.nat({ max: 40 }), (transactions, restoreAt) => {

@@ -1,7 +1,7 @@
-import { assert, mustExist } from '@skep/base';
+import { assert, atOnce, inSteps, mustExist, type Steps } from '@skep/base';
 import type { Cluster, Meta, Node, Task } from '@skep/contracts';
 import { ChangeHistory, type RecentChanges } from './change-history.ts';
-import { emptyContents, type Tables } from './contents.ts';
+import { emptyContents, replaceNode, replaceTask, type Tables } from './contents.ts';
 import { featureLevelOf, LEVEL_OF_HISTORY_IN_SNAPSHOTS, LEVEL_OF_PATCHES } from './feature-level.ts';
 import { StoreFormatError } from './format-error.ts';
 import { userOfFile } from './file-users.ts';
@@ -75,6 +75,10 @@ export class Store implements StoreView {
     return this.tables[kind].list();
   }
 
+  capture<K extends ObjectKind>(kind: K): Iterable<StoredObjects[K]> {
+    return this.tables[kind].capture();
+  }
+
   count(kind: ObjectKind): number {
     return this.tables[kind].size;
   }
@@ -101,6 +105,14 @@ export class Store implements StoreView {
 
   waitingTasks(): readonly Task[] {
     return this.contents.tasksWaiting.list();
+  }
+
+  stoppingTasks(): readonly Task[] {
+    return this.contents.tasksStopping.list();
+  }
+
+  tasksWithVolumes(): readonly Task[] {
+    return this.contents.tasksWithVolumes.list();
   }
 
   cluster(): Cluster | undefined {
@@ -179,24 +191,13 @@ export class Store implements StoreView {
 
   /** A store that holds these objects, without a history. */
   static of(versionIndex: number, objects: Iterable<StoredObject>): Store {
-    const step = Store.build(versionIndex, objects, Number.POSITIVE_INFINITY).next();
-    assert(step.done === true, 'a store made in one step must end with it');
-    return step.value;
+    return atOnce(Store.build(versionIndex, objects));
   }
 
-  /** The same in steps of `stepObjects` objects. */
-  static *build(
-    versionIndex: number,
-    objects: Iterable<StoredObject>,
-    stepObjects: number,
-  ): Generator<void, Store, void> {
+  /** The same in steps. */
+  static *build(versionIndex: number, objects: Iterable<StoredObject>): Steps<Store> {
     const store = new Store();
-    let count = 0;
-    for (const object of objects) {
-      store.take(object);
-      count += 1;
-      if (count % stepObjects === 0) yield;
-    }
+    yield* inSteps(objects, (object) => store.take(object));
     store.index = versionIndex;
     store.history = new ChangeHistory(versionIndex);
     return store;
@@ -206,7 +207,7 @@ export class Store implements StoreView {
    * What taking on the contents of `other` would change, as if it were one transaction. A walk over everything, in
    * steps of `stepObjects` objects: in between, this store may go on, and the result is of the version it began at.
    */
-  *differenceTo(other: Store, stepObjects = Number.POSITIVE_INFINITY): Generator<void, StoreDifference, void> {
+  *differenceTo(other: Store, stepObjects = Number.POSITIVE_INFINITY): Steps<StoreDifference> {
     const { index } = this;
     const removed: ChangeEvent[] = [];
     const changed: ChangeEvent[] = [];
@@ -235,17 +236,11 @@ export class Store implements StoreView {
    */
   become(other: Store, difference?: StoreDifference): CommitEvent {
     assert(other.index >= this.index, `version ${other.index} must not be before ${this.index}`);
-    const { events } = difference?.fromIndex === this.index ? difference : this.differenceAtOnce(other);
+    const { events } = difference?.fromIndex === this.index ? difference : atOnce(this.differenceTo(other));
     this.contents = other.contents;
     this.index = other.index;
     this.history = other.history;
     return { versionIndex: this.index, events };
-  }
-
-  private differenceAtOnce(other: Store): StoreDifference {
-    const step = this.differenceTo(other).next();
-    assert(step.done === true, 'a walk in one step must end with it');
-    return step.value;
   }
 
   /** One object of a snapshot. */
@@ -349,24 +344,10 @@ export class Store implements StoreView {
 
   /** Puts `after` in the place of `before` in the table and in every index; one of them may be absent. */
   private replace(kind: ObjectKind, before: AnyObject | undefined, after: AnyObject | undefined): ChangeEvent {
-    if (kind === 'task') this.replaceTask(before as Task | undefined, after as Task | undefined);
-    else if (kind === 'node') this.replaceNode(before as Node | undefined, after as Node | undefined);
+    if (kind === 'task') replaceTask(this.contents, before as Task | undefined, after as Task | undefined);
+    else if (kind === 'node') replaceNode(this.contents, before as Node | undefined, after as Node | undefined);
     else (this.tables[kind] as ObjectTable<AnyObject>).replace(before, after);
     return eventOf(kind, before, after);
-  }
-
-  private replaceTask(before: Task | undefined, after: Task | undefined): void {
-    const { tables, tasksByService, tasksByNode, tasksWaiting, taskParts } = this.contents;
-    const replacement = tables.task.replace(before, after);
-    tasksByService.replace(before, after, replacement);
-    tasksByNode.replace(before, after, replacement);
-    tasksWaiting.replace(before, after);
-    taskParts.replace(before, after);
-  }
-
-  private replaceNode(before: Node | undefined, after: Node | undefined): void {
-    const { tables, nodesByName } = this.contents;
-    nodesByName.replace(before, after, tables.node.replace(before, after));
   }
 }
 

@@ -131,6 +131,8 @@ export interface StoreView {
   readonly changes: RecentChanges;
   get<K extends ObjectKind>(kind: K, id: string): StoredObjects[K] | undefined;
   list<K extends ObjectKind>(kind: K): readonly StoredObjects[K][];
+  /** As `list`, for long work in steps: costs next to nothing until it is gone through, which it can be once. */
+  capture<K extends ObjectKind>(kind: K): Iterable<StoredObjects[K]>;
   count(kind: ObjectKind): number;
   /**
    * By exact name without regard to case; kinds without a name (task) never match. A node's name is its hostname, which
@@ -144,6 +146,10 @@ export interface StoreView {
   tasksOnNode(nodeId: string): readonly Task[];
   /** Tasks whose observed state is `new` or `pending`: they wait for addresses or for a node. */
   waitingTasks(): readonly Task[];
+  /** Tasks that run, and were told to stop. */
+  stoppingTasks(): readonly Task[];
+  /** Tasks that were given cluster volumes, ended ones too. */
+  tasksWithVolumes(): readonly Task[];
   /** The one cluster object; absent before init. */
   cluster(): Cluster | undefined;
 }

@@ -6,6 +6,7 @@ import {
   ipv6SubnetProblem,
   subnetProblem,
 } from '@skep/allocation';
+import { atOnce } from '@skep/base';
 import type { ControlMethods, Network, NetworkSpec, NetworkUse, UpdateNetworkRequest } from '@skep/contracts';
 import { deepEqual, isTerminal, validateNetworkSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -158,7 +159,7 @@ function usersOf(view: StoreView, network: Network): string[] {
 }
 
 function useOf(view: StoreView, network: Network): NetworkUse {
-  const fill = computeNetworkFills(view).get(network.id);
+  const fill = atOnce(computeNetworkFills(view)).get(network.id);
   const conflicts = computeRouteConflicts(view).filter((conflict) => conflict.network.id === network.id);
   return {
     services: servicesIn(view, network.id).map((service) => service.spec.annotations.name),

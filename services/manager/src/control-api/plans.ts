@@ -23,7 +23,7 @@ import { copyOf, Rehearsal } from '../planning/rehearsal.ts';
 import type { ControlDependencies } from './control-dependencies.ts';
 import { refuseProblems } from './errors.ts';
 import { planFileCreate, planFileUpdate } from './file-plans.ts';
-import { inTurns } from './in-turns.ts';
+import { inTurns } from '../leadership/in-turns.ts';
 import { planCreate as planNetwork, planUpdate as planLabels } from './networks.ts';
 import { planRebalance } from './cluster.ts';
 import { withNodeSpec } from './nodes.ts';
@@ -36,8 +36,6 @@ import { newVolume, planUpdate as planVolumeUpdate } from './volumes.ts';
 const CHANGES_MAX = 1_000;
 /** Steps of one rehearsal: an update of a thousand replicas, one by one, takes about three for each. */
 const STEPS_MAX = 10_000;
-/** Tasks counted between two looks at the clock: about a millisecond's work. */
-const COUNTED_AT_ONCE = 1_000;
 /** A plan that has taken this long is given as far as it has come. */
 const PLAN_MS_MAX = 10_000;
 
@@ -51,7 +49,7 @@ export function planHandlers(
       const view = await access.read(context, request);
       const task = resolveTask(view, request.reference);
       const limit = { clock, endsAtMs: clock.monotonicMs() + PLAN_MS_MAX, signal: context.signal };
-      const index = await inTurns(PlacementIndex.build(view.list('node'), view.list('task'), COUNTED_AT_ONCE), limit);
+      const index = await inTurns(PlacementIndex.build(view.list('node'), view.list('task')), limit);
       if (index === undefined) throw tooBusy();
       return { task, ...explainTask(view, task, clock.wallTimeMs(), index), ...access.mark(request) };
     },

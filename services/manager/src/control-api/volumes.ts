@@ -175,7 +175,7 @@ function usersOf(view: StoreView, { id, spec }: Volume): string[] {
     return task.container.mounts.some(({ type, source }) => type === 'cluster' && source.toLowerCase() === name);
   });
   const named = new Set(services.map((service) => service.id));
-  const tasks = view.list('task').filter((task) => {
+  const tasks = view.tasksWithVolumes().filter((task) => {
     const hasIt = task.volumes?.items.some(({ volumeId }) => volumeId === id) === true;
     return hasIt && !isTerminal(task.status.state) && !named.has(task.serviceId);
   });

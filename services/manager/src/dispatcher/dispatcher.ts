@@ -11,6 +11,7 @@ import type {
 import type { Clock, Logger, Random, Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent } from '@skep/store';
 import type { UsageBoard } from '../autoscaling/usage-board.ts';
+import { inTurns } from '../leadership/in-turns.ts';
 import { PROPOSAL_DEADLINE_MS, proposeChanges } from '../leadership/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { Admission } from './admission.ts';
@@ -78,6 +79,8 @@ export class Dispatcher implements Runnable {
   /** Since when nodes are missed that have no session and wait for none. */
   private missedSinceMs: ReadonlyMap<string, number> = new Map();
   private running = false;
+  /** Nodes that come meanwhile wait for it: to turn thousands away again and again would only make it longer. */
+  private survey: Promise<void> | undefined;
 
   constructor(dependencies: DispatcherDependencies) {
     this.dependencies = dependencies;
@@ -90,6 +93,7 @@ export class Dispatcher implements Runnable {
       exposures: () => this.exposures.exposures,
       sessionOf: (nodeId) => this.sessions.get(nodeId)?.session,
       connectedNodeIds: () => this.sessions.keys(),
+      onRefreshed: () => this.exposures.wake(),
     });
     this.exposures = new ExposureTracker({
       ...dependencies,
@@ -111,10 +115,11 @@ export class Dispatcher implements Runnable {
     const { store, clock, logger } = this.dependencies;
     await proposeChanges(store, computeTakeover(store.view, clock.wallTimeMs()), logger);
     const unsubscribe = store.subscribe((commit) => this.follow(commit));
-    this.network.begin();
-    this.exposures.begin();
-    this.running = true;
     try {
+      this.exposures.begin();
+      this.survey = inTurns(this.network.survey(), { clock, signal });
+      await this.survey;
+      this.running = !signal.aborted;
       const parts = [this.statuses, this.exposures, this.network];
       await Promise.all([...parts.map((part) => part.run(signal)), this.watchLiveness(signal)]);
     } finally {
@@ -146,6 +151,8 @@ export class Dispatcher implements Runnable {
     context: CallContext,
     out: { write(response: SessionResponse): Promise<void> },
   ): Promise<void> {
+    await this.survey;
+    if (context.signal.aborted) return;
     if (!this.running) throw new RpcError('unavailable', 'This manager has only just become the leader; try again.');
     const nodeId = callerNode(context);
     const iterator = requests[Symbol.asyncIterator]();
@@ -212,7 +219,7 @@ export class Dispatcher implements Runnable {
       view: store.view,
       networkParts: (id, isFirst) => this.network.partsOf(id, isFirst),
       tellAssignmentsSoon: () => this.network.tellSoon(nodeId, 'assignments'),
-      networkGeneration: () => this.exposures.exposures.generation,
+      networkGeneration: () => this.network.modelGeneration,
       networkDifferences: takesNetworkChanges === true ? this.network.differences : undefined,
       heldAssignments,
       heldFileIds: description.takesFiles === true ? (heldFiles?.fileIds ?? []) : undefined,

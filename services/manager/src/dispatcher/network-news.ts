@@ -9,11 +9,12 @@ import {
   type NetworkStateParts,
   selectNetworkParts,
 } from '@skep/assignments';
-import { mustExist } from '@skep/base';
+import { atOnce, type Steps } from '@skep/base';
 import type { Node } from '@skep/contracts';
 import type { Clock, Runnable } from '@skep/ports';
 import type { ChangeEvent } from '@skep/store';
 import { DirtyKeys } from '../leadership/dirty-keys.ts';
+import { inTurns } from '../leadership/in-turns.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { NodeSession, SessionTopic } from './node-session.ts';
 
@@ -46,6 +47,8 @@ export interface NetworkNewsOptions {
   readonly sessionOf: (nodeId: string) => NodeSession | undefined;
   /** Nodes with a session. */
   readonly connectedNodeIds: () => Iterable<string>;
+  /** The model has caught up: nodes for which it made no difference carry a newer generation. */
+  readonly onRefreshed: () => void;
 }
 
 /**
@@ -60,7 +63,7 @@ export class NetworkNews implements Runnable {
   readonly digests = new NetworkDigests(digestOf);
   private readonly options: NetworkNewsOptions;
   private readonly due = new DirtyKeys();
-  private keeper: NetworkModelKeeper | undefined;
+  private readonly keeper = new NetworkModelKeeper();
   /** Of the exposures, and version of the store, that the model is right for. */
   private generation = 0;
   private asOfIndex = 0;
@@ -69,23 +72,28 @@ export class NetworkNews implements Runnable {
     this.options = options;
   }
 
-  /** Starts from the store, as a new leader does. */
-  begin(): void {
-    this.keeper = new NetworkModelKeeper(this.options.store.view);
+  /** The newest generation of the exposures that the model is right for. */
+  get modelGeneration(): number {
+    return this.generation;
+  }
+
+  /** Starts from the store, as a new leader does. To be finished before anybody is told or asked about. */
+  survey(): Steps<void> {
+    return this.keeper.survey(this.options.store.view, this.options.exposures());
   }
 
   /** To be called for every event of the store, in order; then `refreshSoon`. */
   follow(event: ChangeEvent): void {
-    this.keeper?.follow(event, this.options.store.view);
+    this.keeper.follow(event, this.options.store.view);
   }
 
   followExposures(steps: readonly ExposureStep[]): void {
-    this.keeper?.followExposures(steps, this.options.store.view);
+    this.keeper.followExposures(steps, this.options.store.view);
   }
 
   /** Has those told in the next round for whom the changes that were followed make a difference. */
   refreshSoon(): void {
-    if (this.keeper?.isDirty === true) this.due.mark(MODEL);
+    if (this.keeper.isDirty) this.due.mark(MODEL);
   }
 
   /** Has the node told in the next round, if it has a session. */
@@ -101,8 +109,8 @@ export class NetworkNews implements Runnable {
    * is now.
    */
   partsOf(nodeId: string, isFirst: boolean): NetworkPartsAsOf {
-    if (isFirst) this.refresh();
-    const { model } = mustExist(this.keeper, 'the network model of a dispatcher that runs');
+    if (isFirst) atOnce(this.refresh());
+    const { model } = this.keeper;
     return { parts: selectNetworkParts(model, nodeId), generation: this.generation, asOfIndex: this.asOfIndex };
   }
 
@@ -111,7 +119,8 @@ export class NetworkNews implements Runnable {
    * be on its way back, or have lost no more than its worker process.
    */
   carriers(): Carriers {
-    this.refresh();
+    // Else the next round does it, once for all that has changed by then.
+    if (!this.keeper.isDirty) atOnce(this.refresh());
     const { view } = this.options.store;
     const carriedBy = ({ id, status }: Node): number | undefined => {
       const session = this.options.sessionOf(id);
@@ -143,8 +152,10 @@ export class NetworkNews implements Runnable {
     while (!signal.aborted) {
       await this.due.wait(undefined, signal);
       const startedAtMs = clock.monotonicMs();
-      this.refresh();
+      await inTurns(this.refresh(), { clock, signal });
       const nodeIds = this.due.take();
+      // For what has changed between the steps.
+      this.refreshSoon();
       let told = 0;
       for (const nodeId of nodeIds) {
         sessionOf(nodeId)?.tellDue();
@@ -160,15 +171,17 @@ export class NetworkNews implements Runnable {
   }
 
   /** Brings the network model up to the store, and notes the nodes for which that may make a difference. */
-  private refresh(): void {
-    if (this.keeper === undefined) return;
-    const { store, exposures } = this.options;
-    this.generation = exposures().generation;
-    this.asOfIndex = store.view.versionIndex;
-    if (!this.keeper.isDirty) return;
-    const { everyone, nodeIds } = this.keeper.update(store.view, exposures());
-    for (const nodeId of everyone ? this.options.connectedNodeIds() : nodeIds) {
-      this.tellSoon(nodeId, 'network');
+  private *refresh(): Steps<void> {
+    const { store, exposures, connectedNodeIds, onRefreshed } = this.options;
+    const { generation } = exposures();
+    const { versionIndex } = store.view;
+    if (this.keeper.isDirty) {
+      const { everyone, nodeIds } = yield* this.keeper.updateInSteps(store.view, exposures());
+      for (const nodeId of everyone ? connectedNodeIds() : nodeIds) this.tellSoon(nodeId, 'network');
+      onRefreshed();
     }
+    // One for a node that registers may have overtaken this.
+    this.generation = Math.max(this.generation, generation);
+    this.asOfIndex = Math.max(this.asOfIndex, versionIndex);
   }
 }

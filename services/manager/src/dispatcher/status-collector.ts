@@ -10,6 +10,8 @@ import type { ReplicatedStore } from '../replicated-store.ts';
  * Statuses that arrive within this time share a transaction. Short: a healthy replica waits for it to enter its VIP.
  */
 const COLLECT_MS = 10;
+/** Statuses looked at in one turn of the event loop, the oldest first: some tens of milliseconds. */
+const WRITTEN_AT_ONCE = 3_200;
 
 interface ReportedStatus {
   readonly nodeId: string;
@@ -54,8 +56,13 @@ export class StatusCollector implements Runnable {
 
   private async write(): Promise<void> {
     this.wake.take();
-    const batch = this.reported;
-    this.reported = new Map();
+    const batch = new Map<string, ReportedStatus>();
+    for (const [taskId, reported] of this.reported) {
+      if (batch.size === WRITTEN_AT_ONCE) break;
+      batch.set(taskId, reported);
+      this.reported.delete(taskId);
+    }
+    if (this.reported.size > 0) this.wake.mark(ALL_KEYS);
     const applied = await proposeChanges(
       this.store,
       computeStatusChanges(this.store.view, batch, this.clock.wallTimeMs()),

@@ -1,3 +1,4 @@
+import { atOnce, mustExist } from '@skep/base';
 import type { NodeState } from '@skep/contracts';
 import { emptyPlacement } from '@skep/objects';
 import { aNode, aService, aTask, anId } from '@skep/objects/testing';
@@ -54,7 +55,28 @@ describe('the keeper of orphans', () => {
     ];
     store.apply(1, { preconditions: [], actions: objects, atMs: 1 });
     const keeper = createDecisions(() => '').find(({ name }) => name === 'orphan-keeper');
-    expect(keeper?.allKeys(store).toSorted()).toEqual([NODE, anId('gone'), anId('n3')].toSorted());
+    const keys = atOnce(mustExist(keeper?.survey?.(store), 'the survey'));
+    expect(keys.toSorted()).toEqual([NODE, anId('gone'), anId('n3')].toSorted());
+  });
+});
+
+describe('the orchestrator', () => {
+  const AGENT = anId('agent');
+
+  it.each<{ from: NodeState; to: NodeState; keys: readonly string[] }>([
+    { from: 'ready', to: 'unknown', keys: [AGENT] },
+    { from: 'disconnected', to: 'ready', keys: [AGENT] },
+    { from: 'unknown', to: 'down', keys: [WEB, AGENT] },
+    { from: 'down', to: 'ready', keys: [WEB, AGENT] },
+  ])('looks at the services that it matters to when a node goes from $from to $to', ({ from, to, keys }) => {
+    const node = aNode({ id: NODE, status: { state: from } });
+    const actions: readonly StoreAction[] = [
+      { action: 'create', kind: 'service', object: aService({ id: AGENT, spec: { mode: { kind: 'global' } } }) },
+      { action: 'create', kind: 'task', object: aTask({ serviceId: WEB, nodeId: NODE }) },
+      { action: 'create', kind: 'node', object: node },
+      { action: 'update', kind: 'node', object: { ...node, status: { ...node.status, state: to } } },
+    ];
+    expect(keysFor('orchestrator', ...actions)).toEqual(keys);
   });
 });
 

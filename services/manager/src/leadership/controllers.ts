@@ -62,6 +62,7 @@ function orchestrator(newId: () => string): KeyedDecision {
   const globals = new GlobalServices();
   return {
     name: 'orchestrator',
+    hasIndependentKeys: true,
     keysOf: (event, view) => {
       dependents.note(event);
       globals.note(event);
@@ -84,7 +85,11 @@ function servicesConcerned(event: ChangeEvent, view: StoreView, globals: GlobalS
     case 'task':
       return [event.object.serviceId];
     case 'node':
-      return nodeMattersToTasks(event) ? servicesOfNode(event.object.id, view, globals) : [];
+      if (nodeMattersToTasks(event)) return servicesOfNode(event.object.id, view, globals);
+      // They alone wait for a node to be ready. After an election all nodes leave that state, and come back to it.
+      return event.action === 'updated' && event.object.status.state !== event.previous.status.state
+        ? [...globals.ids]
+        : [];
     case 'cluster':
       return view.list('service').map((service) => service.id);
     case 'network':
@@ -115,7 +120,8 @@ function orphanKeeper(): KeyedDecision {
       if (event.kind === 'task') return isOrderedOnDownNode(event, view) ? [event.object.nodeId] : [];
       return leavesTasksBehind(event) ? [event.object.id] : [];
     },
-    allKeys: findLostOwners,
+    allKeys: () => [],
+    survey: findLostOwners,
     compute: (view, ownerId, nowMs) => computeOrphans(view, nowMs, [ownerId]),
   };
 }
@@ -164,12 +170,12 @@ function stateChanged(event: Extract<ChangeEvent, { kind: 'task' }>): boolean {
   );
 }
 
-/** False for changes that no placement depends on: when it was last heard of, which part it has in consensus. */
+/** False for changes that leave its tasks where they are: whether it has a session, which part it has in consensus. */
 function nodeMattersToTasks(event: Extract<ChangeEvent, { kind: 'node' }>): boolean {
   if (event.action !== 'updated') return true;
   const { object, previous } = event;
   return (
-    object.status.state !== previous.status.state ||
+    (object.status.state === 'down') !== (previous.status.state === 'down') ||
     object.spec !== previous.spec ||
     object.role !== previous.role ||
     !sameForTasks(object.description, previous.description)

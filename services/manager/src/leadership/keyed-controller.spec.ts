@@ -5,6 +5,7 @@ import { aService, anId, eventually, VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
 import { silentLogger } from '../testing/silent-logger.ts';
+import { STRETCH_MS } from './in-turns.ts';
 import { KeyedController, type KeyedDecision, type KeyedPlan } from './keyed-controller.ts';
 
 const logger: Logger = silentLogger();
@@ -65,6 +66,54 @@ describe('a controller', () => {
       await eventually(() => seen(store, anId('after')), { timeoutMs: 5_000, what: 'the new one is seen' });
     });
     expect(store.subscriberCount).toBe(0);
+  });
+
+  it('lets others work during a long survey, and tells the decision afterwards what they did', async () => {
+    const store = new MemoryReplicatedStore();
+    const heard: string[] = [];
+    const decision: KeyedDecision = {
+      name: 'surveyor',
+      *survey(view) {
+        while (view.count('service') === 0) yield;
+        heard.push('surveyed');
+        return ['found'];
+      },
+      keysOf: (event) => {
+        heard.push(event.action);
+        return [];
+      },
+      allKeys: () => [],
+      compute: (_view, key) => {
+        heard.push(key);
+        return { changes: [] };
+      },
+    };
+    await whileRunning(new KeyedController({ store, decision, clock: new SystemClock(), logger }), async () => {
+      store.seed(create('meanwhile'));
+      await eventually(() => heard.includes('found'), { timeoutMs: 5_000, what: 'what was found is decided on' });
+    });
+    expect(heard).toEqual(['surveyed', 'created', 'found']);
+  });
+
+  it.each([
+    { name: 'goes on to independent keys', hasIndependentKeys: true, lookCount: 3 },
+    { name: 'leaves other keys alone', hasIndependentKeys: false, lookCount: 1 },
+  ])('$name while the log has not answered', async ({ hasIndependentKeys, lookCount }) => {
+    const { store, decision } = setUp();
+    store.seed(create('a'), create('b'), create('c'));
+    const answer = Promise.withResolvers<void>();
+    const propose = store.propose.bind(store);
+    store.propose = (...given) => answer.promise.then(() => propose(...given));
+    // Each look takes a whole stretch.
+    const clock = Object.assign(new SystemClock(), { monotonicMs: () => decision.looks.size * STRETCH_MS });
+    Object.assign(decision, { hasIndependentKeys });
+    await whileRunning(new KeyedController({ store, decision, clock, logger }), async () => {
+      await eventually(() => decision.looks.size > 0, { timeoutMs: 5_000, what: 'the first look' });
+      for (let turn = 0; turn < 3; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+      expect(decision.looks.size).toBe(lookCount);
+      answer.resolve();
+      await eventually(() => seen(store, anId('c')), { timeoutMs: 5_000, what: 'the last one is seen' });
+    });
   });
 
   it('decides anew when somebody else was faster', async () => {

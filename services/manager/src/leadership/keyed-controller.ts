@@ -1,7 +1,9 @@
+import type { Steps } from '@skep/base';
 import type { Clock, Logger, Runnable } from '@skep/ports';
-import type { Change, ChangeEvent, StoreView } from '@skep/store';
+import type { Change, ChangeEvent, CommitEvent, StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { ALL_KEYS, DirtyKeys } from './dirty-keys.ts';
+import { inTurns, STRETCH_MS } from './in-turns.ts';
 import { proposeChanges } from './propose-changes.ts';
 
 /** What a decision wants done for one key, and when it wants to look again although nothing may have changed. */
@@ -15,6 +17,8 @@ export interface KeyedPlan {
 /** A level-based decision by key: services for orchestrators, one key for those that look at everything. */
 export interface KeyedDecision {
   readonly name: string;
+  /** Whether one key may be decided on before it is known what became of the changes for another. */
+  readonly hasIndependentKeys?: boolean;
   /** Keys that an event concerns. */
   keysOf(event: ChangeEvent, view: StoreView): readonly string[];
   /**
@@ -23,7 +27,21 @@ export interface KeyedDecision {
   isUrgent?(event: ChangeEvent, view: StoreView): boolean;
   /** Every key there is, for a leader that starts. */
   allKeys(view: StoreView): readonly string[];
+  /**
+   * The look at every task that it needs before its first decision, and more keys that were found by it. In steps: a
+   * leader that does nothing else for so long is replaced, by one that would do the same. The store goes on meanwhile;
+   * `keysOf` is told afterwards of every event since the first step.
+   */
+  survey?(view: StoreView): Steps<readonly string[]>;
   compute(view: StoreView, key: string, nowMs: number): KeyedPlan;
+}
+
+/** What was decided in one turn of the event loop. */
+interface Stretch {
+  readonly keys: readonly string[];
+  readonly changes: readonly Change[];
+  /** It took all of its time. */
+  readonly isFull: boolean;
 }
 
 /** Wait before a look again after a conflict; the events of whoever was faster are on their way. */
@@ -40,14 +58,15 @@ const REST_MS_MAX = 100;
 const LEISURE_MS = 1_000;
 
 /**
- * Raft and the dispatcher share the process. A new leader has to look at every service, and whoever decides on
- * thousands at once is replaced before it has ended.
+ * Independent keys are decided on until so many actions are on their way. When nodes are lost thousands of services
+ * need a few tasks each, and to wait for the log after every stretch would leave the leader's time to what follows from
+ * the first ones. With many more, tasks would be made faster than they are placed.
  */
-const STRETCH_MS = 20;
+const ACTIONS_IN_FLIGHT_MAX = 1_000;
 
 /**
  * Runs one decision on the leader: marks keys by store events, computes, proposes. One key is never computed twice at
- * once, and the store is read anew after each proposal, so a decision never acts on what it remembered.
+ * once, nor again before it is known what became of its changes, so a decision never acts on what it remembered.
  */
 export class KeyedController implements Runnable {
   readonly name: string;
@@ -61,6 +80,8 @@ export class KeyedController implements Runnable {
   private readonly dueAtMs = new Map<string, number>();
   /** What the last look took, without the wait for its proposals. */
   private decidedMs = 0;
+  /** What was committed since the survey began; for some seconds at most, until the decision has heard of it. */
+  private missed: CommitEvent[] | undefined;
 
   constructor(dependencies: { store: ReplicatedStore; decision: KeyedDecision; clock: Clock; logger: Logger }) {
     this.store = dependencies.store;
@@ -72,17 +93,31 @@ export class KeyedController implements Runnable {
 
   async run(signal: AbortSignal): Promise<void> {
     const unsubscribe = this.store.subscribe((commit) => {
-      for (const event of commit.events) this.follow(event);
+      if (this.missed === undefined) for (const event of commit.events) this.follow(event);
+      else this.missed.push(commit);
     });
     const failed = new AbortController();
     const ended = AbortSignal.any([signal, failed.signal]);
     try {
+      await inTurns(this.survey(), { clock: this.clock, signal });
       this.dirty.mark(ALL_KEYS);
       await Promise.all([this.serve(ended), this.gatherAtLeisure(ended)]);
     } finally {
       failed.abort();
       unsubscribe();
     }
+  }
+
+  private *survey(): Steps<void> {
+    if (this.decision.survey === undefined) return;
+    this.missed = [];
+    for (const key of yield* this.decision.survey(this.store.view)) this.dirty.mark(key);
+    // Also those that are added while it goes.
+    for (const { events } of this.missed) {
+      for (const event of events) this.follow(event);
+      yield;
+    }
+    this.missed = undefined;
   }
 
   private follow(event: ChangeEvent): void {
@@ -116,13 +151,25 @@ export class KeyedController implements Runnable {
 
   private async reconcile(signal: AbortSignal): Promise<void> {
     const keys = this.takeKeys().values();
+    const inFlight: Promise<void>[] = [];
+    let actionCount = 0;
     for (let next = keys.next(); next.done !== true && !signal.aborted; next = keys.next()) {
-      await this.decide(next.value, keys, signal);
+      const stretch = this.decide(next.value, keys);
+      if (stretch.isFull) await new Promise((resolve) => setImmediate(resolve));
+      const proposing = this.propose(stretch, signal);
+      // A failure is thrown below, where it is waited for.
+      proposing.catch(() => undefined);
+      inFlight.push(proposing);
+      for (const { actions } of stretch.changes) actionCount += actions.length;
+      if (this.decision.hasIndependentKeys === true && actionCount < ACTIONS_IN_FLIGHT_MAX) continue;
+      await Promise.all(inFlight.splice(0));
+      actionCount = 0;
     }
+    await Promise.all(inFlight);
   }
 
   /** Decides on the first key, and on as many of the others as there is time for in one stretch. */
-  private async decide(first: string, others: Iterator<string, undefined>, signal: AbortSignal): Promise<void> {
+  private decide(first: string, others: Iterator<string, undefined>): Stretch {
     const nowMs = this.clock.wallTimeMs();
     const startedAtMs = this.clock.monotonicMs();
     const endsAtMs = startedAtMs + STRETCH_MS;
@@ -136,7 +183,10 @@ export class KeyedController implements Runnable {
       key = this.clock.monotonicMs() < endsAtMs ? others.next().value : undefined;
     }
     this.decidedMs += this.clock.monotonicMs() - startedAtMs;
-    if (this.clock.monotonicMs() >= endsAtMs) await new Promise((resolve) => setImmediate(resolve));
+    return { keys, changes, isFull: this.clock.monotonicMs() >= endsAtMs };
+  }
+
+  private async propose({ keys, changes }: Stretch, signal: AbortSignal): Promise<void> {
     if (changes.length === 0) return;
     const applied = await proposeChanges(this.store, changes, this.logger);
     if (applied) return;
@@ -147,7 +197,8 @@ export class KeyedController implements Runnable {
   private takeKeys(): ReadonlySet<string> {
     const nowMs = this.clock.monotonicMs();
     const taken = this.dirty.take();
-    const keys = taken.has(ALL_KEYS) ? new Set(this.decision.allKeys(this.store.view)) : new Set(taken);
+    const keys = new Set(taken.has(ALL_KEYS) ? [...this.decision.allKeys(this.store.view), ...taken] : taken);
+    keys.delete(ALL_KEYS);
     for (const [key, dueAtMs] of this.dueAtMs) {
       if (dueAtMs <= nowMs) keys.add(key);
     }

@@ -5,9 +5,15 @@ import { type ReplicatedStore, ReplicationError } from '../replicated-store.ts';
 /** Actions in one transaction: keeps a transaction well below the size limit and its apply short. */
 export const ACTIONS_PER_TRANSACTION_MAX = 200;
 /** Transactions on their way at once from one controller; enough to keep the log busy, few enough to share it. */
-const PROPOSALS_IN_FLIGHT_MAX = 32;
-/** Longer than an election: a controller that can't commit for this long gives up, and leadership with it. */
+const PROPOSALS_IN_FLIGHT_MAX = 16;
+/** Longer than an election; for single changes that somebody waits for. */
 export const PROPOSAL_DEADLINE_MS = 10_000;
+/**
+ * A controller that can't commit for this long gives up, and leadership with it. A lost quorum and a disk that hangs
+ * are noticed much sooner; what is left is a leader that is slow, as while it collects gigabytes, and the next is no
+ * faster.
+ */
+const CONTROLLER_DEADLINE_MS = 60_000;
 
 /**
  * Puts small changes together, to be made in one transaction each. Changes that speak of the same object stay in order
@@ -36,7 +42,10 @@ export function joinChanges(changes: readonly Change[]): Change {
   const actions: StoreAction[] = [];
   for (const change of changes) {
     for (const precondition of change.preconditions) {
-      preconditions.set(`${precondition.kind}/${precondition.id}`, precondition);
+      const { kind, id } = precondition;
+      // Objects of two kinds hardly ever share an id, and a key made of both costs more than all else here.
+      const isAmbiguous = (preconditions.get(id)?.kind ?? kind) !== kind;
+      preconditions.set(isAmbiguous ? `${kind}/${id}` : id, precondition);
     }
     actions.push(...change.actions);
   }
@@ -66,7 +75,7 @@ export async function proposeChanges(
 
 async function proposeBatch(store: ReplicatedStore, batch: readonly Change[], logger: Logger): Promise<boolean> {
   try {
-    const outcome = await store.propose(joinChanges(batch), { deadlineMs: PROPOSAL_DEADLINE_MS });
+    const outcome = await store.propose(joinChanges(batch), { deadlineMs: CONTROLLER_DEADLINE_MS });
     if (outcome.kind === 'applied') return true;
     logger.debug('change-not-applied', { outcome });
     return false;

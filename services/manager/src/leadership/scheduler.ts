@@ -1,3 +1,5 @@
+import { computeAllocations, NetworkUsers, TASKS_PER_ALLOCATION_MAX } from '@skep/allocation';
+import { mustExist, type Steps } from '@skep/base';
 import type { Service } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import {
@@ -8,7 +10,7 @@ import {
   PlacementIndex,
 } from '@skep/scheduling';
 import type { ChangeEvent, StoreView } from '@skep/store';
-import { Allocator, concernsAllocation } from './allocator.ts';
+import { concernsAllocation } from './allocation-concerns.ts';
 import type { KeyedDecision, KeyedPlan } from './keyed-controller.ts';
 
 /** Everything that lacks addresses or ports. */
@@ -22,18 +24,25 @@ const TURN_MS = 20;
 
 /**
  * Gives new tasks their addresses, and waiting ones their nodes; both at once where it can (decision 15). Keeps the
- * scheduler's index between its runs: made from the view at the first, then carried along by every event, so that it must
- * be asked for the keys of each.
+ * indexes of both between its runs: made by the survey, then carried along by every event, so that it must be asked for
+ * the keys of each.
  */
 export class SchedulerDecision implements KeyedDecision {
   readonly name = 'scheduler';
-  private readonly allocator = new Allocator();
-  private index: PlacementIndex | undefined;
+  private surveyed: { readonly users: NetworkUsers; readonly index: PlacementIndex } | undefined;
   private lastTurn = { key: '', atMs: 0 };
 
+  *survey(view: StoreView): Steps<readonly string[]> {
+    // Both of the same version, though the second is made later.
+    const users = NetworkUsers.build(view.list('service'), view.capture('task'));
+    const index = PlacementIndex.build(view.list('node'), view.capture('task'));
+    this.surveyed = { users: yield* users, index: yield* index };
+    return [];
+  }
+
   keysOf(event: ChangeEvent): readonly string[] {
-    this.allocator.follow(event);
-    this.index?.follow(event);
+    this.surveyed?.users.follow(event);
+    this.surveyed?.index.follow(event);
     return [
       ...(concernsAllocation(event) ? [UNALLOCATED] : []),
       ...(concernsWaitingTasks(event) ? [WAITING_TASKS] : []),
@@ -53,10 +62,12 @@ export class SchedulerDecision implements KeyedDecision {
   }
 
   private plan(view: StoreView, key: string, nowMs: number): KeyedPlan {
-    this.index ??= PlacementIndex.fromView(view);
-    if (key === RUNNING_TASKS) return computeRebalance(view, nowMs, this.index);
-    if (key === WAITING_TASKS) return computePlacements(view, nowMs, DEFAULT_PLACEMENT_OPTIONS, this.index);
-    return { changes: placeAllocated(view, nowMs, this.allocator.compute(view, nowMs), this.index) };
+    const { users, index } = mustExist(this.surveyed, "the scheduler's survey");
+    if (key === RUNNING_TASKS) return computeRebalance(view, nowMs, index);
+    if (key === WAITING_TASKS) return computePlacements(view, nowMs, DEFAULT_PLACEMENT_OPTIONS, index);
+    const allocations = computeAllocations(view, nowMs, users);
+    const changes = placeAllocated(view, nowMs, allocations, index);
+    return allocations.length < TASKS_PER_ALLOCATION_MAX ? { changes } : { changes, requeueAtMs: nowMs };
   }
 }
 

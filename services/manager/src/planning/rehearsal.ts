@@ -1,3 +1,4 @@
+import type { Steps } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import { isTerminal, TASK_STATE_RANK } from '@skep/objects';
 import {
@@ -17,9 +18,6 @@ import type { KeyedDecision } from '../leadership/keyed-controller.ts';
  * most updates, shorter than the times that matter to nobody now (a node that stays down for a day).
  */
 const QUIET_MS = 10 * 60_000;
-
-/** Objects copied between two yields: about a millisecond's work. */
-const COPIED_AT_ONCE = 500;
 
 /**
  * The managers' decisions, carried out on a copy of the store with a clock of its own. Workers are taken to do at once
@@ -64,7 +62,10 @@ export class Rehearsal {
    * Steps until the cluster has come to rest, or as many as are allowed: then it returns false. Yields wherever the
    * caller may do something else for a while.
    */
-  *run(stepsMax: number): Generator<void, boolean, void> {
+  *run(stepsMax: number): Steps<boolean> {
+    for (const [at, decision] of this.decisions.entries()) {
+      if (decision.survey !== undefined) for (const key of yield* decision.survey(this.store)) this.dirty[at]?.add(key);
+    }
     for (let steps = 0; steps < stepsMax; steps += 1) {
       if (!(yield* this.step())) return true;
       yield;
@@ -76,7 +77,7 @@ export class Rehearsal {
    * One step: every decision on what concerns it; when they have nothing to do, the workers; when these have nothing to
    * do, the time of the next thing that is due. False when the cluster has come to rest.
    */
-  private *step(): Generator<void, boolean, void> {
+  private *step(): Steps<boolean> {
     let changed = false;
     for (const [at, decision] of this.decisions.entries()) if (yield* this.decide(decision, at)) changed = true;
     if (changed || this.work()) {
@@ -86,7 +87,7 @@ export class Rehearsal {
     return this.dirty.some((keys) => keys.size > 0) || this.passTime();
   }
 
-  private *decide(decision: KeyedDecision, at: number): Generator<void, boolean, void> {
+  private *decide(decision: KeyedDecision, at: number): Steps<boolean> {
     const dirty = this.dirty[at] ?? new Set();
     const due = this.dueAtMs[at] ?? new Map<string, number>();
     for (const [key, atMs] of due) if (atMs <= this.nowMs) dirty.add(key);
@@ -172,10 +173,10 @@ export class Rehearsal {
  * A store with the contents that the view has when this is called, whatever happens between the steps; the objects are
  * shared, since they are never changed.
  */
-export function copyOf(view: StoreView): Generator<void, Store, void> {
+export function copyOf(view: StoreView): Steps<Store> {
   const lists = OBJECT_KINDS.map((kind) => ({ kind, objects: view.list(kind) }));
   function* all(): Generator<StoredObject> {
     for (const { kind, objects } of lists) for (const object of objects) yield { kind, object } as StoredObject;
   }
-  return Store.build(view.versionIndex, all(), COPIED_AT_ONCE);
+  return Store.build(view.versionIndex, all());
 }

@@ -1,11 +1,13 @@
 import { computeIpv6PoolFill, computeNetworkFills, computePoolFill, computeRouteConflicts } from '@skep/allocation';
 import { Counter, Gauge, Histogram, LATENCY_BUCKETS_SECONDS, type Registry } from '@skep/adapter-prometheus';
-import { type AutoscaleOutcome, enums, type NodeState, type TaskState, type VolumeDeed } from '@skep/contracts';
+import { inSteps, raise, type Steps } from '@skep/base';
+import { type AutoscaleOutcome, enums, type VolumeDeed } from '@skep/contracts';
 import { isJob } from '@skep/objects';
 import type { Clock } from '@skep/ports';
-import type { ChangeEvent } from '@skep/store';
+import type { ChangeEvent, StoreView } from '@skep/store';
 import type { AutoscaleObserver } from '../autoscaling/autoscaler.ts';
 import { taskCounts } from '../control-api/service-status.ts';
+import { inTurns } from '../leadership/in-turns.ts';
 import type { RaftObserver } from '../raft-node/options.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { VolumeObserver } from '../volumes/volume-controller.ts';
@@ -142,11 +144,9 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
       return store.view.list('volume').filter(({ problem }) => problem !== '').length;
     });
     this.registerAddresses(store);
-    this.gaugeByState('skep_nodes', 'Nodes by state.', Object.keys(enums.NodeState) as NodeState[], () =>
-      store.view.list('node').map((node) => node.status.state),
-    );
-    this.gaugeByState('skep_tasks', 'Tasks by observed state.', Object.keys(enums.TaskState) as TaskState[], () =>
-      store.view.list('task').map((task) => task.status.state),
+    this.gaugeBy('state', { name: 'skep_nodes', help: 'Nodes by state.' }, () => countStates(store.view, 'node'));
+    this.gaugeBy('state', { name: 'skep_tasks', help: 'Tasks by observed state.' }, () =>
+      countStates(store.view, 'task'),
     );
     this.registerServices(store);
     const unsubscribe = store.subscribe((commit) => {
@@ -208,51 +208,30 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
       'Subnets that networks have or routes of nodes are in the way of.',
       'used',
     );
-    const byNetwork = (name: string, help: string, read: () => ReadonlyMap<string, number>): void => {
-      new Gauge({
-        name,
-        help,
-        labelNames: ['network'],
-        registers: [this.registry],
-        collect() {
-          this.reset();
-          const values = read();
-          for (const { id, spec } of view.list('network')) {
-            this.set({ network: spec.annotations.name }, values.get(id) ?? 0);
-          }
-        },
-      });
-    };
-    byNetwork(
-      'skep_network_addresses_used_ratio',
-      'Share of the addresses of a network that are given, 0 to 1.',
-      () => {
-        const fills = [...computeNetworkFills(view)];
-        return new Map(fills.map(([id, { total, used }]) => [id, total === 0 ? 0 : used / total]));
-      },
-    );
-    byNetwork('skep_network_route_conflicts', 'Routes of nodes that overlap the subnet of a network.', () => {
+    const usedHelp = 'Share of the addresses of a network that are given, 0 to 1.';
+    this.gaugeBy('network', { name: 'skep_network_addresses_used_ratio', help: usedHelp }, function* () {
+      const fills = [...(yield* computeNetworkFills(view))];
+      return byNetworkName(view, new Map(fills.map(([id, { total, used }]) => [id, total === 0 ? 0 : used / total])));
+    });
+    const conflictsHelp = 'Routes of nodes that overlap the subnet of a network.';
+    this.gaugeBy('network', { name: 'skep_network_route_conflicts', help: conflictsHelp }, function* () {
       const counts = new Map<string, number>();
-      for (const { network } of computeRouteConflicts(view)) counts.set(network.id, (counts.get(network.id) ?? 0) + 1);
-      return counts;
+      yield* inSteps(computeRouteConflicts(view), ({ network }) => raise(counts, network.id, 1));
+      return byNetworkName(view, counts);
     });
   }
 
   private registerServices(store: ReplicatedStore): void {
     const byService = (name: string, help: string, count: 'desiredTasks' | 'runningTasks'): void => {
-      new Gauge({
-        name,
-        help,
-        labelNames: ['service'],
-        registers: [this.registry],
-        collect() {
-          this.reset();
-          for (const service of store.view.list('service')) {
-            // Jobs are not meant to keep running, and would look as if they had failed to.
-            if (isJob(service.spec.mode)) continue;
-            this.set({ service: service.spec.annotations.name }, taskCounts(store.view, service)[count]);
-          }
-        },
+      this.gaugeBy('service', { name, help }, function* () {
+        const counts = new Map<string, number>();
+        for (const service of store.view.list('service')) {
+          // Jobs are not meant to keep running, and would look as if they had failed to.
+          if (isJob(service.spec.mode)) continue;
+          counts.set(service.spec.annotations.name, taskCounts(store.view, service)[count]);
+          yield;
+        }
+        return counts;
       });
     };
     byService('skep_service_tasks_desired', 'Tasks that a service should have, by service.', 'desiredTasks');
@@ -287,22 +266,35 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
     });
   }
 
-  private gaugeByState<S extends string>(
-    name: string,
-    help: string,
-    states: readonly S[],
-    read: () => readonly S[],
+  /** One series for each value of a label. Read in turns with other work: a look at every task outlasts an election. */
+  private gaugeBy(
+    label: string,
+    series: { readonly name: string; readonly help: string },
+    read: () => Steps<ReadonlyMap<string, number>>,
   ): void {
+    const { clock } = this;
     new Gauge({
-      name,
-      help,
-      labelNames: ['state'],
+      ...series,
+      labelNames: [label],
       registers: [this.registry],
-      collect() {
-        const counts = new Map<S, number>(states.map((state) => [state, 0]));
-        for (const state of read()) counts.set(state, (counts.get(state) ?? 0) + 1);
-        for (const [state, count] of counts) this.set({ state }, count);
+      async collect() {
+        const values = await inTurns(read(), { clock });
+        this.reset();
+        for (const [key, value] of values ?? []) this.set({ [label]: key }, value);
       },
     });
   }
+}
+
+/** With the states that nobody is in. */
+function* countStates(view: StoreView, kind: 'node' | 'task'): Steps<ReadonlyMap<string, number>> {
+  const states = Object.keys(kind === 'node' ? enums.NodeState : enums.TaskState);
+  const counts = new Map(states.map((state) => [state, 0]));
+  yield* inSteps(view.capture(kind), ({ status }) => raise(counts, status.state, 1));
+  return counts;
+}
+
+/** Of every network; 0 for those without a value. */
+function byNetworkName(view: StoreView, byId: ReadonlyMap<string, number>): ReadonlyMap<string, number> {
+  return new Map(view.list('network').map(({ id, spec }) => [spec.annotations.name, byId.get(id) ?? 0]));
 }

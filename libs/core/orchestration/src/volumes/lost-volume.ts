@@ -20,6 +20,6 @@ export function servicesLosingVolume(view: StoreView, event: Extract<ChangeEvent
   const isNews = event.action !== 'updated' || event.previous.spec.availability !== event.object.spec.availability;
   if (!isLost || !isNews) return new Set();
   const { id } = event.object;
-  const losing = view.list('task').filter((task) => task.volumes?.items.some(({ volumeId }) => volumeId === id));
+  const losing = view.tasksWithVolumes().filter((task) => task.volumes?.items.some(({ volumeId }) => volumeId === id));
   return new Set(losing.map(({ serviceId }) => serviceId));
 }

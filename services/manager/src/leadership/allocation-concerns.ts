@@ -1,23 +1,6 @@
-import { computeAllocations, NetworkUsers } from '@skep/allocation';
 import type { Service } from '@skep/contracts';
 import { deepEqual, isTerminal } from '@skep/objects';
-import type { Change, ChangeEvent, StoreView } from '@skep/store';
-
-/** Gives addresses and ports. Who has them is found out at the first run, then carried along by every event. */
-export class Allocator {
-  private users: NetworkUsers | undefined;
-
-  /** To be called for every event of the store, in order. */
-  follow(event: ChangeEvent): void {
-    this.users?.follow(event);
-  }
-
-  /** See computeAllocations. */
-  compute(view: StoreView, nowMs: number): readonly Change[] {
-    this.users ??= NetworkUsers.fromView(view);
-    return computeAllocations(view, nowMs, this.users);
-  }
-}
+import type { ChangeEvent } from '@skep/store';
 
 /** New objects need something; removed and ended ones free it; a changed spec may do either. */
 export function concernsAllocation(event: ChangeEvent): boolean {

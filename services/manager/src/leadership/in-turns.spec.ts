@@ -52,7 +52,7 @@ describe('a rehearsal', () => {
     let interruptions = 0;
     let step = copying.next();
     for (; step.done !== true; step = copying.next()) interruptions += 1;
-    expect(interruptions).toBe(4);
+    expect(interruptions).toBe(2);
     expect([...new Rehearsal(step.value, 1).run(1)].length).toBeGreaterThanOrEqual(ids.length);
   });
 });
