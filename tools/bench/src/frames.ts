@@ -1,4 +1,4 @@
-import type { Readable, Writable } from 'node:stream';
+import type { Duplex, Readable, Writable } from 'node:stream';
 
 /**
  * Bytes of a message of the contract; or that the session is over, after which its worker registers again; or that the
@@ -21,6 +21,13 @@ export interface Frame {
   readonly message: Message;
 }
 
+/**
+ * Nodes are spread over so many pipes, which the workers' process has behind its three standard ones. One takes a few
+ * hundred kilobytes in a turn of the event loop: orders would wait for it, as they do for no real node's connection.
+ */
+export const PIPE_COUNT = 16;
+export const FIRST_PIPE = 3;
+
 const KINDS = ['ended', 'gone'] as const;
 const BYTES_KIND = KINDS.length;
 const NETWORK_KIND = BYTES_KIND + 1;
@@ -31,8 +38,17 @@ const VERSION_AT = 9;
 const NODE_AT = 4;
 const KIND_AT = 8;
 
+/** One end of all pipes: calls back for each frame that arrives, and returns the way to send. */
+export function exchangeFrames(pipes: readonly Duplex[], take: (frame: Frame) => void): SendFrame {
+  for (const pipe of pipes) readFrames(pipe, take);
+  const writers = pipes.map((pipe) => new FrameWriter(pipe));
+  return (node, message) => writers[node % writers.length]?.write(node, message);
+}
+
+export type SendFrame = (node: number, message: Message) => void;
+
 /** Writes frames of many nodes to one pipe, those of a turn of the event loop together. */
-export class FrameWriter {
+class FrameWriter {
   private readonly pipe: Writable;
   private parts: Buffer[] = [];
   private isWriting = false;
@@ -68,8 +84,7 @@ export class FrameWriter {
   }
 }
 
-/** Calls back for each frame that arrives. */
-export function readFrames(pipe: Readable, take: (frame: Frame) => void): void {
+function readFrames(pipe: Readable, take: (frame: Frame) => void): void {
   let parts: Buffer[] = [];
   let length = 0;
   /** Of the frame that has begun to arrive, as far as that is known. */

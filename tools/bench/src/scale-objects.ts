@@ -1,7 +1,7 @@
 import type { NodeDescription, Service } from '@skep/contracts';
 import { DEFAULT_NODE_DOWN_GRACE_MS } from '@skep/objects';
 import { aCluster, aNetwork, aNode, aService, anId } from '@skep/objects/testing';
-import type { StoreAction } from '@skep/store';
+import { FEATURE_LEVEL_SUPPORTED, type StoreAction } from '@skep/store';
 
 const GIB = 1024 ** 3;
 const POOLS = 8;
@@ -18,9 +18,10 @@ export function seedActions(
   networkCount: number,
   graceMs = DEFAULT_NODE_DOWN_GRACE_MS,
 ): readonly StoreAction[] {
+  const cluster = aCluster({ spec: { nodeDownGraceMs: graceMs }, featureLevel: FEATURE_LEVEL_SUPPORTED });
   return [
     { action: 'create', kind: 'network', object: aNetwork({ subnet: '10.0.0.0/20', gateway: '10.0.0.1' }) },
-    { action: 'create', kind: 'cluster', object: aCluster({ spec: { nodeDownGraceMs: graceMs } }) },
+    { action: 'create', kind: 'cluster', object: cluster },
     ...nodeIds.map((id, at) => {
       const labels = { zone: `z${at % ZONES}`, pool: `p${at % POOLS}` };
       const status = { state: 'unknown', address: addressOf(at) } as const;

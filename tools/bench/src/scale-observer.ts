@@ -15,6 +15,8 @@ export class ScaleObserver {
   private readonly lostNodes = new Set<string>();
   private readonly histogram = monitorEventLoopDelay({ resolution: 5 });
   downNodes = 0;
+  /** How often a node was taken for down, rightly or not. */
+  timesDown = 0;
 
   constructor() {
     this.histogram.enable();
@@ -27,6 +29,7 @@ export class ScaleObserver {
         const [before, after] = [event.previous.status.state, event.object.status.state];
         this.readyNodes += Number(after === 'ready') - Number(before === 'ready');
         this.downNodes += Number(after === 'down') - Number(before === 'down');
+        if (after === 'down' && before !== 'down') this.timesDown += 1;
       }
       if (event.kind !== 'task') continue;
       const before = event.action === 'updated' ? event.previous : undefined;
@@ -38,7 +41,7 @@ export class ScaleObserver {
     }
   }
 
-  /** Tasks on these nodes do not count as running from here on. */
+  /** The tasks on these nodes do not count as running from here on. */
   lose(nodeIds: readonly string[], tasks: readonly Task[]): void {
     const servingBefore = tasks.filter((task) => this.isServing(task)).length;
     for (const nodeId of nodeIds) this.lostNodes.add(nodeId);

@@ -1,10 +1,12 @@
 /** One situation of the scale benchmark, in a process of its own; the result is a line of JSON at the end. */
 import { countBuffersAsHeap, SystemClock, SystemRandom } from '@skep/adapter-system';
 import { createControllers, Dispatcher } from '@skep/manager/leadership';
+import { RaftNode } from '@skep/manager/raft-node';
 import { anId } from '@skep/objects/testing';
 import type { Logger } from '@skep/ports';
-import { CommittingStore } from './committing-store.ts';
+import type { StoreAction } from '@skep/store';
 import { quantile } from './latency.ts';
+import { LONE_MEMBER, loneNode } from './lone-member.ts';
 import { SERVICES_PER_NETWORK, seedActions, serviceOf } from './scale-objects.ts';
 import { ScaleObserver } from './scale-observer.ts';
 import type { ScaleResult, ScaleSituation } from './scale-situation.ts';
@@ -20,8 +22,10 @@ const IDLE_MS = 5_000;
 const LOST_SHARE = 0.1;
 const LOOK_MS = 10;
 const SETTLE_MS = 3_000;
+/** Of the objects that there are to begin with, in one transaction. */
+const SEEDED_AT_ONCE = 200;
 
-const [given = '{}', limit = '600000'] = process.argv.slice(2);
+const [given = '{}', limit = '600000', directory = ''] = process.argv.slice(2);
 const situation = JSON.parse(given) as ScaleSituation;
 /** Since the start of the process. */
 const endsAtMs = Number(limit);
@@ -40,12 +44,23 @@ const silent: Logger = {
 };
 const clock = new SystemClock();
 const random = new SystemRandom();
-const store = new CommittingStore(clock);
+const log = { transactions: 0, conflicts: 0, snapshots: 0 };
+const store = await RaftNode.bootstrap({
+  ...loneNode(directory, LONE_MEMBER),
+  observer: {
+    observeProposal: (_durationMs, outcome) => {
+      log[outcome === 'applied' ? 'transactions' : 'conflicts'] += 1;
+    },
+    observeSnapshot: () => {
+      log.snapshots += 1;
+    },
+  },
+});
 const observer = new ScaleObserver();
 store.subscribe((commit) => observer.note(commit));
-const dependencies = { store, clock, random, usages: { note: () => undefined }, logger: silent };
 // Nothing is measured here, and nothing scaled by it.
-const dispatcher = new Dispatcher({ ...dependencies, usages: { note: () => undefined } });
+const dependencies = { store, clock, random, usages: { note: () => undefined }, logger: silent };
+let dispatcher: Dispatcher;
 const nodeIds = Array.from({ length: situation.nodes }, (_, at) => anId(`n${at}x`));
 /** Filled as the run goes on: what is missing was not reached. */
 const result: Partial<ScaleResult> = {};
@@ -85,6 +100,11 @@ function cpuMs(): number {
   return (user + system) / 1000;
 }
 
+async function write(actions: readonly StoreAction[]): Promise<void> {
+  const { kind } = await store.propose({ preconditions: [], actions }, { deadlineMs: endsAtMs });
+  if (kind !== 'applied') throw new Error(`a change of the benchmark's own was refused: ${kind}`);
+}
+
 async function createServices(first: number, count: number, replicas: number): Promise<void> {
   let next = first;
   await Promise.all(
@@ -92,7 +112,7 @@ async function createServices(first: number, count: number, replicas: number): P
       while (next < first + count) {
         const object = serviceOf(next, replicas, situation.constrained);
         next += 1;
-        await store.propose({ preconditions: [], actions: [{ action: 'create', kind: 'service', object }] });
+        await write([{ action: 'create', kind: 'service', object }]);
       }
     }),
   );
@@ -107,7 +127,7 @@ function beginPhase(): () => { readonly wallMs: number; readonly cpuMs: number }
 
 async function join(): Promise<WorkerLink> {
   const phase = beginPhase();
-  const workers = new WorkerLink(dispatcher, nodeIds);
+  const workers = new WorkerLink(() => dispatcher, nodeIds);
   await until(
     'nodes ready',
     () => observer.readyNodes === situation.nodes,
@@ -158,12 +178,14 @@ async function idle(): Promise<void> {
   await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
   const { wallMs, cpuMs: spentMs } = phase();
   Object.assign(result, { idleShare: spentMs / wallMs, idleDelay: observer.takeDelay() });
-  globalThis.gc?.();
 }
 
 async function lose(workers: WorkerLink, taskCount: number): Promise<void> {
   const lostNodes = nodeIds.slice(0, Math.ceil(nodeIds.length * LOST_SHARE));
-  observer.lose(lostNodes, store.view.list('task'));
+  observer.lose(
+    lostNodes,
+    lostNodes.flatMap((nodeId) => store.view.tasksOnNode(nodeId)),
+  );
   const lost = taskCount - observer.runningCount;
   const phase = beginPhase();
   workers.vanish(lostNodes.keys());
@@ -178,13 +200,43 @@ async function lose(workers: WorkerLink, taskCount: number): Promise<void> {
   progress(`${lost} tasks run elsewhere`);
 }
 
+/** Starts what only a leader does, and returns the way to end it. */
+function lead(): () => Promise<void> {
+  const term = new AbortController();
+  dispatcher = new Dispatcher(dependencies);
+  const running = Promise.all([dispatcher, ...createControllers(dependencies)].map((part) => part.run(term.signal)));
+  return async () => {
+    term.abort();
+    await running;
+  };
+}
+
+/** As a manager that has just been elected: with a full store and nothing else, and all nodes come at once. */
+async function takeOver(): Promise<void> {
+  const downBefore = observer.timesDown;
+  const presentCount = observer.readyNodes;
+  const phase = beginPhase();
+  lead();
+  await until(
+    'nodes back with a new leader',
+    () => dispatcher.sessionCount >= presentCount,
+    () => {
+      const takenForDown = observer.timesDown - downBefore;
+      Object.assign(result, { takeover: phase(), takeoverDelay: observer.takeDelay(), takenForDown });
+    },
+  );
+  progress(`${presentCount} nodes back with a new leader`);
+}
+
 async function run(): Promise<void> {
   const serviceCount = Math.ceil(situation.tasks / REPLICAS);
   const taskCount = serviceCount * REPLICAS;
   const extraNetworks = Math.ceil(SINGLE_SERVICES / SERVICES_PER_NETWORK) + 1;
-  store.seed(seedActions(nodeIds, Math.ceil(serviceCount / SERVICES_PER_NETWORK) + extraNetworks, situation.graceMs));
-  const never = new AbortController().signal;
-  for (const part of [dispatcher, ...createControllers(dependencies)]) void part.run(never);
+  const seeds = seedActions(nodeIds, Math.ceil(serviceCount / SERVICES_PER_NETWORK) + extraNetworks, situation.graceMs);
+  void store.run(new AbortController().signal);
+  await until('a leader', () => store.leadership().isReadyLeader);
+  for (let at = 0; at < seeds.length; at += SEEDED_AT_ONCE) await write(seeds.slice(at, at + SEEDED_AT_ONCE));
+  const resign = lead();
   await new Promise((resolve) => setTimeout(resolve, 100));
   const workers = await join();
   await place(serviceCount, taskCount);
@@ -195,6 +247,9 @@ async function run(): Promise<void> {
   await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
   await idle();
   await lose(workers, wantedCount);
+  await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
+  await resign();
+  await takeOver();
 }
 
 let unfinished = '';
@@ -204,8 +259,8 @@ try {
   if (!(error instanceof OutOfTime)) throw error;
   unfinished = error.message;
 }
+globalThis.gc?.();
 const { rss, heapUsed } = process.memoryUsage();
 const memory = { rssMiB: rss / MIB, rssMaxMiB: process.resourceUsage().maxRSS / 1024, heapMiB: heapUsed / MIB };
-const log = { transactions: store.appliedCount, conflicts: store.refusedCount };
 // The workers end with this process: there may be gigabytes on their way to them.
 process.stdout.write(`${JSON.stringify({ ...result, ...memory, ...log, unfinished })}\n`, () => process.exit());

@@ -48,6 +48,10 @@ export interface ScaleResult {
   readonly downMs: number;
   readonly replace: PhaseCost;
   readonly replaceDelay: LoopDelay;
+  /** From the start of a new leader until all nodes have their sessions again, and how many it gave up meanwhile. */
+  readonly takeover: PhaseCost;
+  readonly takeoverDelay: LoopDelay;
+  readonly takenForDown: number;
 }
 
 /** Known of every run. */
@@ -57,6 +61,7 @@ export interface ScaleTotals {
   readonly heapMiB: number;
   readonly transactions: number;
   readonly conflicts: number;
+  readonly snapshots: number;
   /** What there was no time for, and how far it had come; empty when all was finished. */
   readonly unfinished: string;
 }

@@ -1,6 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempDisposable } from 'node:fs/promises';
 import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { LoopDelay, PhaseCost, ScaleResult, ScaleSituation, ScaleTotals } from './scale-situation.ts';
 
@@ -21,14 +24,14 @@ const SITUATIONS: readonly ScaleSituation[] = [
 ];
 
 /**
- * A whole leader at scale: its store, controllers and dispatcher in one process with simulated workers, above a log
- * that commits at once. Every situation has a process to itself. With `--nodes` and `--tasks` only that one is run.
+ * A whole leader at scale: raft with its sealed and synced log, store, controllers and dispatcher, with simulated
+ * workers beside it. Every situation has a process to itself. With `--nodes` and `--tasks` only that one is run.
  * `--grace` says how many seconds a node may be silent, for a machine that keeps simulated workers waiting; `--minutes`
  * when a run ends, finished or not.
  */
 export async function benchScale(args: readonly string[] = []): Promise<void> {
   const { situations, minutes } = readOptions(args);
-  console.log('\nScale: a leader with simulated workers, above a log that commits at once');
+  console.log('\nScale: a leader with its log on the disk, and simulated workers');
   for (const situation of situations) report(situation, await runApart(situation, minutes));
 }
 
@@ -59,6 +62,7 @@ function toCount(text: string, name: string): number {
 
 async function runApart(situation: ScaleSituation, minutes: number): Promise<Outcome> {
   const program = createRequire(import.meta.url).resolve('./scale-run.ts');
+  await using directory = await mkdtempDisposable(join(tmpdir(), 'skep-scale-'));
   const child = spawn(
     process.execPath,
     [
@@ -67,6 +71,7 @@ async function runApart(situation: ScaleSituation, minutes: number): Promise<Out
       program,
       JSON.stringify(situation),
       String(minutes * 60_000),
+      directory.path,
     ],
     { stdio: ['ignore', 'pipe', 'inherit'] },
   );
@@ -102,8 +107,14 @@ function report({ nodes, tasks, constrained }: ScaleSituation, result: Outcome):
     ['idle', result.idleDelay, `${(idleShare * 100).toFixed(1)} % of a core, event loop ${late(result.idleDelay)}`],
     ['a tenth of the nodes lost', result.downMs, `${lost} tasks; down after ${ms(result.downMs)}`],
     ['all running elsewhere', result.replace, `${cost(result.replace)}, event loop ${late(result.replaceDelay)}`],
+    [
+      'all back with a new leader',
+      result.takeover,
+      `${cost(result.takeover)}, event loop ${late(result.takeoverDelay)}`,
+    ],
+    ['taken for down meanwhile', result.takeover, `${result.takenForDown} nodes`],
     ['memory', true, `${mib(rssMiB)} resident, ${mib(rssMaxMiB)} at most, ${mib(heapMiB)} heap in use`],
-    ['transactions', true, `${result.transactions}, ${result.conflicts} of conflicts`],
+    ['log', true, `${result.transactions} transactions, ${result.conflicts} conflicts, ${result.snapshots} snapshots`],
   ];
   console.log(`\n${nodes} nodes, ${tasks} tasks${constrained ? ', constraint and spread' : ''}`);
   for (const [name, isReached, text] of lines) if (isReached !== undefined) console.log(`  ${name.padEnd(36)}${text}`);

@@ -1,5 +1,6 @@
 import type { SessionRequest, SessionResponse, Task, TaskState, TaskStatus } from '@skep/contracts';
 import { compareTaskStates, isTerminal } from '@skep/objects';
+import { AssignmentTracker } from '@skep/worker/agent';
 import { addressOf, descriptionOf } from './scale-objects.ts';
 
 /** What every worker does is looked after by one timer. */
@@ -14,6 +15,7 @@ interface SimulatedWorker {
   readonly node: number;
   /** Of its tasks, as last reported. */
   readonly states: Map<string, TaskState>;
+  readonly tracker: AssignmentTracker;
   nextHeartbeatAtMs: number;
   heartbeatPeriodMs: number;
 }
@@ -47,6 +49,7 @@ export class SimulatedWorkers {
     this.workers.set(node, {
       node,
       states: new Map(),
+      tracker: new AssignmentTracker(),
       nextHeartbeatAtMs: Number.POSITIVE_INFINITY,
       heartbeatPeriodMs: 0,
     });
@@ -75,12 +78,16 @@ export class SimulatedWorkers {
         this.resendAll(worker);
         return;
       case 'heartbeat-acknowledgement':
+        worker.tracker.confirm(response.asOfIndex);
         planHeartbeat(worker, response.heartbeatPeriodMs);
         return;
       case 'assignment-set':
+        worker.tracker.takeSet(response);
         for (const task of response.tasks) this.obey(worker, task);
         return;
       case 'assignment-change':
+        if (!worker.tracker.takeChange(response))
+          throw new Error(`node ${node} was told a change that does not follow`);
         for (const task of response.updated) this.obey(worker, task);
         for (const taskId of response.removedTaskIds) worker.states.delete(taskId);
         return;
@@ -100,12 +107,15 @@ export class SimulatedWorkers {
     if (this.workers.has(node)) this.say(node, { kind: 'network-acknowledgement', version });
   }
 
+  /** It says which tasks it holds. Of its networks it has seen nothing, and is told them in full each time. */
   private register(node: number): void {
+    const heldAssignments = this.workers.get(node)?.tracker.beginSession();
     this.say(node, {
       kind: 'register',
       description: descriptionOf(node),
       advertiseAddress: addressOf(node),
       takesNetworkChanges: true,
+      ...(heldAssignments === undefined ? {} : { heldAssignments }),
     });
   }
 

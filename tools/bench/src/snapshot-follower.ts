@@ -5,13 +5,13 @@
 import { join } from 'node:path';
 import { createLogStore, RaftNode } from '@skep/manager/raft-node';
 import type { RaftTransportEvents } from '@skep/ports';
-import { loneNode, measure, noTransport } from './snapshot-measure.ts';
-import { LONE_MEMBER, SNAPSHOT_KEY } from './snapshot-member.ts';
+import { DATA_KEY, LONE_MEMBER, loneNode, noTransport } from './lone-member.ts';
+import { measure } from './snapshot-measure.ts';
 
 const RAFT_ID = '00000000000000bb';
 const [leaderDirectory = '', directory = ''] = process.argv.slice(2);
 
-const leaderLog = await createLogStore(join(leaderDirectory, 'raft'), { dataKey: SNAPSHOT_KEY });
+const leaderLog = await createLogStore(join(leaderDirectory, 'raft'), { dataKey: DATA_KEY });
 await leaderLog.recover();
 const snapshot = await leaderLog.openSnapshot();
 if (snapshot === undefined) throw new Error('the leader has no snapshot');

@@ -1,7 +1,7 @@
 /** Measures the snapshots of one size; started by snapshot.ts with a directory that snapshot-state.ts has filled. */
 import { RaftNode, type RaftNodeOptions } from '@skep/manager/raft-node';
-import { loneNode, measure } from './snapshot-measure.ts';
-import { LONE_MEMBER } from './snapshot-member.ts';
+import { LONE_MEMBER, loneNode } from './lone-member.ts';
+import { measure } from './snapshot-measure.ts';
 
 const STILL_MS = 5_000;
 

@@ -1,9 +1,6 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { SystemClock, SystemRandom } from '@skep/adapter-system';
-import type { RaftNode, RaftNodeOptions } from '@skep/manager/raft-node';
+import type { RaftNode } from '@skep/manager/raft-node';
 import { anId, aNode } from '@skep/objects/testing';
-import type { Logger, RaftTransport } from '@skep/ports';
-import { SNAPSHOT_KEY } from './snapshot-member.ts';
 
 /** What one step of it came to. */
 export interface SnapshotFigures {
@@ -24,32 +21,6 @@ export interface SnapshotFigures {
 
 const DEADLINE = { deadlineMs: 60_000 };
 const LOOK_PERIOD_MS = 5;
-
-/** Nothing waits on the way to a member that does not exist. */
-export const noTransport: RaftTransport = {
-  setPeers: () => {},
-  send: () => {},
-  sendSnapshot: async () => {},
-  isConnected: () => false,
-  close: async () => {},
-};
-
-const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}, child: () => logger };
-
-/** A manager that nobody else can be reached from, and that takes snapshots only when it is asked to. */
-export function loneNode(stateDirectory: string, self: RaftNodeOptions['self']): RaftNodeOptions {
-  return {
-    stateDirectory,
-    dataKey: SNAPSHOT_KEY,
-    self,
-    createTransport: () => noTransport,
-    clock: new SystemClock(),
-    random: new SystemRandom(),
-    logger,
-    snapshotEntries: Number.MAX_SAFE_INTEGER,
-    snapshotBytes: Number.MAX_SAFE_INTEGER,
-  };
-}
 
 /** What blocks the loop even on a machine that has nothing else to do: waiting for a processor does not count. */
 class LongestTurn {

@@ -9,7 +9,7 @@ import { writeState } from '@skep/adapter-manager-state';
 import type { Task } from '@skep/contracts';
 import { aCluster, anId, aNode, aService, aTask } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED, Store, type StoredObject } from '@skep/store';
-import { LONE_MEMBER, SNAPSHOT_KEY } from './snapshot-member.ts';
+import { LONE_MEMBER, DATA_KEY } from './lone-member.ts';
 
 const TASKS_PER_SERVICE = 1_000;
 const TASKS_PER_NODE = 200;
@@ -71,7 +71,7 @@ function* objects(): Generator<StoredObject> {
 
 const raftDirectory = join(directory, 'raft');
 await mkdir(raftDirectory, { recursive: true });
-const logStore = new SegmentedLogStore({ directory: join(raftDirectory, 'log'), dataKey: SNAPSHOT_KEY });
+const logStore = new SegmentedLogStore({ directory: join(raftDirectory, 'log'), dataKey: DATA_KEY });
 await logStore.recover();
 const index = 1 + taskCount;
 const store = Store.of(index, objects()).exportSnapshot();
@@ -80,4 +80,4 @@ const staged = await logStore.stageSnapshot(meta, writeState({ members: [LONE_ME
 await logStore.installSnapshot(staged, { term: 1, vote: '', commit: index });
 await logStore.close();
 const file = { raftId: LONE_MEMBER.raftId, origin: 'joined', members: [LONE_MEMBER] };
-await writeSealedJson(new NodeFileSystem(), join(raftDirectory, MEMBER_FILE), KeyRing.of(SNAPSHOT_KEY).current, file);
+await writeSealedJson(new NodeFileSystem(), join(raftDirectory, MEMBER_FILE), KeyRing.of(DATA_KEY).current, file);

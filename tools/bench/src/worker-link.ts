@@ -1,9 +1,13 @@
 import { spawn } from 'node:child_process';
 import { createRequire } from 'node:module';
+import type { Duplex } from 'node:stream';
 import { decode, encode } from '@skep/adapter-grpc';
 import type { SessionRequest, SessionResponse } from '@skep/contracts';
 import type { Dispatcher } from '@skep/manager/leadership';
-import { FrameWriter, type Message, readFrames } from './frames.ts';
+import { exchangeFrames, FIRST_PIPE, type Message, PIPE_COUNT, type SendFrame } from './frames.ts';
+
+/** As a real worker's: one whose registration is not answered for so long hangs up, and comes again. */
+const PATIENCE_MS = 5_000;
 
 /** The leader's end of one worker's session. */
 class Connection {
@@ -36,22 +40,24 @@ class Connection {
 
 /**
  * Simulated workers in a process of their own, so that what is measured here is the leader alone. Messages go as bytes,
- * as for real, but all over one pipe: no HTTP/2 and no TLS.
+ * as for real, but over a few pipes: no HTTP/2 and no TLS.
  */
 export class WorkerLink {
-  private readonly dispatcher: Dispatcher;
+  private readonly dispatcher: () => Dispatcher;
   private readonly nodeIds: readonly string[];
-  private readonly out: FrameWriter;
+  private readonly send: SendFrame;
   private readonly connections = new Map<number, Connection>();
 
-  /** The workers connect at once; each by its place in `nodeIds`. */
-  constructor(dispatcher: Dispatcher, nodeIds: readonly string[]) {
+  /** The workers connect at once; each by its place in `nodeIds`, to the dispatcher of the moment. */
+  constructor(dispatcher: () => Dispatcher, nodeIds: readonly string[]) {
     this.dispatcher = dispatcher;
     this.nodeIds = nodeIds;
     const program = createRequire(import.meta.url).resolve('./scale-workers.ts');
-    const child = spawn(process.execPath, [program, String(nodeIds.length)], { stdio: ['pipe', 'pipe', 'inherit'] });
-    this.out = new FrameWriter(child.stdin);
-    readFrames(child.stdout, ({ node, message }) => {
+    const pipes = Array.from({ length: PIPE_COUNT }, () => 'pipe' as const);
+    const child = spawn(process.execPath, [program, String(nodeIds.length)], {
+      stdio: ['ignore', 'ignore', 'inherit', ...pipes],
+    });
+    this.send = exchangeFrames(child.stdio.slice(FIRST_PIPE) as Duplex[], ({ node, message }) => {
       if (!Buffer.isBuffer(message)) return;
       const request = decode('SessionRequest', message) as SessionRequest;
       // What was on its way when a session ended belongs to none.
@@ -64,7 +70,7 @@ export class WorkerLink {
   vanish(nodes: Iterable<number>): void {
     for (const node of nodes) {
       this.connections.get(node)?.end();
-      this.out.write(node, 'gone');
+      this.send(node, 'gone');
     }
   }
 
@@ -78,19 +84,26 @@ export class WorkerLink {
       signal: connection.ended.signal,
       remoteAddress: '10.0.0.2:1',
     } as const;
+    const patience = setTimeout(() => {
+      connection.end();
+      this.send(node, 'ended');
+    }, PATIENCE_MS);
     const write = async (response: SessionResponse): Promise<void> => {
-      this.out.write(node, frameOf(response));
+      if (connection.ended.signal.aborted) return;
+      if (response.kind === 'registered') clearTimeout(patience);
+      this.send(node, frameOf(response));
       // As a stream that takes what it is given.
       await Promise.resolve();
     };
-    void this.dispatcher
+    void this.dispatcher()
       .serve(connection.requests(), context, { write })
       // Whatever the reason is, it registers again.
       .catch(() => undefined)
       .finally(() => {
+        clearTimeout(patience);
         if (this.connections.get(node) !== connection) return;
         this.connections.delete(node);
-        if (!connection.ended.signal.aborted) this.out.write(node, 'ended');
+        if (!connection.ended.signal.aborted) this.send(node, 'ended');
       });
     return connection;
   }

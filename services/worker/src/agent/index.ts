@@ -7,3 +7,4 @@ export { TaskExecutor } from '../task-manager/task-executor.ts';
 export { TaskRunner } from '../task-manager/task-runner.ts';
 export { WakeSignal } from '../wake-signal.ts';
 export { createNodeAgent, type NodeAgent, type NodeAgentParts } from './node-agent.ts';
+export { AssignmentTracker } from '../session/assignment-tracker.ts';
