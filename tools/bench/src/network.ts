@@ -1,4 +1,4 @@
-import { enterContainer, type LabHost, restartAccelerating } from '@skep/testing';
+import { enterContainer, eventually, type LabHost, restartAccelerating } from '@skep/testing';
 import { BenchCluster, enterTask, type RunningTask } from './bench-cluster.ts';
 import { buildBenchImages } from './bench-image.ts';
 import type { BenchOptions } from './bench-options.ts';
@@ -13,9 +13,18 @@ const MODES: readonly WrkMode[] = ['keep-alive', 'connection-per-request', 'bulk
 const CONNECTIONS: Readonly<Record<WrkMode, number>> = { 'keep-alive': 32, 'connection-per-request': 32, bulk: 4 };
 const SPREAD_REPLICAS = [3, 10] as const;
 const SPREAD_CONNECTIONS = 1_000;
-/** A run of wrk that hangs for longer than it was told to take is ended. */
-const WRK_MARGIN_MS = 20_000;
-/** Before each measurement. A machine that is never quiet is measured all the same. */
+/** A run of wrk that hangs is ended. */
+const WRK_TIMEOUT_MS = 20_000;
+/**
+ * A round goes from way to way in slices of this length. A virtual machine's speed changes by a fifth from one second
+ * to the next, which hides a difference of some percent between ways that are measured for seconds at a time.
+ */
+const SLICE_SECONDS = 0.2;
+/** wrk takes whole seconds only, but ends at the next tenth of one when it is interrupted. */
+const FOR_A_SLICE = ['timeout', '--foreground', '--preserve-status', '--signal=INT', String(SLICE_SECONDS - 0.04)];
+/** For the last replica that runs to be reached too. */
+const ENTRY_TIMEOUT_MS = 30_000;
+/** Before each round. A machine that is never quiet is measured all the same. */
 const QUIET_WAIT_MAX_MS = 2_000;
 /** The rounds that were disturbed least. */
 const BEST_ROUNDS = 3;
@@ -97,6 +106,8 @@ async function virtualAddressWays(
     ways: [
       { name: 'direct', url: `http://${address}:8001` },
       { name: 'virtual address', url: `http://${virtualIp}:8002` },
+      // How far this is from 1 says how small a difference the run can tell.
+      { name: 'direct once more', url: `http://${address}:8007` },
       { name: 'haproxy', url: 'http://127.0.0.1:9003', proxy: haproxy },
       { name: 'nginx stream', url: 'http://127.0.0.1:9004', proxy: nginx },
       { name: 'docker-proxy', url: 'http://127.0.0.1:9005', proxy: dockerProxy },
@@ -151,33 +162,55 @@ async function compare(comparison: Comparison, options: BenchOptions): Promise<v
   let quiet = 0;
   for (let round = 0; round < options.rounds; round += 1) {
     for (const mode of MODES) {
-      // Each round begins with another way, and every other one goes backwards.
-      const order = [...ways.slice(round % ways.length), ...ways.slice(0, round % ways.length)];
-      for (const way of round % 2 === 0 ? order : order.reverse()) {
-        if (await waitForQuiet(QUIET_WAIT_MAX_MS)) quiet += 1;
+      if (await waitForQuiet(QUIET_WAIT_MAX_MS)) quiet += 1;
+      for (const [way, slices] of await measureRound(comparison, mode, options.seconds)) {
         const list: Measured[] | undefined = measured.get(way.name)?.[mode];
-        list?.push(await measure(comparison, way, mode, options.seconds));
+        list?.push(sumOf(slices));
       }
     }
   }
   console.log(`\n${comparison.title}`);
-  console.log(`  ${quiet} of ${options.rounds * MODES.length * ways.length} measurements began on a quiet machine`);
+  console.log(`  ${quiet} of ${options.rounds * MODES.length} rounds began on a quiet machine`);
   printRatios(ways, measured, 'speed', ({ perSecond }) => perSecond);
   printRatios(ways, measured, 'work for each second of processor', ({ perProcessorSecond }) => perProcessorSecond);
 }
 
-async function measure(from: Comparison, way: Way, mode: WrkMode, seconds: number): Promise<Measured> {
-  const words = wrkCommand({ url: way.url, mode, seconds, connections: CONNECTIONS[mode] });
-  const timeoutMs = seconds * 1000 + WRK_MARGIN_MS;
+/** What one way did in one slice: requests, or bytes in mode bulk. */
+interface Slice {
+  readonly work: number;
+  readonly seconds: number;
+  readonly processorSeconds: number;
+}
+
+async function measureRound(from: Comparison, mode: WrkMode, seconds: number): Promise<ReadonlyMap<Way, Slice[]>> {
+  const { ways } = from;
+  const slices = new Map(ways.map((way): [Way, Slice[]] => [way, []]));
+  for (let pass = 0; pass < seconds / SLICE_SECONDS; pass += 1) {
+    // Each pass begins with another way, and every other one goes backwards.
+    const order = [...ways.slice(pass % ways.length), ...ways.slice(0, pass % ways.length)];
+    for (const way of pass % 2 === 0 ? order : order.reverse()) slices.get(way)?.push(await measure(from, way, mode));
+  }
+  return slices;
+}
+
+function sumOf(slices: readonly Slice[]): Measured {
+  const total = (part: keyof Slice): number => slices.reduce((sum, slice) => sum + slice[part], 0);
+  return { perSecond: total('work') / total('seconds'), perProcessorSecond: total('work') / total('processorSeconds') };
+}
+
+async function measure(from: Comparison, way: Way, mode: WrkMode): Promise<Slice> {
+  const words = [...FOR_A_SLICE, ...wrkCommand({ url: way.url, mode, seconds: 1, connections: CONNECTIONS[mode] })];
   const others = way.proxy === undefined ? [from.server.pid] : [from.server.pid, way.proxy];
   const beforeMs = processorTimeMs(others);
-  const { stdout, stderr } = await from.host.exec([...(way.enter ?? from.enter), ...timed(words)], { timeoutMs });
+  const { stdout, stderr } = await from.host.exec([...(way.enter ?? from.enter), ...timed(words)], {
+    timeoutMs: WRK_TIMEOUT_MS,
+  });
   const spentMs = processorTimeMs(others) - beforeMs + parseTimedMs(stderr);
   const report = parseWrkReport(stdout);
   if (errorCount(report) > 0) console.log(`  ${way.name}, ${mode}: ${JSON.stringify(report.errors)}`);
   const perSecond = mode === 'bulk' ? report.bytesPerSecond : report.requestsPerSecond;
-  const total = perSecond * (report.requests / report.requestsPerSecond);
-  return { perSecond, perProcessorSecond: (total / spentMs) * 1_000 };
+  const seconds = report.requests === 0 ? SLICE_SECONDS : report.requests / report.requestsPerSecond;
+  return { work: perSecond * seconds, seconds, processorSeconds: spentMs / 1_000 };
 }
 
 function printRatios(
@@ -228,6 +261,11 @@ async function measureSpread(
     ['virtual address', inside, `http://${await cluster.virtualIp(name)}/`],
     ['published port', outside, `http://${cluster.lab.workers[0]?.host.address}:${port}/`],
   ] as const) {
+    const reached = new Set<string>();
+    await eventually(async () => reached.add((await probe.get(url)).body).size === replicas, {
+      timeoutMs: ENTRY_TIMEOUT_MS,
+      what: `every replica answers by the ${way}`,
+    });
     const counts = new Map<string, number>();
     for (const outcome of await probe.getMany(url, SPREAD_CONNECTIONS)) {
       if ('error' in outcome) throw new Error(`a request failed: ${outcome.error}`);
