@@ -224,8 +224,7 @@ export class Store implements StoreView {
         left = stepObjects;
       }
     }
-    // One by one: as the arguments of a call they could be too many.
-    for (const event of changed) removed.push(event);
+    yield* inSteps(changed, (event) => removed.push(event));
     return { fromIndex: index, events: removed };
   }
 
