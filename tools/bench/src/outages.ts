@@ -117,7 +117,8 @@ async function withOutages(work: (outages: Outages) => Promise<void>): Promise<v
     // One on each node, so that a replica is always where it is wanted.
     const create = ['service', 'create', '--detach', '--mode', 'global', '--restart-delay', '1s'];
     await cluster.mustSwarmctl([...create, '--name', 'web', '--publish', `${PORT}:80`, image.reference]);
-    await cluster.mustSwarmctl([...create, '--name', 'asker', image.reference]);
+    // It outlasts a cut: else the time until the network works again would be that of the engine making another.
+    await cluster.mustSwarmctl([...create, '--name', 'asker', '--on-node-down', 'never', image.reference]);
     const outages = new Outages(cluster);
     await outages.settle();
     await work(outages);
