@@ -119,7 +119,7 @@ async function withOutages(work: (outages: Outages) => Promise<void>): Promise<v
     await cluster.mustSwarmctl([...create, '--name', 'web', '--publish', `${PORT}:80`, image.reference]);
     // It outlasts a cut: else the time until the network works again would be that of the engine making another.
     await cluster.mustSwarmctl([...create, '--name', 'asker', '--on-node-down', 'never', image.reference]);
-    const outages = new Outages(cluster);
+    const outages = new Outages(cluster, image.reference);
     await outages.settle();
     await work(outages);
   } finally {
@@ -129,9 +129,11 @@ async function withOutages(work: (outages: Outages) => Promise<void>): Promise<v
 
 class Outages {
   readonly cluster: LabCluster;
+  private readonly image: string;
 
-  constructor(cluster: LabCluster) {
+  constructor(cluster: LabCluster, image: string) {
     this.cluster = cluster;
+    this.image = image;
   }
 
   /** Ids of a service's running containers on a worker. */
@@ -182,7 +184,7 @@ class Outages {
     );
   }
 
-  /** Cuts a node off for so long. */
+  /** Cuts a node off for so long. A service is made meanwhile, so that what the node knew before is not enough. */
   async cutOff(seconds: number): Promise<void> {
     const { lab } = this.cluster;
     const cut = this.mustWorker(0);
@@ -190,10 +192,15 @@ class Outages {
     const loads = await this.startLoads(elsewhere);
     const atMs = performance.now();
     await lab.partition(cut.host);
-    await delay(seconds * 1_000);
+    const missed = `missed-${seconds}`;
+    const options = ['--name', missed, '--constraint', `node.hostname!=${cut.name}`];
+    await Promise.all([
+      delay(seconds * 1_000),
+      this.cluster.mustSwarmctl(['service', 'create', '--detach', ...options, this.image]),
+    ]);
     const summaries = await Promise.all(loads.map(({ load }) => load.stop()));
     await lab.heal(cut.host);
-    const tookMs = await this.timeUntilBack(cut);
+    const tookMs = await this.timeUntilBack(cut, missed);
     for (const [index, summary] of summaries.entries()) {
       const { failureCount, requests, longestGapMs } = summary;
       console.log(
@@ -209,12 +216,14 @@ class Outages {
   }
 
   /** From now until names, virtual address and published port work on a node and go on to. */
-  private async timeUntilBack(node: ClusterNode): Promise<number> {
+  private async timeUntilBack(node: ClusterNode, missed: string): Promise<number> {
     const fromMs = performance.now();
     let sinceMs = fromMs;
     let good = 0;
     while (good < GOOD_LOOKS && performance.now() - fromMs < SETTLE_TIMEOUT_MS) {
       try {
+        const inside = await this.asker(node);
+        await inside.get(`http://${await this.virtualIp(inside, missed)}/`, { timeoutMs: 1_000 });
         await this.lookAt(node);
         if (good === 0) sinceMs = performance.now();
         good += 1;
@@ -266,8 +275,8 @@ class Outages {
     return await node.host.containerProbe(container);
   }
 
-  private async virtualIp(inside: Probe): Promise<string> {
-    const { addresses } = await inside.lookUp('web', NAME_SERVER, { timeoutMs: 1_000 });
+  private async virtualIp(inside: Probe, service = 'web'): Promise<string> {
+    const { addresses } = await inside.lookUp(service, NAME_SERVER, { timeoutMs: 1_000 });
     const [first] = addresses;
     if (first === undefined) throw new Error('the name has no address');
     return first;

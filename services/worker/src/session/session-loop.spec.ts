@@ -310,6 +310,12 @@ describe('finding the leader', () => {
     expect([world.streams.length, world.streams[0]?.isCancelled]).toEqual([2, true]);
   });
 
+  it('asks without pauses for as long as it is cut off', async () => {
+    const world = await begin();
+    await world.clock.advance(300_000 + 100);
+    expect(world.streams.length).toBe(1 + 300_000 / 5_000);
+  });
+
   it('gives up on a leader that falls silent', async () => {
     const world = await begin();
     world.stream().say(registered(1_000));

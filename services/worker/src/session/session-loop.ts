@@ -94,9 +94,10 @@ export class SessionLoop implements Runnable {
 
   /** One session with one manager. Returns how long to wait before the next. */
   private async attempt(signal: AbortSignal): Promise<number> {
-    const { managers, logger } = this.parts;
+    const { managers, logger, clock } = this.parts;
     const address = managers.next();
     if (address === undefined) return NO_MANAGERS_WAIT_MS;
+    const startedMs = clock.monotonicMs();
     let end: SessionEnd;
     try {
       end = await this.openSession(address, signal);
@@ -109,7 +110,9 @@ export class SessionLoop implements Runnable {
     logger.warn('session-lost', { manager: address, registered: end.registered, reason: end.reason });
     this.redirects = 0;
     if (end.registered) this.backOff.reset();
-    return this.backOff.nextMs();
+    // To wait for an answer in vain was pause enough: a node that is cut off would be deaf to its return for longer.
+    const waitedMs = end.registered ? 0 : clock.monotonicMs() - startedMs;
+    return Math.max(0, this.backOff.nextMs() - waitedMs);
   }
 
   private afterRedirect(leaderAddress: string): number {
