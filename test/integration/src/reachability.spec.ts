@@ -98,11 +98,9 @@ interface Row {
 
 async function rowsOfMatrix(): Promise<Row[]> {
   const [e1, e2, e3] = nodes.map((node) => pairOf(node.host)) as [Pair, Pair, Pair];
-  const mesh: Pair = ['10.198.0.1', 'fd7c:51a4:c09e:c6::1'];
-  const gateway: Pair = [GATEWAY, GATEWAY_IPV6];
   const loopback: Pair = ['127.0.0.1', '::1'];
   const vipOf = ({ virtualIp, ipv6VirtualIp }: typeof NEAR): Pair => [virtualIp, ipv6VirtualIp];
-  const published = (to: Pair, seenNear: Pair, seenFar: Pair): Pick<Row, 'near' | 'far'> => ({
+  const published = (to: Pair, seenNear: Pair, seenFar = seenNear): Pick<Row, 'near' | 'far'> => ({
     near: { to, port: NEAR.port, seen: seenNear },
     far: { to, port: FAR.port, seen: seenFar },
   });
@@ -120,24 +118,24 @@ async function rowsOfMatrix(): Promise<Row[]> {
     Pair,
   ];
   return [
-    { title: 'outside, on link', from: on(lab.host('ec')), ...published(e1, client, client) },
+    { title: 'outside, on link', from: on(lab.host('ec')), ...published(e1, client) },
     {
       title: 'outside, routed',
       from: async () => ['nsenter', '-t', String(router.pid), '-n'],
-      ...published(e1, routed, routed),
+      ...published(e1, routed),
     },
-    { title: 'node, own address', from: on(nodes[0].host), ...published(e1, e1, mesh) },
-    { title: 'node, loopback', from: on(nodes[0].host), ...published(loopback, gateway, mesh) },
-    { title: "node of far, e1's address", from: on(nodes[1].host), ...published(e1, e2, mesh) },
-    { title: "third node, e1's address", from: on(nodes[2].host), ...published(e1, e3, mesh) },
+    { title: 'node, own address', from: on(nodes[0].host), ...published(e1, e1) },
+    { title: 'node, loopback', from: on(nodes[0].host), ...published(loopback, e1) },
+    { title: "node of far, e1's address", from: on(nodes[1].host), ...published(e1, e2) },
+    { title: "third node, e1's address", from: on(nodes[2].host), ...published(e1, e3) },
     { title: 'container on e1, virtual address', from: inside(besideNear), ...virtual(besideNearAt, besideNearAt) },
     { title: 'container on e2, virtual address', from: inside(besideFar), ...virtual(besideFarAt, besideFarAt) },
     {
       title: "container on e1, e1's address",
       from: inside(besideNear),
-      ...published(e1, await gatewayPair(besideNear), mesh),
+      ...published(e1, await gatewayPair(besideNear), e1),
     },
-    { title: "container on e2, e1's address", from: inside(besideFar), ...published(e1, e2, mesh) },
+    { title: "container on e2, e1's address", from: inside(besideFar), ...published(e1, e2) },
     {
       title: 'the replica itself, virtual address',
       from: inside(near),
@@ -147,18 +145,18 @@ async function rowsOfMatrix(): Promise<Row[]> {
     {
       title: "the replica itself, its node's address",
       from: inside(near),
-      near: { to: e1, port: NEAR.port, seen: gateway },
+      near: { to: e1, port: NEAR.port, seen: e1 },
     },
     {
       title: "the far replica itself, its node's address",
       from: inside(far),
-      far: { to: e2, port: FAR.port, seen: gateway },
+      far: { to: e2, port: FAR.port, seen: e2 },
     },
   ];
 }
 
 describe('every client', () => {
-  it('reaches every replica by TCP and UDP, IPv4 and IPv6, and is seen as itself where it can be', async () => {
+  it('reaches every replica by TCP and UDP, IPv4 and IPv6, and is seen as itself or as its node', async () => {
     const table: string[][] = [];
     const wanted: string[][] = [];
     await Promise.all(
@@ -232,8 +230,8 @@ describe('a network with IPv6', () => {
     await cluster.publish();
     const calls = (['tcp', 'udp'] as const).map((protocol): Call => ({ protocol, address: '::1', port: 8083 }));
     const [e1, e2] = nodes;
-    expect(await callAll(e1.host.enterCommand, calls)).toEqual(['10.199.0.1', '10.199.0.1']);
-    expect(await callAll(e2.host.enterCommand, calls)).toEqual(['10.198.0.2', '10.198.0.2']);
+    expect(await callAll(e1.host.enterCommand, calls)).toEqual([e1.host.address, e1.host.address]);
+    expect(await callAll(e2.host.enterCommand, calls)).toEqual([e2.host.address, e2.host.address]);
     cluster.ports = ports;
     await cluster.publish();
     expect(await callAll(e1.host.enterCommand, calls.slice(0, 1))).toEqual(['ECONNREFUSED']);
@@ -255,16 +253,18 @@ describe('a network with IPv6', () => {
     await nodes[0].ask({ do: 'resynchronise' });
   });
 
-  it('tells replicas behind the PROXY protocol who their clients are, by way of either node', async () => {
+  it('tells replicas behind the PROXY protocol who their clients are, by way of any node', async () => {
     const { ports } = cluster;
     const relayed = { publishedPort: FAR.port, targetPort: 7001, serviceId: 'far', proxyProtocol: 'v1' } as const;
     cluster.ports = [{ protocol: 'tcp', ...relayed }];
     await cluster.publish();
-    const { enterCommand, ipv6Address } = lab.host('ec');
-    const calls = nodes.map(({ host }): Call => ({ protocol: 'tcp', address: host.ipv6Address, port: FAR.port }));
-    const headers = await callAll(enterCommand, calls);
-    const withoutPorts = headers.map((header) => header.replace(/ \d+ \d+\r\n$/, ''));
-    expect(withoutPorts).toEqual(nodes.map(() => `PROXY TCP6 ${ipv6Address} ${GATEWAY_IPV6}`));
+    for (const client of [lab.host('ec'), ...lab.hosts]) {
+      const calls = lab.hosts.flatMap(pairOf).map((address): Call => ({ protocol: 'tcp', address, port: FAR.port }));
+      const headers = await callAll(client.enterCommand, calls);
+      const byIpv4 = `PROXY TCP4 ${client.address} ${far.node.host.address}`;
+      const wanted = nodes.flatMap(() => [byIpv4, `PROXY TCP6 ${client.ipv6Address} ${GATEWAY_IPV6}`]);
+      expect(headers.map((header) => header.replace(/ \d+ \d+\r\n$/, ''))).toEqual(wanted);
+    }
     cluster.ports = ports;
     await cluster.publish();
   });
@@ -336,7 +336,7 @@ describe('a network with IPv6', () => {
     await eventually(
       async () => {
         expect(await callAll(lab.host('ec').enterCommand, ports)).toEqual([lab.host('ec').ipv6Address]);
-        expect(await callAll(e1.host.enterCommand, loopback)).toEqual(['fd7c:51a4:c09e:c6::1']);
+        expect(await callAll(e1.host.enterCommand, loopback)).toEqual([e1.host.ipv6Address]);
         expect((await e1.host.exec(['nft', 'list', 'tables'])).stdout).toContain('table ip6 skep_gateway');
       },
       { timeoutMs: 10_000, what: 'all working again' },

@@ -16,7 +16,7 @@ export interface Node {
   readonly manager?: ManagerStatus;
   /**
    * Small number, unique among present nodes, from which each node's mesh address, mark and routing table are made.
-   * 1 to 65534; 0 until the allocator has given one.
+   * 1 to 65533; 0 until the allocator has given one.
    */
   readonly meshIndex: number;
   /** Containers on it that are not tasks, in attachable networks, as the node last reported them. */

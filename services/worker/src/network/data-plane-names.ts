@@ -21,6 +21,8 @@ export type KeySlot = (typeof KEY_SLOTS)[number];
 export const MESH_DEVICE = 'skep-ing0';
 export const MESH_VNI = 4096;
 export const MESH_PREFIX_LENGTH = 16;
+/** The last place in the mesh, which no node is given: its address means "the node that receives this". */
+export const STAND_IN_MESH_INDEX = 65_534;
 
 /**
  * What nodes have by IPv6 among themselves: a unique local prefix (RFC 4193), drawn once and the same everywhere since
@@ -187,8 +189,8 @@ export function hex(value: number): string {
 }
 
 function assertMeshIndex(meshIndex: number): void {
-  const isOk = Number.isInteger(meshIndex) && meshIndex >= 1 && meshIndex <= 65_534;
-  assert(isOk, `a mesh index must be from 1 to 65534, not ${meshIndex}`);
+  const isOk = Number.isInteger(meshIndex) && meshIndex >= 1 && meshIndex <= STAND_IN_MESH_INDEX;
+  assert(isOk, `a mesh index must be from 1 to ${STAND_IN_MESH_INDEX}, not ${meshIndex}`);
 }
 
 function macOfAddress(prefix: number, address: string): string {

@@ -272,12 +272,7 @@ export class FilterPlane {
     });
     // Without a place in the mesh the node takes no published ports: it could neither pass them on nor get any.
     if (state.meshIndex === 0) return [guard];
-    const place = {
-      meshIndex: state.meshIndex,
-      peerIndexes: peers.map((peer) => peer.meshIndex),
-      seesBridgedFrames: await this.host.filtersBridges(),
-      meshMtuBytes: meshMtuOf(state, facts),
-    };
+    const place = { seesBridgedFrames: await this.host.filtersBridges(), meshMtuBytes: meshMtuOf(state, facts) };
     const addresses = this.localAddresses(gatewayAddressOf);
     const ipv6Addresses = this.localAddresses(gatewayIpv6AddressOf);
     await this.relays.ip.reconcile(relayedPorts(state.ports, addresses));
@@ -286,7 +281,8 @@ export class FilterPlane {
     const mesh = renderMeshTable({
       ...place,
       ...plan,
-      nodeAddresses: [facts.nodeAddress, ...peers.map((peer) => peer.address)],
+      nodeAddress: facts.nodeAddress,
+      peers,
       gatewaySubnets: gateways.map((gateway) => gateway.subnet),
     });
     if (!wantsIpv6Mesh(state)) {
@@ -298,9 +294,12 @@ export class FilterPlane {
     const ipv6Plan = await this.planPorts(pass, state.ports, ipv6, signal);
     this.openPorts = { ipv4: plan.ports, ipv6: ipv6Plan.ports };
     await this.noteObstacles(mergeObstacles(plan.obstacles, ipv6Plan.obstacles));
-    const nodeAddresses = peers.flatMap((peer) => peer.ipv6Address ?? []);
-    const gatewaySubnets = [DUAL_GATEWAY_IPV6_SUBNET];
-    const ipv6Mesh = renderMeshTable({ ...place, ...ipv6Plan, nodeAddresses, gatewaySubnets }, IPV6);
+    const sources = {
+      nodeAddress: facts.nodeIpv6Address,
+      peers: peers.map(({ meshIndex, ipv6Address }) => ({ meshIndex, address: ipv6Address })),
+      gatewaySubnets: [DUAL_GATEWAY_IPV6_SUBNET],
+    };
+    const ipv6Mesh = renderMeshTable({ ...place, ...ipv6Plan, ...sources }, IPV6);
     const overlays = state.networks.filter((network) => network.ipv6 !== undefined);
     const gateway = renderIpv6GatewayTable(overlays.map((network) => bridgeName(network.networkId)));
     return [guard, mesh, ipv6Mesh, gateway];

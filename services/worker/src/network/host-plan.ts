@@ -33,6 +33,8 @@ const IPV6_MTU_MIN_BYTES = 1_280;
 export interface HostFacts {
   /** Underlay IPv4 address that the node advertises. */
   readonly nodeAddress: string;
+  /** IPv6 address of the same device, as peers are told it; undefined when there is none. */
+  readonly nodeIpv6Address?: string | undefined;
   readonly underlayMtuBytes: number;
   /** CIDR of the gateway bridge. */
   readonly gatewaySubnet: string;

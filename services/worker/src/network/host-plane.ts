@@ -1,6 +1,8 @@
+import { networkInterfaces } from 'node:os';
 import type { IprouteHost, ObservedLink } from '@skep/adapter-iproute';
 import type { NetworkState } from '@skep/contracts';
 import { type ContainerEngine, EngineError, type EngineNetwork, type Logger, type PacketFilter } from '@skep/ports';
+import { ipv6AddressBeside } from '../identity/advertise-address.ts';
 import {
   BRIDGE_PREFIX,
   bridgeName,
@@ -45,6 +47,7 @@ export class HostPlane {
   private readonly conflicts = new Map<string, string>();
   /** Of the device that carries the node's address; known after the first reconciliation. */
   private underlayMtuBytes = 0;
+  private nodeIpv6Address: string | undefined;
   private readonly ports: ContainerPorts;
   private readonly containers: LocalContainers;
   /** Containers that had been taken on when their ports were last seen to; undefined when they must be looked at. */
@@ -96,7 +99,7 @@ export class HostPlane {
   }
 
   get facts(): HostFacts {
-    return { ...this.options, underlayMtuBytes: this.underlayMtuBytes };
+    return { ...this.options, underlayMtuBytes: this.underlayMtuBytes, nodeIpv6Address: this.nodeIpv6Address };
   }
 
   /** Carries out a state: only the difference to the one before where that is who is where. */
@@ -136,6 +139,7 @@ export class HostPlane {
     const addresses = await this.host.addresses(signal);
     const { name: underlay, mtuBytes } = findUnderlay(links, addresses, this.options.nodeAddress);
     this.underlayMtuBytes = mtuBytes;
+    this.nodeIpv6Address = ipv6AddressBeside(this.options.nodeAddress, networkInterfaces());
     const plan = planHost(state, this.facts, destinations);
     this.plan = plan;
     const devices = planLinks(plan.links, { links, addresses });

@@ -1,10 +1,9 @@
 import type { NetworkState, NodeNetwork, PublishedPort } from '@skep/contracts';
-import { MESH_VNI } from './data-plane-names.ts';
+import { MESH_VNI, STAND_IN_MESH_INDEX } from './data-plane-names.ts';
 import { contains, parseIpv4, parseSubnet } from './ipv4.ts';
 import { containsIpv6, isIpv6, parseIpv6, parseIpv6Range } from '@skep/objects';
 
 const VNI_MAX = 2 ** 24 - 1;
-const MESH_INDEX_MAX = 65_534;
 
 /** Ids become parts of device names and of command lines. */
 const ID = /^[a-z0-9]{1,64}$/;
@@ -105,7 +104,7 @@ function isPort(port: number): boolean {
 
 /** 0 stands for a node that has none yet. */
 function isMeshIndex(index: number): boolean {
-  return Number.isInteger(index) && index >= 0 && index <= MESH_INDEX_MAX;
+  return Number.isInteger(index) && index >= 0 && index < STAND_IN_MESH_INDEX;
 }
 
 function isAddress(text: string): boolean {

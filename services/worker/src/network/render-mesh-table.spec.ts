@@ -7,9 +7,11 @@ import { type MeshTableInput, renderGuardTable, renderMeshTable } from './render
 const even = (taskId: string) => ({ taskId, weight: 1 });
 
 const input: MeshTableInput = {
-  meshIndex: 3,
-  nodeAddresses: ['10.1.0.3', '10.1.0.1', '10.1.0.2'],
-  peerIndexes: [1, 300],
+  nodeAddress: '10.1.0.3',
+  peers: [
+    { meshIndex: 1, address: '10.1.0.1' },
+    { meshIndex: 300, address: '10.1.0.2' },
+  ],
   ports: [
     {
       protocol: 'tcp',
@@ -119,9 +121,9 @@ describe('renderMeshTable', () => {
 
   it('hides a container from a replica of its own node only where it must', () => {
     expect(body).toContain('elements = { 10.199.0.2 . 10.199.0.2 }');
-    expect(body).toContain('ct status dnat ip saddr . ip daddr @itself masquerade');
+    expect(body).toContain('ct status dnat ip saddr . ip daddr @itself snat to 10.1.0.3');
     const blind = renderMeshTable({ ...input, seesBridgedFrames: false }).body;
-    expect(blind).toContain('ct status dnat ip saddr 10.199.0.0/20 ip daddr 10.199.0.0/20 masquerade');
+    expect(blind).toContain('ct status dnat ip saddr 10.199.0.0/20 ip daddr 10.199.0.0/20 snat to 10.1.0.3');
   });
 
   it('tells peers apart by the hardware address inside the tunnel', () => {
@@ -150,12 +152,11 @@ describe('renderMeshTable', () => {
   it('is a table without zones or elements on a node that is alone', () => {
     const alone = renderMeshTable({
       ...input,
-      peerIndexes: [],
-      nodeAddresses: ['10.1.0.3'],
+      peers: [],
       ports: [],
       specificListeners: [],
     }).body;
-    expect(alone).toContain('elements = { 10.1.0.3, 10.198.0.3 }');
+    expect(alone).toContain('elements = { 10.198.255.254 : 10.1.0.3 }');
     expect(alone).not.toContain('zone');
     expect(alone.match(/elements/g)).toHaveLength(1);
   });
@@ -172,7 +173,11 @@ describe('renderMeshTable for IPv6', () => {
   };
   const ipv6Input: MeshTableInput = {
     ...input,
-    nodeAddresses: ['2001:db8::1'],
+    nodeAddress: undefined,
+    peers: [
+      { meshIndex: 1, address: '2001:db8::1' },
+      { meshIndex: 300, address: undefined },
+    ],
     ports: [ipv6Port],
     gatewaySubnets: ['fd00::/64'],
     specificListeners: [{ protocol: 'tcp', address: '2001:db8::3', port: 8080 }],
@@ -186,8 +191,9 @@ describe('renderMeshTable for IPv6', () => {
     expect(body).not.toMatch(/ipv4_addr|ip daddr|ip saddr/);
   });
 
-  it('hides clients on nodes alone, by whatever address of theirs they come', () => {
-    expect(body).toContain('elements = { 2001:db8::1, fd7c:51a4:c09e:c6::3, fd7c:51a4:c09e:c6::1,');
+  it('leaves nodes without an IPv6 address the addresses that they have in the mesh and on the bridge', () => {
+    expect(body).toContain('elements = { fd7c:51a4:c09e:c6::1 : 2001:db8::1 }');
+    expect(body).toContain('@itself masquerade');
     expect(body).toContain('ct status dnat oifname "skep-ing0" fib saddr type local masquerade');
   });
 

@@ -1,15 +1,12 @@
 import type { FilterTable } from '@skep/ports';
 import { type AddressFamily, IPV4, IPV6 } from './address-family.ts';
 import {
-  DETOUR_CLIENT_ADDRESS,
   DETOUR_DEVICES,
   DETOUR_PORT_ADDRESS,
   DUAL_GATEWAY_BRIDGE,
   GATEWAY_BRIDGE,
   GUARD_TABLE,
   hex,
-  MARK_BASE,
-  MARK_FAMILY_MASK,
   MESH_DEVICE,
   MESH_TABLE,
   meshMac,
@@ -27,20 +24,12 @@ import {
   renderPortMaps,
 } from './render-mesh-ports.ts';
 import { renderRefusals } from './render-mesh-refusals.ts';
+import { FROM_PEER, type MeshSourcesInput, renderSources } from './render-mesh-sources.ts';
 
 /** Where connections leave towards a replica of this node, and towards one on another node. */
 const TOWARDS_REPLICAS = `{ "${MESH_DEVICE}", "${GATEWAY_BRIDGE}", "${DUAL_GATEWAY_BRIDGE}" }`;
 
-export interface MeshTableInput {
-  readonly meshIndex: number;
-  /** Underlay addresses of this node and of its peers, as far as they are known. */
-  readonly nodeAddresses: readonly string[];
-  readonly peerIndexes: readonly number[];
-  readonly ports: readonly MeshPort[];
-  /** Of the bridges that replicas with published ports are on. */
-  readonly gatewaySubnets: readonly string[];
-  /** Whether the packet filter gets to see what passes between two containers on a bridge (br_netfilter). */
-  readonly seesBridgedFrames: boolean;
+export interface MeshTableInput extends MeshSourcesInput {
   /** MTU of the mesh device. */
   readonly meshMtuBytes: number;
   /** Addresses with ports that belong to somebody on this node: their traffic is left alone. */
@@ -63,10 +52,10 @@ export function renderMeshTable(input: MeshTableInput, family: AddressFamily = I
     ...renderSets(input, family),
     ...input.ports.flatMap((port) => renderPortChains(port, family)),
     ...renderPortMaps(input.ports, family),
-    ...renderPrerouting(input, family),
+    ...renderWayBack(input, family),
     ...renderRefusals(input.ports, family),
     ...renderTranslation(family),
-    ...renderPostrouting(input, family),
+    ...renderSources(input, family),
     ...renderIsolation(family),
     ...renderSegmentSizes(input, family),
   ];
@@ -124,19 +113,14 @@ export function renderGuardTable(input: GuardTableInput): FilterTable {
 
 function renderSets(input: MeshTableInput, family: AddressFamily): string[] {
   const { addressType } = family;
-  const nodes = [...input.nodeAddresses, ...[input.meshIndex, ...input.peerIndexes].map(family.meshAddress)];
   return [
-    '  set nodes {',
-    `    type ${addressType}`,
-    ...elements([...new Set(nodes)]),
-    '  }',
     '  set taken {',
     `    type ${addressType} . inet_proto . inet_service`,
     ...elements(input.specificListeners.map((one) => `${one.address} . ${one.protocol} . ${one.port}`)),
     '  }',
     '  map peer_mark {',
     '    type ether_addr : mark',
-    ...elements(input.peerIndexes.map((index) => `${meshMac(index)} : ${hex(peerMark(index))}`)),
+    ...elements(input.peers.map(({ meshIndex }) => `${meshMac(meshIndex)} : ${hex(peerMark(meshIndex))}`)),
     '  }',
     ...(family === IPV6 ? renderLoopbackPorts(input.ports) : []),
   ];
@@ -148,9 +132,10 @@ function renderLoopbackPorts(ports: readonly MeshPort[]): string[] {
   return ['  set on_loopback {', '    type inet_proto . inet_service', ...elements(open.map(portKey)), '  }'];
 }
 
-function renderPrerouting(input: MeshTableInput, family: AddressFamily): string[] {
-  const zones = input.peerIndexes.map((index) => `${meshMac(index)} : ${peerZone(index)}`);
-  const isReplyOfPeer = `ct direction reply ct mark and ${hex(MARK_FAMILY_MASK)} == ${hex(MARK_BASE)}`;
+/** Notes which peer a connection came from, and marks its replies for the route to that peer. */
+function renderWayBack(input: MeshTableInput, family: AddressFamily): string[] {
+  const zones = input.peers.map(({ meshIndex }) => `${meshMac(meshIndex)} : ${peerZone(meshIndex)}`);
+  const isReplyOfPeer = `ct direction reply ${FROM_PEER}`;
   return [
     '  chain raw_pre {',
     '    type filter hook prerouting priority -300; policy accept;',
@@ -169,6 +154,11 @@ function renderPrerouting(input: MeshTableInput, family: AddressFamily): string[
     '  chain mangle_out {',
     '    type route hook output priority -150; policy accept;',
     `    ${isReplyOfPeer} meta mark set ct mark`,
+    '  }',
+    '  chain mangle_post {',
+    '    type filter hook postrouting priority -150; policy accept;',
+    // The mark outlives the encapsulation: the tunnel's own packets would be routed back into the tunnel.
+    `    meta mark != 0 oifname "${MESH_DEVICE}" meta mark set 0`,
     '  }',
   ];
 }
@@ -200,40 +190,6 @@ function renderTranslation(family: AddressFamily): string[] {
     ...notForPorts,
     `    ${addressed} vmap @pub_own`,
     '    meta l4proto . th dport vmap @pub',
-    '  }',
-  ];
-}
-
-function renderPostrouting(input: MeshTableInput, family: AddressFamily): string[] {
-  const { name, addressType } = family;
-  const replicas = new Set(input.ports.flatMap((port) => port.localBackends.map((backend) => backend.address)));
-  return [
-    '  set itself {',
-    `    type ${addressType} . ${addressType}`,
-    ...elements([...replicas].map((address) => `${address} . ${address}`)),
-    '  }',
-    '  chain nat_post {',
-    '    type nat hook postrouting priority 90; policy accept;',
-    ...(family === IPV6 ? [`    oifname "${DETOUR_DEVICES.out}" snat to ${DETOUR_CLIENT_ADDRESS}`] : []),
-    `    ct status dnat oifname ${TOWARDS_REPLICAS} ${name} saddr ${family.loopbackClients} masquerade`,
-    // A client on a node of the cluster: the far node would take its address for its own or a peer's.
-    `    ct status dnat oifname "${MESH_DEVICE}" ${name} saddr @nodes masquerade`,
-    // Of IPv6 addresses a node usually has several.
-    ...(family === IPV6 ? [`    ct status dnat oifname "${MESH_DEVICE}" fib saddr type local masquerade`] : []),
-    // A replica that is its own client would take its own address for a forgery. Other containers of this node keep
-    // theirs where the bridge shows their replies to the packet filter, which gives these the address that was called.
-    ...(input.seesBridgedFrames
-      ? [`    ct status dnat ${name} saddr . ${name} daddr @itself masquerade`]
-      : input.gatewaySubnets.map((one) => `    ct status dnat ${name} saddr ${one} ${name} daddr ${one} masquerade`)),
-    // Containers' way out, which is the engine's to translate while nobody has emptied its tables.
-    ...(family === IPV4
-      ? input.gatewaySubnets.map((one) => `    ip saddr ${one} oifname != ${GATEWAYS} masquerade`)
-      : []),
-    '  }',
-    '  chain mangle_post {',
-    '    type filter hook postrouting priority -150; policy accept;',
-    // The mark outlives the encapsulation: the tunnel's own packets would be routed back into the tunnel.
-    `    meta mark != 0 oifname "${MESH_DEVICE}" meta mark set 0`,
     '  }',
   ];
 }
