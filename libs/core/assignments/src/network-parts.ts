@@ -98,19 +98,10 @@ export function buildNetwork(
   };
 }
 
-/** The same object while the task stays on its node: those of thousands are compared whenever some of them start. */
-function endpointOf(task: Task, attachment: NetworkAttachment): NetworkEndpoint {
-  const known = made.get(attachment);
-  const isKnown = known?.taskId === task.id && known.nodeId === task.nodeId;
-  if (isKnown && known.names?.serviceId === task.serviceId) return known;
-  const { address, ipv6Address } = attachment;
+function endpointOf(task: Task, { address, ipv6Address }: NetworkAttachment): NetworkEndpoint {
   const ipv6 = present('ipv6Address', ipv6Address);
-  const endpoint = { taskId: task.id, nodeId: task.nodeId, address, ...ipv6, names: namesOfTask(task) };
-  made.set(attachment, endpoint);
-  return endpoint;
+  return { taskId: task.id, nodeId: task.nodeId, address, ...ipv6, names: namesOfTask(task) };
 }
-
-const made = new WeakMap<NetworkAttachment, NetworkEndpoint>();
 
 /** The tasks of these services that are placed in the network, ordered by id. */
 export function placedIn(view: StoreView, networkId: string, serviceIds: Iterable<string>): readonly Task[] {
