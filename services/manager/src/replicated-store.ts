@@ -67,7 +67,10 @@ export interface ReplicatedStore {
   propose(change: Change, options: { readonly deadlineMs: number }): Promise<ApplyOutcome>;
   /** Resolves when `view` holds everything that was committed before the call, on any manager (Raft thesis 6.4). */
   readBarrier(options: { readonly deadlineMs: number }): Promise<void>;
-  /** Calls back synchronously after each applied transaction, in order. Returns the way to end it. */
+  /**
+   * Calls back synchronously after each applied transaction, in order. A manager that does not lead may take on a
+   * snapshot instead: that is one call without events, after which anything may differ. Returns the way to end it.
+   */
   subscribe(listener: (commit: CommitEvent) => void): () => void;
   leadership(): Leadership;
   onLeadershipChange(listener: (leadership: Leadership) => void): () => void;

@@ -1,6 +1,6 @@
 import { AppliedState, Proposals, ReadBarriers } from '@skep/manager/raft-node';
 import { type LogIndex, type Message, RawNode, type Ready } from '@skep/raft';
-import { type CommitEvent, Store, type StoreDifference, type Transaction } from '@skep/store';
+import { type CommitEvent, Store, type Transaction } from '@skep/store';
 import {
   type CoreLog,
   coreOf,
@@ -190,9 +190,8 @@ const SNAPSHOTS: readonly Mutation[] = [
     name: 'keeps its old objects when it installs a snapshot',
     install: () =>
       replaceMethod(Store.prototype, 'become', () => {
-        return function spoiled(this: Store, other: Store): CommitEvent {
+        return function spoiled(this: Store, other: Store): void {
           (this as unknown as StoreIndex).index = other.versionIndex;
-          return { versionIndex: other.versionIndex, events: [] };
         };
       }),
   },
@@ -232,11 +231,10 @@ const APPLYING: readonly Mutation[] = [
     name: 'keeps its own newest changes when it installs a snapshot',
     install: () =>
       replaceMethod(Store.prototype, 'become', (become) => {
-        return function spoiled(this: Store, other: Store, difference?: StoreDifference): CommitEvent {
+        return function spoiled(this: Store, other: Store): void {
           const { history } = this as unknown as Remembering;
-          const commit = become.call(this, other, difference);
+          become.call(this, other);
           (this as unknown as Remembering).history = history;
-          return commit;
         };
       }),
   },

@@ -1,4 +1,5 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { countBuffersAsHeap } from '@skep/adapter-system';
 import type { RaftNode } from '@skep/manager/raft-node';
 import { anId, aNode } from '@skep/objects/testing';
 
@@ -21,6 +22,9 @@ export interface SnapshotFigures {
 
 const DEADLINE = { deadlineMs: 60_000 };
 const LOOK_PERIOD_MS = 5;
+
+// As the manager does.
+countBuffersAsHeap();
 
 /** What blocks the loop even on a machine that has nothing else to do: waiting for a processor does not count. */
 class LongestTurn {

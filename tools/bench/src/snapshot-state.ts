@@ -6,6 +6,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { KeyRing, MEMBER_FILE, NodeFileSystem, SegmentedLogStore, writeSealedJson } from '@skep/adapter-log-store';
 import { writeState } from '@skep/adapter-manager-state';
+import { SystemRandom } from '@skep/adapter-system';
 import type { Task } from '@skep/contracts';
 import { aCluster, anId, aNode, aService, aTask } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED, Store, type StoredObject } from '@skep/store';
@@ -16,6 +17,7 @@ const TASKS_PER_NODE = 200;
 const STARTED_AT_MS = Date.UTC(2026, 0, 1);
 
 const [directory = '', countText = ''] = process.argv.slice(2);
+const random = new SystemRandom();
 const taskCount = Number(countText);
 const serviceCount = Math.ceil(taskCount / TASKS_PER_SERVICE);
 
@@ -32,7 +34,7 @@ function runningTask(number: number): Task {
   const networkId = numbered('w', 0);
   const address = `10.${number >> 16}.${(number >> 8) & 255}.${number & 255}`;
   return aTask({
-    id: numbered('t', number),
+    id: random.objectId(),
     meta: { versionIndex: 1 + (number >> 4), createdAtMs, updatedAtMs: appliedAtMs },
     serviceId: numbered('s', service),
     serviceName: `web-${service}`,

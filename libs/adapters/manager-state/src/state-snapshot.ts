@@ -8,12 +8,17 @@ const FORMAT = 1;
 
 /** Largest size of the pieces it is written in, but for longer lines. Making one takes about a millisecond. */
 const PIECE_BYTES = 256 * 1024;
+/** Objects that nobody has touched for long can take many times as long to fetch: then a piece is made in stretches. */
+const STRETCH_MS = 5;
 /** Of a UTF-16 unit in UTF-8. */
 const CHARACTER_BYTES_MAX = 3;
 const LINE_END = 0x0a;
 
-/** As much is read at once: parsing it and filing the objects takes about a millisecond. */
-const READ_BYTES = 64 * 1024;
+/**
+ * As much is read at once. Parsing it and filing the objects takes under a millisecond; but while the collector marks a
+ * large heap, it takes several more for every few dozen KiB that are allocated.
+ */
+const READ_BYTES = 16 * 1024;
 
 /** The bytes are not a snapshot that this program reads. */
 export class SnapshotFormatError extends Error {
@@ -33,12 +38,17 @@ export interface CapturedState {
 export async function* writeState(state: CapturedState): AsyncGenerator<Uint8Array> {
   const piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
   let usedBytes = piece.write(`${JSON.stringify({ format: FORMAT, members: state.members })}\n`);
+  let sinceMs = Date.now();
   for (const line of state.store.lines()) {
     const bytesMax = (line.length + 1) * CHARACTER_BYTES_MAX;
-    if (usedBytes > 0 && usedBytes + bytesMax > PIECE_BYTES) {
+    const isFull = usedBytes > 0 && usedBytes + bytesMax > PIECE_BYTES;
+    if (isFull) {
       yield piece.subarray(0, usedBytes);
       usedBytes = 0;
-      await new Promise((resolve) => setImmediate(resolve));
+    }
+    if (isFull || Date.now() - sinceMs > STRETCH_MS) {
+      await nextTurn();
+      sinceMs = Date.now();
     }
     if (bytesMax > PIECE_BYTES) {
       yield Buffer.from(`${line}\n`);
@@ -74,12 +84,13 @@ export class StateReader {
   private members: readonly MemberAddress[] | undefined;
   private rest = '';
 
-  /** Reads a piece of any size in slices of about a millisecond, between which the event loop runs. */
+  /** Reads a piece of any size in short slices, before and after which the event loop runs. */
   async take(piece: Uint8Array): Promise<void> {
     for (let at = 0; at < piece.length; at += READ_BYTES) {
+      await nextTurn();
       this.push(piece.subarray(at, at + READ_BYTES));
-      await new Promise((resolve) => setImmediate(resolve));
     }
+    await nextTurn();
   }
 
   push(piece: Uint8Array): void {
@@ -97,6 +108,10 @@ export class StateReader {
     }
     return { members: this.members, store: this.store.finish() };
   }
+}
+
+function nextTurn(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
 }
 
 function parseHeader(line: string): readonly MemberAddress[] {

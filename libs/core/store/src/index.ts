@@ -17,7 +17,7 @@ export { ObjectSizes } from './object-sizes.ts';
 export { PastView } from './past-view.ts';
 export { toTransaction } from './patches.ts';
 export { Snapshot } from './snapshot.ts';
-export { ANY_VERSION, Store, type StoreDifference, type StoreReader } from './store.ts';
+export { ANY_VERSION, Store, type StoreReader } from './store.ts';
 export {
   decodeTransaction,
   encodeTransaction,

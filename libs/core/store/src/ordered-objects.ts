@@ -218,19 +218,3 @@ function flatten<T>(chunks: readonly Chunk<T>[]): readonly T[] {
 function* iterate<T>(chunks: readonly (readonly Slot<T>[])[]): Iterable<T> {
   for (const chunk of chunks) for (const slot of chunk) yield slot.object;
 }
-
-/** Two ordered runs of objects side by side, by id: each id once, with what either has of it. */
-export function* inStep<T extends Identified>(
-  left: Iterable<T>,
-  right: Iterable<T>,
-): Generator<readonly [T | undefined, T | undefined], void, undefined> {
-  const [lefts, rights] = [left[Symbol.iterator](), right[Symbol.iterator]()];
-  let [a, b] = [lefts.next(), rights.next()];
-  while (a.done !== true || b.done !== true) {
-    const order =
-      a.done === true ? 1 : b.done === true ? -1 : a.value.id < b.value.id ? -1 : a.value.id > b.value.id ? 1 : 0;
-    yield [order <= 0 ? a.value : undefined, order >= 0 ? b.value : undefined];
-    if (order <= 0) a = lefts.next();
-    if (order >= 0) b = rights.next();
-  }
-}

@@ -222,7 +222,7 @@ describe('Store as a view', () => {
 });
 
 describe('Store.become', () => {
-  it('takes on a snapshot from elsewhere and tells the difference as one commit', () => {
+  it('takes on a snapshot from elsewhere, with its indexes', () => {
     const start: StoreAction[] = [
       create(named('same')),
       create(named('web', 'old')),
@@ -238,14 +238,9 @@ describe('Store.become', () => {
     );
     ahead.apply(3, transaction([{ action: 'remove', kind: 'service', id: anId('gone') }]));
     const want = linesOf(ahead);
-    const commit = behind.become(Store.restore(want));
+    behind.become(Store.restore(want));
     expect(linesOf(behind)).toEqual(want);
-    expect(commit.versionIndex).toBe(3);
-    expect(commit.events.map((event) => [event.action, event.object.id])).toEqual([
-      ['removed', anId('gone')],
-      ['created', anId('new')],
-      ['updated', anId('old')],
-    ]);
+    expect(behind.versionIndex).toBe(3);
     expect(behind.byName('service', 'web')?.id).toBe(anId('new'));
     expect(behind.byName('service', 'gone')).toBeUndefined();
   });

@@ -7,7 +7,6 @@ import { StoreFormatError } from './format-error.ts';
 import { userOfFile } from './file-users.ts';
 import { OBJECT_KINDS } from './kinds.ts';
 import type { ObjectTable } from './object-table.ts';
-import { inStep } from './ordered-objects.ts';
 import { wantedObject } from './patches.ts';
 import { Snapshot, SnapshotReader } from './snapshot.ts';
 import type {
@@ -31,12 +30,6 @@ export interface StoreReader {
   push(line: string): void;
   /** After the last line. */
   finish(): Store;
-}
-
-/** What another store holds otherwise than this one did at a version: what is gone, then what is new or changed. */
-export interface StoreDifference {
-  readonly fromIndex: number;
-  readonly events: readonly ChangeEvent[];
 }
 
 /** In a conflict: any version would have done, and there was none. */
@@ -204,42 +197,14 @@ export class Store implements StoreView {
   }
 
   /**
-   * What taking on the contents of `other` would change, as if it were one transaction. A walk over everything, in
-   * steps of `stepObjects` objects: in between, this store may go on, and the result is of the version it began at.
+   * Takes on the contents of another store, as when a snapshot from the leader arrives; at no cost, whatever its size.
+   * The views that others hold of this store stay valid. `other` is not to be used again.
    */
-  *differenceTo(other: Store, stepObjects = Number.POSITIVE_INFINITY): Steps<StoreDifference> {
-    const { index } = this;
-    const removed: ChangeEvent[] = [];
-    const changed: ChangeEvent[] = [];
-    const captures = OBJECT_KINDS.map((kind) => [this.tables[kind].capture(), other.tables[kind].capture()] as const);
-    let left = stepObjects;
-    for (const [at, kind] of OBJECT_KINDS.entries()) {
-      const [own, theirs] = mustExist(captures[at], 'capture of a kind');
-      for (const [before, after] of inStep<AnyObject>(own, theirs)) {
-        if (after === undefined) removed.push(eventOf(kind, before, after));
-        else if (!isSameVersion(before, after)) changed.push(eventOf(kind, before, after));
-        left -= 1;
-        if (left > 0) continue;
-        yield;
-        left = stepObjects;
-      }
-    }
-    yield* inSteps(changed, (event) => removed.push(event));
-    return { fromIndex: index, events: removed };
-  }
-
-  /**
-   * Takes on the contents of another store, as when a snapshot from the leader arrives, and says what that changed.
-   * The views that others hold of this store stay valid. `other` is not to be used again. Costs next to nothing with a
-   * `difference` that is of this store's version; else a walk over everything.
-   */
-  become(other: Store, difference?: StoreDifference): CommitEvent {
+  become(other: Store): void {
     assert(other.index >= this.index, `version ${other.index} must not be before ${this.index}`);
-    const { events } = difference?.fromIndex === this.index ? difference : atOnce(this.differenceTo(other));
     this.contents = other.contents;
     this.index = other.index;
     this.history = other.history;
-    return { versionIndex: this.index, events };
   }
 
   /** One object of a snapshot. */
@@ -361,10 +326,6 @@ function removedBytes({ events }: CommitEvent): number {
 function versionWantedBy(action: Transaction['actions'][number]): number {
   if (action.action === 'patch') return action.versionIndex;
   return action.action === 'update' ? action.object.meta.versionIndex || ANY_VERSION : ANY_VERSION;
-}
-
-function isSameVersion(a: AnyObject | undefined, b: AnyObject): boolean {
-  return a?.meta.versionIndex === b.meta.versionIndex;
 }
 
 /** The compiler can't see that kind and objects belong together here; every caller takes both from the same place. */

@@ -8,12 +8,6 @@ interface Version {
   readonly text: string | undefined;
 }
 
-/** What one watcher has been told, put together. */
-interface Watched {
-  readonly objects: Map<string, LogIndex>;
-  readonly waiting: CommitEvent[];
-}
-
 /**
  * Whether all managers hold the same objects at the same index, and whether their watchers were told all of it. The
  * first manager that applies an entry says what it does; every other one, and every snapshot, must say the same.
@@ -24,7 +18,8 @@ export class StoreChecker {
   /** The one history of commits, in order. */
   private readonly commits: { readonly index: LogIndex; readonly text: string }[] = [];
   private readonly versions = new Map<string, Version[]>();
-  private readonly watched = new Map<string, Watched>();
+  /** By manager: what its store has called back with since the last entry or snapshot. */
+  private readonly calls = new Map<string, CommitEvent[]>();
 
   constructor(findings: Findings) {
     this.findings = findings;
@@ -32,16 +27,14 @@ export class StoreChecker {
 
   /** A manager has started and subscribed to its store, as it is. */
   started(manager: string, view: StoreView, index: LogIndex): void {
-    const objects = new Map<string, LogIndex>();
-    for (const [key, version] of objectsOf(view)) objects.set(key, version.index);
-    this.watched.set(manager, { objects, waiting: [] });
+    this.calls.set(manager, []);
     this.checkChanges(manager, view);
     this.checkView(manager, view, index);
   }
 
   /** Its store called back. */
   told(manager: string, commit: CommitEvent): void {
-    this.watched.get(manager)?.waiting.push(commit);
+    this.calls.get(manager)?.push(commit);
   }
 
   /** It has applied an entry; `commit` is what the store did, undefined when it refused. */
@@ -59,18 +52,11 @@ export class StoreChecker {
     this.checkTold(manager, index, commit);
   }
 
-  /** It has taken on a snapshot. Watchers get one commit with all that differs, and none when nothing does. */
+  /** It has taken on a snapshot. Watchers are woken, and go on in the changes that came with it. */
   restored(manager: string, view: StoreView, index: LogIndex): void {
     this.checkView(manager, view, index);
     this.checkChanges(manager, view);
-    const watched = this.watched.get(manager);
-    if (watched === undefined) return;
-    for (const commit of watched.waiting.splice(0)) follow(watched, commit);
-    const missing = objectsOf(view).filter(([key, version]) => watched.objects.get(key) !== version.index);
-    const isSame = missing.length === 0 && watched.objects.size === objectsOf(view).length;
-    this.findings.expect(isSame, 'watch-completeness', () => {
-      return `${manager}'s watchers missed ${missing.map(([key]) => key).join(', ')} in the snapshot of ${index}`;
-    });
+    this.checkTold(manager, index, { versionIndex: view.versionIndex, events: [] });
   }
 
   /** The objects of a manager that has applied up to `index` are those of the one history. */
@@ -126,16 +112,14 @@ export class StoreChecker {
   }
 
   private checkTold(manager: string, index: LogIndex, commit: CommitEvent | undefined): void {
-    const watched = this.watched.get(manager);
-    if (watched === undefined) return;
-    const told = watched.waiting.splice(0);
+    const told = this.calls.get(manager)?.splice(0);
+    if (told === undefined) return;
     const wanted = commit === undefined ? 0 : 1;
     const isRight = told.length === wanted && (commit === undefined || isSameCommit(told[0], commit));
     this.findings.expect(isRight, 'watch-completeness', () => {
       const wants = `wanted ${wanted} with its events`;
       return `${manager}'s watchers were called ${told.length} times for entry ${index}, ${wants}`;
     });
-    for (const one of told) follow(watched, one);
   }
 }
 
@@ -149,14 +133,6 @@ function textOf({ versionIndex, events }: CommitEvent): string {
 
 function isSameCommit(told: CommitEvent | undefined, wanted: CommitEvent): boolean {
   return told?.versionIndex === wanted.versionIndex && told.events.length === wanted.events.length;
-}
-
-function follow(watched: Watched, commit: CommitEvent): void {
-  for (const event of commit.events) {
-    const key = keyOf(event.kind, event.object.id);
-    if (event.action === 'removed') watched.objects.delete(key);
-    else watched.objects.set(key, event.object.meta.versionIndex);
-  }
 }
 
 function objectsOf(view: StoreView): [string, { readonly index: LogIndex; readonly text: string }][] {

@@ -20,7 +20,7 @@ export function rememberManagers(store: ReplicatedStore, stateDirectory: StateDi
     if ((await stateDirectory.loadSettings()) !== undefined) await stateDirectory.updateSettings({ managerAddresses });
   };
   const unsubscribe = store.subscribe(({ events }) => {
-    if (events.some(({ kind }) => kind === 'node')) look();
+    if (events.length === 0 || events.some(({ kind }) => kind === 'node')) look();
   });
   look();
   return unsubscribe;

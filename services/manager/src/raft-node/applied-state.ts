@@ -10,7 +10,7 @@ import {
   type SnapshotMeta,
   type Term,
 } from '@skep/raft';
-import { type CommitEvent, FEATURE_LEVEL_SUPPORTED, mustSupportLevel, Store, type StoreDifference } from '@skep/store';
+import { type CommitEvent, FEATURE_LEVEL_SUPPORTED, mustSupportLevel, Store } from '@skep/store';
 import { MemberList } from './member-list.ts';
 import type { ProposalResult } from './proposals.ts';
 
@@ -79,16 +79,16 @@ export class AppliedState {
     }
   }
 
-  /** Takes on the state of a snapshot; listeners see the difference as one commit. */
-  replace(meta: SnapshotMeta, state: WholeState & { readonly difference?: StoreDifference }): void {
+  /** Takes on the state of a snapshot; listeners are called once, without events. */
+  replace(meta: SnapshotMeta, state: WholeState): void {
     this.appliedIndex = meta.index;
     this.appliedTerm = meta.term;
     this.appliedConfState = meta.confState;
     this.members.replace(state.members);
     this.members.check(meta.confState);
-    const commit = this.store.become(state.store, state.difference);
+    this.store.become(state.store);
     this.mustSupportLevel();
-    if (commit.events.length > 0) this.publish(commit);
+    this.publish({ versionIndex: this.store.versionIndex, events: [] });
   }
 
   /** The state as it is now, cheaply; what is applied later does not show in it. */

@@ -173,7 +173,7 @@ describe('three managers over gRPC', () => {
     again.node.subscribe((commit) => commits.push(commit.events.length));
     await again.node.readBarrier({ deadlineMs: 10_000 });
     expect(again.node.view.count('node')).toBe(2_000);
-    expect(Math.max(...commits)).toBeGreaterThan(1);
+    expect(commits, 'a snapshot is told without events').toContain(0);
     expect(again.node.view.get('node', 'x3-7')).toEqual(first.node.view.get('node', 'x3-7'));
   });
 

@@ -65,8 +65,6 @@ export const CATCH_UP_BYTES_MAX = 256 * 1024 * 1024;
 export const LOG_BYTES_MAX = 768 * 1024 * 1024;
 /** Of a snapshot that arrives. It goes to the disk; what it becomes in memory is some millions of objects. */
 export const RECEIVED_SNAPSHOT_BYTES_MAX = 8 * 1024 * 1024 * 1024;
-/** Objects of a snapshot that are compared with what is there in one go: a few milliseconds. */
-export const DIFFERENCE_STEP_OBJECTS = 1_000;
 /**
  * How long a follower that is sent a snapshot may take nothing more of it, or have all of it and not answer. The whole
  * has no limit, since it grows with the cluster: some MiB are under way at a time, so 1 Mbit/s is enough. A dead

@@ -371,11 +371,11 @@ export class RaftLoop {
   }
 
   private transportEvents(): RaftTransportEvents {
-    const { logStore, state } = this.member;
+    const { logStore } = this.member;
     const mustGoOn = (): void => {
       if (this.isEnding) throw this.errors.stopped();
     };
-    const intake = new SnapshotIntake({ logStore, state, inbox: this.inbox, mustGoOn });
+    const intake = new SnapshotIntake({ logStore, inbox: this.inbox, mustGoOn });
     return {
       onMessages: (_from, messages) => !this.isEnding && this.inbox.pushMessages(messages),
       onSnapshot: (message, _sizeBytes, data) => intake.take(message, data),

@@ -302,7 +302,7 @@ describe('members', () => {
     await again.node.readBarrier(DEADLINE);
     expect(idsOf(again)).toEqual(idsOf(second));
     expect(commits.length).toBeLessThan(400);
-    expect(Math.max(...commits)).toBeGreaterThan(1);
+    expect(commits, 'a snapshot is told without events').toContain(0);
     await cluster.stop(again);
     const onceMore = await cluster.restart(again);
     await onceMore.node.readBarrier(DEADLINE);

@@ -1,11 +1,10 @@
 import { type MemberAddress, StateReader } from '@skep/adapter-manager-state';
 import { type LogStore, LogStoreError, type StagedSnapshot } from '@skep/ports';
 import type { InstallSnapshot } from '@skep/raft';
-import type { Store, StoreDifference } from '@skep/store';
+import type { Store } from '@skep/store';
 import { ReplicationError } from '../replicated-store.ts';
-import type { AppliedState } from './applied-state.ts';
 import type { Inbox } from './inbox.ts';
-import { DIFFERENCE_STEP_OBJECTS, RECEIVED_SNAPSHOT_BYTES_MAX } from './limits.ts';
+import { RECEIVED_SNAPSHOT_BYTES_MAX } from './limits.ts';
 
 /** A snapshot that has wholly arrived: on the disk, and as state for this manager. */
 export interface ReceivedSnapshot {
@@ -13,15 +12,12 @@ export interface ReceivedSnapshot {
   readonly staged: StagedSnapshot;
   readonly members: readonly MemberAddress[];
   readonly store: Store;
-  /** To what this manager held while it arrived. */
-  readonly difference: StoreDifference;
   /** Settled when it is installed, or known not to be wanted. */
   readonly settle: PromiseWithResolvers<void>;
 }
 
 export interface SnapshotIntakeOptions {
   readonly logStore: LogStore;
-  readonly state: AppliedState;
   readonly inbox: Inbox;
   /** Throws when nothing can be installed any more. */
   readonly mustGoOn: () => void;
@@ -40,10 +36,10 @@ export class SnapshotIntake {
   async take(message: InstallSnapshot, data: AsyncIterable<Uint8Array>): Promise<void> {
     if (this.isBusy) throw new ReplicationError('overloaded', 'Another snapshot is being received.');
     this.isBusy = true;
-    const { logStore, state, inbox, mustGoOn } = this.options;
+    const { logStore, inbox, mustGoOn } = this.options;
     let snapshot: ReceivedSnapshot | undefined;
     try {
-      snapshot = await receiveSnapshot(message, data, { logStore, present: state.store });
+      snapshot = await receiveSnapshot(message, data, logStore);
       mustGoOn();
       inbox.pushEvent({ kind: 'snapshot-received', snapshot });
       await snapshot.settle.promise;
@@ -66,7 +62,7 @@ export class SnapshotIntake {
 async function receiveSnapshot(
   message: InstallSnapshot,
   data: AsyncIterable<Uint8Array>,
-  { logStore, present }: { readonly logStore: LogStore; readonly present: Store },
+  logStore: LogStore,
 ): Promise<ReceivedSnapshot> {
   const reader = new StateReader();
   async function* readOnTheWay(): AsyncGenerator<Uint8Array> {
@@ -83,19 +79,9 @@ async function receiveSnapshot(
   const staged = await logStore.stageSnapshot(message.snapshot, readOnTheWay());
   try {
     const { members, store } = reader.finish();
-    const difference = await differenceBetween(present, store);
-    return { message, staged, members, store, difference, settle: Promise.withResolvers<void>() };
+    return { message, staged, members, store, settle: Promise.withResolvers<void>() };
   } catch (error) {
     await staged.discard();
     throw error;
-  }
-}
-
-async function differenceBetween(present: Store, next: Store): Promise<StoreDifference> {
-  const walk = present.differenceTo(next, DIFFERENCE_STEP_OBJECTS);
-  for (;;) {
-    const step = walk.next();
-    if (step.done === true) return step.value;
-    await new Promise((resolve) => setImmediate(resolve));
   }
 }

@@ -45,11 +45,7 @@ export async function recoverMember(options: RaftNodeOptions, member: MemberFile
     const state = new AppliedState(featureLevel);
     refuseUnsupported(entries, hardState.commit, featureLevel);
     state.members.tell(member.members);
-    if (snapshot !== undefined) {
-      // Nobody listens yet, so there is no difference to tell.
-      const difference = { fromIndex: state.store.versionIndex, events: [] };
-      state.replace(snapshot.meta, { ...(await readState(snapshot.read())), difference });
-    }
+    if (snapshot !== undefined) state.replace(snapshot.meta, await readState(snapshot.read()));
     return { raftId, logStore, log, state, hardState };
   } catch (error) {
     await logStore.close().catch(() => {});
