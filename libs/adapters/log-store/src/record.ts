@@ -41,7 +41,7 @@ export function encodeRecord(seal: FileSeal, place: RecordPlace, payload: Uint8A
   assert(payload.length > 0 && payload.length <= RECORD_PAYLOAD_BYTES_MAX, `payload of ${payload.length} bytes`);
   const sealedBytes = payload.length + SEAL_OVERHEAD_BYTES;
   const totalBytes = recordBytes(sealedBytes);
-  const record = space?.subarray(0, totalBytes).fill(0) ?? Buffer.alloc(totalBytes);
+  const record = (space?.subarray(0, totalBytes) ?? Buffer.allocUnsafe(totalBytes)).fill(0);
   record.writeUInt32LE(sealedBytes, 0);
   record.writeUInt32LE(place.number, 4);
   record.writeUInt32LE(place.durableThrough, 8);

@@ -69,9 +69,10 @@ export class FileSeal {
   }
 }
 
+/** From Node's pool: memory of its own for each record costs more than to fill it. */
 function nonceOf(number: number): Buffer {
   assert(Number.isInteger(number) && number >= 0 && number <= NUMBER_MAX, `piece number ${number} is out of range`);
-  const nonce = Buffer.alloc(NONCE_BYTES);
+  const nonce = Buffer.allocUnsafe(NONCE_BYTES).fill(0);
   nonce.writeUInt32LE(number, 0);
   return nonce;
 }

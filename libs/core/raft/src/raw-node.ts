@@ -203,15 +203,16 @@ export class RawNode {
     const { term, vote } = this.lastHardState;
     const mustSync = hardState.term !== term || hardState.vote !== vote || entries.length > 0 || snapshot !== undefined;
     const ready: Ready = {
-      ...(sameSoftState(softState, this.lastSoftState) ? {} : { softState }),
-      ...(sameHardState(hardState, this.lastHardState) ? {} : { hardState }),
-      ...(snapshot === undefined ? {} : { snapshot }),
       mustSync,
       entries,
       committed,
       messages: raft.messages,
       messagesAfterDurable: raft.messagesAfterDurable,
       readStates: raft.readStates,
+      // Last: V8 adds whatever follows a spread by its slow path.
+      ...(sameSoftState(softState, this.lastSoftState) ? undefined : { softState }),
+      ...(sameHardState(hardState, this.lastHardState) ? undefined : { hardState }),
+      ...(snapshot === undefined ? undefined : { snapshot }),
     };
     raft.messages = [];
     raft.messagesAfterDurable = [];

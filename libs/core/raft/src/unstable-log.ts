@@ -27,7 +27,7 @@ export class UnstableLog {
   /** The term at `index` if it is held here. */
   term(index: LogIndex): Term | undefined {
     if (this.snapshot !== undefined && index === this.snapshot.index) return this.snapshot.term;
-    return this.held[index - this.offset]?.term;
+    return index < this.offset ? undefined : this.held[index - this.offset]?.term;
   }
 
   /** A copy, so that what a Ready handed out never changes under the driver. */

@@ -68,6 +68,12 @@ interface Link {
   unreachableSinceMs: number | undefined;
 }
 
+interface Direction {
+  isCut: boolean;
+  cloggedUntilMs: number;
+  lastArrivalMs: number;
+}
+
 interface Endpoint {
   readonly address: string;
   readonly process: SimProcess;
@@ -89,10 +95,8 @@ export class SimNetwork {
   private readonly trace: Trace;
   private readonly hooks: SimNetworkHooks;
   private readonly endpoints = new Map<string, Endpoint>();
-  /** "from>to" of directions that let nothing through. */
-  private readonly cutDirections = new Set<string>();
-  private readonly cloggedUntilMs = new Map<string, number>();
-  private readonly lastArrivalMs = new Map<string, number>();
+  /** By the addresses that they lead from and to. */
+  private readonly directions = new Map<string, Map<string, Direction>>();
   private readonly sendings = new Set<SnapshotSending>();
 
   constructor(scheduler: SimScheduler, random: SeededRandom, trace: Trace, hooks: SimNetworkHooks) {
@@ -130,25 +134,34 @@ export class SimNetwork {
 
   /** Cuts one direction. */
   cut(from: string, to: string): void {
-    this.cutDirections.add(`${from}>${to}`);
+    this.direction(from, to).isCut = true;
   }
 
   heal(from: string, to: string): void {
-    this.cutDirections.delete(`${from}>${to}`);
+    this.direction(from, to).isCut = false;
   }
 
   healAll(): void {
-    this.cutDirections.clear();
-    this.cloggedUntilMs.clear();
+    for (const outward of this.directions.values()) {
+      for (const direction of outward.values()) Object.assign(direction, { isCut: false, cloggedUntilMs: 0 });
+    }
   }
 
   /** Holds back what goes from one to the other; all of it arrives when the time is over. */
   clog(from: string, to: string, durationMs: number): void {
-    this.cloggedUntilMs.set(`${from}>${to}`, this.scheduler.nowMs + durationMs);
+    this.direction(from, to).cloggedUntilMs = this.scheduler.nowMs + durationMs;
   }
 
   isCut(from: string, to: string): boolean {
-    return this.cutDirections.has(`${from}>${to}`);
+    return this.direction(from, to).isCut;
+  }
+
+  private direction(from: string, to: string): Direction {
+    const known = this.directions.get(from)?.get(to);
+    if (known !== undefined) return known;
+    const direction = { isCut: false, cloggedUntilMs: 0, lastArrivalMs: 0 };
+    this.directions.set(from, new Map(this.directions.get(from)).set(to, direction));
+    return direction;
   }
 
   private detach(endpoint: Endpoint): void {
@@ -217,14 +230,13 @@ export class SimNetwork {
   /** In order on each way, unless it is one that overtakes. */
   private arrivalDelayMs(from: string, to: string): number {
     const { nowMs } = this.scheduler;
-    const way = `${from}>${to}`;
+    const direction = this.direction(from, to);
     const { reorderChance } = this.conditions;
     const isOvertaking = reorderChance > 0 && this.random.chance(reorderChance);
-    const dueMs = Math.max(nowMs + this.drawDelay(), this.cloggedUntilMs.get(way) ?? 0);
+    const dueMs = Math.max(nowMs + this.drawDelay(), direction.cloggedUntilMs);
     if (isOvertaking) return dueMs - nowMs;
-    const arrivalMs = Math.max(dueMs, this.lastArrivalMs.get(way) ?? 0);
-    this.lastArrivalMs.set(way, arrivalMs);
-    return arrivalMs - nowMs;
+    direction.lastArrivalMs = Math.max(dueMs, direction.lastArrivalMs);
+    return direction.lastArrivalMs - nowMs;
   }
 
   private drawDelay(): number {

@@ -55,7 +55,7 @@ export class SimScheduler {
   }
 
   schedule(delayMs: number, owner: SimProcess | undefined, run: () => void): SimEvent {
-    assert(delayMs >= 0, `an event must not lie ${-delayMs} ms in the past`);
+    assert(delayMs >= 0, 'an event must not lie in the past');
     const event: SimEvent = { atMs: this.timeMs + delayMs, sequence: this.sequence++, run, owner };
     this.queue.push(event);
     return event;
