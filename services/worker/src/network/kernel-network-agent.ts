@@ -68,6 +68,8 @@ export class KernelNetworkAgent implements NetworkAgent {
   private applied: NetworkState | undefined;
   /** Digest of what devices and forwarding were last made from; undefined when they must be looked at again. */
   private structure: string | undefined;
+  /** The same, but kept when a look fails: what is broken under its hands is drift to the next one. */
+  private madeStructure: string | undefined;
   private areContainersKnown = false;
   private readonly ended = new EndedTasks();
   /** Left by containers that have ended; a pass forgets them. */
@@ -279,7 +281,7 @@ export class KernelNetworkAgent implements NetworkAgent {
     await attempt(letGo.act);
     await attemptSlow(() => this.encryption.reconcile(state, checksDrift, signal));
     await attemptSlow(() => this.passStructure(state, checksDrift, signal));
-    await attemptSlow(() => this.passAttached(state, checksDrift, signal));
+    if (state !== undefined) await attemptSlow(() => this.passAttached(state, checksDrift, signal));
     const remaining = state && this.remainingOf(state);
     await attempt(() => this.passFilters(remaining, checksDrift, signal));
     if (failures.length > 0) throw failures[0];
@@ -312,21 +314,18 @@ export class KernelNetworkAgent implements NetworkAgent {
   ): Promise<void> {
     const { destinations } = this.encryption;
     const structure = structureOf(state, destinations);
-    const isKnown = structure === this.structure;
-    if (!checksDrift && isKnown) return;
+    if (!checksDrift && structure === this.structure) return;
+    const isKnown = structure === this.madeStructure;
+    if (!isKnown) this.madeStructure = undefined;
     this.structure = undefined;
     if (checksDrift) await this.hostPlane.reconcile(state, destinations, isKnown, signal);
     else await this.hostPlane.follow(state, destinations, signal);
     await this.names.listenOn(nameAddressesOf(state, this.options.gatewaySubnet));
     this.structure = structure;
+    this.madeStructure = structure;
   }
 
-  private async passAttached(
-    state: NetworkState | undefined,
-    checksDrift: boolean,
-    signal: AbortSignal,
-  ): Promise<void> {
-    if (state === undefined) return;
+  private async passAttached(state: NetworkState, checksDrift: boolean, signal: AbortSignal): Promise<void> {
     this.staleConnections.push(...(await this.attached.reconcile(state, checksDrift, signal)));
   }
 
