@@ -121,16 +121,13 @@ describe('an engine that misbehaves', () => {
     let requests = 0;
     const { engine } = await engineThat((_request, response) => {
       requests += 1;
+      // More than there are connections for streams.
+      if (requests > 300) stop.abort();
       response.statusCode = 503;
       response.end('{"message":"shutting down"}');
     });
-    const following = (async () => {
-      for await (const event of engine.events('label', stop.signal)) throw new Error(JSON.stringify(event));
-    })();
-    // More than there are connections for streams.
-    await expect.poll(() => requests).toBeGreaterThan(300);
-    stop.abort();
-    await following;
+    for await (const event of engine.events('label', stop.signal)) throw new Error(JSON.stringify(event));
+    expect(requests).toBeGreaterThan(300);
   });
 
   it('reports the error that a pull hides in its progress', async () => {
