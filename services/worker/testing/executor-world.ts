@@ -52,7 +52,7 @@ class FakeNetworkAgent implements NetworkAgent {
   async findHeldHostPort(): ReturnType<NetworkAgent['findHeldHostPort']> {
     return undefined;
   }
-  async settle(container: { readonly name: string }): ReturnType<NetworkAgent['settle']> {
+  async settle(_taskId: string, container: { readonly name: string }): ReturnType<NetworkAgent['settle']> {
     this.journal.push(`settle ${container.name}`);
   }
   resynchronise(): void {

@@ -15,6 +15,8 @@ export type AgentRequest =
   | { readonly do: 'apply'; readonly state: NetworkState }
   | { readonly do: 'start'; readonly task: Task }
   | { readonly do: 'stop'; readonly taskId: string }
+  /** Ends the task's program as a worker does, which has yet to hear that it has ended. */
+  | { readonly do: 'signal'; readonly taskId: string }
   | { readonly do: 'conflicts' }
   | { readonly do: 'findings' }
   | { readonly do: 'resynchronise' }
@@ -25,6 +27,8 @@ export type AgentRequest =
 export type AgentReply =
   | { readonly ok: true; readonly value?: unknown }
   | { readonly ok: false; readonly error: string };
+
+const STOP_GRACE_MS = 5_000;
 
 const clock: Clock = {
   monotonicMs: () => performance.now(),
@@ -107,6 +111,8 @@ async function carryOut(request: AgentRequest): Promise<unknown> {
       }
       return undefined;
     }
+    case 'signal':
+      return signalTask(request.taskId, signal);
     case 'resynchronise':
       return agent.resynchronise();
     case 'drift':
@@ -145,6 +151,13 @@ async function startTask(task: Task, signal: AbortSignal): Promise<unknown> {
   if (inspection === undefined) throw new Error(`the container of task ${task.id} is gone`);
   await agent.taskStarted(task, inspection, signal);
   return inspection;
+}
+
+async function signalTask(taskId: string, signal: AbortSignal): Promise<void> {
+  for (const container of await engine.listContainers({ name: TASK_LABEL, value: taskId }, signal)) {
+    await agent.settle(taskId, container, signal);
+    await engine.stopContainer(container.id, STOP_GRACE_MS, signal);
+  }
 }
 
 async function replyTo(line: string): Promise<AgentReply> {

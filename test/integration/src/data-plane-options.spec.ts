@@ -102,6 +102,18 @@ describe('connections', () => {
     await cluster.publish();
   });
 
+  it('go to others when a replica is stopped before its node has heard that it leaves', async () => {
+    const [o1] = nodes;
+    const late = cluster.place('blue_web', 4, o1, '10.0.9.14');
+    await cluster.start(late);
+    const outside = await lab.host('oc').probe().startLoad(`http://${o1.host.address}:8080/`);
+    const inside = await (await probeOf(client)).startLoad(`http://${VIP}/`);
+    await o1.ask({ do: 'signal', taskId: late.task.id });
+    const failures = [...(await outside.stop()).failures, ...(await inside.stop()).failures];
+    await cluster.stop(late);
+    expect(failures).toEqual([]);
+  });
+
   it('are refused at once without a replica, by TCP and UDP, while those that one has begun go on', async () => {
     cluster.ports = [PORT, { ...PORT, protocol: 'udp' }];
     await cluster.publish();

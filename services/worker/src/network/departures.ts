@@ -20,8 +20,8 @@ export function withoutDeparted(carried: NetworkState, next: NetworkState): Netw
 }
 
 /**
- * Tasks whose containers have ended on this node. Their neighbours here need not wait for the managers to say so, who
- * may be busy, or out of reach.
+ * Tasks whose containers have ended on this node, or are being stopped. Their neighbours here need not wait for the
+ * managers to say so, who may be busy, or out of reach.
  */
 export class EndedTasks {
   private readonly taskIds = new Set<string>();

@@ -216,8 +216,12 @@ export class KernelNetworkAgent implements NetworkAgent {
     if (isPublished || container.exposedPorts) await whenListening(this.host, this.clock, container, signal);
   }
 
-  settle(container: ContainerInspection, signal: AbortSignal): Promise<void> {
-    return whenNoneWaits(this.host, this.clock, container.pid, signal);
+  settle(taskId: string, { pid }: ContainerInspection, signal: AbortSignal): Promise<void> {
+    this.ended.add(taskId);
+    this.departure.raise();
+    this.passes.request();
+    const isLedTo = (): boolean => this.applied !== undefined && this.ended.without(this.applied) !== this.applied;
+    return whenNoneWaits(this.host, this.clock, { pid, isLedTo }, signal);
   }
 
   taskStopped(taskId: string): void {
@@ -307,18 +311,14 @@ export class KernelNetworkAgent implements NetworkAgent {
     return this.ended.without(withoutDeparted(state, this.desired ?? state));
   }
 
-  private async passStructure(
-    state: NetworkState | undefined,
-    checksDrift: boolean,
-    signal: AbortSignal,
-  ): Promise<void> {
+  private async passStructure(state: NetworkState | undefined, isLook: boolean, signal: AbortSignal): Promise<void> {
     const { destinations } = this.encryption;
     const structure = structureOf(state, destinations);
-    if (!checksDrift && structure === this.structure) return;
+    if (!isLook && structure === this.structure) return;
     const isKnown = structure === this.madeStructure;
     if (!isKnown) this.madeStructure = undefined;
     this.structure = undefined;
-    if (checksDrift) await this.hostPlane.reconcile(state, destinations, isKnown, signal);
+    if (isLook) await this.hostPlane.reconcile(state, destinations, isKnown, signal);
     else await this.hostPlane.follow(state, destinations, signal);
     await this.names.listenOn(nameAddressesOf(state, this.options.gatewaySubnet));
     this.structure = structure;

@@ -39,10 +39,11 @@ export interface NetworkAgent {
   /** Published ports that are not open on this node as their services ask, as of the last pass. */
   readonly publishFindings: readonly PublishFinding[];
   /**
-   * Resolves once no connection waits to be taken up by a program of the container, so that none is reset when its
-   * listener closes; or when that takes too long. The container gets nothing new by then.
+   * Before the stop signal. Takes the task out of this node's tables, which still have it when the leader has given up
+   * waiting for them. Resolves once that is done and no connection waits to be taken up by a program of the container,
+   * so that none is refused or reset when its listener closes; or when that takes too long.
    */
-  settle(container: ContainerInspection, signal: AbortSignal): Promise<void>;
+  settle(taskId: string, container: ContainerInspection, signal: AbortSignal): Promise<void>;
   /** The container engine has come back: what it may have changed in the kernel meanwhile is looked at soon. */
   resynchronise(): void;
   /**

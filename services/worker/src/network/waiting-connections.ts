@@ -13,11 +13,19 @@ const CHECK_PERIOD_MS = 20;
  */
 const LISTEN_MAX_MS = 2_000;
 
-/** Resolves once no connection to a process's network namespace waits to be taken up, or that takes too long. */
-export async function whenNoneWaits(host: IprouteHost, clock: Clock, pid: number, signal: AbortSignal): Promise<void> {
+/**
+ * Resolves once the node leads no more connections to a process's network namespace and none waits there to be taken
+ * up, or that takes too long.
+ */
+export async function whenNoneWaits(
+  host: IprouteHost,
+  clock: Clock,
+  { pid, isLedTo }: { readonly pid: number; readonly isLedTo: () => boolean },
+  signal: AbortSignal,
+): Promise<void> {
   const deadlineMs = clock.monotonicMs() + WAIT_MAX_MS;
   while (!signal.aborted && clock.monotonicMs() < deadlineMs) {
-    if ((await host.waitingConnections(pid)) === 0) return;
+    if (!isLedTo() && (await host.waitingConnections(pid)) === 0) return;
     await clock.sleep(CHECK_PERIOD_MS, signal);
   }
 }

@@ -182,7 +182,7 @@ export async function stopContainer(
 ): Promise<void> {
   const gracePeriodMs = resolveStopGracePeriodMs(task.spec);
   if (container.status === 'running' && isOnOurNetworks(task)) {
-    await parts.network.settle(container, signals.process);
+    await parts.network.settle(task.id, container, signals.process);
   }
   await parts.engine.stopContainer(container.id, gracePeriodMs, signals.process);
 }
