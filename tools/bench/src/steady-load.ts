@@ -28,7 +28,8 @@ class SteadyLoad {
   }
 
   static async start({ name, host, enter, url, mode }: LoadPlace): Promise<SteadyLoad> {
-    const script = `${host.directory}/pace.lua`;
+    // One for each load: a wrk that reads the file while it is written for the next would run without pauses.
+    const script = `${host.directory}/pace-${mode}.lua`;
     writeFileSync(script, `function delay() return ${PAUSE_MS} end\n`);
     const words = wrkCommand({ url, mode, seconds: SECONDS_MAX, connections: CONNECTIONS });
     const wrk = await host.spawn([...enter, ...words, '--script', script], { what: 'wrk' });
