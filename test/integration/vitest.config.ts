@@ -1,5 +1,8 @@
 import { defineConfig } from 'vitest/config';
 
+// Nx forces colours on its tasks. Where the user has NO_COLOR, every program under test would warn of both on stderr.
+delete process.env['FORCE_COLOR'];
+
 // Real engines and real kernel state, and time for engines to start.
 export default defineConfig({
   resolve: { conditions: ['@skep/source'] },
