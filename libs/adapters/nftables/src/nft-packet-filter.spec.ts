@@ -122,6 +122,11 @@ describe('NftPacketFilter', () => {
       after: LISTING.replace('1.1.1.1 : 2.2.2.2', '1.1.1.1 : 2.2.2.2, 3.3.3.3 : 2.2.2.2'),
       want: 'current',
     },
+    {
+      name: 'is current when it has forgotten all that packets taught it',
+      after: LISTING.replace('\t\telements = { 1.1.1.1 : 2.2.2.2 }\n', ''),
+      want: 'current',
+    },
     { name: 'is drifted when a member has gone', after: LISTING.replace('1.1.1.9', '1.1.1.8'), want: 'drifted' },
   ])('finds that a table of the host that still has its mark $name', async ({ after, want }) => {
     const listings = [LISTING, after];

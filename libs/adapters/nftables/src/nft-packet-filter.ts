@@ -200,7 +200,7 @@ function withoutLearned(listing: string): string {
 }
 
 function dropElements(block: string): string {
-  return block.replace(/elements = \{[^}]*\}/, '');
+  return block.replace(/\s*(?:elements = \{[^}]*\}|# count \d+)/g, '');
 }
 
 function isNamespaceGone(result: CommandResult): boolean {
