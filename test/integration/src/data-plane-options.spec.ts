@@ -1,6 +1,7 @@
 import { buildTestImage, eventually, Lab, nodeBinary, requireLab } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANSWER_PRINTER } from './answer-printer.ts';
+import { CALL_FROM_PORTS } from './call-from-ports.ts';
 import {
   AgentNode,
   answersOf,
@@ -162,6 +163,22 @@ describe('a published port', () => {
     answersOf(await (await probeOf(here)).getMany(port, 3));
     for (const { task } of web) cluster.active.add(task.id);
     await cluster.publish();
+  });
+
+  it('has a client repeat itself once at most whose port all replicas remember from another node', async () => {
+    const repeatsAt = async ({ host }: AgentNode, ports: readonly string[]): Promise<number[]> => {
+      const { stdout } = await lab
+        .host('oc')
+        .exec([nodeBinary(), '-e', CALL_FROM_PORTS, host.address, '8080', ...ports]);
+      return JSON.parse(stdout);
+    };
+    // A replica objects to more than every second one, by sequence numbers and time stamps that are random.
+    const ports = Array.from({ length: 40 }, (_, index) => String(20_000 + index));
+    const toEveryReplica = ports.flatMap((port) => web.map(() => port));
+    await repeatsAt(nodes[1], toEveryReplica);
+    // As it is some seconds later.
+    for (const { host } of nodes) await host.exec(['conntrack', '-F']);
+    expect(Math.max(...(await repeatsAt(nodes[0], ports)))).toBe(1);
   });
 
   it('on one address is open there only, and where no node has the address nowhere', async () => {

@@ -1,5 +1,11 @@
 import { formatIpv6, parseIpv6 } from '@skep/objects';
-import { DETOUR_CLIENT_ADDRESS, meshAddress, meshIpv6Address } from './data-plane-names.ts';
+import {
+  DETOUR_CLIENT_ADDRESS,
+  MESH_IPV6_SUBNET,
+  MESH_SUBNET,
+  meshAddress,
+  meshIpv6Address,
+} from './data-plane-names.ts';
 
 /** What the packet filter's tables say differently for the two kinds of addresses. */
 export interface AddressFamily {
@@ -16,6 +22,7 @@ export interface AddressFamily {
   readonly isLoopback: (address: string) => boolean;
   readonly portUnreachable: string;
   readonly networkUnreachable: string;
+  readonly meshSubnet: string;
   readonly meshAddress: (meshIndex: number) => string;
 }
 
@@ -29,6 +36,7 @@ export const IPV4: AddressFamily = {
   isLoopback: (address) => address.startsWith('127.'),
   portUnreachable: 'icmp type port-unreachable',
   networkUnreachable: 'icmp type net-unreachable',
+  meshSubnet: MESH_SUBNET,
   meshAddress,
 };
 
@@ -42,6 +50,7 @@ export const IPV6: AddressFamily = {
   isLoopback: (address) => address === '::1',
   portUnreachable: 'icmpv6 type port-unreachable',
   networkUnreachable: 'icmpv6 type no-route',
+  meshSubnet: MESH_IPV6_SUBNET,
   meshAddress: meshIpv6Address,
 };
 

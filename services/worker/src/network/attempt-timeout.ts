@@ -21,7 +21,7 @@ const ATTEMPT_TIMEOUT_S = 1;
  *
  * The price: a replica remembers for a minute, by itself, and may ask back when the same port comes again by way of
  * another node. Tracking would have noticed and changed the port. The client answers and repeats its first packet, in
- * 10 ms as a rule.
+ * 10 ms, and to the same replica (render-mesh-repeats.ts).
  */
 const ENDED_TIMEOUT_S = 3;
 

@@ -21,6 +21,7 @@ export type KeySlot = (typeof KEY_SLOTS)[number];
 export const MESH_DEVICE = 'skep-ing0';
 export const MESH_VNI = 4096;
 export const MESH_PREFIX_LENGTH = 16;
+export const MESH_SUBNET = `10.198.0.0/${MESH_PREFIX_LENGTH}`;
 /** The last place in the mesh, which no node is given: its address means "the node that receives this". */
 export const STAND_IN_MESH_INDEX = 65_534;
 
@@ -30,6 +31,7 @@ export const STAND_IN_MESH_INDEX = 65_534;
  */
 const IPV6_PREFIX = 'fd7c:51a4:c09e';
 export const MESH_IPV6_PREFIX_LENGTH = 64;
+export const MESH_IPV6_SUBNET = `${IPV6_PREFIX}:c6::/${MESH_IPV6_PREFIX_LENGTH}`;
 export const DUAL_GATEWAY_IPV6_SUBNET = `${IPV6_PREFIX}:c7::/64`;
 export const DUAL_GATEWAY_IPV6_ADDRESS = `${IPV6_PREFIX}:c7::1`;
 

@@ -1,6 +1,8 @@
 import type { AddressFamily } from './address-family.ts';
 import { BRIDGE_PREFIX, DUAL_GATEWAY_BRIDGE, GATEWAY_BRIDGE, MESH_DEVICE } from './data-plane-names.ts';
 import type { MeshPort } from './mesh-port.ts';
+import { elements } from './nft-elements.ts';
+import { renderRepeats } from './render-mesh-repeats.ts';
 import { renderSpread } from './spread.ts';
 
 /**
@@ -26,6 +28,7 @@ export function renderPortChains(port: MeshPort, family: AddressFamily): string[
   const options = { order: 'inc', staysWithClient, clientAddress: `${family.name} saddr` } as const;
   const chain = (kind: 'public' | 'local', targets: typeof local): string[] => [
     `  chain ${portChain(kind, port)} {`,
+    ...renderRepeats(kind, port),
     // nft wants to know that there is a port before it takes one into the target.
     `    meta l4proto { tcp, udp, sctp } dnat ${family.name} to ${renderSpread(targets, options)}`,
     '  }',
@@ -106,11 +109,6 @@ export function hasAnyBackend(port: MeshPort): boolean {
 
 export function hasLocalBackend(port: MeshPort): boolean {
   return port.localBackends.length > 0;
-}
-
-/** nft refuses an empty element list. */
-export function elements(members: readonly string[]): string[] {
-  return members.length === 0 ? [] : [`    elements = { ${members.join(', ')} }`];
 }
 
 function portChain(kind: 'public' | 'local', port: MeshPort): string {

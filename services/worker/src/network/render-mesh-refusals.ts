@@ -1,10 +1,10 @@
 import { type AddressFamily, IPV6 } from './address-family.ts';
 import { BRIDGE_PREFIX, CONFINED_MAC_PREFIX, DETOUR_DEVICES, hex, MESH_DEVICE } from './data-plane-names.ts';
 import type { MeshPort } from './mesh-port.ts';
+import { elements } from './nft-elements.ts';
 import {
   addressKey,
   addressKeys,
-  elements,
   FROM_OUTSIDE,
   GATEWAYS,
   hasAnyBackend,

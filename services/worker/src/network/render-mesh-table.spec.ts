@@ -53,7 +53,10 @@ describe('renderMeshTable', () => {
 
   it('spreads what comes from outside over local containers and other nodes, by replicas', () => {
     expect(body).toContain(
-      '  chain public_tcp_8080 {\n    meta l4proto { tcp, udp, sctp } dnat ip to numgen inc mod 4 map ' +
+      '  chain public_tcp_8080 {\n' +
+        '    meta l4proto tcp dnat to tcp sport . tcp dport map @reset_here : 80\n' +
+        '    meta l4proto tcp dnat to tcp sport . tcp dport map @reset_at_peer\n' +
+        '    meta l4proto { tcp, udp, sctp } dnat ip to numgen inc mod 4 map ' +
         '{ 0 : 10.199.0.2 . 80, 1 : 10.198.0.1 . 8080, 2 : 10.198.0.1 . 8080, 3 : 10.198.1.44 . 8080 }\n  }',
     );
     expect(body).toContain('tcp . 8080 : goto public_tcp_8080, udp . 53 : goto public_udp_53');

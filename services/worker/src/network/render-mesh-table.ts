@@ -14,8 +14,8 @@ import {
   peerZone,
 } from './data-plane-names.ts';
 import type { MeshPort, SpecificListener } from './mesh-port.ts';
+import { elements } from './nft-elements.ts';
 import {
-  elements,
   FROM_OUTSIDE,
   GATEWAYS,
   hasAnyBackend,
@@ -24,6 +24,7 @@ import {
   renderPortMaps,
 } from './render-mesh-ports.ts';
 import { renderRefusals } from './render-mesh-refusals.ts';
+import { NOTE_RESET, renderResets } from './render-mesh-repeats.ts';
 import { FROM_PEER, type MeshSourcesInput, renderSources } from './render-mesh-sources.ts';
 
 /** Where connections leave towards a replica of this node, and towards one on another node. */
@@ -50,6 +51,7 @@ export interface MeshTableInput extends MeshSourcesInput {
 export function renderMeshTable(input: MeshTableInput, family: AddressFamily = IPV4): FilterTable {
   const lines = [
     ...renderSets(input, family),
+    ...renderResets(input.ports, family),
     ...input.ports.flatMap((port) => renderPortChains(port, family)),
     ...renderPortMaps(input.ports, family),
     ...renderWayBack(input, family),
@@ -132,7 +134,7 @@ function renderLoopbackPorts(ports: readonly MeshPort[]): string[] {
   return ['  set on_loopback {', '    type inet_proto . inet_service', ...elements(open.map(portKey)), '  }'];
 }
 
-/** Notes which peer a connection came from, and marks its replies for the route to that peer. */
+/** Notes which peer a connection came from, and marks its replies for the route to that peer. Notes resets too. */
 function renderWayBack(input: MeshTableInput, family: AddressFamily): string[] {
   const zones = input.peers.map(({ meshIndex }) => `${meshMac(meshIndex)} : ${peerZone(meshIndex)}`);
   const isReplyOfPeer = `ct direction reply ${FROM_PEER}`;
@@ -150,10 +152,12 @@ function renderWayBack(input: MeshTableInput, family: AddressFamily): string[] {
     '    type filter hook prerouting priority -150; policy accept;',
     `    ct state new iifname "${MESH_DEVICE}" ct mark set ether saddr map @peer_mark`,
     `    ${isReplyOfPeer} iifname != "${MESH_DEVICE}" meta mark set ct mark`,
+    `    ${NOTE_RESET}`,
     '  }',
     '  chain mangle_out {',
     '    type route hook output priority -150; policy accept;',
     `    ${isReplyOfPeer} meta mark set ct mark`,
+    `    ${NOTE_RESET}`,
     '  }',
     '  chain mangle_post {',
     '    type filter hook postrouting priority -150; policy accept;',

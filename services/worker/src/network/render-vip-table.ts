@@ -1,6 +1,7 @@
 import type { Balancing } from '@skep/contracts';
 import { type AddressFamily, IPV4 } from './address-family.ts';
 import { VIRTUAL_ADDRESS_TABLE } from './data-plane-names.ts';
+import { elements } from './nft-elements.ts';
 import { firstTurn, renderSpread, weightAt } from './spread.ts';
 
 /** A virtual address and where it may lead. No backends: connections are refused at once. */
@@ -39,8 +40,7 @@ export function renderVipTable(
     ...Object.entries(membersOf(virtualAddresses)).flatMap(([block, members]) => [
       `  ${block} {`,
       `    ${typeOf(block, family)}`,
-      // nft refuses an empty element list.
-      ...(members.length === 0 ? [] : [`    elements = { ${members.join(', ')} }`]),
+      ...elements(members),
       '  }',
     ]),
     '  chain guard {',
@@ -112,8 +112,8 @@ export function expectContents(
     expected.set(`chain ${serviceChain(virtual.address)}`, renderRule(virtual, asker, family) ?? '');
   }
   for (const [block, members] of Object.entries(membersOf(virtualAddresses))) {
-    const elements = members.length === 0 ? [] : [`elements = { ${members.toSorted().join(', ')} }`];
-    expected.set(block, [typeOf(block, family), ...elements].join(' '));
+    const listed = members.length === 0 ? [] : [`elements = { ${members.toSorted().join(', ')} }`];
+    expected.set(block, [typeOf(block, family), ...listed].join(' '));
   }
   return expected;
 }
