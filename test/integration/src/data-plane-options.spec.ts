@@ -103,12 +103,19 @@ describe('connections', () => {
     await cluster.publish();
   });
 
-  it('go to others when a replica is stopped before its node has heard that it leaves', async () => {
+  it.each([
+    { when: 'before its node has heard that it leaves', slot: 4, isRestarted: false },
+    { when: 'by an agent that has just been restarted', slot: 5, isRestarted: true },
+  ])('go to others when a replica is stopped $when', async ({ slot, isRestarted }) => {
     const [o1] = nodes;
-    const late = cluster.place('blue_web', 4, o1, '10.0.9.14');
+    const late = cluster.place('blue_web', slot, o1, `10.0.9.1${slot}`);
     await cluster.start(late);
     const outside = await lab.host('oc').probe().startLoad(`http://${o1.host.address}:8080/`);
     const inside = await (await probeOf(client)).startLoad(`http://${VIP}/`);
+    if (isRestarted) {
+      await o1.process.kill();
+      await o1.restart();
+    }
     await o1.ask({ do: 'signal', taskId: late.task.id });
     const failures = [...(await outside.stop()).failures, ...(await inside.stop()).failures];
     await cluster.stop(late);

@@ -64,6 +64,13 @@ export class EndedTasks {
   }
 }
 
+/** Whether a virtual address or a published port of the state leads to the task. */
+export function leadsTo(state: NetworkState, taskId: string): boolean {
+  const alone = new EndedTasks();
+  alone.add(taskId);
+  return alone.without(state) !== state;
+}
+
 function backendsOf({ backends }: PublishedPort): PublishedPort['backends'] {
   return backends;
 }

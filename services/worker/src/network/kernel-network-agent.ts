@@ -6,7 +6,7 @@ import { WakeSignal } from '../wake-signal.ts';
 import { AttachedContainers } from './attached-containers.ts';
 import { type ContainerNames, readHostResolvConf } from './container-names.ts';
 import { engineNetworkOf } from './data-plane-names.ts';
-import { EndedTasks, withoutDeparted } from './departures.ts';
+import { EndedTasks, leadsTo, withoutDeparted } from './departures.ts';
 import type { DriftKind } from './drift.ts';
 import { type FilterPass, FilterPlane } from './filter-plane.ts';
 import { EncryptionPlane } from './encryption/encryption-plane.ts';
@@ -220,7 +220,8 @@ export class KernelNetworkAgent implements NetworkAgent {
     this.ended.add(taskId);
     this.departure.raise();
     this.passes.request();
-    const isLedTo = (): boolean => this.applied !== undefined && this.ended.without(this.applied) !== this.applied;
+    // Until the first pass after a start of the agent, the kernel has the tables of the one before.
+    const isLedTo = (): boolean => this.applied === undefined || leadsTo(this.applied, taskId);
     return whenNoneWaits(this.host, this.clock, { pid, isLedTo }, signal);
   }
 
