@@ -200,6 +200,26 @@ describe('a thousand nodes', { timeout: 60_000 }, () => {
     expect(store.view.versionIndex - versionBefore).toBeLessThanOrEqual(30);
   });
 
+  it('are down within five seconds of silence also when their connections are closed for it', async () => {
+    const { clock, nodes, count } = await aThousandNodes();
+    const [silent, crashed] = [nodes.slice(0, 100), nodes.slice(100, 150)];
+    for (const node of silent) node.isSilent = true;
+    await clock.advance(2_800);
+    for (const node of [...silent, ...crashed]) node.gone.abort();
+    await clock.advance(2_200);
+    expect(count('down')).toBe(silent.length);
+    await clock.advance(1_700);
+    expect(count('disconnected')).toBe(crashed.length);
+  });
+
+  it('whose connections closed while the leader was stalled have time to come back', async () => {
+    const { clock, nodes, count } = await aThousandNodes();
+    for (const node of nodes) node.gone.abort();
+    clock.stall(10_000);
+    await clock.advance(2_500);
+    expect(count('disconnected')).toBe(NODES);
+  });
+
   it('are neither lost nor forgotten when the clock of the leader is set', async () => {
     const { clock, nodes, count } = await aThousandNodes();
     clock.jump(5_000);

@@ -27,6 +27,7 @@ import {
   TASK_STATUSES_MAX,
   USAGES_MAX,
 } from './message-bounds.ts';
+import { graceStartMs } from './heartbeat-period.ts';
 import { NetworkNews } from './network-news.ts';
 import { NodeQuestions } from './node-questions.ts';
 import { NodeSession, type SessionTopic } from './node-session.ts';
@@ -77,7 +78,7 @@ export class Dispatcher implements Runnable {
   private readonly pace: RegistrationPace;
   private readonly waiting: WaitingNodes;
   /** Since when nodes are missed that have no session and wait for none. */
-  private missedSinceMs: ReadonlyMap<string, number> = new Map();
+  private missedSinceMs = new Map<string, number>();
   private running = false;
   /** Nodes that come meanwhile wait for it: to turn thousands away again and again would only make it longer. */
   private survey: Promise<void> | undefined;
@@ -235,11 +236,14 @@ export class Dispatcher implements Runnable {
   }
 
   private close(session: NodeSession): void {
-    if (this.sessions.get(session.nodeId)?.session !== session) return;
+    const { store, clock, logger } = this.dependencies;
+    const live = this.sessions.get(session.nodeId);
+    if (live?.session !== session) return;
     // Liveness notes the absence on its next look, a moment from now.
     this.sessions.delete(session.nodeId);
+    this.missedSinceMs.set(session.nodeId, graceStartMs(store.view, live.lastHeardAtMs, clock.monotonicMs()));
     this.exposures.wake();
-    this.dependencies.logger.info('session-closed', { nodeId: session.nodeId, sessionId: session.sessionId });
+    logger.info('session-closed', { nodeId: session.nodeId, sessionId: session.sessionId });
   }
 
   private async listen(session: NodeSession, requests: AsyncIterator<SessionRequest>): Promise<void> {

@@ -11,6 +11,8 @@ const HEARTBEATS_PER_SECOND_MAX = 2_000;
  * to run elsewhere within 10 s; and the shortest limit for nodes that are cut off, 5 s, is still longer.
  */
 const STRETCHED_PERIOD_MS_MAX = 3_000;
+/** A silence of as many periods is more than jitter and a slow moment explain. */
+const OVERDUE_PERIODS = 1.5;
 
 /**
  * By how much heartbeats are further apart than the cluster's setting says, because it has so many nodes. A node may be
@@ -29,6 +31,15 @@ export function nextHeartbeatMs(view: StoreView, random: Pick<Random, 'nextInt'>
   const periodMs = settingMs(view) + (hasFencedTasks ? 0 : heartbeatStretchMs(view));
   const spreadMs = Math.max(1, Math.round(periodMs * JITTER));
   return periodMs + random.nextInt(-spreadMs, spreadMs + 1);
+}
+
+/**
+ * From when the grace period counts for a node whose session closes at `nowMs`. One that had fallen silent does not get
+ * it anew: its connection is closed for that very silence, by pings that went unanswered.
+ */
+export function graceStartMs(view: StoreView, lastHeardAtMs: number, nowMs: number): number {
+  const silentSinceMs = lastHeardAtMs + heartbeatStretchMs(view);
+  return nowMs - silentSinceMs > OVERDUE_PERIODS * settingMs(view) ? silentSinceMs : nowMs;
 }
 
 function settingMs(view: StoreView): number {

@@ -81,7 +81,7 @@ describe('a node', () => {
   it.each<{ name: string; state: NodeState; seen: Partial<Attendance>; sinceMs: number | undefined }>([
     { name: 'since it was first missed', state: 'disconnected', seen: missed(1_000), sinceMs: NOW_MS - 1_000 },
     { name: 'anew after it has given up waiting', state: 'unknown', seen: {}, sinceMs: NOW_MS },
-    { name: 'anew after a session between two looks', state: 'ready', seen: missed(1_000), sinceMs: NOW_MS },
+    { name: 'since its session ended', state: 'ready', seen: missed(1_000), sinceMs: NOW_MS - 1_000 },
     { name: 'not at all while it waits', state: 'unknown', seen: { ...missed(1_000), ...waiting }, sinceMs: undefined },
   ])('is missed $name', ({ state, seen, sinceMs }) => {
     expect(look(storeWith(state), seen).missedSinceMs.get('n1')).toBe(sinceMs);

@@ -10,7 +10,7 @@ export interface Attendance {
   readonly sessions: ReadonlyMap<string, { readonly lastHeardAtMs: number }>;
   /** Nodes that are there without a session, for they wait for one. */
   readonly waiting: ReadonlySet<string>;
-  /** Since when each of the others is missed, as of the last look. */
+  /** Since when each of the others is missed, as of the last look or the end of its session. */
   readonly missedSinceMs: ReadonlyMap<string, number>;
   readonly nowMs: number;
   readonly wallTimeMs: number;
@@ -24,7 +24,7 @@ export interface LivenessPlan {
   /** Nodes whose session is to be closed: silent for longer than the grace period. */
   readonly expired: readonly string[];
   /** For the next look. */
-  readonly missedSinceMs: ReadonlyMap<string, number>;
+  readonly missedSinceMs: Map<string, number>;
 }
 
 /**
@@ -50,9 +50,7 @@ export function computeLiveness(view: StoreView, attendance: Attendance, graceMs
       changes.push(changeState(node, 'down', 'no heartbeat', wallTimeMs));
       continue;
     }
-    // One that is ready has registered since it was last missed, however short its session was.
-    const before = node.status.state === 'ready' ? undefined : attendance.missedSinceMs.get(node.id);
-    const sinceMs = before ?? nowMs;
+    const sinceMs = attendance.missedSinceMs.get(node.id) ?? nowMs;
     missedSinceMs.set(node.id, sinceMs);
     const next = stateWithoutSession(node.status, graceMs, nowMs - sinceMs);
     if (next !== undefined) changes.push(changeState(node, next.state, next.message, wallTimeMs));
