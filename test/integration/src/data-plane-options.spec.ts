@@ -177,7 +177,7 @@ describe('a published port', () => {
       const { stdout } = await lab
         .host('oc')
         .exec([nodeBinary(), '-e', CALL_FROM_PORTS, host.address, '8080', ...ports]);
-      return JSON.parse(stdout);
+      return JSON.parse(stdout) as number[];
     };
     // A replica objects to more than every second one, by sequence numbers and time stamps that are random.
     const ports = Array.from({ length: 40 }, (_, index) => String(20_000 + index));
