@@ -8,6 +8,8 @@ const repository = fileURLToPath(new URL('../../../', import.meta.url));
 const read = (path: string): string => readFileSync(`${repository}${path}`, 'utf8');
 const rules = read('deploy/prometheus/rules.yml');
 const alertNames = [...rules.matchAll(/- alert: (\w+)/g)].map((match) => match[1] ?? '');
+/** These judge the machine: one slow write beside another test, and they stir for five minutes. promtool tests them. */
+const TIMING_ALERTS = new Set(['SkepEventLoopSlow', 'SkepLogWritesSlow', 'SkepProposalsSlow']);
 
 interface Metric {
   readonly type: string;
@@ -105,10 +107,11 @@ describe('a running cluster', () => {
     return (await ask<{ result: readonly { metric: Record<string, string>; value: [number, string] }[] }>(path)).result;
   }
 
-  /** Names of the alerts that fire or soon would. */
+  /** Names of the alerts that fire or soon would, but for those about timing. */
   async function stirring(): Promise<string[]> {
     const { alerts } = await ask<{ alerts: readonly { labels: Record<string, string> }[] }>('alerts');
-    return [...new Set(alerts.map(({ labels }) => labels['alertname'] ?? ''))].sort();
+    const names = new Set(alerts.map(({ labels }) => labels['alertname'] ?? ''));
+    return [...names].filter((name) => !TIMING_ALERTS.has(name)).sort();
   }
 
   /** Prometheus as an operator would set it up, but for the targets, and for intervals that a test can wait for. */
