@@ -3,11 +3,14 @@ import { aNode } from '@skep/objects/testing';
 import { LogStoreError } from '@skep/ports';
 import type { Change } from '@skep/store';
 import { afterEach, expect, it } from 'vitest';
+import { RAFT_DEFAULTS } from './options.ts';
 import { raftDirectoryOf } from './recovered-member.ts';
 import { createLogStore } from './sealed-log-store.ts';
 import { DATA_KEY, leaderOf, TestCluster, type TestMember, until } from './test-cluster.ts';
 
 const DEADLINE = { deadlineMs: 5_000 };
+/** The leader is to stay. At a test cluster's own pace it takes one slow sync for a disk that hangs, and steps down. */
+const IN_EARNEST = { tickPeriodMs: RAFT_DEFAULTS.tickPeriodMs };
 
 let cluster: TestCluster;
 afterEach(() => cluster.dispose());
@@ -73,7 +76,7 @@ it('a leader takes no more changes than memory allows until a snapshot has made 
 });
 
 it('a follower takes no more entries than memory allows while a snapshot is being saved, and catches up', async () => {
-  cluster = await TestCluster.create();
+  cluster = await TestCluster.create(IN_EARNEST);
   const [first, , third] = await cluster.three();
   await cluster.stop(third);
   const { logStore, letGo } = await heldLogStore(third, 'saveSnapshot');
@@ -89,7 +92,7 @@ it('a follower takes no more entries than memory allows while a snapshot is bein
 async function behind(): Promise<{ first: TestMember; third: TestMember; write: (prefix: string) => Promise<void> }> {
   let savedCount = 0;
   const observer = { observeSnapshot: () => void (savedCount += 1) };
-  cluster = await TestCluster.create({ snapshotEntries: 50, tailEntries: 1, observer });
+  cluster = await TestCluster.create({ ...IN_EARNEST, snapshotEntries: 50, tailEntries: 1, observer });
   const [first, , third] = await cluster.three();
   await cluster.stop(third);
   /** Until several more snapshots were taken. */
@@ -128,7 +131,7 @@ it('a follower whose disk has no room for the snapshot that it needs ends, and s
 it('managers take snapshots one after the other, so that a quorum has none to write', async () => {
   const appliedAt: number[] = [];
   const observer = { observeSnapshot: () => void appliedAt.push(first.node.position().appliedIndex) };
-  cluster = await TestCluster.create({ snapshotEntries: 120, observer });
+  cluster = await TestCluster.create({ ...IN_EARNEST, snapshotEntries: 120, observer });
   const [first] = await cluster.three();
   for (let count = 0; appliedAt.length < 3; count++) await first.node.propose(creation(`x${count}`, 10), DEADLINE);
   const [one = 0, two = 0, three = 0] = appliedAt;
