@@ -3,10 +3,9 @@ import { type FilterTable, type Logger, type PacketFilter, PacketFilterError } f
 import { LOOPBACK_TABLE } from './data-plane-names.ts';
 import { DatagramRelays } from './datagram-relays.ts';
 import type { DriftKind } from './drift.ts';
-import type { MeshPort } from './mesh-port.ts';
+import { hasAnyBackend, type MeshPort } from './mesh-port.ts';
 import { PortRelays, type RelayedPort } from './port-relays.ts';
 import type { HostListener } from './published-ports.ts';
-import { hasAnyBackend } from './render-mesh-ports.ts';
 
 const HOST = { kind: 'host' } as const;
 

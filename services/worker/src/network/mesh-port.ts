@@ -40,3 +40,11 @@ export interface MeshPort {
 
 /** A listener that keeps one address to itself; the port stays published on the node's other addresses. */
 export type SpecificListener = HostListener;
+
+export function hasAnyBackend(port: MeshPort): boolean {
+  return port.localBackends.length + port.remoteBackends.length > 0;
+}
+
+export function hasLocalBackend(port: MeshPort): boolean {
+  return port.localBackends.length > 0;
+}

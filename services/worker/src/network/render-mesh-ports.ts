@@ -1,6 +1,6 @@
 import type { AddressFamily } from './address-family.ts';
 import { BRIDGE_PREFIX, DUAL_GATEWAY_BRIDGE, GATEWAY_BRIDGE, MESH_DEVICE } from './data-plane-names.ts';
-import type { MeshPort } from './mesh-port.ts';
+import { hasAnyBackend, hasLocalBackend, type MeshPort } from './mesh-port.ts';
 import { elements } from './nft-elements.ts';
 import { renderRepeats } from './render-mesh-repeats.ts';
 import { renderSpread } from './spread.ts';
@@ -101,14 +101,6 @@ export function portKey(port: MeshPort): string {
 /** A port on each of the addresses that it is bound to; none when it is bound to none. */
 export function addressKeys(port: MeshPort): string[] {
   return (port.binding?.addresses ?? []).map((address) => `${address} . ${portKey(port)}`);
-}
-
-export function hasAnyBackend(port: MeshPort): boolean {
-  return port.localBackends.length + port.remoteBackends.length > 0;
-}
-
-export function hasLocalBackend(port: MeshPort): boolean {
-  return port.localBackends.length > 0;
 }
 
 function portChain(kind: 'public' | 'local', port: MeshPort): string {

@@ -1,5 +1,5 @@
 import type { AddressFamily } from './address-family.ts';
-import type { MeshPort } from './mesh-port.ts';
+import { hasLocalBackend, type MeshPort } from './mesh-port.ts';
 import { elements } from './nft-elements.ts';
 
 // A client may use one port of its own towards several nodes, as load balancers do; to a replica that is one and the
@@ -52,7 +52,7 @@ export function renderRepeats(kind: 'public' | 'local', port: MeshPort): string[
   if (!takesTurns(port)) return [];
   const again = `    meta l4proto tcp dnat to ${KEY} map`;
   return [
-    ...(port.localBackends.length > 0 ? [`${again} @reset_here : ${port.relay?.port ?? port.targetPort}`] : []),
+    ...(hasLocalBackend(port) ? [`${again} @reset_here : ${port.relay?.port ?? port.targetPort}`] : []),
     ...(kind === 'public' ? [`${again} @reset_at_peer`] : []),
   ];
 }

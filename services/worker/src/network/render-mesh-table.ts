@@ -13,16 +13,9 @@ import {
   peerMark,
   peerZone,
 } from './data-plane-names.ts';
-import type { MeshPort, SpecificListener } from './mesh-port.ts';
+import { hasAnyBackend, type MeshPort, type SpecificListener } from './mesh-port.ts';
 import { elements } from './nft-elements.ts';
-import {
-  FROM_OUTSIDE,
-  GATEWAYS,
-  hasAnyBackend,
-  portKey,
-  renderPortChains,
-  renderPortMaps,
-} from './render-mesh-ports.ts';
+import { FROM_OUTSIDE, GATEWAYS, portKey, renderPortChains, renderPortMaps } from './render-mesh-ports.ts';
 import { renderRefusals } from './render-mesh-refusals.ts';
 import { NOTE_RESET, renderResets } from './render-mesh-repeats.ts';
 import { FROM_PEER, type MeshSourcesInput, renderSources } from './render-mesh-sources.ts';
