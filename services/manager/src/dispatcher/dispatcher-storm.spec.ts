@@ -135,7 +135,7 @@ async function aThousandNodes({ latencyMs = 0 } = {}) {
   });
   await clock.settle();
   const count = (state: string): number => store.view.list('node').filter((node) => node.status.state === state).length;
-  return { clock, store, nodes, count };
+  return { clock, store, dispatcher, nodes, count };
 }
 
 /** All say that their engine was upgraded. */
@@ -218,6 +218,22 @@ describe('a thousand nodes', { timeout: 60_000 }, () => {
     clock.stall(10_000);
     await clock.advance(2_500);
     expect(count('disconnected')).toBe(NODES);
+  });
+
+  it('have their time anew after a session that began and ended between two looks', async () => {
+    const { clock, dispatcher, nodes, count } = await aThousandNodes();
+    nodes[0]?.gone.abort();
+    await clock.advance(3_000);
+    const back = new BeatingNode(clock);
+    const session = back.serve(dispatcher, nodeIds[0] ?? '');
+    await clock.settle();
+    expect(count('ready')).toBe(NODES);
+    back.gone.abort();
+    await session;
+    await clock.advance(3_500);
+    expect(count('disconnected')).toBe(1);
+    await clock.advance(1_000);
+    expect(count('down')).toBe(1);
   });
 
   it('are neither lost nor forgotten when the clock of the leader is set', async () => {
