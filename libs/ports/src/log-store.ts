@@ -6,7 +6,7 @@ export interface RecoveredLog {
   readonly hardState: HardState;
   readonly entries: readonly Entry[];
   /** Checked already. `read` gives its bytes piece by piece, so that a large one is never in memory as a whole. */
-  readonly snapshot?: { readonly meta: SnapshotMeta; read(): AsyncIterable<Uint8Array> };
+  readonly snapshot?: OpenSnapshot;
   /** What was repaired on the way, for the log: a torn record cut off, an unfinished snapshot removed. */
   readonly repairs: readonly string[];
 }

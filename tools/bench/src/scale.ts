@@ -5,6 +5,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { MANAGER_NODE_OPTIONS } from './manager-node-options.ts';
 import type { LoopDelay, PhaseCost, ScaleResult, ScaleSituation, ScaleTotals } from './scale-situation.ts';
 
 /** A run ends after this long, done or not. */
@@ -66,6 +67,7 @@ async function runApart(situation: ScaleSituation, minutes: number): Promise<Out
   const child = spawn(
     process.execPath,
     [
+      ...MANAGER_NODE_OPTIONS,
       '--expose-gc',
       `--max-old-space-size=${HEAP_MIB_MAX}`,
       program,

@@ -1,8 +1,9 @@
 /**
- * Measures how a manager without a log takes in the snapshot of its leader; started by snapshot.ts with the leader's
+ * Measures how a manager takes in the snapshot of its leader; started by snapshot.ts with the leader's
  * directory and an empty one. The bytes come from the leader's file and are opened here, where gRPC and TLS would be.
  */
 import { join } from 'node:path';
+import { mustExist } from '@skep/base';
 import { createLogStore, RaftNode } from '@skep/manager/raft-node';
 import type { RaftTransportEvents } from '@skep/ports';
 import { DATA_KEY, LONE_MEMBER, loneNode, noTransport } from './lone-member.ts';
@@ -13,8 +14,7 @@ const [leaderDirectory = '', directory = ''] = process.argv.slice(2);
 
 const leaderLog = await createLogStore(join(leaderDirectory, 'raft'), { dataKey: DATA_KEY });
 await leaderLog.recover();
-const snapshot = await leaderLog.openSnapshot();
-if (snapshot === undefined) throw new Error('the leader has no snapshot');
+const snapshot = mustExist(await leaderLog.openSnapshot(), "the leader's snapshot");
 const { meta, sizeBytes } = snapshot;
 
 const connected = Promise.withResolvers<RaftTransportEvents>();
@@ -29,11 +29,14 @@ const follower = await RaftNode.join(options, { raftId: RAFT_ID, members: [LONE_
 const abort = new AbortController();
 const running = follower.run(abort.signal);
 const events = await connected.promise;
-const message = { from: LONE_MEMBER.raftId, to: RAFT_ID, term: meta.term, snapshot: meta };
-const install = (): Promise<void> =>
-  events.onSnapshot({ kind: 'install-snapshot', ...message }, sizeBytes, snapshot.read());
-await measure('installed from a leader', install, { sizeBytes: () => sizeBytes });
-if (follower.position().appliedIndex !== meta.index) throw new Error('the snapshot was not installed');
+async function install(index: number): Promise<void> {
+  const message = { from: LONE_MEMBER.raftId, to: RAFT_ID, term: meta.term, snapshot: { ...meta, index } };
+  await events.onSnapshot({ kind: 'install-snapshot', ...message }, sizeBytes, snapshot.read());
+  if (follower.position().appliedIndex !== index) throw new Error('the snapshot was not installed');
+}
+await measure('installed from a leader', () => install(meta.index), { sizeBytes: () => sizeBytes });
+// As a follower that has fallen behind: it serves from the objects that it has until the new ones are all there.
+await measure('installed over as many', () => install(meta.index + 1), { sizeBytes: () => sizeBytes });
 abort.abort();
 await running;
 await leaderLog.close();

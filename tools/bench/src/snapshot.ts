@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { MANAGER_NODE_OPTIONS } from './manager-node-options.ts';
 import type { SnapshotFigures } from './snapshot-measure.ts';
 
 const DIRECTORY = '/var/lib';
@@ -28,7 +29,7 @@ export async function benchSnapshot(): Promise<void> {
 }
 
 async function inProcess(program: string, ...parameters: readonly string[]): Promise<readonly SnapshotFigures[]> {
-  const child = fork(fileURLToPath(new URL(program, import.meta.url)), parameters);
+  const child = fork(fileURLToPath(new URL(program, import.meta.url)), parameters, { execArgv: MANAGER_NODE_OPTIONS });
   const figures: SnapshotFigures[] = [];
   child.on('message', (message) => figures.push(message as SnapshotFigures));
   const [code] = (await once(child, 'exit')) as [number | null];

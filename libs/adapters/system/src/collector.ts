@@ -11,3 +11,30 @@ export function countBuffersAsHeap(): void {
   setFlagsFromString('--external-memory-accounted-in-global-limit');
   setFlagsFromString('--heap-growing-percent=100');
 }
+
+/** Less than this is read between two collections, or nearly. */
+const FILLING_BYTES_MIN = 16 * 1024 * 1024;
+/** Both are read anew for each collection, and decide only when it is made and whether it moves old objects. */
+const WHILE_FILLING = '--minor-gc-task-trigger=15 --no-compact';
+const V8_DEFAULTS = '--minor-gc-task-trigger=80 --compact';
+
+let fillingCount = 0;
+
+/**
+ * Keeps the collector's pauses short while `fill` makes about `sizeBytes` of objects that stay, as from a snapshot.
+ * Settles as `fill` does.
+ *
+ * A pause takes as long as what survives takes to move. So young objects are collected five times as often, and old
+ * ones stay where they are. Not for good: under ordinary work more would survive, and the heap would fragment.
+ */
+export async function whileFillingHeap<T>(sizeBytes: number, fill: () => Promise<T>): Promise<T> {
+  if (sizeBytes < FILLING_BYTES_MIN) return fill();
+  fillingCount += 1;
+  setFlagsFromString(WHILE_FILLING);
+  try {
+    return await fill();
+  } finally {
+    fillingCount -= 1;
+    if (fillingCount === 0) setFlagsFromString(V8_DEFAULTS);
+  }
+}

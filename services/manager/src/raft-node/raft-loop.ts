@@ -378,7 +378,7 @@ export class RaftLoop {
     const intake = new SnapshotIntake({ logStore, inbox: this.inbox, mustGoOn });
     return {
       onMessages: (_from, messages) => !this.isEnding && this.inbox.pushMessages(messages),
-      onSnapshot: (message, _sizeBytes, data) => intake.take(message, data),
+      onSnapshot: (message, sizeBytes, data) => intake.take(message, sizeBytes, data),
       onPeerDisconnected: (peer) => this.inbox.pushEvent({ kind: 'peer-disconnected', peer }),
       onPeerConnected: () => {},
       onMessagesDropped: (peer) => this.inbox.pushEvent({ kind: 'messages-dropped', peer }),

@@ -1,4 +1,5 @@
 import { type MemberAddress, StateReader } from '@skep/adapter-manager-state';
+import { whileFillingHeap } from '@skep/adapter-system';
 import { type LogStore, LogStoreError, type StagedSnapshot } from '@skep/ports';
 import type { InstallSnapshot } from '@skep/raft';
 import type { Store } from '@skep/store';
@@ -33,13 +34,13 @@ export class SnapshotIntake {
   }
 
   /** Resolves when the snapshot is installed, or known not to be wanted. */
-  async take(message: InstallSnapshot, data: AsyncIterable<Uint8Array>): Promise<void> {
+  async take(message: InstallSnapshot, sizeBytes: number, data: AsyncIterable<Uint8Array>): Promise<void> {
     if (this.isBusy) throw new ReplicationError('overloaded', 'Another snapshot is being received.');
     this.isBusy = true;
     const { logStore, inbox, mustGoOn } = this.options;
     let snapshot: ReceivedSnapshot | undefined;
     try {
-      snapshot = await receiveSnapshot(message, data, logStore);
+      snapshot = await whileFillingHeap(sizeBytes, () => receiveSnapshot(message, data, logStore));
       mustGoOn();
       inbox.pushEvent({ kind: 'snapshot-received', snapshot });
       await snapshot.settle.promise;

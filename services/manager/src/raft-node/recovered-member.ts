@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { decodeTransactionEntry, encodeMember, readState } from '@skep/adapter-manager-state';
+import { whileFillingHeap } from '@skep/adapter-system';
 import type { LogStore } from '@skep/ports';
 import { bootstrapLog, type Entry, type HardState, MemoryLog, type RaftId } from '@skep/raft';
 import { mustSupportLevel } from '@skep/store';
@@ -45,7 +46,9 @@ export async function recoverMember(options: RaftNodeOptions, member: MemberFile
     const state = new AppliedState(featureLevel);
     refuseUnsupported(entries, hardState.commit, featureLevel);
     state.members.tell(member.members);
-    if (snapshot !== undefined) state.replace(snapshot.meta, await readState(snapshot.read()));
+    if (snapshot !== undefined) {
+      state.replace(snapshot.meta, await whileFillingHeap(snapshot.sizeBytes, () => readState(snapshot.read())));
+    }
     return { raftId, logStore, log, state, hardState };
   } catch (error) {
     await logStore.close().catch(() => {});
