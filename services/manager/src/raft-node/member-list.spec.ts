@@ -24,6 +24,14 @@ describe('a member that says it is at another address', () => {
     expect(list.list()).toEqual([MEMBER]);
   });
 
+  it('is answered there by a new manager, which was only told of the old one', () => {
+    const list = new MemberList();
+    list.tell([MEMBER]);
+    expect(list.hearFrom('aa', 'new:2377')).toBe(true);
+    expect(list.hearFrom('aa', 'new:2377')).toBe(false);
+    expect(list.peersOf('self')).toEqual(new Map([['aa', 'new:2377']]));
+  });
+
   it('is where the log says once that has news of it', () => {
     const list = listWith(MEMBER);
     list.hearFrom('aa', 'new:2377');

@@ -50,7 +50,8 @@ export class MemberList {
    */
   hearFrom(raftId: RaftId, address: string): boolean {
     const known = this.applied.get(raftId);
-    if (known === undefined || this.get(raftId)?.address === address) return false;
+    if (known === undefined) return this.hearFromTold(raftId, address);
+    if ((this.moved.get(raftId) ?? known.address) === address) return false;
     if (known.address === address) this.moved.delete(raftId);
     else this.moved.set(raftId, address);
     return true;
@@ -82,5 +83,13 @@ export class MemberList {
     for (const id of [...confState.voters, ...confState.learners]) {
       assert(this.applied.has(id), `member ${id} of the raft configuration has no address`);
     }
+  }
+
+  /** A new manager whose leader has moved since it was told of it would else never get the entry that says so. */
+  private hearFromTold(raftId: RaftId, address: string): boolean {
+    const told = this.told.get(raftId);
+    if (told === undefined || told.address === address) return false;
+    this.told.set(raftId, { ...told, address });
+    return true;
   }
 }
