@@ -49,8 +49,8 @@ function findStray(view: StoreView, containers: Containers): string | undefined 
 const isWaiting = ({ status }: Task): boolean => status.state !== 'running';
 
 /** Whether what the service depends on has a reason not to be there, so that nothing of it is let go. */
-function isHeldBack({ spec, jobStatus }: Service, live: readonly Task[], view: StoreView): boolean {
-  const reasons = [...live.map((task) => task.holdReason), jobStatus?.runs.at(-1)?.message];
+function isHeldBack({ spec, jobStatus, updateStatus }: Service, live: readonly Task[], view: StoreView): boolean {
+  const reasons = [...live.map((task) => task.holdReason), jobStatus?.runs.at(-1)?.message, updateStatus?.message];
   if (!reasons.some((reason) => reason?.startsWith('dependency: '))) return false;
   return (spec.dependsOn?.services ?? []).some(({ service: name }) => {
     const other = view.byName('service', name);
