@@ -13,7 +13,7 @@ export interface RecoveredLog {
 
 /** One batch to make durable. Entries may overwrite a suffix of the log that was never committed. */
 export interface LogWrite {
-  readonly hardState?: HardState;
+  readonly hardState?: HardState | undefined;
   readonly entries: readonly Entry[];
   /** False when losing this write in a crash is harmless (only the commit index moved). */
   readonly mustSync: boolean;

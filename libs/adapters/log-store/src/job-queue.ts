@@ -22,7 +22,10 @@ interface TaskJob {
 
 export type LogJob = WriteJob | TaskJob;
 
-type Waiting = LogJob & { readonly settle: PromiseWithResolvers<void> };
+interface Waiting {
+  readonly job: LogJob;
+  readonly settle: PromiseWithResolvers<void>;
+}
 
 /** Who carries jobs out, one call at a time. What it rejects with is the end of the jobs it was given. */
 export interface JobWorker {
@@ -44,9 +47,9 @@ export class JobQueue {
 
   /** Settles when the job is done. */
   add(job: LogJob): Promise<void> {
-    assert(this.jobs.length < WAITING_JOBS_MAX, `more than ${WAITING_JOBS_MAX} log writes wait`);
+    assert(this.jobs.length < WAITING_JOBS_MAX, () => `more than ${WAITING_JOBS_MAX} log writes wait`);
     const settle = Promise.withResolvers<void>();
-    this.jobs.push({ ...job, settle });
+    this.jobs.push({ job, settle });
     this.draining ??= this.drain();
     return settle.promise;
   }
@@ -63,12 +66,13 @@ export class JobQueue {
       const group = this.takeGroup();
       if (group.length === 0) break;
       try {
-        const [first] = group;
+        const jobs = group.map(({ job }) => job);
+        const [first] = jobs;
         if (first?.kind === 'task') await this.worker.run(first);
-        else await this.worker.write(group.filter((job) => job.kind === 'write'));
-        for (const job of group) job.settle.resolve();
+        else await this.worker.write(jobs.filter((job) => job.kind === 'write'));
+        for (const { settle } of group) settle.resolve();
       } catch (error) {
-        for (const job of group) job.settle.reject(error);
+        for (const { settle } of group) settle.reject(error);
       }
     }
     this.draining = undefined;
@@ -78,7 +82,7 @@ export class JobQueue {
   private takeGroup(): readonly Waiting[] {
     let bytes = 0;
     let count = 0;
-    for (const job of this.jobs) {
+    for (const { job } of this.jobs) {
       if (job.kind === 'task') {
         if (count === 0) count = 1;
         break;

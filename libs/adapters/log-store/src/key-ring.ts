@@ -52,5 +52,5 @@ function toDataKey(bytes: Uint8Array): DataKey {
 }
 
 function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, at) => byte === b[at]);
+  return Buffer.compare(a, b) === 0;
 }

@@ -43,7 +43,7 @@ export function encodeItems(items: readonly LogItem[]): Buffer {
   const bytes = Buffer.allocUnsafe(size);
   let at = 0;
   for (const item of items) at = writeItem(bytes, at, item);
-  assert(at === size, `items took ${at} bytes of ${size}`);
+  assert(at === size, () => `items took ${at} bytes of ${size}`);
   return bytes;
 }
 
@@ -78,7 +78,7 @@ function writeItem(bytes: Buffer, start: number, item: LogItem): number {
   }
   if (item.kind === 'hard-state') {
     const { term, vote, commit } = item.hardState;
-    assert(vote.length < 256, `vote "${vote}" is too long for a member id`);
+    assert(vote.length < 256, () => `vote "${vote}" is too long for a member id`);
     bytes[start] = ITEM_HARD_STATE;
     writeCount(bytes, start + 1, term);
     writeCount(bytes, start + 9, commit);
@@ -145,13 +145,13 @@ function readItem(bytes: Buffer, start: number): { item: LogItem; end: number } 
 
 /** 64 bits on disk, though a count is a safe integer. */
 function writeCount(bytes: Buffer, at: number, value: number): void {
-  assert(Number.isSafeInteger(value) && value >= 0, `${value} is no count`);
+  assert(Number.isSafeInteger(value) && value >= 0, () => `${value} is no count`);
   bytes.writeUInt32LE(value % 0x1_0000_0000, at);
   bytes.writeUInt32LE(Math.floor(value / 0x1_0000_0000), at + 4);
 }
 
 function readCount(bytes: Buffer, at: number): number {
   const value = bytes.readUInt32LE(at) + bytes.readUInt32LE(at + 4) * 0x1_0000_0000;
-  assert(Number.isSafeInteger(value), `${value} on disk is no count`);
+  assert(Number.isSafeInteger(value), () => `${value} on disk is no count`);
   return value;
 }

@@ -35,6 +35,8 @@ export function keyCheckOf(dataKey: Uint8Array): Uint8Array {
 export class FileSeal {
   /** As an object: made from bytes, it would be checked and copied anew for each piece. */
   private readonly key: KeyObject;
+  /** Written anew for each piece: a cipher copies it as it is made. */
+  private readonly nonce = Buffer.alloc(NONCE_BYTES);
 
   constructor(dataKey: Uint8Array, salt: Uint8Array, purpose: string) {
     assert(dataKey.length === DATA_KEY_BYTES, `the data key must have ${DATA_KEY_BYTES} bytes, not ${dataKey.length}`);
@@ -45,7 +47,7 @@ export class FileSeal {
 
   /** Puts the ciphertext followed by its tag into `target`. The caller never uses a number twice. */
   seal(number: number, plain: Uint8Array, authenticated: Uint8Array, target: Uint8Array): void {
-    const cipher = createCipheriv(CIPHER, this.key, nonceOf(number));
+    const cipher = createCipheriv(CIPHER, this.key, this.nonceOf(number));
     cipher.setAAD(authenticated);
     target.set(cipher.update(plain));
     cipher.final();
@@ -56,7 +58,7 @@ export class FileSeal {
   open(number: number, sealed: Uint8Array, authenticated: Uint8Array): Buffer | undefined {
     if (sealed.length < SEAL_OVERHEAD_BYTES) return undefined;
     const tagStart = sealed.length - SEAL_OVERHEAD_BYTES;
-    const decipher = createDecipheriv(CIPHER, this.key, nonceOf(number), { authTagLength: SEAL_OVERHEAD_BYTES });
+    const decipher = createDecipheriv(CIPHER, this.key, this.nonceOf(number), { authTagLength: SEAL_OVERHEAD_BYTES });
     decipher.setAAD(authenticated);
     decipher.setAuthTag(sealed.subarray(tagStart));
     const plain = decipher.update(sealed.subarray(0, tagStart));
@@ -67,12 +69,13 @@ export class FileSeal {
     }
     return plain;
   }
-}
 
-/** From Node's pool: memory of its own for each record costs more than to fill it. */
-function nonceOf(number: number): Buffer {
-  assert(Number.isInteger(number) && number >= 0 && number <= NUMBER_MAX, `piece number ${number} is out of range`);
-  const nonce = Buffer.allocUnsafe(NONCE_BYTES).fill(0);
-  nonce.writeUInt32LE(number, 0);
-  return nonce;
+  private nonceOf(number: number): Buffer {
+    assert(
+      Number.isInteger(number) && number >= 0 && number <= NUMBER_MAX,
+      () => `piece number ${number} is out of range`,
+    );
+    this.nonce.writeUInt32LE(number, 0);
+    return this.nonce;
+  }
 }

@@ -81,7 +81,7 @@ export class SegmentWriter {
       this.nextNumber += 1;
     }
     const bytes = records.length === 1 && records[0] !== undefined ? records[0] : Buffer.concat(records);
-    await this.fill(this.position + bytes.length);
+    if (this.position + bytes.length > this.filledThrough) await this.fill(this.position + bytes.length);
     await this.file.write(this.position, bytes);
     this.position += bytes.length;
   }
@@ -106,7 +106,6 @@ export class SegmentWriter {
   }
 
   private async fill(wantedThrough: number): Promise<void> {
-    if (wantedThrough <= this.filledThrough) return;
     const start = Math.max(this.filledThrough, this.position);
     const end = wantedThrough + this.preallocationBytes;
     assert(end > start, `cannot fill ${this.path} from ${start} to ${end}`);

@@ -114,7 +114,7 @@ export class SegmentedLogStore implements LogStore {
     if (write.hardState !== undefined) items.push({ kind: 'hard-state', hardState: write.hardState });
     if (items.length === 0) return this.enqueue({ kind: 'task', run: async () => {} });
     const bytes = items.reduce((sum, item) => sum + itemBytes(item), 0);
-    return this.enqueue({ kind: 'write', items, bytes, mustSync: write.mustSync });
+    await this.enqueue({ kind: 'write', items, bytes, mustSync: write.mustSync });
   }
 
   async saveSnapshot(meta: SnapshotMeta, data: AsyncIterable<Uint8Array>): Promise<void> {
@@ -261,7 +261,8 @@ export class SegmentedLogStore implements LogStore {
 
   private async writeGroup(group: readonly WriteJob[]): Promise<void> {
     const writer = mustExist(this.writer, 'the segment to write to');
-    const items = group.flatMap((job) => job.items);
+    const items: LogItem[] = [];
+    for (const job of group) for (const item of job.items) items.push(item);
     this.follow(items);
     await writer.append(packItems(items));
     if (group.some((job) => job.mustSync)) await writer.sync();
@@ -302,7 +303,7 @@ export class SegmentedLogStore implements LogStore {
   private follow(items: readonly LogItem[]): void {
     for (const item of items) {
       const objection = this.written.apply(item);
-      assert(objection === undefined, `a write must fit the log: ${objection}`);
+      assert(objection === undefined, () => `a write must fit the log: ${objection}`);
       if (item.kind === 'entry') this.writerHighestIndex = Math.max(this.writerHighestIndex, item.entry.index);
     }
   }
@@ -388,7 +389,7 @@ export class SegmentedLogStore implements LogStore {
 
   private mustBeUsable(): void {
     if (this.failure !== undefined) throw this.failure;
-    assert(this.phase === 'open', `the log store is ${this.phase}, wanted open`);
+    assert(this.phase === 'open', () => `the log store is ${this.phase}, wanted open`);
   }
 
   /** Remembers the first failure: all later calls reject with it. */

@@ -112,8 +112,8 @@ export async function writeUnfinished(
 class PieceWriter {
   private readonly file: OpenFile;
   private readonly seal: FileSeal;
-  private readonly payload = Buffer.allocUnsafeSlow(1 + SNAPSHOT_CHUNK_BYTES);
-  private readonly record = Buffer.allocUnsafeSlow(recordBytes(this.payload.length + SEAL_OVERHEAD_BYTES));
+  private payload = Buffer.alloc(0);
+  private record = Buffer.alloc(0);
   private position = FILE_HEADER_BYTES;
   private nextNumber = 0;
 
@@ -123,6 +123,7 @@ class PieceWriter {
   }
 
   async write(kind: number, data: Uint8Array): Promise<void> {
+    if (this.payload.length <= data.length) this.makeRoom(data.length);
     this.payload[0] = kind;
     this.payload.set(data, 1);
     const payload = this.payload.subarray(0, 1 + data.length);
@@ -130,6 +131,12 @@ class PieceWriter {
     await this.file.write(this.position, record);
     this.nextNumber += 1;
     this.position += record.length;
+  }
+
+  /** With as much to spare, so that it is needed a few times only; a small state never takes a whole piece's room. */
+  private makeRoom(dataBytes: number): void {
+    this.payload = Buffer.allocUnsafe(1 + Math.max(dataBytes, Math.min(2 * dataBytes, SNAPSHOT_CHUNK_BYTES)));
+    this.record = Buffer.allocUnsafe(recordBytes(this.payload.length + SEAL_OVERHEAD_BYTES));
   }
 }
 

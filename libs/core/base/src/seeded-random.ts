@@ -27,7 +27,7 @@ export class SeededRandom {
 
   /** An integer in [low, high), both finite and low < high. */
   nextInt(low: number, high: number): number {
-    assert(low < high, `empty range [${low}, ${high})`);
+    assert(low < high, () => `empty range [${low}, ${high})`);
     return low + Math.floor(this.nextFloat() * (high - low));
   }
 

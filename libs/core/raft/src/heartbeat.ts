@@ -10,6 +10,6 @@ export function sendHeartbeats(raft: Raft): void {
   for (const [to, progress] of raft.progress) {
     if (to === raft.id) continue;
     const commit: LogIndex = Math.min(progress.match, raft.log.commit);
-    raft.send({ kind: 'heartbeat', ...raft.envelope(to), commit, readContext });
+    raft.send({ kind: 'heartbeat', from: raft.id, to, term: raft.term, commit, readContext });
   }
 }

@@ -18,7 +18,7 @@ export function moveReads(raft: Raft): void {
   while (raft.hasCommittedInTerm) {
     for (const { from, readContext, index } of reads.takeConfirmed(raft.confState.voters, raft.id)) {
       if (from === raft.id) raft.readStates.push({ readContext, index });
-      else raft.send({ kind: 'read-index-response', ...raft.envelope(from), readContext, index });
+      else raft.send({ kind: 'read-index-response', from: raft.id, to: from, term: raft.term, readContext, index });
     }
     if (reads.hasOpenRound || !reads.hasWaiting) return;
     reads.openRound(raft.log.commit);

@@ -48,7 +48,7 @@ export class RaftLog {
 
   lastTerm(): Term {
     const term = this.term(this.lastIndex());
-    assert(term !== undefined, `the term of the last entry ${this.lastIndex()} must be known`);
+    assert(term !== undefined, () => `the term of the last entry ${this.lastIndex()} must be known`);
     return term;
   }
 
@@ -81,8 +81,8 @@ export class RaftLog {
    */
   slice(low: LogIndex, high: LogIndex, maxBytes: number): readonly Entry[] {
     if (low >= high) return [];
-    assert(low >= this.firstIndex(), `entry ${low} is compacted, the first one is ${this.firstIndex()}`);
-    assert(high <= this.lastIndex() + 1, `entry ${high - 1} is not there, the last one is ${this.lastIndex()}`);
+    assert(low >= this.firstIndex(), () => `entry ${low} is compacted, the first one is ${this.firstIndex()}`);
+    assert(high <= this.lastIndex() + 1, () => `entry ${high - 1} is not there, the last one is ${this.lastIndex()}`);
     const { offset } = this.unstable;
     // A read that crosses into the unstable part stops there: the next one goes on, and no run is ever copied twice.
     if (low < offset) return this.reader.entries(low, Math.min(high, offset), maxBytes);
@@ -132,14 +132,14 @@ export class RaftLog {
   /** Raises the commit index; never lowers it. Returns whether it moved. */
   commitTo(index: LogIndex): boolean {
     if (index <= this.commit) return false;
-    assert(index <= this.lastIndex(), `commit index ${index} is beyond the last entry ${this.lastIndex()}`);
+    assert(index <= this.lastIndex(), () => `commit index ${index} is beyond the last entry ${this.lastIndex()}`);
     this.commit = index;
     return true;
   }
 
   appliedTo(index: LogIndex): void {
-    assert(index >= this.applied, `applied index must not go back from ${this.applied} to ${index}`);
-    assert(index <= this.commit, `applied index ${index} must not pass the commit index ${this.commit}`);
+    assert(index >= this.applied, () => `applied index must not go back from ${this.applied} to ${index}`);
+    assert(index <= this.commit, () => `applied index ${index} must not pass the commit index ${this.commit}`);
     this.applied = index;
   }
 

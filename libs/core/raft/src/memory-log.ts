@@ -66,8 +66,8 @@ export class MemoryLog implements LogReader {
   }
 
   entries(low: LogIndex, high: LogIndex, maxBytes: number): readonly Entry[] {
-    assert(low > this.compactedIndex, `entry ${low} is compacted, the first one is ${this.firstIndex()}`);
-    assert(high <= this.lastIndex() + 1, `entry ${high - 1} is not there, the last one is ${this.lastIndex()}`);
+    assert(low > this.compactedIndex, () => `entry ${low} is compacted, the first one is ${this.firstIndex()}`);
+    assert(high <= this.lastIndex() + 1, () => `entry ${high - 1} is not there, the last one is ${this.lastIndex()}`);
     const first = this.compactedIndex + 1;
     return takeWithinBytes(this.held, low - first, high - first, maxBytes);
   }
@@ -103,9 +103,12 @@ export class MemoryLog implements LogReader {
     for (const [position, entry] of entries.entries()) {
       if (entry.index <= this.compactedIndex) continue;
       const at = entry.index - this.compactedIndex - 1;
-      assert(at <= this.held.length, `entry ${entry.index} leaves a gap after ${this.lastIndex()}`);
+      assert(at <= this.held.length, () => `entry ${entry.index} leaves a gap after ${this.lastIndex()}`);
       const previous = entries[position - 1];
-      assert(previous === undefined || previous.index + 1 === entry.index, `entries break off before ${entry.index}`);
+      assert(
+        previous === undefined || previous.index + 1 === entry.index,
+        () => `entries break off before ${entry.index}`,
+      );
       if (at < this.held.length) this.heldBytes -= totalEntryBytes(this.held.splice(at));
       this.held.push(entry);
       this.heldBytes += entryBytes(entry);

@@ -12,9 +12,16 @@ export function quorumSize(voterCount: number): number {
  * index: 0, because nobody could have agreed.
  */
 export function majorityIndex(voters: readonly RaftId[], reachedBy: (voter: RaftId) => LogIndex): LogIndex {
-  if (voters.length === 0) return 0;
-  const reached = voters.map(reachedBy).sort((a, b) => b - a);
-  return reached[quorumSize(voters.length) - 1] as LogIndex;
+  const needed = quorumSize(voters.length);
+  const reached = voters.map(reachedBy);
+  let highest = 0;
+  // Voters are a handful, for which to count is many times faster than to sort.
+  for (const index of reached) {
+    let count = 0;
+    for (const other of reached) if (other >= index) count += 1;
+    if (count >= needed && index > highest) highest = index;
+  }
+  return highest;
 }
 
 /** How an election stands: true is a vote for, false against, undefined not answered. Without voters it is lost. */

@@ -178,9 +178,9 @@ export class Raft {
   private answerLowerTerm(message: Message): void {
     if (message.kind === 'append' || message.kind === 'heartbeat') {
       const nothing = { index: 0, rejected: true, hintIndex: 0, hintTerm: 0 } as const;
-      this.send({ kind: 'append-response', ...this.envelope(message.from), ...nothing });
+      this.send({ kind: 'append-response', from: this.id, to: message.from, term: this.term, ...nothing });
     } else if (message.kind === 'pre-vote') {
-      this.send({ kind: 'pre-vote-response', ...this.envelope(message.from), rejected: true });
+      this.send({ kind: 'pre-vote-response', from: this.id, to: message.from, term: this.term, rejected: true });
     }
   }
 
@@ -248,14 +248,13 @@ export class Raft {
     moveReads(this);
   }
 
-  /** Queues a message; those that promise something on disk wait until it is there (see Ready). */
+  /**
+   * Queues a message; those that promise something on disk wait until it is there (see Ready). Callers write out all its
+   * fields: V8 builds whatever follows a spread by its slow path.
+   */
   send(message: Message): void {
     if (promisesDurability(message)) this.messagesAfterDurable.push(message);
     else this.messages.push(message);
-  }
-
-  envelope(to: RaftId): { readonly from: RaftId; readonly to: RaftId; readonly term: Term } {
-    return { from: this.id, to, term: this.term };
   }
 
   drawElectionDeadline(): number {

@@ -115,7 +115,7 @@ export class RawNode {
       return addRead(raft, { from: raft.id, readContext }) ? 'accepted' : 'too-many-reads';
     }
     if (raft.leader === NO_RAFT_ID) return 'no-leader';
-    raft.send({ kind: 'read-index', ...raft.envelope(raft.leader), readContext });
+    raft.send({ kind: 'read-index', from: raft.id, to: raft.leader, term: raft.term, readContext });
     return 'accepted';
   }
 
@@ -209,10 +209,9 @@ export class RawNode {
       messages: raft.messages,
       messagesAfterDurable: raft.messagesAfterDurable,
       readStates: raft.readStates,
-      // Last: V8 adds whatever follows a spread by its slow path.
-      ...(sameSoftState(softState, this.lastSoftState) ? undefined : { softState }),
-      ...(sameHardState(hardState, this.lastHardState) ? undefined : { hardState }),
-      ...(snapshot === undefined ? undefined : { snapshot }),
+      softState: sameSoftState(softState, this.lastSoftState) ? undefined : softState,
+      hardState: sameHardState(hardState, this.lastHardState) ? undefined : hardState,
+      snapshot,
     };
     raft.messages = [];
     raft.messagesAfterDurable = [];
@@ -240,7 +239,7 @@ export class RawNode {
     if (done.lastEntry !== undefined) log.unstable.stableTo(done.lastEntry.index, done.lastEntry.term);
     assert(
       this.log.lastIndex() >= log.durableIndex(),
-      `the LogReader ends at ${this.log.lastIndex()}, before entry ${log.durableIndex()} that should be durable`,
+      () => `the LogReader ends at ${this.log.lastIndex()}, before entry ${log.durableIndex()} that should be durable`,
     );
     if (done.appliedTo !== undefined) log.appliedTo(done.appliedTo);
     raft.ownStateDurable(done.hardState.term, done.hardState.vote);

@@ -64,7 +64,7 @@ export class ReadIndexQueue {
 
   /** A member answered a heartbeat. Anything that is not a round of ours is ignored. */
   answered(member: RaftId, readContext: string): void {
-    if (!/^[1-9][0-9]{0,14}$/.test(readContext)) return;
+    if (!this.hasOpenRound || !/^[1-9][0-9]{0,14}$/.test(readContext)) return;
     const round = Number(readContext);
     if (round > this.lastRound) return;
     this.answeredRound.set(member, Math.max(round, this.answeredRound.get(member) ?? 0));
@@ -80,7 +80,7 @@ export class ReadIndexQueue {
     while (this.rounds[0] !== undefined && this.rounds[0].number <= confirmedRound) {
       const { index, reads } = this.rounds.shift() as { index: LogIndex; reads: readonly PendingRead[] };
       this.roundReads -= reads.length;
-      for (const read of reads) confirmed.push({ ...read, index });
+      for (const { from, readContext } of reads) confirmed.push({ from, readContext, index });
     }
     return confirmed;
   }

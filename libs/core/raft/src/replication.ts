@@ -9,6 +9,7 @@ import type { Entry, RaftId } from './types.ts';
  * once for each Ready, and all that was proposed or answered since the last one goes out in as few appends as fit.
  */
 export function sendAppends(raft: Raft): void {
+  if (raft.role !== 'leader') return;
   for (const [id, progress] of raft.progress) {
     if (id === raft.id) continue;
     while (maybeSendAppend(raft, id, progress)) {
@@ -23,6 +24,8 @@ export function sendAppends(raft: Raft): void {
 function maybeSendAppend(raft: Raft, to: RaftId, progress: Progress): boolean {
   if (progress.state === 'snapshot' || (progress.state === 'probe' && progress.probeSent)) return false;
   const { log } = raft;
+  // Most rounds find a member with all there is.
+  if (progress.next > log.lastIndex() && !isEmptyAppendDue(raft, progress)) return false;
   const prevIndex = progress.next - 1;
   const prevTerm = log.term(prevIndex);
   const isCompacted = prevTerm === undefined || progress.next < log.firstIndex();
@@ -32,7 +35,7 @@ function maybeSendAppend(raft: Raft, to: RaftId, progress: Progress): boolean {
   }
   const entries = entriesToSend(raft, progress);
   if (entries.length === 0 && !isEmptyAppendDue(raft, progress)) return false;
-  raft.send({ kind: 'append', ...raft.envelope(to), prevIndex, prevTerm, commit: log.commit, entries });
+  raft.send({ kind: 'append', from: raft.id, to, term: raft.term, prevIndex, prevTerm, commit: log.commit, entries });
   progress.sentCommit = Math.max(progress.sentCommit, Math.min(log.commit, prevIndex + entries.length));
   progress.emptyAppendWanted = false;
   if (progress.state === 'probe') {
@@ -69,6 +72,6 @@ function maybeSendSnapshot(raft: Raft, to: RaftId, progress: Progress): void {
   const snapshot = raft.log.snapshot();
   // The driver has none yet; the LogReader promises one where entries are compacted, so this is only a matter of time.
   if (snapshot === undefined || snapshot.index < progress.next) return;
-  raft.send({ kind: 'install-snapshot', ...raft.envelope(to), snapshot });
+  raft.send({ kind: 'install-snapshot', from: raft.id, to, term: raft.term, snapshot });
   progress.becomeSnapshot(snapshot.index, raft.config.electionTimeoutTicks);
 }

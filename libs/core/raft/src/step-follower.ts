@@ -53,7 +53,9 @@ function followAppend(raft: Raft, message: AppendRequest): void {
   const hint = log.lastIndexWithTermAtMost(message.prevIndex, message.prevTerm);
   raft.send({
     kind: 'append-response',
-    ...raft.envelope(message.from),
+    from: raft.id,
+    to: message.from,
+    term: raft.term,
     index: message.prevIndex,
     rejected: true,
     hintIndex: hint.index,
@@ -64,7 +66,13 @@ function followAppend(raft: Raft, message: AppendRequest): void {
 function followHeartbeat(raft: Raft, message: Heartbeat): void {
   // The leader names only what we acknowledged; the bound matters if a disk has lost its end.
   raft.log.commitTo(Math.min(message.commit, raft.log.lastIndex()));
-  raft.send({ kind: 'heartbeat-response', ...raft.envelope(message.from), readContext: message.readContext });
+  raft.send({
+    kind: 'heartbeat-response',
+    from: raft.id,
+    to: message.from,
+    term: raft.term,
+    readContext: message.readContext,
+  });
 }
 
 function followSnapshot(raft: Raft, message: InstallSnapshot): void {
@@ -83,6 +91,6 @@ function followSnapshot(raft: Raft, message: InstallSnapshot): void {
 }
 
 function acceptTo(raft: Raft, leader: string, index: number): void {
-  const noHint = { rejected: false, hintIndex: 0, hintTerm: 0 } as const;
-  raft.send({ kind: 'append-response', ...raft.envelope(leader), index, ...noHint });
+  const { id: from, term } = raft;
+  raft.send({ kind: 'append-response', from, to: leader, term, index, rejected: false, hintIndex: 0, hintTerm: 0 });
 }

@@ -147,5 +147,5 @@ export function transferLeadership(raft: Raft, to: RaftId): TransferOutcome {
 }
 
 function sendTimeoutNow(raft: Raft): void {
-  raft.send({ kind: 'timeout-now', ...raft.envelope(raft.transferee) });
+  raft.send({ kind: 'timeout-now', from: raft.id, to: raft.transferee, term: raft.term });
 }

@@ -182,8 +182,10 @@ export interface ReadState {
  * Invariant: at most one Ready is outstanding; messages and ticks may be stepped in while it is.
  */
 export interface Ready {
-  readonly softState?: SoftState;
-  readonly hardState?: HardState;
+  /** Undefined when it is as in the Ready before. */
+  readonly softState: SoftState | undefined;
+  /** Undefined when it is as in the Ready before. */
+  readonly hardState: HardState | undefined;
   /**
    * True when `hardState`'s term or vote changed, or there are `entries` or a `snapshot`: the write must be synced, not
    * only written. Entries are written before the hard state, so that a torn tail never leaves a commit index without
@@ -191,7 +193,7 @@ export interface Ready {
    */
   readonly mustSync: boolean;
   readonly entries: readonly Entry[];
-  readonly snapshot?: SnapshotMeta;
+  readonly snapshot: SnapshotMeta | undefined;
   readonly messages: readonly Message[];
   readonly messagesAfterDurable: readonly Message[];
   readonly committed: readonly Entry[];

@@ -48,7 +48,7 @@ export class UnstableLog {
   truncateAndAppend(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
-    assert(first.index <= this.lastIndex + 1, `entry ${first.index} leaves a gap after ${this.lastIndex}`);
+    assert(first.index <= this.lastIndex + 1, () => `entry ${first.index} leaves a gap after ${this.lastIndex}`);
     if (first.index <= this.offset) {
       this.offset = first.index;
       this.held = [];

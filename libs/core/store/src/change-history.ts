@@ -50,7 +50,7 @@ export class ChangeHistory implements RecentChanges {
 
   note(commit: CommitEvent, sizeBytes: number): void {
     const last = this.held.at(-1)?.commit.versionIndex ?? this.floor;
-    assert(commit.versionIndex > last, `change ${commit.versionIndex} must follow ${last}`);
+    assert(commit.versionIndex > last, () => `change ${commit.versionIndex} must follow ${last}`);
     this.held.push({ commit, sizeBytes });
     this.whole.extend(this.held);
     this.newerHalf.extend(this.held);

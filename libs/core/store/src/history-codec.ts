@@ -3,6 +3,7 @@ import type { HeldCommit } from './change-history.ts';
 import { parseJsonObject, StoreFormatError } from './format-error.ts';
 import { isObjectKind } from './kinds.ts';
 import type { ChangeEvent, ObjectKind, StoredObjects } from './types.ts';
+import { isWrittenAlike } from './written-alike.ts';
 
 type AnyObject = StoredObjects[ObjectKind];
 
@@ -15,9 +16,9 @@ interface WrittenEvent {
   readonly action: ChangeEvent['action'];
   readonly kind: ObjectKind;
   readonly id: string;
-  readonly before?: AnyObject;
-  readonly after?: AnyObject;
-  readonly changes?: readonly PartChange[];
+  readonly before: AnyObject | undefined;
+  readonly after: AnyObject | undefined;
+  readonly changes: readonly PartChange[] | undefined;
 }
 
 /** The lines that tell a history, oldest commit first. */
@@ -35,10 +36,11 @@ export function* historyLines(
       told.add(key);
       const before = isTold ? undefined : beforeOf(event);
       const { action, kind, object } = event;
-      const name = { action, kind, id: object.id, ...(before && { before }) };
-      if (action === 'removed' || lastOf.get(key) === event) return name;
-      const changes = action === 'updated' && inPatches ? exactChanges(event.previous, object) : undefined;
-      return { ...name, ...(changes === undefined ? { after: object } : { changes }) };
+      const isAfterKnown = action === 'removed' || lastOf.get(key) === event;
+      const isPatch = !isAfterKnown && action === 'updated' && inPatches;
+      const changes = isPatch ? exactChanges(event.previous, object) : undefined;
+      const after = isAfterKnown || changes !== undefined ? undefined : object;
+      return { action, kind, id: object.id, before, after, changes };
     });
     yield JSON.stringify({ versionIndex: commit.versionIndex, sizeBytes, events });
   }
@@ -85,7 +87,7 @@ export class HistoryReader {
     }
     this.told.set(key, object);
     // The compiler can't see that kind and object belong together here; both come from one line.
-    return { action, kind, object, ...(action === 'updated' && { previous }) } as ChangeEvent;
+    return (action === 'updated' ? { action, kind, object, previous } : { action, kind, object }) as ChangeEvent;
   }
 }
 
@@ -96,21 +98,6 @@ export class HistoryReader {
 function exactChanges(from: AnyObject, to: AnyObject): readonly PartChange[] | undefined {
   const changes = changesOf(from, to);
   return isWrittenAlike(applyChanges(from, changes), to) ? changes : undefined;
-}
-
-/**
- * Whether two values, read from JSON, are the same text as JSON. Versions of an object share what did not change, and
- * that is not gone through: to write both out would be most of the work of a snapshot.
- */
-function isWrittenAlike(one: unknown, other: unknown): boolean {
-  if (one === other) return true;
-  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false;
-  if (Array.isArray(one) !== Array.isArray(other)) return false;
-  const names = Object.keys(one);
-  const otherNames = Object.keys(other);
-  if (names.length !== otherNames.length) return false;
-  const [fields, otherFields] = [one, other] as Readonly<Record<string, unknown>>[];
-  return names.every((name, at) => name === otherNames[at] && isWrittenAlike(fields?.[name], otherFields?.[name]));
 }
 
 function keyOf({ kind, object }: ChangeEvent): string {

@@ -41,3 +41,4 @@ export type {
   Transaction,
 } from './types.ts';
 export { selectWatch, type WatchSelection } from './watch-selection.ts';
+export { isWrittenAlike } from './written-alike.ts';

@@ -1,4 +1,5 @@
 import type { Task } from '@skep/contracts';
+import { isWrittenAlike } from './written-alike.ts';
 
 type Parts = Record<string, unknown>;
 
@@ -44,24 +45,4 @@ function takePartsOf(model: object, own: object): void {
     if (typeof part !== 'object' && typeof part !== 'string') continue;
     if (isWrittenAlike(part, theirs[name])) parts[name] = theirs[name];
   }
-}
-
-/** Whether JSON has the same text for both, so that the order of properties counts. */
-function isWrittenAlike(a: unknown, b: unknown): boolean {
-  if (a === b) return true;
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
-  if (Array.isArray(a) || Array.isArray(b)) return Array.isArray(a) && Array.isArray(b) && hasAlikeItems(a, b);
-  const names = Object.keys(a);
-  let at = 0;
-  for (const name in b) {
-    if (name !== names[at]) return false;
-    at += 1;
-    const [left, right] = [(a as Parts)[name], (b as Parts)[name]];
-    if (left !== right && !isWrittenAlike(left, right)) return false;
-  }
-  return at === names.length;
-}
-
-function hasAlikeItems(a: readonly unknown[], b: readonly unknown[]): boolean {
-  return a.length === b.length && a.every((item, at) => isWrittenAlike(item, b[at]));
 }

@@ -118,7 +118,7 @@ export class Store implements StoreView {
    * nothing, the version included.
    */
   apply(versionIndex: number, transaction: Transaction, sizeBytes = 0): ApplyOutcome {
-    assert(versionIndex > this.index, `version ${versionIndex} must follow ${this.index}`);
+    assert(versionIndex > this.index, () => `version ${versionIndex} must follow ${this.index}`);
     const refusal = this.checkPreconditions(transaction.preconditions);
     if (refusal !== undefined) return refusal;
     const events: ChangeEvent[] = [];

@@ -11,6 +11,8 @@ export class CommitNotices {
   private readonly dependencies: { readonly clock: Clock; readonly raw: RawNode; readonly inbox: Inbox };
   private committed: LogIndex = 0;
   private isWaiting = false;
+  /** The wait is too short to need cutting. */
+  private readonly never = new AbortController().signal;
 
   constructor(dependencies: { readonly clock: Clock; readonly raw: RawNode; readonly inbox: Inbox }) {
     this.dependencies = dependencies;
@@ -29,13 +31,10 @@ export class CommitNotices {
     let announced: LogIndex;
     do {
       announced = this.committed;
-      await clock.sleep(COMMIT_NOTICE_DELAY_MS, NEVER);
+      await clock.sleep(COMMIT_NOTICE_DELAY_MS, this.never);
       const upTo = announced;
       inbox.pushEvent({ kind: 'task', run: () => raw.announceCommit(upTo) });
     } while (announced < this.committed);
     this.isWaiting = false;
   }
 }
-
-/** The wait is too short to need cutting. */
-const NEVER = new AbortController().signal;

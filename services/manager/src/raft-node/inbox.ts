@@ -11,6 +11,8 @@ export type InboxEvent =
   /** Something beside the loop failed in a way that nothing can go on after. */
   | { readonly kind: 'failed'; readonly error: unknown };
 
+const NOTHING: readonly never[] = [];
+
 /**
  * What waits for the loop. Messages are refused when full; ticks are counted, not queued; events are few: each stems
  * from a peer, of which there are a handful, or from one of the driver's own tasks.
@@ -43,30 +45,27 @@ export class Inbox {
   /** Wakes the loop for work that is kept elsewhere: proposals, reads, the end. */
   wake(): void {
     this.isRung = true;
-    this.ring?.();
-    this.ring = undefined;
+    if (this.ring !== undefined) this.ringSoon(this.ring);
   }
 
-  /** Resolves once something is there. For the one loop. */
-  async wait(): Promise<void> {
-    if (!this.isRung) {
-      await new Promise<void>((resolve) => {
-        this.ring = resolve;
-      });
-    }
-    this.isRung = false;
-    // Whatever arrives in this turn of the event loop goes into one batch.
-    await new Promise((resolve) => setImmediate(resolve));
+  /** Resolves once something is there, in a later turn of the event loop. For the one loop. */
+  wait(): Promise<void> {
+    return new Promise((ring) => {
+      if (this.isRung) this.ringSoon(ring);
+      else this.ring = ring;
+    });
   }
 
   takeMessages(): readonly Message[] {
     const { messages } = this;
+    if (messages.length === 0) return NOTHING;
     this.messages = [];
     return messages;
   }
 
   takeEvents(): readonly InboxEvent[] {
     const { events } = this;
+    if (events.length === 0) return NOTHING;
     this.events = [];
     return events;
   }
@@ -80,5 +79,14 @@ export class Inbox {
     const ticks = Math.min(this.ticks, TICKS_WAITING_MAX);
     this.ticks = 0;
     return ticks;
+  }
+
+  /** Whatever arrives in this turn of the event loop goes into one batch. */
+  private ringSoon(ring: () => void): void {
+    this.ring = undefined;
+    setImmediate(() => {
+      this.isRung = false;
+      ring();
+    });
   }
 }

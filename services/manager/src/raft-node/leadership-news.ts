@@ -21,10 +21,15 @@ export class LeadershipNews {
   /** Tells everyone, if anything has changed. */
   publish(now: Leadership): void {
     const before = this.latest;
-    const hasChanged = (...keys: (keyof Leadership)[]): boolean => keys.some((key) => now[key] !== before[key]);
-    if (!hasChanged(...(Object.keys(now) as (keyof Leadership)[]))) return;
+    const isWorthALine =
+      now.leaderRaftId !== before.leaderRaftId ||
+      now.isReadyLeader !== before.isReadyLeader ||
+      now.isQuorumLost !== before.isQuorumLost;
+    const isRestAsBefore =
+      now.role === before.role && now.term === before.term && now.leaderAddress === before.leaderAddress;
+    if (!isWorthALine && isRestAsBefore) return;
     this.latest = now;
-    if (hasChanged('leaderRaftId', 'isReadyLeader', 'isQuorumLost')) this.logger.info('leadership', { ...now });
+    if (isWorthALine) this.logger.info('leadership', { ...now });
     for (const listener of [...this.listeners]) listener(now);
   }
 }

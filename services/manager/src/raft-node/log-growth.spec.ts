@@ -3,6 +3,7 @@ import { aNode } from '@skep/objects/testing';
 import { LogStoreError } from '@skep/ports';
 import type { Change } from '@skep/store';
 import { afterEach, expect, it } from 'vitest';
+import { COMMITTED_BYTES_PER_READY } from './limits.ts';
 import { RAFT_DEFAULTS } from './options.ts';
 import { raftDirectoryOf } from './recovered-member.ts';
 import { createLogStore } from './sealed-log-store.ts';
@@ -137,4 +138,20 @@ it('managers take snapshots one after the other, so that a quorum has none to wr
   const [one = 0, two = 0, three = 0] = appliedAt;
   expect(two - one).toBeGreaterThan(10);
   expect(three - two).toBeGreaterThan(10);
+});
+
+it('a manager that has much of its log to apply lets the event loop run in between', async () => {
+  cluster = await TestCluster.create(IN_EARNEST);
+  const before = await cluster.bootstrap('n1');
+  await leaderOf([before]);
+  const count = 8;
+  for (let at = 0; at < count; at++) {
+    await before.node.propose(creation(`x${at}`, 0.6 * COMMITTED_BYTES_PER_READY), DEADLINE);
+  }
+  await cluster.stop(before);
+  const { node } = await cluster.restart(before);
+  const countsSeen = new Set<number>();
+  node.subscribe(() => setImmediate(() => countsSeen.add(node.view.count('node'))));
+  await until(node, () => countsSeen.has(count));
+  expect(countsSeen.size).toBeGreaterThan(count / 2);
 });

@@ -31,6 +31,8 @@ interface Proposal {
   readonly bytes: number;
   readonly deadlineAtMs: number;
   readonly settle: PromiseWithResolvers<ProposalResult>;
+  /** Of its entry, once it has one. */
+  term: Term | undefined;
 }
 
 /**
@@ -42,7 +44,7 @@ export class Proposals {
   private readonly errors: ProposalErrors;
   private readonly hasRoom: () => boolean;
   private queued: Proposal[] = [];
-  private readonly waiting = new Map<LogIndex, Proposal & { readonly term: Term }>();
+  private readonly waiting = new Map<LogIndex, Proposal>();
   private bytes = 0;
 
   /** `hasRoom`: whether the log may still grow. */
@@ -63,7 +65,7 @@ export class Proposals {
     if (this.bytes + bytes > PROPOSAL_BYTES_MAX) throw this.errors.overloaded(`${this.bytes} bytes of changes`);
     if (!this.hasRoom()) throw this.errors.overloaded('changes that no snapshot holds yet');
     const settle = Promise.withResolvers<ProposalResult>();
-    this.queued.push({ entry, bytes, deadlineAtMs, settle });
+    this.queued.push({ entry, bytes, deadlineAtMs, settle, term: undefined });
     this.bytes += bytes;
     return settle.promise;
   }
@@ -83,7 +85,8 @@ export class Proposals {
       const outcome = entry.kind === 'transaction' ? raw.propose(entry.data) : proposeConfChange(raw, entry);
       switch (outcome.kind) {
         case 'appended':
-          this.waiting.set(outcome.index, { ...proposal, term: outcome.term });
+          proposal.term = outcome.term;
+          this.waiting.set(outcome.index, proposal);
           break;
         case 'not-leader':
         case 'transferring':
@@ -123,6 +126,7 @@ export class Proposals {
 
   /** Keeps the deadlines, also of what the loop has not come to. */
   expire(nowMs: number): void {
+    if (!this.hasQueued && this.waiting.size === 0) return;
     this.expireQueued(nowMs);
     for (const [index, proposal] of this.waiting) {
       if (proposal.deadlineAtMs > nowMs) continue;

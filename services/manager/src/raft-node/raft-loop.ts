@@ -61,8 +61,8 @@ export class RaftLoop {
   private readonly news: LeadershipNews;
   private soft: SoftState = { leader: NO_RAFT_ID, role: 'follower' };
   private hard: HardState;
-  /** The commit index on disk lags: see `persist`. */
-  private isCommitUnwritten = false;
+  /** The hard state on disk lags; between two Readys by its commit index alone: see `persist`. */
+  private isHardUnwritten = false;
   private isEnding = false;
   /** A snapshot that has arrived and waits to be installed. */
   private received: ReceivedSnapshot | undefined;
@@ -146,11 +146,10 @@ export class RaftLoop {
   }
 
   members(): readonly ManagerMember[] {
-    return this.state.members.list().map((member) => ({
-      ...member,
-      voter: this.state.confState.voters.includes(member.raftId),
-      reachable: member.raftId === this.raftId || this.transport.isConnected(member.raftId),
-    }));
+    return this.state.members.list().map(({ raftId, nodeId, address, featureLevel }) => {
+      const voter = this.state.confState.voters.includes(raftId);
+      return { raftId, nodeId, address, featureLevel, voter, reachable: this.isReachable(raftId) };
+    });
   }
 
   /** Works until `end`. Rejects when the disk fails or an invariant does not hold. */
@@ -160,12 +159,18 @@ export class RaftLoop {
       const hasTicked = this.inbox.ticksWaiting > 0;
       this.takeInbox();
       while (!this.isEnding && this.raw.hasReady()) {
-        await this.workOff(this.raw.ready());
+        const ready = this.raw.ready();
+        this.beginReady(ready);
+        if (ready.mustSync) await this.persist(ready);
+        this.finishReady(ready);
         this.settleReceived();
+        const isMoreToApply = ready.committed.length > 0 && this.state.index < this.hard.commit;
+        // With no disk to wait for, a long log would be applied at one go, and nobody answered meanwhile.
+        if (isMoreToApply && !ready.mustSync) await new Promise((resolve) => setImmediate(resolve));
         this.takeInbox();
       }
       this.settleReceived();
-      if (hasTicked || this.isEnding) await this.writeCommit();
+      if (this.isHardUnwritten && (hasTicked || this.isEnding)) await this.writeCommit();
     }
   }
 
@@ -179,7 +184,7 @@ export class RaftLoop {
   stepDown(): void {
     this.proposals.stop(this.errors.notLeader());
     this.raw.stepDown();
-    this.noteState({ softState: { leader: NO_RAFT_ID, role: 'follower' } });
+    this.noteState({ hardState: undefined, softState: { leader: NO_RAFT_ID, role: 'follower' } });
   }
 
   /** After `run`: tells everyone who waits that nothing more will come, and that this manager does not lead. */
@@ -204,7 +209,7 @@ export class RaftLoop {
     for (const event of this.inbox.takeEvents()) this.handleEvent(event);
     for (let ticks = this.inbox.takeTicks(); ticks > 0; ticks--) {
       raw.tick();
-      this.quorum.tick(this.members());
+      this.quorum.tick(this.state.confState.voters, (voter) => this.isReachable(voter));
       this.reads.tick();
       // Without a quorum a read is past hope, however patient its caller.
       if (this.leadership().isQuorumLost) this.reads.expire(Infinity, () => this.errors.unconfirmedRead());
@@ -214,6 +219,10 @@ export class RaftLoop {
     }
     if (this.proposals.hasQueued) this.proposals.submit(raw, this.options.clock.monotonicMs());
     if (this.reads.hasGathered) this.reads.submit(raw);
+  }
+
+  private isReachable(member: RaftId): boolean {
+    return member === this.raftId || this.transport.isConnected(member);
   }
 
   /** Whether the log in memory may grow: see LOG_BYTES_MAX. */
@@ -247,12 +256,16 @@ export class RaftLoop {
     }
   }
 
-  /** Carries out one Ready, in the order that its type documents. */
-  private async workOff(ready: Ready): Promise<void> {
+  /** What comes before the disk, in the order that the type of a Ready documents. */
+  private beginReady(ready: Ready): void {
     this.noteState(ready);
+    this.isHardUnwritten ||= ready.hardState !== undefined;
     // These promise nothing that must be on disk first (thesis 10.2.1: a leader writes while its followers do).
     this.send(ready.messages);
-    await this.persist(ready);
+  }
+
+  /** What comes after it. */
+  private finishReady(ready: Ready): void {
     this.send(ready.messagesAfterDurable);
     if (ready.snapshot !== undefined) this.installState(ready.snapshot.index);
     this.applyCommitted(ready);
@@ -275,10 +288,11 @@ export class RaftLoop {
   }
 
   private send(messages: readonly Message[]): void {
-    const plain: Message[] = [];
+    let plain = messages;
     for (const message of messages) {
-      if (message.kind === 'install-snapshot') this.snapshots.send(this.transport, message);
-      else plain.push(message);
+      if (message.kind !== 'install-snapshot') continue;
+      this.snapshots.send(this.transport, message);
+      plain = plain.filter((other) => other !== message);
     }
     if (plain.length > 0) this.transport.send(plain);
   }
@@ -288,12 +302,7 @@ export class RaftLoop {
    * entries, or with the next tick. What a sync then finds is no older than if it had been written at once, which is
    * all that the core counts on.
    */
-  private async persist(ready: Ready): Promise<void> {
-    const { hardState, entries, snapshot, mustSync } = ready;
-    if (!mustSync) {
-      this.isCommitUnwritten ||= hardState !== undefined;
-      return;
-    }
+  private async persist({ entries, snapshot }: Ready): Promise<void> {
     const { logStore } = this.member;
     const startedMs = this.options.clock.monotonicMs();
     if (snapshot !== undefined) {
@@ -303,10 +312,10 @@ export class RaftLoop {
       this.log.applySnapshot(snapshot);
     }
     if (snapshot === undefined || entries.length > 0) {
-      const isNewState = hardState !== undefined || this.isCommitUnwritten;
-      await logStore.append({ ...(isNewState && { hardState: this.hard }), entries, mustSync });
+      const hardState = this.isHardUnwritten ? this.hard : undefined;
+      await logStore.append({ hardState, entries, mustSync: true });
     }
-    this.isCommitUnwritten = false;
+    this.isHardUnwritten = false;
     this.log.append(entries);
     this.introduceMembers(entries);
     this.log.setHardState(this.hard);
@@ -322,8 +331,7 @@ export class RaftLoop {
   }
 
   private async writeCommit(): Promise<void> {
-    if (!this.isCommitUnwritten) return;
-    this.isCommitUnwritten = false;
+    this.isHardUnwritten = false;
     await this.member.logStore.append({ hardState: this.hard, entries: [], mustSync: false });
   }
 

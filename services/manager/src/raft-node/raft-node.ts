@@ -142,7 +142,7 @@ export class RaftNode implements ReplicatedStore, Runnable {
         throw new ReplicationError('no-quorum', `Cannot change the members: ${result.reason}.`);
       }
       if (clock.monotonicMs() >= deadlineAtMs) throw this.loop.errors.overloaded('another change of the members');
-      await clock.sleep(this.tickPeriodMs, NEVER);
+      await clock.sleep(this.tickPeriodMs, this.ended.signal);
     }
   }
 
@@ -301,9 +301,6 @@ export class RaftNode implements ReplicatedStore, Runnable {
 function newRaftId(options: Pick<RaftNodeOptions, 'random'>): RaftId {
   return Buffer.from(options.random.bytes(8)).toString('hex');
 }
-
-/** For sleeps of one tick, which nothing needs to cut short. */
-const NEVER = new AbortController().signal;
 
 function isApplyOutcome(result: ProposalResult): result is ApplyOutcome {
   return result.kind === 'applied' || result.kind === 'conflict' || result.kind === 'name-taken';

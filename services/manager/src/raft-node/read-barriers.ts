@@ -85,6 +85,7 @@ export class ReadBarriers {
 
   /** Keeps the deadlines, wherever a barrier is on its way. */
   expire(nowMs: number, expired: () => ReplicationError): void {
+    if (this.count === 0) return;
     const keep = (barrier: Barrier): boolean => {
       if (barrier.deadlineAtMs > nowMs) return true;
       this.count -= 1;
