@@ -37,20 +37,11 @@ export class Operator {
 
   /** After each event: sees to managers whose process has ended. */
   tend(): void {
-    const { managers, scheduler, random, restartMsMax } = this.options;
-    for (const manager of managers) {
+    for (const manager of this.options.managers) {
       if (manager.end === undefined || this.waiting.has(manager)) continue;
       if (this.gone.has(manager) || this.joining.has(manager)) continue;
-      if (manager.end === 'damaged') {
-        this.rejoin(manager);
-        continue;
-      }
-      if (manager.end === 'outdated') manager.upgrade(FEATURE_LEVEL_SUPPORTED);
-      this.waiting.add(manager);
-      scheduler.schedule(random.nextFloat() * restartMsMax, undefined, () => {
-        this.waiting.delete(manager);
-        if (!this.joining.has(manager)) manager.startAgain();
-      });
+      if (manager.end === 'damaged') this.rejoin(manager);
+      else this.restartLater(manager);
     }
   }
 
@@ -170,6 +161,16 @@ export class Operator {
         return false;
       },
     );
+  }
+
+  private restartLater(manager: SimManager): void {
+    const { scheduler, random, restartMsMax } = this.options;
+    if (manager.end === 'outdated') manager.upgrade(FEATURE_LEVEL_SUPPORTED);
+    this.waiting.add(manager);
+    scheduler.schedule(random.nextFloat() * restartMsMax, undefined, () => {
+      this.waiting.delete(manager);
+      if (!this.joining.has(manager)) manager.startAgain();
+    });
   }
 
   /** Asks whoever leads, until `done` does not return false. */

@@ -3,6 +3,10 @@ import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
+const SEED_PROCESS = fileURLToPath(new URL('./seed-process.ts', import.meta.url));
+/** With a process on each processor, none is free for a collector's threads. */
+const NODE_OPTIONS = ['--single-threaded-gc', '--max-semi-space-size=16', '--initial-old-space-size=512'];
+
 /** What a process of the pool is to simulate. */
 export interface SeedOrder {
   readonly seed: number;
@@ -28,7 +32,7 @@ export async function simulateSeeds<Result>(
 ): Promise<void> {
   let next = first;
   const work = async (): Promise<void> => {
-    const child = fork(fileURLToPath(new URL('./seed-process.ts', import.meta.url)), { serialization: 'advanced' });
+    const child = fork(SEED_PROCESS, { serialization: 'advanced', execArgv: [...process.execArgv, ...NODE_OPTIONS] });
     try {
       while (next < first + count) {
         const seed = next;

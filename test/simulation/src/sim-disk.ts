@@ -194,7 +194,8 @@ export class SimDisk {
   private sync(process: SimProcess, done: () => void, fault: SyncFault): Promise<void> {
     if (!this.mayGoOn(process)) return new Promise(() => {});
     const { syncMsMin, syncMsMax } = this.conditions;
-    const delayMs = syncMsMin + this.random.nextFloat() ** 2 * (syncMsMax - syncMsMin);
+    const draw = this.random.nextFloat();
+    const delayMs = syncMsMin + draw * draw * (syncMsMax - syncMsMin);
     const fails = fault.failChance > 0 && this.random.chance(fault.failChance);
     return new Promise((resolve, reject) => {
       this.scheduler.schedule(delayMs, process, () => {

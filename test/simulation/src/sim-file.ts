@@ -2,7 +2,7 @@ import type { SeededRandom } from '@skep/base';
 
 /** A disk writes sectors as a whole; between two syncs it writes them in any order. */
 const SECTOR_BYTES = 512;
-const CAPACITY_BYTES_MIN = 8 * 1024;
+const UNWRITTEN_SECTOR = Buffer.alloc(SECTOR_BYTES);
 
 /** Sectors by number, with what they held before they were written. */
 type Before = Map<number, Buffer>;
@@ -11,9 +11,11 @@ type Before = Map<number, Buffer>;
  * The contents of a simulated file: what a reader sees, and what of it may be gone when the power fails.
  */
 export class SimFile {
-  private bytes = Buffer.alloc(CAPACITY_BYTES_MIN);
+  private bytes = Buffer.alloc(0);
   private size = 0;
   private durableSize = 0;
+  /** Nothing but zeros was ever held from here on. */
+  private writtenSize = 0;
   /** Written since the last sync began. */
   private dirty: Before = new Map();
   /** Handed to a sync that has not ended. */
@@ -26,7 +28,7 @@ export class SimFile {
   }
 
   read(position: number, length: number): Buffer {
-    return Buffer.from(this.bytes.subarray(position, Math.min(this.size, position + length)));
+    return this.copyOf(position, Math.min(this.size, position + length));
   }
 
   write(position: number, data: Uint8Array): void {
@@ -35,6 +37,7 @@ export class SimFile {
     this.keepBefore(position, end);
     this.bytes.set(data, position);
     this.size = Math.max(this.size, end);
+    this.writtenSize = Math.max(this.writtenSize, end);
   }
 
   truncate(size: number): void {
@@ -76,6 +79,7 @@ export class SimFile {
 
   /** The power is gone. Returns whether anything is damaged besides being absent. */
   tear(random: SeededRandom, flipChance: number): boolean {
+    if (this.isDurable) return false;
     let isDamaged = false;
     // The newest writes first, so that older contents come out on top.
     for (const sectors of [this.dirty, ...this.syncing.toReversed()]) {
@@ -100,8 +104,19 @@ export class SimFile {
     return isDamaged;
   }
 
+  private get isDurable(): boolean {
+    return this.size === this.durableSize && this.dirty.size + this.syncing.length + this.lost.size === 0;
+  }
+
+  private copyOf(start: number, end: number): Buffer {
+    const copy = Buffer.allocUnsafe(Math.max(0, end - start));
+    if (copy.length > 0) this.bytes.copy(copy, 0, start, end);
+    return copy;
+  }
+
   private flip(sector: number, random: SeededRandom): void {
     const count = random.nextInt(1, 4);
+    this.writtenSize = Math.max(this.writtenSize, (sector + 1) * SECTOR_BYTES);
     for (let bit = 0; bit < count; bit++) {
       const at = sector * SECTOR_BYTES + random.nextInt(0, SECTOR_BYTES);
       this.bytes[at] = (this.bytes[at] ?? 0) ^ (1 << random.nextInt(0, 8));
@@ -122,7 +137,8 @@ export class SimFile {
       if (this.dirty.has(sector)) continue;
       const at = sector * SECTOR_BYTES;
       // A page that is written again is dirty again: what the disk has of it is still what it had before it was lost.
-      const before = this.lost.get(sector) ?? Buffer.from(this.bytes.subarray(at, at + SECTOR_BYTES));
+      const before =
+        this.lost.get(sector) ?? (at >= this.writtenSize ? UNWRITTEN_SECTOR : this.copyOf(at, at + SECTOR_BYTES));
       this.lost.delete(sector);
       this.dirty.set(sector, before);
     }

@@ -41,11 +41,14 @@ export function checkLinearizability<State extends string | number>(
 ): LinearizabilityVerdict {
   const head = listOf(operations);
   const seen = new Set<string>();
-  const taken = new Uint32Array(Math.ceil(operations.length / 32));
+  const taken = Buffer.alloc(Math.ceil(operations.length / 8));
   const order: { point: Point<State>; before: State }[] = [];
   let state = initial;
   let left = operations.filter(({ returnedAt }) => returnedAt !== Number.POSITIVE_INFINITY).length;
-  let longest: { order: readonly string[]; stuckAt: readonly string[] } = { order: [], stuckAt: [] };
+  let longest: { order: readonly Operation<State>[]; stuckAt: readonly Operation<State>[] } = {
+    order: [],
+    stuckAt: [],
+  };
   let steps = 0;
   let point = head.next;
   while (left > 0) {
@@ -54,7 +57,7 @@ export function checkLinearizability<State extends string | number>(
       const after = point.operation.apply(state);
       if (after !== undefined) {
         mark(taken, point.position, true);
-        const key = `${taken.join(',')}|${after}`;
+        const key = `${taken.toString('latin1')}${after}`;
         if (!seen.has(key)) {
           seen.add(key);
           order.push({ point, before: state });
@@ -71,10 +74,12 @@ export function checkLinearizability<State extends string | number>(
     }
     // An operation has returned and is not in order yet (or the list is at its end): one before it was a wrong choice.
     if (longest.order.length < order.length || order.length === 0) {
-      longest = { order: order.map((taken) => taken.point.operation.describe()), stuckAt: openCalls(head) };
+      longest = { order: order.map((taken) => taken.point.operation), stuckAt: openCalls(head) };
     }
     const last = order.pop();
-    if (last === undefined) return { kind: 'violated', longest: longest.order.slice(-12), stuckAt: longest.stuckAt };
+    if (last === undefined) {
+      return { kind: 'violated', longest: described(longest.order.slice(-12)), stuckAt: described(longest.stuckAt) };
+    }
     ({ before: state } = last);
     mark(taken, last.point.position, false);
     if (last.point.operation.returnedAt !== Number.POSITIVE_INFINITY) left += 1;
@@ -105,9 +110,13 @@ function listOf<State>(operations: readonly Operation<State>[]): Point<State> {
   return head as Point<State>;
 }
 
-function openCalls<State>(head: Point<State>): readonly string[] {
-  const open: string[] = [];
-  for (let point = head.next; point?.end !== undefined; point = point.next) open.push(point.operation.describe());
+function described<State>(operations: readonly Operation<State>[]): readonly string[] {
+  return operations.map((operation) => operation.describe());
+}
+
+function openCalls<State>(head: Point<State>): readonly Operation<State>[] {
+  const open: Operation<State>[] = [];
+  for (let point = head.next; point?.end !== undefined; point = point.next) open.push(point.operation);
   return open;
 }
 
@@ -130,8 +139,8 @@ function unlift<State>(call: Point<State>): void {
   }
 }
 
-function mark(bits: Uint32Array, position: number, isSet: boolean): void {
-  const word = position >>> 5;
-  const bit = 1 << (position & 31);
-  bits[word] = isSet ? (bits[word] ?? 0) | bit : (bits[word] ?? 0) & ~bit;
+function mark(bits: Uint8Array, position: number, isSet: boolean): void {
+  const at = position >>> 3;
+  const bit = 1 << (position & 7);
+  bits[at] = isSet ? (bits[at] ?? 0) | bit : (bits[at] ?? 0) & ~bit;
 }

@@ -17,15 +17,14 @@ export interface ObservedCore {
 }
 
 interface Committed {
-  readonly term: Term;
-  readonly identity: string;
+  readonly entry: Entry;
   /** Term of the member that applied it first: it was committed then or before. */
   readonly knownInTerm: Term;
 }
 
 /** An entry as somebody wrote it to a log. */
 interface Written {
-  readonly identity: string;
+  readonly entry: Entry;
   /** Term of the entry before it. */
   readonly before: Term;
 }
@@ -59,7 +58,7 @@ export class RaftChecker {
   /** By member: the last promise it made about its disk, and what it promised. */
   private readonly promisedTerm = new Map<RaftId, Term>();
   private readonly promisedLog = new Map<RaftId, { readonly term: Term; readonly index: LogIndex }>();
-  /** Identity and predecessor of every entry ever written to a log, by index and term. */
+  /** Every entry ever written to a log with its predecessor, by index and term. */
   private readonly entries = new Map<LogIndex, Map<Term, Written>>();
   private readonly progress = new Map<RaftId, Progress>();
 
@@ -97,13 +96,12 @@ export class RaftChecker {
     for (const [at, entry] of entries.entries()) {
       const before = entries[at - 1]?.term ?? termBefore(entry.index);
       if (before === undefined) continue;
-      const identity = identityOf(entry);
       const byTerm = this.entriesAt(entry.index);
       const known = byTerm.get(entry.term);
-      if (known === undefined) byTerm.set(entry.term, { identity, before });
+      if (known === undefined) byTerm.set(entry.term, { entry, before });
       else {
-        this.findings.expect(known.identity === identity && known.before === before, 'log-matching', () => {
-          const holds = `${identity} after term ${before}, another one ${known.identity} after ${known.before}`;
+        this.findings.expect(isSameEntry(known.entry, entry) && known.before === before, 'log-matching', () => {
+          const holds = `${describe(entry)} after term ${before}, another one ${describe(known.entry)} after ${known.before}`;
           return `${id} holds entry ${entry.index} of term ${entry.term} as ${holds}`;
         });
       }
@@ -120,23 +118,22 @@ export class RaftChecker {
 
   /** State machine safety, and that everything is applied in order. */
   applied(id: RaftId, entry: Entry, inTerm: Term): void {
-    const identity = identityOf(entry);
     const known = this.committed.get(entry.index);
     if (known === undefined) {
       this.findings.expect(entry.index === this.end + 1, 'state-machine-safety', () => {
         return `${id} applied ${entry.index}, but nobody has applied ${this.end + 1} yet`;
       });
-      this.committed.set(entry.index, { term: entry.term, identity, knownInTerm: inTerm });
+      this.committed.set(entry.index, { entry, knownInTerm: inTerm });
       this.end = Math.max(this.end, entry.index);
       return;
     }
-    this.findings.expect(known.identity === identity, 'state-machine-safety', () => {
-      return `${id} applied ${identity} at ${entry.index}, somebody before ${known.identity}`;
+    this.findings.expect(isSameEntry(known.entry, entry), 'state-machine-safety', () => {
+      return `${id} applied ${describe(entry)} at ${entry.index}, somebody before ${describe(known.entry)}`;
     });
   }
 
   restored(id: RaftId, index: LogIndex, term: Term): void {
-    const known = this.committed.get(index);
+    const known = this.committed.get(index)?.entry;
     this.findings.expect(known?.term === term, 'state-machine-safety', () => {
       return `${id} took a snapshot of ${index} in term ${term}, the one history has term ${known?.term} there`;
     });
@@ -201,23 +198,22 @@ export class RaftChecker {
       const wanted = this.committed.get(index);
       if (wanted === undefined || wanted.knownInTerm >= term) continue;
       const held = log.term(index);
-      if (held === wanted.term) continue;
+      if (held === wanted.entry.term) continue;
       this.findings.report(
         'leader-completeness',
-        `${id} leads term ${term} with term ${held} at ${index}, committed was term ${wanted.term}`,
+        `${id} leads term ${term} with term ${held} at ${index}, committed was term ${wanted.entry.term}`,
       );
       return;
     }
   }
 }
 
-const identities = new WeakMap<Entry, string>();
+/** The same bytes travel through the simulated network: only those that were read from a disk need a look. */
+function isSameEntry(one: Entry, other: Entry): boolean {
+  if (one.kind !== other.kind || one.term !== other.term) return false;
+  return one.data === other.data || Buffer.compare(one.data, other.data) === 0;
+}
 
-/** An entry in short, to compare. The same object travels through the simulated network, so it is made once. */
-function identityOf(entry: Entry): string {
-  const known = identities.get(entry);
-  if (known !== undefined) return known;
-  const identity = `${entry.kind}/${entry.term}/${entry.data.length}/${crc32(entry.data).toString(16)}`;
-  identities.set(entry, identity);
-  return identity;
+function describe({ kind, term, data }: Entry): string {
+  return `${kind}/${term}/${data.length}/${crc32(data).toString(16)}`;
 }

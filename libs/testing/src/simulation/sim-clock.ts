@@ -42,24 +42,37 @@ export class SimMachineClock {
 
   /** The clock as a process on the machine sees it. */
   of(process: SimProcess): Clock {
+    const sleepers = new WeakMap<AbortSignal, Set<() => void>>();
     return {
       monotonicMs: () => this.monotonicMs(),
       wallTimeMs: () => this.wallTimeMs(),
-      sleep: (durationMs, signal) => this.sleep(process, durationMs, signal),
+      sleep: (durationMs, signal) =>
+        signal.aborted ? Promise.resolve() : this.sleep(process, durationMs, sleepersOn(signal, sleepers)),
     };
   }
 
-  private sleep(process: SimProcess, durationMs: number, signal: AbortSignal): Promise<void> {
-    if (signal.aborted) return Promise.resolve();
+  private sleep(process: SimProcess, durationMs: number, sleepers: Set<() => void>): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         event.run = undefined;
-        signal.removeEventListener('abort', wake);
+        sleepers.delete(wake);
         resolve();
       };
       const delayMs = durationMs <= 0 ? 0 : Math.max(SLEEP_MS_MIN, durationMs);
       const event = this.scheduler.schedule(delayMs / this.rate, process, wake);
-      signal.addEventListener('abort', wake);
+      sleepers.add(wake);
     });
   }
+}
+
+/** Whom a signal wakes. One listener for all: to add one for each sleep costs more than the rest of it. */
+function sleepersOn(signal: AbortSignal, known: WeakMap<AbortSignal, Set<() => void>>): Set<() => void> {
+  const found = known.get(signal);
+  if (found !== undefined) return found;
+  const sleepers = new Set<() => void>();
+  known.set(signal, sleepers);
+  signal.addEventListener('abort', () => {
+    for (const wake of sleepers) wake();
+  });
+  return sleepers;
 }

@@ -64,6 +64,9 @@ export interface SimNetworkHooks {
 interface Link {
   readonly peer: RaftId;
   readonly address: string;
+  readonly outward: Direction;
+  /** While messages are sent: those of them that travel together on this link. */
+  batch: Message[] | undefined;
   isConnected: boolean;
   unreachableSinceMs: number | undefined;
 }
@@ -182,7 +185,15 @@ export class SimNetwork {
     for (const [peer, link] of endpoint.links) if (peers.get(peer) !== link.address) endpoint.links.delete(peer);
     for (const [peer, address] of peers) {
       if (endpoint.links.has(peer)) continue;
-      const link: Link = { peer, address, isConnected: false, unreachableSinceMs: undefined };
+      const outward = this.direction(endpoint.address, address);
+      const link: Link = {
+        peer,
+        address,
+        outward,
+        batch: undefined,
+        isConnected: false,
+        unreachableSinceMs: undefined,
+      };
       endpoint.links.set(peer, link);
       this.scheduler.schedule(this.drawDelay(), endpoint.process, () => this.checkLink(endpoint, link));
     }
@@ -190,47 +201,49 @@ export class SimNetwork {
 
   private send(endpoint: Endpoint, messages: readonly Message[]): void {
     if (endpoint.isClosed || !endpoint.process.isAlive) return;
-    const batches = new Map<RaftId, Message[]>();
+    const { random, conditions } = this;
+    const used: Link[] = [];
     for (const message of messages) {
       this.hooks.onSend(endpoint.process.name, message);
-      if (endpoint.links.get(message.to)?.isConnected !== true) continue;
-      const { random, conditions } = this;
+      const link = endpoint.links.get(message.to);
+      if (link?.isConnected !== true) continue;
       if (conditions.lossChance > 0 && random.chance(conditions.lossChance)) continue;
-      if (conditions.replayChance > 0 && random.chance(conditions.replayChance)) this.replay(endpoint, message);
-      const batch = batches.get(message.to);
-      if (batch === undefined) batches.set(message.to, [message]);
-      else batch.push(message);
+      if (conditions.replayChance > 0 && random.chance(conditions.replayChance)) this.replay(endpoint, link, message);
+      if (link.batch !== undefined) link.batch.push(message);
+      else {
+        link.batch = [message];
+        used.push(link);
+      }
     }
-    for (const [peer, batch] of batches) {
-      const address = endpoint.links.get(peer)?.address ?? '';
-      this.deliver(endpoint, address, batch, this.arrivalDelayMs(endpoint.address, address));
+    for (const link of used) {
+      this.deliver(endpoint, link, link.batch ?? [], this.arrivalDelayMs(link.outward));
+      link.batch = undefined;
     }
   }
 
-  private replay(endpoint: Endpoint, message: Message): void {
-    const address = endpoint.links.get(message.to)?.address ?? '';
+  private replay(endpoint: Endpoint, link: Link, message: Message): void {
     const delayMs = this.random.chance(0.7) ? this.drawDelay() * 2 : this.random.nextFloat() * REPLAY_DELAY_MS_MAX;
-    this.deliver(endpoint, address, [message], delayMs);
+    this.deliver(endpoint, link, [message], delayMs);
   }
 
-  private deliver(from: Endpoint, address: string, messages: readonly Message[], delayMs: number): void {
+  private deliver(from: Endpoint, { address, outward }: Link, messages: readonly Message[], delayMs: number): void {
     const to = this.endpoints.get(address);
     // Nobody listens, or somebody else will by then: the connection does not outlive the process.
-    if (to === undefined || this.isCut(from.address, address)) return;
+    if (to === undefined || outward.isCut) return;
     this.scheduler.schedule(delayMs, to.process, () => {
-      if (to.isClosed || this.isCut(from.address, address)) return;
+      if (to.isClosed || outward.isCut) return;
       const { self } = from.directory;
       if (to.directory.find(self) === undefined) this.askMembers(to);
       else to.directory.hearFrom(self, from.directory.selfAddress);
-      for (const { kind, term } of messages) this.trace.note(this.scheduler.nowMs, to.process.name, kind, self, term);
+      for (const { kind, term } of messages)
+        this.trace.note(this.scheduler.nowMs, to.process.name, kind, from.process.name, term);
       to.events.onMessages(self, messages);
     });
   }
 
   /** In order on each way, unless it is one that overtakes. */
-  private arrivalDelayMs(from: string, to: string): number {
+  private arrivalDelayMs(direction: Direction): number {
     const { nowMs } = this.scheduler;
-    const direction = this.direction(from, to);
     const { reorderChance } = this.conditions;
     const isOvertaking = reorderChance > 0 && this.random.chance(reorderChance);
     const dueMs = Math.max(nowMs + this.drawDelay(), direction.cloggedUntilMs);
@@ -242,8 +255,8 @@ export class SimNetwork {
   private drawDelay(): number {
     const { delayMsMin, delayMsMax } = this.conditions;
     // Mostly short, with a tail.
-    const spread = this.random.nextFloat() ** 3;
-    return delayMsMin + spread * (delayMsMax - delayMsMin);
+    const draw = this.random.nextFloat();
+    return delayMsMin + draw * draw * draw * (delayMsMax - delayMsMin);
   }
 
   private checkLinksLater(endpoint: Endpoint, delayMs: number): void {
@@ -303,7 +316,7 @@ export class SimNetwork {
       receiverAddress: address,
       events: to?.events,
       sendings: this.sendings,
-      delayMs: () => this.arrivalDelayMs(from.address, address),
+      delayMs: () => this.arrivalDelayMs(this.direction(from.address, address)),
       isThrough: () => this.isReachable(from.address, address) && this.endpoints.get(address) === to,
       breaks: () => this.random.chance(this.conditions.breakChance),
     };

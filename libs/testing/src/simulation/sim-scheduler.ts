@@ -13,19 +13,25 @@ export interface SimEvent extends TimedEvent {
   readonly owner: SimProcess | undefined;
 }
 
+/** Told whose event has run, with all that it set off. False ends the run. */
+type AfterEvent = (owner: SimProcess | undefined) => boolean;
+
+/** Between two batches of events the event loop runs, for whoever else needs it: a test runner, a parent process. */
+const EVENTS_PER_BATCH = 1_024;
+
 /**
- * Steps handed to the event loop at once: it runs all microtasks after each one, and looks for I/O only between two
- * batches.
+ * What Node does after each callback of its event loop: runs ticks and microtasks until there are none. It has no public
+ * name (DEP0134), but a callback of the event loop for each event would be a tenth of all the work. Does nothing when
+ * it is called from a microtask.
  */
-const STEPS_PER_BATCH = 128;
+const runMicrotasks = (process as unknown as { readonly _tickCallback: () => void })._tickCallback;
 
 /**
  * Virtual time. Events run one after the other, each followed by everything that it sets off in promises, before the
  * next one begins: so the same events in the same order give the same run, however slow the machine is.
  *
- * The microtask queue is emptied by Node itself, which does so after every setImmediate callback; one step is one
- * callback. The simulated code must do no real I/O and hold no real timers (see virtual-globals.ts): what comes back
- * from those would come at another point of each run.
+ * The simulated code must do no real I/O and hold no real timers (see virtual-globals.ts): what comes back from those
+ * would come at another point of each run.
  */
 export class SimScheduler {
   private readonly queue = new EventQueue<SimEvent>();
@@ -79,48 +85,35 @@ export class SimScheduler {
    * Runs all events up to and including `endMs`, calling `afterEvent` after each. Ends early, in the middle of time,
    * when `afterEvent` returns false. Rejects with what an event or `afterEvent` throws.
    */
-  runUntil(endMs: number, afterEvent?: (owner: SimProcess | undefined) => boolean): Promise<void> {
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
-    let isOver = false;
-    const finish = (settle: () => void): void => {
-      if (isOver) return;
-      isOver = true;
-      settle();
-    };
-    const step = (): void => {
-      if (isOver) return;
-      try {
-        // What the event before has set off is done by now.
-        if (this.inEvent && afterEvent?.(this.running) === false) return finish(resolve);
-        this.inEvent = false;
-        if (this.runNext(endMs)) return;
-        this.timeMs = Math.max(this.timeMs, endMs);
-        finish(resolve);
-      } catch (error) {
-        finish(() => reject(toError(error)));
-      }
-    };
-    // Between two batches code of others may run, which must not be taken for simulated code.
-    const endBatch = (): void => {
-      if (isOver) return;
-      try {
-        if (this.inEvent && afterEvent?.(this.running) === false) return finish(resolve);
-      } catch (error) {
-        return finish(() => reject(toError(error)));
-      }
-      this.inEvent = false;
-      this.running = undefined;
-      startBatch();
-    };
-    const startBatch = (): void => {
-      for (let count = 0; count < STEPS_PER_BATCH; count++) realSetImmediate(step);
-      realSetImmediate(endBatch);
-    };
-    startBatch();
-    return promise.finally(() => {
-      this.inEvent = false;
-      this.running = undefined;
+  runUntil(endMs: number, afterEvent?: AfterEvent): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const goOn = (): void => {
+        try {
+          if (this.runBatch(endMs, afterEvent)) realSetImmediate(goOn);
+          else resolve();
+        } catch (error) {
+          reject(toError(error));
+        } finally {
+          // Code of others may run next, which must not be taken for simulated code.
+          this.inEvent = false;
+          this.running = undefined;
+        }
+      };
+      realSetImmediate(goOn);
     });
+  }
+
+  /** Returns whether there is more to run. */
+  private runBatch(endMs: number, afterEvent: AfterEvent | undefined): boolean {
+    for (let count = 0; count < EVENTS_PER_BATCH; count++) {
+      if (!this.runNext(endMs)) {
+        this.timeMs = Math.max(this.timeMs, endMs);
+        return false;
+      }
+      runMicrotasks();
+      if (afterEvent?.(this.running) === false) return false;
+    }
+    return true;
   }
 
   /** False when nothing is left until `endMs`. */

@@ -1,11 +1,33 @@
 import type { LogIndex } from '@skep/raft';
-import { type CommitEvent, OBJECT_KINDS, type ObjectKind, type StoreView } from '@skep/store';
+import {
+  type ChangeEvent,
+  type CommitEvent,
+  isWrittenAlike,
+  OBJECT_KINDS,
+  type ObjectKind,
+  type StoreView,
+} from '@skep/store';
 import type { Findings } from './findings.ts';
+
+/** An event of the one history. */
+interface KnownEvent {
+  readonly action: ChangeEvent['action'];
+  readonly kind: ObjectKind;
+  /** A copy, so that it stays as it was whatever a manager does to its own. */
+  readonly object: ChangeEvent['object'];
+  /** The version that an update replaced. */
+  readonly previousIndex: LogIndex | undefined;
+}
+
+interface KnownCommit {
+  readonly versionIndex: LogIndex;
+  readonly events: readonly KnownEvent[];
+}
 
 interface Version {
   readonly index: LogIndex;
-  /** The object as text; undefined: it was removed. */
-  readonly text: string | undefined;
+  /** Undefined: it was removed. */
+  readonly object: object | undefined;
 }
 
 /**
@@ -14,9 +36,12 @@ interface Version {
  */
 export class StoreChecker {
   private readonly findings: Findings;
-  private readonly outcomes = new Map<LogIndex, string>();
+  private readonly outcomes = new Map<
+    LogIndex,
+    { readonly outcome: string; readonly commit: KnownCommit | undefined }
+  >();
   /** The one history of commits, in order. */
-  private readonly commits: { readonly index: LogIndex; readonly text: string }[] = [];
+  private readonly commits: KnownCommit[] = [];
   private readonly versions = new Map<string, Version[]>();
   /** By manager: what its store has called back with since the last entry or snapshot. */
   private readonly calls = new Map<string, CommitEvent[]>();
@@ -39,15 +64,17 @@ export class StoreChecker {
 
   /** It has applied an entry; `commit` is what the store did, undefined when it refused. */
   applied(manager: string, index: LogIndex, outcome: string, commit: CommitEvent | undefined): void {
-    const text = commit === undefined ? outcome : `${outcome} ${this.learn(commit)}`;
     const known = this.outcomes.get(index);
-    if (known === undefined) {
-      this.outcomes.set(index, text);
-      if (commit !== undefined) this.commits.push({ index, text: textOf(commit) });
-    } else {
-      this.findings.expect(known === text, 'state-machine-safety', () => {
-        return `${manager} came to ${text} at ${index}, another manager to ${known}`;
-      });
+    if (known === undefined) this.outcomes.set(index, { outcome, commit: commit && this.learn(commit) });
+    else if (known.outcome !== outcome || !isAsKnown(commit, known.commit)) {
+      const [here, there] = [
+        `${outcome} ${textOf(commit && copyOf(commit))}`,
+        `${known.outcome} ${textOf(known.commit)}`,
+      ];
+      this.findings.report(
+        'state-machine-safety',
+        `${manager} came to ${here} at ${index}, another manager to ${there}`,
+      );
     }
     this.checkTold(manager, index, commit);
   }
@@ -61,13 +88,14 @@ export class StoreChecker {
 
   /** The objects of a manager that has applied up to `index` are those of the one history. */
   checkView(manager: string, view: StoreView, index: LogIndex): void {
-    const held = new Map(objectsOf(view));
+    const held = new Map<string, object>();
+    for (const kind of OBJECT_KINDS) for (const object of view.list(kind)) held.set(keyOf(kind, object.id), object);
     for (const [key, versions] of this.versions) {
-      const wanted = versions.findLast((version) => version.index <= index);
+      const wanted = versions.findLast((version) => version.index <= index)?.object;
       const found = held.get(key);
       held.delete(key);
-      if (wanted?.text === found?.text) continue;
-      const says = `${found?.text ?? 'nothing'}, wanted ${wanted?.text ?? 'nothing'}`;
+      if (isWrittenAlike(wanted, found)) continue;
+      const says = `${JSON.stringify(found ?? 'nothing')}, wanted ${JSON.stringify(wanted ?? 'nothing')}`;
       this.findings.report('state-machine-safety', `${manager} holds at ${index} as ${key} ${says}`);
     }
     for (const key of held.keys()) {
@@ -77,12 +105,11 @@ export class StoreChecker {
 
   /** Somebody who had seen everything up to `after` was told these next: the history goes on so, whoever tells. */
   checkWatch(watcher: string, after: LogIndex, told: readonly CommitEvent[]): void {
-    let at = this.commits.findIndex(({ index }) => index > after);
+    let at = this.commits.findLastIndex(({ versionIndex }) => versionIndex <= after) + 1;
     for (const commit of told) {
-      const wanted = at === -1 ? undefined : this.commits[at];
-      const isNext = wanted?.index === commit.versionIndex && wanted.text === textOf(commit);
-      this.findings.expect(isNext, 'watch-completeness', () => {
-        return `${watcher} was told ${textOf(commit)} after ${after}, the history goes on with ${wanted?.text}`;
+      const wanted = this.commits[at];
+      this.findings.expect(isAsKnown(commit, wanted), 'watch-completeness', () => {
+        return `${watcher} was told ${textOf(copyOf(commit))} after ${after}, the history goes on with ${textOf(wanted)}`;
       });
       at += 1;
     }
@@ -94,21 +121,16 @@ export class StoreChecker {
     this.checkWatch(`${manager} itself`, floor, view.changes.after(floor, Number.POSITIVE_INFINITY) ?? []);
   }
 
-  private learn(commit: CommitEvent): string {
-    const { versionIndex } = commit;
-    return commit.events
-      .map((event) => {
-        const key = keyOf(event.kind, event.object.id);
-        const text = event.action === 'removed' ? undefined : JSON.stringify(event.object);
-        let versions = this.versions.get(key);
-        if (versions === undefined) this.versions.set(key, (versions = []));
-        const last = versions.at(-1);
-        // Later events of one transaction replace earlier ones; a manager that lags tells nothing new.
-        if (last === undefined || last.index < versionIndex) versions.push({ index: versionIndex, text });
-        else if (last.index === versionIndex) versions[versions.length - 1] = { index: versionIndex, text };
-        return `${event.action} ${key} ${text ?? ''}`;
-      })
-      .join('; ');
+  private learn(commit: CommitEvent): KnownCommit {
+    const known = copyOf(commit);
+    this.commits.push(known);
+    for (const { action, kind, object } of known.events) {
+      const key = keyOf(kind, object.id);
+      let versions = this.versions.get(key);
+      if (versions === undefined) this.versions.set(key, (versions = []));
+      versions.push({ index: known.versionIndex, object: action === 'removed' ? undefined : object });
+    }
+    return known;
   }
 
   private checkTold(manager: string, index: LogIndex, commit: CommitEvent | undefined): void {
@@ -123,24 +145,36 @@ export class StoreChecker {
   }
 }
 
-function textOf({ versionIndex, events }: CommitEvent): string {
-  const texts = events.map((event) => {
-    const previous = event.action === 'updated' ? ` from ${event.previous.meta.versionIndex}` : '';
-    return `${event.action} ${keyOf(event.kind, event.object.id)} ${JSON.stringify(event.object)}${previous}`;
+function copyOf({ versionIndex, events }: CommitEvent): KnownCommit {
+  return {
+    versionIndex,
+    events: events.map((event) => {
+      const object = JSON.parse(JSON.stringify(event.object)) as ChangeEvent['object'];
+      return { action: event.action, kind: event.kind, object, previousIndex: previousIndexOf(event) };
+    }),
+  };
+}
+
+function isAsKnown(commit: CommitEvent | undefined, known: KnownCommit | undefined): boolean {
+  if (commit === undefined || known === undefined) return commit === known;
+  if (commit.versionIndex !== known.versionIndex || commit.events.length !== known.events.length) return false;
+  return commit.events.every((event, at) => {
+    const { action, kind, object, previousIndex } = known.events[at] as KnownEvent;
+    if (event.action !== action || event.kind !== kind || previousIndexOf(event) !== previousIndex) return false;
+    return isWrittenAlike(object, event.object);
   });
-  return `${versionIndex}: ${texts.join('; ')}`;
+}
+
+function previousIndexOf(event: ChangeEvent): LogIndex | undefined {
+  return event.action === 'updated' ? event.previous.meta.versionIndex : undefined;
+}
+
+function textOf(commit: KnownCommit | undefined): string {
+  return commit === undefined ? 'no commit' : JSON.stringify(commit);
 }
 
 function isSameCommit(told: CommitEvent | undefined, wanted: CommitEvent): boolean {
   return told?.versionIndex === wanted.versionIndex && told.events.length === wanted.events.length;
-}
-
-function objectsOf(view: StoreView): [string, { readonly index: LogIndex; readonly text: string }][] {
-  return OBJECT_KINDS.flatMap((kind) =>
-    view.list(kind).map((object): [string, { index: LogIndex; text: string }] => {
-      return [keyOf(kind, object.id), { index: object.meta.versionIndex, text: JSON.stringify(object) }];
-    }),
-  );
 }
 
 function keyOf(kind: ObjectKind, id: string): string {

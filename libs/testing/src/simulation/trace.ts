@@ -9,7 +9,7 @@ export class Trace {
   private low = 0x811c9dc5;
   private high = 0x01000193;
   private count = 0;
-  private kept: string[] = [];
+  private kept: Parameters<typeof lineOf>[] = [];
   private readonly markCounts = new Map<string, number>();
   private readonly write: ((line: string) => void) | undefined;
 
@@ -42,12 +42,12 @@ export class Trace {
     this.note(atMs, who, what, detail);
     this.markCounts.set(what, (this.markCounts.get(what) ?? 0) + 1);
     if (this.kept.length >= 2 * LINES_KEPT) this.kept = this.kept.slice(LINES_KEPT);
-    this.kept.push(lineOf(atMs, who, what, detail, ''));
+    this.kept.push([atMs, who, what, detail, '']);
   }
 
   /** The last marks. */
   marks(): readonly string[] {
-    return this.kept.slice(-LINES_KEPT);
+    return this.kept.slice(-LINES_KEPT).map((parts) => lineOf(...parts));
   }
 
   /** How often each kind of rare event has come to pass. */

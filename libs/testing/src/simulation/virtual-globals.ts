@@ -22,7 +22,7 @@ export function replaceGlobals(scheduler: SimScheduler, random: SeededRandom): (
   };
   const later = (callback: (...args: unknown[]) => void, ...args: unknown[]): unknown => {
     if (!scheduler.isInEvent) return real.setImmediate(callback, ...args);
-    return scheduler.schedule(0, scheduler.current, () => callback(...args));
+    return scheduler.schedule(0, scheduler.current, args.length === 0 ? callback : () => callback(...args));
   };
   const refuseTimer =
     (name: string, timer: (...args: never[]) => unknown) =>
@@ -38,7 +38,9 @@ export function replaceGlobals(scheduler: SimScheduler, random: SeededRandom): (
   };
   const randomBytes = (count: number): Buffer => {
     if (!scheduler.isInEvent) return real.randomBytes(count);
-    return Buffer.from(Array.from({ length: count }, () => random.nextInt(0, 256)));
+    const bytes = Buffer.allocUnsafe(count);
+    for (let at = 0; at < count; at++) bytes[at] = random.nextInt(0, 256);
+    return bytes;
   };
   Object.assign(globalThis, {
     setImmediate: later,
