@@ -58,7 +58,7 @@ export const TAIL_BYTES_MAX = 16 * 1024 * 1024;
 export const CATCH_UP_BYTES_MAX = 256 * 1024 * 1024;
 /**
  * Log entries in memory, all in all. Beyond it a leader refuses changes as overloaded, and a follower leaves entries to
- * be sent again, until a snapshot has made room; what one round of the loop takes in may come on top. It is more than
+ * be sent again, while a snapshot is making room; what is taken in until that begins may come on top. It is more than
  * is there as long as snapshots are saved as fast as they are due: CATCH_UP_BYTES_MAX, the most that an operator may
  * set for SNAPSHOT_BYTES, and what is not committed yet.
  */

@@ -2,7 +2,7 @@ import type { SegmentedLogStore } from '@skep/adapter-log-store';
 import { aNode } from '@skep/objects/testing';
 import { LogStoreError } from '@skep/ports';
 import type { Change } from '@skep/store';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { COMMITTED_BYTES_PER_READY } from './limits.ts';
 import { RAFT_DEFAULTS } from './options.ts';
 import { raftDirectoryOf } from './recovered-member.ts';
@@ -74,6 +74,16 @@ it('a leader takes no more changes than memory allows until a snapshot has made 
   // The loop has shortened the log by then.
   await only.node.readBarrier(DEADLINE);
   expect(await only.node.propose(creation('y', 1_000), DEADLINE)).toMatchObject({ kind: 'applied' });
+});
+
+it('managers whose logs are full of what no snapshot takes away go on', async () => {
+  cluster = await TestCluster.create({ ...IN_EARNEST, tailEntries: 10, logBytes: 20_000 });
+  const [first, ...others] = await cluster.three();
+  await first.node.propose(creation('large', 30_000), DEADLINE);
+  // Refused while a snapshot is being saved.
+  const outcome = await vi.waitFor(() => first.node.propose(creation('next', 10), DEADLINE), { timeout: 10_000 });
+  expect(outcome).toMatchObject({ kind: 'applied' });
+  for (const { node } of others) await until(node, () => node.view.count('node') === 2);
 });
 
 it('a follower takes no more entries than memory allows while a snapshot is being saved, and catches up', async () => {

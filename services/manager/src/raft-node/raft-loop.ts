@@ -1,5 +1,5 @@
 import { encodeMember, type MemberAddress } from '@skep/adapter-manager-state';
-import { assert, assertNever, mustExist } from '@skep/base';
+import { assertNever, mustExist } from '@skep/base';
 import type { RaftTransport, RaftTransportEvents } from '@skep/ports';
 import {
   type Entry,
@@ -20,6 +20,7 @@ import { coreConfig } from './core-config.ts';
 import { Inbox, type InboxEvent } from './inbox.ts';
 import { LeadershipNews } from './leadership-news.ts';
 import { TAIL_BYTES_MAX } from './limits.ts';
+import { LogWriter } from './log-writer.ts';
 import { isUpToDate, newcomersIn } from './member-choice.ts';
 import { RAFT_DEFAULTS, type RaftNodeOptions, type RaftObserver } from './options.ts';
 import { Proposals } from './proposals.ts';
@@ -55,14 +56,13 @@ export class RaftLoop {
   private readonly observer: RaftObserver;
   private readonly member: RecoveredMember;
   private readonly log: MemoryLog;
+  private readonly writer: LogWriter;
   private readonly commitNotices: CommitNotices;
   private readonly quorum = new QuorumWatch();
   private readonly learners = new CatchUpWatch();
   private readonly news: LeadershipNews;
   private soft: SoftState = { leader: NO_RAFT_ID, role: 'follower' };
   private hard: HardState;
-  /** The hard state on disk lags; between two Readys by its commit index alone: see `persist`. */
-  private isHardUnwritten = false;
   private isEnding = false;
   /** A snapshot that has arrived and waits to be installed. */
   private received: ReceivedSnapshot | undefined;
@@ -76,6 +76,7 @@ export class RaftLoop {
     this.state = member.state;
     this.log = member.log;
     this.hard = member.hardState;
+    this.writer = new LogWriter(member, options.clock, this.observer);
     this.raw = new RawNode(coreConfig(options, member.raftId), member.log, member.state.index);
     this.commitNotices = new CommitNotices({ clock: options.clock, raw: this.raw, inbox: this.inbox });
     this.errors = new ReplicationErrors({
@@ -96,7 +97,7 @@ export class RaftLoop {
       observer: this.observer,
       entriesMax: options.snapshotEntries ?? RAFT_DEFAULTS.snapshotEntries,
       bytesMax: options.snapshotBytes ?? RAFT_DEFAULTS.snapshotBytes,
-      hasRoom: () => this.hasRoom,
+      isLogFull: () => this.isLogFull,
       followers: () => this.raw.status().progress.values(),
       tail: {
         entriesMax: options.tailEntries ?? RAFT_DEFAULTS.tailEntries,
@@ -161,7 +162,7 @@ export class RaftLoop {
       while (!this.isEnding && this.raw.hasReady()) {
         const ready = this.raw.ready();
         this.beginReady(ready);
-        if (ready.mustSync) await this.persist(ready);
+        if (ready.mustSync) await this.writer.persist(ready, this.hard, this.received);
         this.finishReady(ready);
         this.settleReceived();
         const isMoreToApply = ready.committed.length > 0 && this.state.index < this.hard.commit;
@@ -170,7 +171,7 @@ export class RaftLoop {
         this.takeInbox();
       }
       this.settleReceived();
-      if (this.isHardUnwritten && (hasTicked || this.isEnding)) await this.writeCommit();
+      if ((hasTicked || this.isEnding) && !this.writer.hasWritten(this.hard)) await this.writer.writeCommit(this.hard);
     }
   }
 
@@ -225,9 +226,16 @@ export class RaftLoop {
     return member === this.raftId || this.transport.isConnected(member);
   }
 
-  /** Whether the log in memory may grow: see LOG_BYTES_MAX. */
+  private get isLogFull(): boolean {
+    return this.log.bytes >= (this.options.logBytes ?? RAFT_DEFAULTS.logBytes);
+  }
+
+  /**
+   * Whether the log in memory may grow: see LOG_BYTES_MAX. Only a snapshot under way is waited for. The next one needs
+   * entries that are applied, and to refuse those for its sake would be to wait for ever.
+   */
   private get hasRoom(): boolean {
-    return this.log.bytes < (this.options.logBytes ?? RAFT_DEFAULTS.logBytes);
+    return !this.isLogFull || !this.snapshots.isSaving;
   }
 
   private handleEvent(event: InboxEvent): void {
@@ -259,13 +267,13 @@ export class RaftLoop {
   /** What comes before the disk, in the order that the type of a Ready documents. */
   private beginReady(ready: Ready): void {
     this.noteState(ready);
-    this.isHardUnwritten ||= ready.hardState !== undefined;
     // These promise nothing that must be on disk first (thesis 10.2.1: a leader writes while its followers do).
     this.send(ready.messages);
   }
 
   /** What comes after it. */
   private finishReady(ready: Ready): void {
+    if (ready.entries.length > 0) this.introduceMembers(ready.entries);
     this.send(ready.messagesAfterDurable);
     if (ready.snapshot !== undefined) this.installState(ready.snapshot.index);
     this.applyCommitted(ready);
@@ -297,42 +305,12 @@ export class RaftLoop {
     if (plain.length > 0) this.transport.send(plain);
   }
 
-  /**
-   * A commit index by itself is not worth a write, which everything behind it would wait for: it goes with the next
-   * entries, or with the next tick. What a sync then finds is no older than if it had been written at once, which is
-   * all that the core counts on.
-   */
-  private async persist({ entries, snapshot }: Ready): Promise<void> {
-    const { logStore } = this.member;
-    const startedMs = this.options.clock.monotonicMs();
-    if (snapshot !== undefined) {
-      const { message, staged } = mustExist(this.received, 'the snapshot that the core wants installed');
-      assert(message.snapshot.index === snapshot.index, 'the snapshot received must be the one to install');
-      await logStore.installSnapshot(staged, this.hard);
-      this.log.applySnapshot(snapshot);
-    }
-    if (snapshot === undefined || entries.length > 0) {
-      const hardState = this.isHardUnwritten ? this.hard : undefined;
-      await logStore.append({ hardState, entries, mustSync: true });
-    }
-    this.isHardUnwritten = false;
-    this.log.append(entries);
-    this.introduceMembers(entries);
-    this.log.setHardState(this.hard);
-    this.observer.observeLogWrite?.(this.options.clock.monotonicMs() - startedMs);
-  }
-
   /** A change of members counts from here on: who is new must be reached, or it could never be committed. */
   private introduceMembers(entries: readonly Entry[]): void {
     const newcomers = newcomersIn(entries);
     if (newcomers.length === 0) return;
     for (const member of newcomers) this.state.members.introduce(member);
     this.connectPeers();
-  }
-
-  private async writeCommit(): Promise<void> {
-    this.isHardUnwritten = false;
-    await this.member.logStore.append({ hardState: this.hard, entries: [], mustSync: false });
   }
 
   private installState(index: number): void {

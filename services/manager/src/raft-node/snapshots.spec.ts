@@ -40,7 +40,7 @@ beforeEach(() => {
     observer: {},
     entriesMax: 100,
     bytesMax: 100,
-    hasRoom: () => true,
+    isLogFull: () => false,
     tail: { entriesMax: 1, bytesMax: 1, catchUpBytesMax: 1 },
     followers: () => [],
   });

@@ -27,8 +27,8 @@ export interface SnapshotsOptions {
   readonly observer: RaftObserver;
   readonly entriesMax: number;
   readonly bytesMax: number;
-  /** Whether the log may still grow: a full one makes a snapshot due, too. */
-  readonly hasRoom: () => boolean;
+  /** A full log makes a snapshot due, too. */
+  readonly isLogFull: () => boolean;
   /** What stays in memory behind a snapshot. */
   readonly tail: TailBounds;
   /** What this manager knows of the others while it leads. */
@@ -54,6 +54,10 @@ export class Snapshots {
     this.options = options;
   }
 
+  get isSaving(): boolean {
+    return this.saving !== undefined;
+  }
+
   /** Counts what was applied. */
   note(entries: readonly Entry[]): void {
     this.entriesSince += entries.length;
@@ -65,11 +69,11 @@ export class Snapshots {
    * grows, up to LOG_BYTES_MAX; what was applied meanwhile counts towards the next.
    */
   maybeSave(): void {
-    const { entriesMax, bytesMax, hasRoom } = this.options;
+    const { entriesMax, bytesMax, isLogFull } = this.options;
     if (this.saving !== undefined || this.entriesSince === 0) return;
     const share = this.hasBegun ? 1 : this.firstShare();
     const isDue = this.entriesSince >= share * entriesMax || this.bytesSince >= share * bytesMax;
-    if (isDue || !hasRoom()) void this.begin();
+    if (isDue || isLogFull()) void this.begin();
   }
 
   /**
