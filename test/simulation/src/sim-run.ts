@@ -22,7 +22,7 @@ import { CALM_DISK } from './sim-disk.ts';
 import { SimManager, type SimWorld } from './sim-manager.ts';
 import { SimWatcher } from './sim-watcher.ts';
 import { drawStorm } from './storms.ts';
-import { replaceCipher } from './virtual-cipher.ts';
+import { VIRTUAL_CRYPTO } from './virtual-cipher.ts';
 
 /** How long the cluster may take to come together at the beginning. */
 const SETUP_MS_MAX = 60_000;
@@ -71,8 +71,7 @@ export interface RunResult {
 /** Runs one seed. What it does and finds depends on the seed and the program alone. One at a time in a process. */
 export async function simulate(seed: number, options: RunOptions = {}): Promise<RunResult> {
   const run = new SimRun(seed, options);
-  const restoreGlobals = replaceGlobals(run.scheduler, new SeededRandom(seed ^ 0x5eed));
-  const restoreCipher = replaceCipher();
+  const restoreGlobals = replaceGlobals(run.scheduler, new SeededRandom(seed ^ 0x5eed), VIRTUAL_CRYPTO);
   const { stackTraceLimit } = Error;
   // Refusals are ordinary here and come by the thousand; their stacks are for whoever looks at a trace.
   if (options.write === undefined) Error.stackTraceLimit = 0;
@@ -82,7 +81,6 @@ export async function simulate(seed: number, options: RunOptions = {}): Promise<
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
     restoreProgram?.();
-    restoreCipher();
     restoreGlobals();
   }
 }

@@ -1,5 +1,3 @@
-import crypto from 'node:crypto';
-import { syncBuiltinESMExports } from 'node:module';
 import { crc32 } from 'node:zlib';
 
 const TAG_BYTES = 16;
@@ -13,29 +11,18 @@ interface VirtualKey {
 }
 
 /**
- * Puts a cipher and a hash that cost next to nothing in the place of Node's: simulated disks are sealed and opened all
- * the time, and that AES keeps secrets is not what a simulation is to find out. What the log store relies on besides is
+ * A cipher and a hash that cost next to nothing, for the place of Node's: simulated disks are sealed and opened all the
+ * time, and that AES keeps secrets is not what a simulation is to find out. What the log store relies on besides is
  * kept: pieces have the same length, and nothing opens that was changed, or with another key, number or context.
- *
- * Returns the way back.
  */
-export function replaceCipher(): () => void {
-  const { createCipheriv, createDecipheriv, createHash, createSecretKey, hkdfSync } = crypto;
-  const real = { createCipheriv, createDecipheriv, createHash, createSecretKey, hkdfSync };
-  Object.assign(crypto, {
-    createCipheriv: (_name: string, key: VirtualKey, nonce: Uint8Array) => new VirtualCipher(key, nonce),
-    createDecipheriv: (_name: string, key: VirtualKey, nonce: Uint8Array) => new VirtualCipher(key, nonce),
-    createHash: () => new VirtualHash(),
-    createSecretKey: (bytes: Uint8Array): VirtualKey => ({ checksum: mix(0, bytes) }),
-    hkdfSync: (_digest: string, key: Uint8Array, salt: Uint8Array, purpose: string, length: number) =>
-      derive(crc32(purpose, mix(mix(0, key), salt) >>> 0), length),
-  });
-  syncBuiltinESMExports();
-  return () => {
-    Object.assign(crypto, real);
-    syncBuiltinESMExports();
-  };
-}
+export const VIRTUAL_CRYPTO = {
+  createCipheriv: (_name: string, key: VirtualKey, nonce: Uint8Array) => new VirtualCipher(key, nonce),
+  createDecipheriv: (_name: string, key: VirtualKey, nonce: Uint8Array) => new VirtualCipher(key, nonce),
+  createHash: () => new VirtualHash(),
+  createSecretKey: (bytes: Uint8Array): VirtualKey => ({ checksum: mix(0, bytes) }),
+  hkdfSync: (_digest: string, key: Uint8Array, salt: Uint8Array, purpose: string, length: number) =>
+    derive(crc32(purpose, mix(mix(0, key), salt) >>> 0), length),
+};
 
 /** Both ways: what is hidden reads as it was. Used as the log store does: all of a piece in one update. */
 class VirtualCipher {

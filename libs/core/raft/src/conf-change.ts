@@ -66,7 +66,7 @@ export function decodeConfChange(data: Uint8Array): ConfChange {
 
 /** The change, or what is wrong with the bytes. */
 export function parseConfChange(data: Uint8Array): ConfChange | string {
-  const [format, kindNumber, memberLength] = data;
+  const { 0: format, 1: kindNumber, 2: memberLength } = data;
   if (format !== FORMAT) return `has format ${format}, wanted ${FORMAT}: it was written by another version`;
   if (kindNumber === undefined || memberLength === undefined) return 'is cut off';
   const kind = KINDS[kindNumber];

@@ -8,9 +8,10 @@ import type { SimScheduler } from './sim-scheduler.ts';
  * events of the process that asked for them, salts come from the seed. Code outside of events (the test runner) keeps
  * the real things. Real timers are refused to simulated code, since it is meant to wait by its Clock.
  *
- * Returns the way back. One world at a time.
+ * `cryptoStandIns` take the places of those of their names in node:crypto. Returns the way back. One world at a time.
  */
-export function replaceGlobals(scheduler: SimScheduler, random: SeededRandom): () => void {
+export function replaceGlobals(scheduler: SimScheduler, random: SeededRandom, cryptoStandIns: object = {}): () => void {
+  const realCrypto = Object.fromEntries(Object.keys(cryptoStandIns).map((name) => [name, Reflect.get(crypto, name)]));
   const real = {
     setImmediate: globalThis.setImmediate,
     setTimeout: globalThis.setTimeout,
@@ -51,7 +52,7 @@ export function replaceGlobals(scheduler: SimScheduler, random: SeededRandom): (
   Math.random = () => (scheduler.isInEvent ? random.nextFloat() : real.random());
   const ownTimeout = Object.getOwnPropertyDescriptor(AbortSignal, 'timeout');
   AbortSignal.timeout = timeout;
-  Object.assign(crypto, { randomBytes });
+  Object.assign(crypto, cryptoStandIns, { randomBytes });
   syncBuiltinESMExports();
   return () => {
     Object.assign(globalThis, {
@@ -62,7 +63,7 @@ export function replaceGlobals(scheduler: SimScheduler, random: SeededRandom): (
     Date.now = real.now;
     Math.random = real.random;
     if (ownTimeout !== undefined) Object.defineProperty(AbortSignal, 'timeout', ownTimeout);
-    Object.assign(crypto, { randomBytes: real.randomBytes });
+    Object.assign(crypto, realCrypto, { randomBytes: real.randomBytes });
     syncBuiltinESMExports();
   };
 }
