@@ -41,7 +41,7 @@ bundle() { # SOURCE OPTION...; the options say where to
     "--banner:js=$require" "$@"
 }
 
-start() { # NAME PROGRAM [OPTION-FOR-NODE]
+start() { # NAME PROGRAM [OPTIONS-FOR-NODE]
   cat > "$new/bin/$1" <<END
 #!/bin/sh
 here=\$(dirname "\$(readlink -f "\$0")")
@@ -64,9 +64,7 @@ cp -R "$root/services/worker/bpf" "$new/bpf"
 if ! "$new/bpf/compile.sh" "$new/bpf/accelerator.o"; then
   echo "The accelerator was not compiled here: workers that are to use it need clang." >&2
 fi
-# A thread for the garbage collector on each further processor. With Node's four on two, each pause waits for one that
-# has been put aside.
-start skep-manager manager.js --v8-pool-size=0
+start skep-manager manager.js "$(grep '^--' "$root/deploy/manager-node-options.txt" | xargs)"
 start skep-worker worker.js
 start swarmctl swarmctl/main.js
 start skep-inspect inspect.js

@@ -134,6 +134,9 @@ async function run(wish: Wish): Promise<number> {
   return count === undefined ? runOne(wish) : runSeeds(first, count, mutation);
 }
 
+// Whoever reads a trace through `head` has seen enough.
+process.stdout.on('error', () => process.exit(1));
+
 let wish: Wish | undefined;
 try {
   wish = parseCommandLine(process.argv.slice(2));

@@ -44,7 +44,7 @@ function print(
   const mib = (bytes: number): string => `${Math.round(bytes / 1024 ** 2)} MiB`;
   const parts = [
     `${taskCount} tasks`.padStart(14),
-    phase.padEnd(22),
+    phase.padEnd(23),
     `${(totalMs / 1000).toFixed(1)} s, ${(cpuMs / 1000).toFixed(1)} of processor time`.padStart(32),
     `blocked ${blockedMs.toFixed(0)} ms, ${blockedCpuMs.toFixed(0)} of processor time`.padStart(42),
     `rss ${mib(rssBytes)}, heap ${mib(heapBytes)}`.padStart(30),

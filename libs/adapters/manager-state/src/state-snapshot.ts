@@ -1,4 +1,4 @@
-import { type Snapshot, Store } from '@skep/store';
+import { type Snapshot, Store, type StoreReader, type StoreView } from '@skep/store';
 import { fromRecorded, type MemberAddress, type RecordedMember } from './member-address.ts';
 
 /**
@@ -80,9 +80,14 @@ export async function readState(data: AsyncIterable<Uint8Array>): Promise<WholeS
 /** Reads a state piece by piece. Throws SnapshotFormatError or StoreFormatError when it is not a whole one. */
 export class StateReader {
   private readonly decoder = new TextDecoder('utf-8', { fatal: true });
-  private readonly store = Store.reader();
+  private readonly store: StoreReader;
   private members: readonly MemberAddress[] | undefined;
   private rest = '';
+
+  /** `former`: the store that this state is to replace, see `Store.reader`. */
+  constructor(former?: StoreView) {
+    this.store = Store.reader(former);
+  }
 
   /** Reads a piece of any size in short slices, before and after which the event loop runs. */
   async take(piece: Uint8Array): Promise<void> {

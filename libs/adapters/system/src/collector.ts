@@ -15,7 +15,7 @@ export function countBuffersAsHeap(): void {
 /** Less than this is read between two collections, or nearly. */
 const FILLING_BYTES_MIN = 16 * 1024 * 1024;
 /** Both are read anew for each collection, and decide only when it is made and whether it moves old objects. */
-const WHILE_FILLING = '--minor-gc-task-trigger=15 --no-compact';
+const WHILE_FILLING = '--minor-gc-task-trigger=5 --no-compact';
 const V8_DEFAULTS = '--minor-gc-task-trigger=80 --compact';
 
 let fillingCount = 0;
@@ -24,7 +24,7 @@ let fillingCount = 0;
  * Keeps the collector's pauses short while `fill` makes about `sizeBytes` of objects that stay, as from a snapshot.
  * Settles as `fill` does.
  *
- * A pause takes as long as what survives takes to move. So young objects are collected five times as often, and old
+ * A pause takes as long as what survives takes to move. So young objects are collected 16 times as often, and old
  * ones stay where they are. Not for good: under ordinary work more would survive, and the heap would fragment.
  */
 export async function whileFillingHeap<T>(sizeBytes: number, fill: () => Promise<T>): Promise<T> {

@@ -1,12 +1,13 @@
 /** A power of two. */
-const SHARD_COUNT = 64;
+const SHARD_COUNT = 4_096;
 
 /**
  * Objects by id, in many small maps. A single one is rebuilt as a whole whenever it has doubled, which holds everything
- * else up for 0.3 s at half a million ids.
+ * else up for 0.3 s at half a million ids. And the collector goes through dozens of maps between two looks at its clock:
+ * with a million ids in 64 of them, that was 50 ms.
  */
 export class IdMap<T> {
-  private readonly shards: (Map<string, T> | undefined)[] = new Array<undefined>(SHARD_COUNT).fill(undefined);
+  private readonly shards: (Map<string, T> | undefined)[] = [];
   private count = 0;
 
   get size(): number {
@@ -30,7 +31,7 @@ export class IdMap<T> {
   }
 }
 
-/** Ids are random, so any two characters spread them; of a short one there is no second, which counts as 0. */
+/** Ids are random, so any three characters spread them; all that are too short to have these are in the first. */
 function shardOf(id: string): number {
-  return (id.charCodeAt(7) * 31 + id.charCodeAt(8)) & (SHARD_COUNT - 1);
+  return ((id.charCodeAt(6) * 31 + id.charCodeAt(7)) * 31 + id.charCodeAt(8)) & (SHARD_COUNT - 1);
 }

@@ -42,3 +42,19 @@ describe('tasks of one service', () => {
     expect(specOf(store, 'a').container.args).toEqual([]);
   });
 });
+
+describe('a store that is read in the place of another', () => {
+  it('takes from that one the objects that are the same, and only those', () => {
+    const [leader, follower] = [new Store(), new Store()];
+    apply(leader, create('same'), create('changed'), create('gone'), create('alike', { slot: 1 }));
+    // Of another history: a version does not tell what an object holds.
+    apply(follower, create('same'), create('changed'), create('gone'), create('alike', { slot: 2 }));
+    apply(leader, { action: 'update', kind: 'task', object: aTask({ id: 'changed', nodeId: 'n' }) }, create('new'));
+    apply(leader, { action: 'remove', kind: 'task', id: 'gone' });
+    const reader = Store.reader(follower);
+    for (const line of leader.exportSnapshot().lines()) reader.push(line);
+    const read = reader.finish();
+    expect(read.get('task', 'same')).toBe(follower.get('task', 'same'));
+    expect([...read.exportSnapshot().lines()]).toEqual([...leader.exportSnapshot().lines()]);
+  });
+});

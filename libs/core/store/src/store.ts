@@ -21,6 +21,7 @@ import type {
   StoreView,
   Transaction,
 } from './types.ts';
+import { isWrittenAlike } from './written-alike.ts';
 
 type AnyObject = StoredObjects[ObjectKind];
 type Refusal = Exclude<ApplyOutcome, { kind: 'applied' }>;
@@ -164,11 +165,14 @@ export class Store implements StoreView {
     return reader.finish();
   }
 
-  /** The same for a caller that reads the lines itself, as they come: each one takes its place as it is pushed. */
-  static reader(): StoreReader {
+  /**
+   * The same for a caller that reads the lines itself, as they come: each one takes its place as it is pushed. What
+   * `former` holds just as the snapshot does is taken from there: who is a little behind needs no memory for two stores.
+   */
+  static reader(former?: Pick<StoreView, 'get'>): StoreReader {
     const store = new Store();
     const reader = new SnapshotReader({
-      take: (object) => store.take(object),
+      take: (stored) => store.take(stored, former?.get(stored.kind, stored.object.id)),
       get: (kind, id) => store.get(kind, id),
     });
     return {
@@ -207,12 +211,13 @@ export class Store implements StoreView {
     this.history = other.history;
   }
 
-  /** One object of a snapshot. */
-  private take({ kind, object }: StoredObject): void {
+  /** One object of a snapshot. `former`: what had its id in another store. */
+  private take({ kind, object }: StoredObject, former?: AnyObject): void {
     const table = this.tables[kind] as ObjectTable<AnyObject>;
     if (table.get(object.id) !== undefined || table.holderOfName(object) !== undefined) {
       throw new StoreFormatError('malformed', `The snapshot holds the ${kind} ${object.id}, or its name, twice.`);
     }
+    if (isWrittenAlike(former, object)) return void this.replace(kind, undefined, former);
     if (kind !== 'task') return void this.replace(kind, undefined, object);
     const task = { ...object };
     this.shareParts(task, { before: undefined, isWritten: true });

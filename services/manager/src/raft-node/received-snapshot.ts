@@ -2,7 +2,7 @@ import { type MemberAddress, StateReader } from '@skep/adapter-manager-state';
 import { whileFillingHeap } from '@skep/adapter-system';
 import { type LogStore, LogStoreError, type StagedSnapshot } from '@skep/ports';
 import type { InstallSnapshot } from '@skep/raft';
-import type { Store } from '@skep/store';
+import type { Store, StoreView } from '@skep/store';
 import { ReplicationError } from '../replicated-store.ts';
 import type { Inbox } from './inbox.ts';
 import { RECEIVED_SNAPSHOT_BYTES_MAX } from './limits.ts';
@@ -19,6 +19,8 @@ export interface ReceivedSnapshot {
 
 export interface SnapshotIntakeOptions {
   readonly logStore: LogStore;
+  /** What this manager holds until a snapshot is installed. */
+  readonly view: StoreView;
   readonly inbox: Inbox;
   /** Throws when nothing can be installed any more. */
   readonly mustGoOn: () => void;
@@ -37,10 +39,10 @@ export class SnapshotIntake {
   async take(message: InstallSnapshot, sizeBytes: number, data: AsyncIterable<Uint8Array>): Promise<void> {
     if (this.isBusy) throw new ReplicationError('overloaded', 'Another snapshot is being received.');
     this.isBusy = true;
-    const { logStore, inbox, mustGoOn } = this.options;
+    const { inbox, mustGoOn } = this.options;
     let snapshot: ReceivedSnapshot | undefined;
     try {
-      snapshot = await whileFillingHeap(sizeBytes, () => receiveSnapshot(message, data, logStore));
+      snapshot = await whileFillingHeap(sizeBytes, () => receiveSnapshot(message, data, this.options));
       mustGoOn();
       inbox.pushEvent({ kind: 'snapshot-received', snapshot });
       await snapshot.settle.promise;
@@ -63,9 +65,9 @@ export class SnapshotIntake {
 async function receiveSnapshot(
   message: InstallSnapshot,
   data: AsyncIterable<Uint8Array>,
-  logStore: LogStore,
+  { logStore, view }: SnapshotIntakeOptions,
 ): Promise<ReceivedSnapshot> {
-  const reader = new StateReader();
+  const reader = new StateReader(view);
   async function* readOnTheWay(): AsyncGenerator<Uint8Array> {
     let sizeBytes = 0;
     for await (const piece of data) {
