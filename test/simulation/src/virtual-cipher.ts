@@ -16,11 +16,11 @@ interface VirtualKey {
  * kept: pieces have the same length, and nothing opens that was changed, or with another key, number or context.
  */
 export const VIRTUAL_CRYPTO = {
-  createCipheriv: (_name: string, key: VirtualKey, nonce: Uint8Array) => new VirtualCipher(key, nonce),
-  createDecipheriv: (_name: string, key: VirtualKey, nonce: Uint8Array) => new VirtualCipher(key, nonce),
-  createHash: () => new VirtualHash(),
+  createCipheriv: (_name: string, key: VirtualKey, nonce: Uint8Array): VirtualCipher => new VirtualCipher(key, nonce),
+  createDecipheriv: (_name: string, key: VirtualKey, nonce: Uint8Array): VirtualCipher => new VirtualCipher(key, nonce),
+  createHash: (): VirtualHash => new VirtualHash(),
   createSecretKey: (bytes: Uint8Array): VirtualKey => ({ checksum: mix(0, bytes) }),
-  hkdfSync: (_digest: string, key: Uint8Array, salt: Uint8Array, purpose: string, length: number) =>
+  hkdfSync: (_digest: string, key: Uint8Array, salt: Uint8Array, purpose: string, length: number): Buffer =>
     derive(crc32(purpose, mix(mix(0, key), salt) >>> 0), length),
 };
 

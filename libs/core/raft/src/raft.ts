@@ -249,8 +249,8 @@ export class Raft {
   }
 
   /**
-   * Queues a message; those that promise something on disk wait until it is there (see Ready). Callers write out all its
-   * fields: V8 builds whatever follows a spread by its slow path.
+   * Queues a message; those that promise something on disk wait until it is there (see Ready). Callers write out all
+   * its fields: V8 builds whatever follows a spread by its slow path.
    */
   send(message: Message): void {
     if (promisesDurability(message)) this.messagesAfterDurable.push(message);

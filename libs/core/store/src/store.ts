@@ -167,7 +167,7 @@ export class Store implements StoreView {
 
   /**
    * The same for a caller that reads the lines itself, as they come: each one takes its place as it is pushed. What
-   * `former` holds just as the snapshot does is taken from there: who is a little behind needs no memory for two stores.
+   * `former` holds just as the snapshot does is taken from there: who is a little behind needs no memory for two.
    */
   static reader(former?: Pick<StoreView, 'get'>): StoreReader {
     const store = new Store();

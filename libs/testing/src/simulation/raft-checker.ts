@@ -101,7 +101,8 @@ export class RaftChecker {
       if (known === undefined) byTerm.set(entry.term, { entry, before });
       else {
         this.findings.expect(isSameEntry(known.entry, entry) && known.before === before, 'log-matching', () => {
-          const holds = `${describe(entry)} after term ${before}, another one ${describe(known.entry)} after ${known.before}`;
+          const other = `${describe(known.entry)} after ${known.before}`;
+          const holds = `${describe(entry)} after term ${before}, another one ${other}`;
           return `${id} holds entry ${entry.index} of term ${entry.term} as ${holds}`;
         });
       }

@@ -20,9 +20,9 @@ type AfterEvent = (owner: SimProcess | undefined) => boolean;
 const EVENTS_PER_BATCH = 1_024;
 
 /**
- * What Node does after each callback of its event loop: runs ticks and microtasks until there are none. It has no public
- * name (DEP0134), but a callback of the event loop for each event would be a tenth of all the work. Does nothing when
- * it is called from a microtask.
+ * What Node does after each callback of its event loop: runs ticks and microtasks until there are none. It has no
+ * public name (DEP0134), but a callback of the event loop for each event is a twentieth of all the work. Runs no
+ * microtask when it is called from one.
  */
 const runMicrotasks = (process as unknown as { readonly _tickCallback: () => void })._tickCallback;
 

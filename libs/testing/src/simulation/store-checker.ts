@@ -109,7 +109,8 @@ export class StoreChecker {
     for (const commit of told) {
       const wanted = this.commits[at];
       this.findings.expect(isAsKnown(commit, wanted), 'watch-completeness', () => {
-        return `${watcher} was told ${textOf(copyOf(commit))} after ${after}, the history goes on with ${textOf(wanted)}`;
+        const text = textOf(copyOf(commit));
+        return `${watcher} was told ${text} after ${after}, the history goes on with ${textOf(wanted)}`;
       });
       at += 1;
     }
