@@ -217,9 +217,9 @@ function hasSurelyNotHappened(error: unknown): boolean {
 
 function changeOf(writes: readonly Write[], random: SeededRandom): Change {
   return {
-    preconditions: writes
-      .filter(({ expected }) => expected !== undefined)
-      .map(({ register, expected }) => ({ kind: 'network', id: register, versionIndex: expected?.version ?? 0 })),
+    preconditions: writes.flatMap(({ register, expected }) =>
+      expected === undefined ? [] : [{ kind: 'network' as const, id: register, versionIndex: expected.version }],
+    ),
     actions: writes.map(({ register, kind, value }) => {
       if (kind === 'remove') return { action: 'remove', kind: 'network', id: register };
       // Now and then one that fills several sectors and pieces.

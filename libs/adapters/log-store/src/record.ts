@@ -41,18 +41,15 @@ export function encodeRecord(seal: FileSeal, place: RecordPlace, payload: Uint8A
   assert(payload.length > 0 && payload.length <= RECORD_PAYLOAD_BYTES_MAX, () => `payload of ${payload.length} bytes`);
   const sealedBytes = payload.length + SEAL_OVERHEAD_BYTES;
   const totalBytes = recordBytes(sealedBytes);
-  const record = space?.subarray(0, totalBytes) ?? Buffer.allocUnsafe(totalBytes);
-  const sealedEnd = RECORD_HEADER_BYTES + sealedBytes;
+  const record = (space?.subarray(0, totalBytes) ?? Buffer.allocUnsafe(totalBytes)).fill(0);
   record.writeUInt32LE(sealedBytes, 0);
   record.writeUInt32LE(place.number, 4);
   record.writeUInt32LE(place.durableThrough, 8);
   const authenticated = record.subarray(0, AUTHENTICATED_BYTES);
   record.writeUInt32LE(crc32(authenticated), 12);
-  const sealed = record.subarray(RECORD_HEADER_BYTES, sealedEnd);
+  const sealed = record.subarray(RECORD_HEADER_BYTES, RECORD_HEADER_BYTES + sealedBytes);
   seal.seal(place.number, payload, authenticated, sealed);
   record.writeUInt32LE(crc32(sealed), 16);
-  record.writeUInt32LE(0, 20);
-  for (let at = sealedEnd; at < totalBytes; at++) record[at] = 0;
   return record;
 }
 

@@ -67,10 +67,8 @@ export class StoreChecker {
     const known = this.outcomes.get(index);
     if (known === undefined) this.outcomes.set(index, { outcome, commit: commit && this.learn(commit) });
     else if (known.outcome !== outcome || !isAsKnown(commit, known.commit)) {
-      const [here, there] = [
-        `${outcome} ${textOf(commit && copyOf(commit))}`,
-        `${known.outcome} ${textOf(known.commit)}`,
-      ];
+      const here = `${outcome} ${textOf(commit && copyOf(commit))}`;
+      const there = `${known.outcome} ${textOf(known.commit)}`;
       this.findings.report(
         'state-machine-safety',
         `${manager} came to ${here} at ${index}, another manager to ${there}`,

@@ -51,7 +51,7 @@ export class MemberList {
   hearFrom(raftId: RaftId, address: string): boolean {
     const known = this.applied.get(raftId);
     if (known === undefined) return this.hearFromTold(raftId, address);
-    if ((this.moved.get(raftId) ?? known.address) === address) return false;
+    if (this.get(raftId)?.address === address) return false;
     if (known.address === address) this.moved.delete(raftId);
     else this.moved.set(raftId, address);
     return true;

@@ -1,4 +1,5 @@
-import { quorumSize, type RaftId } from '@skep/raft';
+import { quorumSize } from '@skep/raft';
+import type { ManagerMember } from '../replicated-store.ts';
 
 /**
  * How long a majority must be out of reach before this counts as lost. A member that is back is connected again within
@@ -14,9 +15,10 @@ export class QuorumWatch {
     return this.missingTicks >= PATIENCE_TICKS;
   }
 
-  /** One tick has passed with these voters. A member that has not heard of any yet misses none. */
-  tick(voters: readonly RaftId[], isReachable: (voter: RaftId) => boolean): void {
-    const reachableCount = voters.filter(isReachable).length;
+  /** One tick has passed with these members. One that has not heard of any voter yet misses none. */
+  tick(members: readonly ManagerMember[]): void {
+    const voters = members.filter((member) => member.voter);
+    const reachableCount = voters.filter((member) => member.reachable).length;
     const isThere = voters.length === 0 || reachableCount >= quorumSize(voters.length);
     this.missingTicks = isThere ? 0 : this.missingTicks + 1;
   }

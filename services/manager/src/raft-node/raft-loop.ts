@@ -149,7 +149,8 @@ export class RaftLoop {
   members(): readonly ManagerMember[] {
     return this.state.members.list().map(({ raftId, nodeId, address, featureLevel }) => {
       const voter = this.state.confState.voters.includes(raftId);
-      return { raftId, nodeId, address, featureLevel, voter, reachable: this.isReachable(raftId) };
+      const reachable = raftId === this.raftId || this.transport.isConnected(raftId);
+      return { raftId, nodeId, address, featureLevel, voter, reachable };
     });
   }
 
@@ -210,7 +211,7 @@ export class RaftLoop {
     for (const event of this.inbox.takeEvents()) this.handleEvent(event);
     for (let ticks = this.inbox.takeTicks(); ticks > 0; ticks--) {
       raw.tick();
-      this.quorum.tick(this.state.confState.voters, (voter) => this.isReachable(voter));
+      this.quorum.tick(this.members());
       this.reads.tick();
       // Without a quorum a read is past hope, however patient its caller.
       if (this.leadership().isQuorumLost) this.reads.expire(Infinity, () => this.errors.unconfirmedRead());
@@ -220,10 +221,6 @@ export class RaftLoop {
     }
     if (this.proposals.hasQueued) this.proposals.submit(raw, this.options.clock.monotonicMs());
     if (this.reads.hasGathered) this.reads.submit(raw);
-  }
-
-  private isReachable(member: RaftId): boolean {
-    return member === this.raftId || this.transport.isConnected(member);
   }
 
   private get isLogFull(): boolean {
@@ -296,11 +293,10 @@ export class RaftLoop {
   }
 
   private send(messages: readonly Message[]): void {
-    let plain = messages;
+    const plain: Message[] = [];
     for (const message of messages) {
-      if (message.kind !== 'install-snapshot') continue;
-      this.snapshots.send(this.transport, message);
-      plain = plain.filter((other) => other !== message);
+      if (message.kind === 'install-snapshot') this.snapshots.send(this.transport, message);
+      else plain.push(message);
     }
     if (plain.length > 0) this.transport.send(plain);
   }
