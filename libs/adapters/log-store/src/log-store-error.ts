@@ -6,3 +6,13 @@ export function toLogStoreError(error: unknown, action: string): LogStoreError {
   const text = error instanceof Error ? error.message : String(error);
   return new LogStoreError('failed', `${action}: ${text}`, { cause: error });
 }
+
+/** Passes `data` on, and tells `onFailure` when it is `data` that fails, not whoever takes it. */
+export async function* notingFailure<T>(data: AsyncIterable<T>, onFailure: () => void): AsyncGenerator<T> {
+  try {
+    for await (const part of data) yield part;
+  } catch (error) {
+    onFailure();
+    throw error;
+  }
+}

@@ -20,7 +20,7 @@ import { LogReplay } from './log-replay.ts';
 import type { LogStoreOptions } from './log-store-options.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 import { listSealedFiles, type SealedFile, withoutUnusedKeys } from './sealed-files.ts';
-import { toLogStoreError } from './log-store-error.ts';
+import { notingFailure, toLogStoreError } from './log-store-error.ts';
 import { SegmentWriter } from './segment-writer.ts';
 import {
   finishSnapshot,
@@ -334,16 +334,8 @@ export class SegmentedLogStore implements LogStore {
     write: (watched: AsyncIterable<Uint8Array>) => Promise<T>,
   ): Promise<T> {
     let sourceFailed = false;
-    async function* watched(): AsyncGenerator<Uint8Array> {
-      try {
-        for await (const part of data) yield part;
-      } catch (error) {
-        sourceFailed = true;
-        throw error;
-      }
-    }
     try {
-      return await write(watched());
+      return await write(notingFailure(data, () => (sourceFailed = true)));
     } catch (error) {
       throw sourceFailed ? error : this.fail(error);
     }

@@ -68,23 +68,24 @@ async function receiveSnapshot(
   { logStore, view }: SnapshotIntakeOptions,
 ): Promise<ReceivedSnapshot> {
   const reader = new StateReader(view);
-  async function* readOnTheWay(): AsyncGenerator<Uint8Array> {
-    let sizeBytes = 0;
-    for await (const piece of data) {
-      sizeBytes += piece.length;
-      if (sizeBytes > RECEIVED_SNAPSHOT_BYTES_MAX) {
-        throw new Error(`The snapshot is longer than ${RECEIVED_SNAPSHOT_BYTES_MAX} bytes, the most that is taken.`);
-      }
-      await reader.take(piece);
-      yield piece;
-    }
-  }
-  const staged = await logStore.stageSnapshot(message.snapshot, readOnTheWay());
+  const staged = await logStore.stageSnapshot(message.snapshot, readOnTheWay(data, reader));
   try {
     const { members, store } = reader.finish();
     return { message, staged, members, store, settle: Promise.withResolvers<void>() };
   } catch (error) {
     await staged.discard();
     throw error;
+  }
+}
+
+async function* readOnTheWay(data: AsyncIterable<Uint8Array>, reader: StateReader): AsyncGenerator<Uint8Array> {
+  let sizeBytes = 0;
+  for await (const piece of data) {
+    sizeBytes += piece.length;
+    if (sizeBytes > RECEIVED_SNAPSHOT_BYTES_MAX) {
+      throw new Error(`The snapshot is longer than ${RECEIVED_SNAPSHOT_BYTES_MAX} bytes, the most that is taken.`);
+    }
+    await reader.take(piece);
+    yield piece;
   }
 }

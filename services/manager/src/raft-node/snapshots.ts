@@ -130,14 +130,9 @@ export class Snapshots {
     const startedMs = clock.monotonicMs();
     const { meta, state: captured } = state.capture();
     let sizeBytes = 0;
-    async function* counted(): AsyncGenerator<Uint8Array> {
-      for await (const piece of writeState(captured)) {
-        sizeBytes += piece.length;
-        yield piece;
-      }
-    }
+    const counted = notingTaken(writeState(captured), (piece) => (sizeBytes += piece.length));
     try {
-      await logStore.saveSnapshot(meta, counted());
+      await logStore.saveSnapshot(meta, counted);
     } catch (error) {
       // The log store has failed for good: the loop must learn of it and end.
       inbox.pushEvent({ kind: 'failed', error });
@@ -210,12 +205,6 @@ export class Snapshots {
   private watched(data: AsyncIterable<Uint8Array>, stream: AbortController): AsyncIterable<Uint8Array> {
     const { clock } = this.options;
     let takenAtMs = clock.monotonicMs();
-    async function* noted(): AsyncGenerator<Uint8Array> {
-      for await (const piece of data) {
-        yield piece;
-        takenAtMs = clock.monotonicMs();
-      }
-    }
     const watch = async (): Promise<void> => {
       while (!stream.signal.aborted) {
         const leftMs = takenAtMs + SNAPSHOT_STALL_TIMEOUT_MS - clock.monotonicMs();
@@ -224,6 +213,20 @@ export class Snapshots {
       }
     };
     void watch();
-    return noted();
+    return notingTaken(data, () => (takenAtMs = clock.monotonicMs()));
+  }
+}
+
+/**
+ * Passes `data` on, and tells of each piece once the next is asked for. Not declared where it is used: such a generator
+ * gets a hidden class each time, which keeps all that it sees, a captured state too, until the next full collection.
+ */
+async function* notingTaken(
+  data: AsyncIterable<Uint8Array>,
+  onTaken: (piece: Uint8Array) => void,
+): AsyncGenerator<Uint8Array> {
+  for await (const piece of data) {
+    yield piece;
+    onTaken(piece);
   }
 }
