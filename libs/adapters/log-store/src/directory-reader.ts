@@ -146,7 +146,8 @@ async function followSegment(
   read: ReadSegments,
 ): Promise<void> {
   const path = join(directory, name);
-  const bytes = Buffer.from(await readWholeFile(fileSystem, path));
+  const { buffer, byteOffset, length } = await readWholeFile(fileSystem, path);
+  const bytes = Buffer.from(buffer, byteOffset, length);
   const { items, endOffset, records, tornTail, damage } = readSegment({ path, bytes, sequence, isLast, keys });
   let highestIndex = 0;
   for (const item of items) {

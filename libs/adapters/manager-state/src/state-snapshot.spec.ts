@@ -6,14 +6,16 @@ import { readState, writeState } from './state-snapshot.ts';
 /** More than a piece holds, and two to four bytes for each character. */
 const LONG = 'é€😀'.repeat(60_000);
 
-it('is read as it was written, lines longer than a piece included', async () => {
+it.each([
+  ['lines longer than a piece', ['short', LONG, 'ü'.repeat(1_000), LONG, '']],
+  ['short lines that fill several pieces', Array.from({ length: 200 }, (_, at) => '€'.repeat(10 * at))],
+])('is read as it was written, with %s', async (_what, labels) => {
   const store = new Store();
-  const labels = ['short', LONG, 'ü'.repeat(1_000), LONG, ''];
   const actions = labels.map((padding, at) => {
     return {
       action: 'create',
       kind: 'node',
-      object: aNode({ id: anId(`n${at}`), spec: { labels: { padding } } }),
+      object: aNode({ id: anId(`n${at}x`), spec: { labels: { padding } } }),
     } as const;
   });
   store.apply(1, { atMs: 1, preconditions: [], actions });

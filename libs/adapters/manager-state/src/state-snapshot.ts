@@ -8,6 +8,8 @@ const FORMAT = 1;
 
 /** Largest size of the pieces it is written in, but for longer lines. Making one takes about a millisecond. */
 const PIECE_BYTES = 256 * 1024;
+/** What there is room for at first: most clusters have a small state. */
+const FIRST_PIECE_BYTES = 16 * 1024;
 /** Objects that nobody has touched for long can take many times as long to fetch: then a piece is made in stretches. */
 const STRETCH_MS = 5;
 /** Of a UTF-16 unit in UTF-8. */
@@ -36,8 +38,9 @@ export interface CapturedState {
  * are made in the same memory, since new buffers would have the whole heap collected over and over.
  */
 export async function* writeState(state: CapturedState): AsyncGenerator<Uint8Array> {
-  const piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
-  let usedBytes = piece.write(`${JSON.stringify({ format: FORMAT, members: state.members })}\n`);
+  const header = `${JSON.stringify({ format: FORMAT, members: state.members })}\n`;
+  let piece = Buffer.allocUnsafe(Math.max(FIRST_PIECE_BYTES, Buffer.byteLength(header)));
+  let usedBytes = piece.write(header);
   let sinceMs = Date.now();
   for (const line of state.store.lines()) {
     const bytesMax = (line.length + 1) * CHARACTER_BYTES_MAX;
@@ -54,11 +57,19 @@ export async function* writeState(state: CapturedState): AsyncGenerator<Uint8Arr
       yield Buffer.from(`${line}\n`);
       continue;
     }
+    if (usedBytes + bytesMax > piece.length) piece = enlarged(piece, usedBytes + bytesMax);
     usedBytes += piece.write(line, usedBytes);
     piece[usedBytes] = LINE_END;
     usedBytes += 1;
   }
   if (usedBytes > 0) yield piece.subarray(0, usedBytes);
+}
+
+/** The same bytes with room for `wantedBytes` and as much again, up to a whole piece. */
+function enlarged(piece: Buffer, wantedBytes: number): Buffer<ArrayBuffer> {
+  const larger = Buffer.allocUnsafe(Math.min(PIECE_BYTES, 2 * wantedBytes));
+  piece.copy(larger);
+  return larger;
 }
 
 /** What a snapshot holds, ready to be used. */

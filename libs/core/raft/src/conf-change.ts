@@ -72,10 +72,11 @@ export function parseConfChange(data: Uint8Array): ConfChange | string {
   const kind = KINDS[kindNumber];
   if (kind === undefined) return `has unknown kind ${kindNumber}`;
   if (data.length < 3 + memberLength) return 'is cut off';
-  let member = '';
-  for (let i = 0; i < memberLength; i++) member += String.fromCharCode(data[3 + i] as number);
+  const codes: number[] = [];
+  for (let i = 0; i < memberLength; i++) codes.push(data[3 + i] as number);
+  const member = String.fromCharCode(...codes);
   if (!isValidMember(member)) return `names "${member}", wanted a member id of 1 to 255 ASCII characters`;
-  return { kind, member, context: data.slice(3 + memberLength) };
+  return { kind, member, context: data.subarray(3 + memberLength) };
 }
 
 function isValidMember(member: RaftId): boolean {

@@ -15,6 +15,7 @@ export function addRead(raft: Raft, read: PendingRead): boolean {
  */
 export function moveReads(raft: Raft): void {
   const { reads } = raft;
+  if (!reads.hasOpenRound && !reads.hasWaiting) return;
   while (raft.hasCommittedInTerm) {
     for (const { from, readContext, index } of reads.takeConfirmed(raft.confState.voters, raft.id)) {
       if (from === raft.id) raft.readStates.push({ readContext, index });

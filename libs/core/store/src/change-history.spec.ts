@@ -81,6 +81,7 @@ function contentsOf(view: StoreView): unknown {
 function play(
   steps: readonly (readonly StoreAction[])[],
   featureLevel = 3,
+  afterEach: (store: Store) => unknown = () => {},
 ): { store: Store; past: Map<number, unknown> } {
   const store = new Store();
   const past = new Map<number, unknown>();
@@ -92,11 +93,18 @@ function play(
     });
     const text = encodeTransaction(toTransaction(store, { preconditions, actions }, at));
     if (store.apply(at + 1, decodeTransaction(text), 100).kind === 'applied') past.set(at + 1, contentsOf(store));
+    afterEach(store);
   }
   return { store, past };
 }
 
 const someSteps = fc.array(fc.array(aStep.map(actionOf), { minLength: 1, maxLength: 3 }), { maxLength: 40 });
+
+/** One object, which comes, changes and goes many times. */
+const aLongLife = fc.array(
+  aStep.map((step) => [actionOf({ ...step, kind: 'network', number: 0 })]),
+  { minLength: 20, maxLength: 40 },
+);
 
 describe('a store with its newest changes', () => {
   it('is seen as it was at any version that they reach back to', () => {
@@ -126,6 +134,25 @@ describe('a store with its newest changes', () => {
         }
       }),
     );
+  });
+
+  it('writes the same snapshot, however many it has written before', () => {
+    const linesOf = (store: Store): readonly string[] => [...store.exportSnapshot().lines()];
+    fc.assert(
+      fc.property(aLongLife, fc.constantFrom(2, 3), (steps, featureLevel) => {
+        expect(linesOf(play(steps, featureLevel, linesOf).store)).toEqual(linesOf(play(steps, featureLevel).store));
+      }),
+    );
+  });
+
+  it('writes a change whole once those before it are no longer held', () => {
+    const update = (detail: number) => [actionOf({ act: 'update', kind: 'network', number: 0, detail })];
+    const create = [actionOf({ act: 'create', kind: 'network', number: 0, detail: 0 })];
+    const { store } = play([create, update(1), update(2)], 3, (played) => [...played.exportSnapshot().lines()]);
+    // Leaves room for the two before it.
+    store.apply(5, { atMs: 5, preconditions: [], actions: update(3) }, HISTORY_BYTES_MAX - 200);
+    expect(store.changes.floor).toBe(2);
+    expect(Store.restore(store.exportSnapshot().lines()).changes.after(2, 10)).toEqual(store.changes.after(2, 10));
   });
 
   it('takes them over with the snapshot of another', () => {

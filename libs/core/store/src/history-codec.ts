@@ -1,7 +1,8 @@
+import { mustExist } from '@skep/base';
 import { applyChanges, changesOf, type PartChange } from '@skep/objects';
 import type { HeldCommit } from './change-history.ts';
 import { parseJsonObject, StoreFormatError } from './format-error.ts';
-import { isObjectKind } from './kinds.ts';
+import { isObjectKind, OBJECT_KINDS } from './kinds.ts';
 import type { ChangeEvent, ObjectKind, StoredObjects } from './types.ts';
 import { isWrittenAlike } from './written-alike.ts';
 
@@ -21,29 +22,58 @@ interface WrittenEvent {
   readonly changes: readonly PartChange[] | undefined;
 }
 
+/** The first and the last event of one object in a history. */
+interface Span {
+  readonly first: ChangeEvent;
+  last: ChangeEvent;
+}
+
+/**
+ * The lines of commits in the midst of their objects' histories, with patches. Those say the same in every snapshot that
+ * holds them, and finding their patches is the dearest part of a history. A line goes when its commit does.
+ */
+const innerLines = new WeakMap<HeldCommit, string>();
+
 /** The lines that tell a history, oldest commit first. */
 export function* historyLines(
   commits: readonly HeldCommit[],
   { inPatches }: { readonly inPatches: boolean },
 ): Generator<string, void, undefined> {
-  const lastOf = new Map<string, ChangeEvent>();
-  for (const { commit } of commits) for (const event of commit.events) lastOf.set(keyOf(event), event);
-  const told = new Set<string>();
-  for (const { commit, sizeBytes } of commits) {
-    const events = commit.events.map((event): WrittenEvent => {
-      const key = keyOf(event);
-      const isTold = told.has(key);
-      told.add(key);
-      const before = isTold ? undefined : beforeOf(event);
-      const { action, kind, object } = event;
-      const isAfterKnown = action === 'removed' || lastOf.get(key) === event;
-      const isPatch = !isAfterKnown && action === 'updated' && inPatches;
-      const changes = isPatch ? exactChanges(event.previous, object) : undefined;
-      const after = isAfterKnown || changes !== undefined ? undefined : object;
-      return { action, kind, id: object.id, before, after, changes };
-    });
-    yield JSON.stringify({ versionIndex: commit.versionIndex, sizeBytes, events });
+  const spanOf = spansOf(commits);
+  const isInner = (event: ChangeEvent): boolean => spanOf(event).first !== event && spanOf(event).last !== event;
+  for (const held of commits) {
+    const { commit, sizeBytes } = held;
+    const isLasting = inPatches && commit.events.every(isInner);
+    let line = isLasting ? innerLines.get(held) : undefined;
+    if (line === undefined) {
+      const events = commit.events.map((event) => toWritten(event, spanOf(event), inPatches));
+      line = JSON.stringify({ versionIndex: commit.versionIndex, sizeBytes, events });
+      if (isLasting) innerLines.set(held, line);
+    }
+    yield line;
   }
+}
+
+function spansOf(commits: readonly HeldCommit[]): (event: ChangeEvent) => Span {
+  const byKind = new Map(OBJECT_KINDS.map((kind) => [kind, new Map<string, Span>()]));
+  const spanOf = (event: ChangeEvent): Span => {
+    const spans = mustExist(byKind.get(event.kind), 'the kind of a change');
+    let span = spans.get(event.object.id);
+    if (span === undefined) spans.set(event.object.id, (span = { first: event, last: event }));
+    return span;
+  };
+  for (const { commit } of commits) for (const event of commit.events) spanOf(event).last = event;
+  return spanOf;
+}
+
+function toWritten(event: ChangeEvent, { first, last }: Span, inPatches: boolean): WrittenEvent {
+  const { action, kind, object } = event;
+  const before = event === first ? beforeOf(event) : undefined;
+  const isAfterKnown = action === 'removed' || event === last;
+  const isPatch = !isAfterKnown && action === 'updated' && inPatches;
+  const changes = isPatch ? exactChanges(event.previous, object) : undefined;
+  const after = isAfterKnown || changes !== undefined ? undefined : object;
+  return { action, kind, id: object.id, before, after, changes };
 }
 
 /** Reads the lines of a history, in order, behind the objects of its snapshot. Throws StoreFormatError. */
@@ -98,10 +128,6 @@ export class HistoryReader {
 function exactChanges(from: AnyObject, to: AnyObject): readonly PartChange[] | undefined {
   const changes = changesOf(from, to);
   return isWrittenAlike(applyChanges(from, changes), to) ? changes : undefined;
-}
-
-function keyOf({ kind, object }: ChangeEvent): string {
-  return `${kind}/${object.id}`;
 }
 
 function beforeOf(event: ChangeEvent): AnyObject | undefined {

@@ -11,6 +11,8 @@ const TOLD_MEMBERS_MAX = 64;
  */
 export class MemberList {
   private applied = new Map<RaftId, MemberAddress>();
+  /** Those of `applied`, by raft id: asked for with every tick. */
+  private sorted: readonly MemberAddress[] = [];
   private told = new Map<RaftId, MemberAddress>();
   /** Where members of the applied log have said themselves that they are now, where that is another place. */
   private readonly moved = new Map<RaftId, string>();
@@ -19,6 +21,7 @@ export class MemberList {
   apply(change: ConfChange): void {
     if (change.kind === 'remove') this.applied.delete(change.member);
     else this.applied.set(change.member, decodeMember(change));
+    this.sort();
     this.told.delete(change.member);
     this.moved.delete(change.member);
   }
@@ -26,6 +29,7 @@ export class MemberList {
   /** A snapshot replaces what the log said. */
   replace(members: readonly MemberAddress[]): void {
     this.applied = new Map(members.map((member) => [member.raftId, member]));
+    this.sort();
     for (const { raftId } of members) this.told.delete(raftId);
     for (const [raftId, address] of this.moved) {
       const known = this.applied.get(raftId);
@@ -69,7 +73,7 @@ export class MemberList {
 
   /** The members of the applied log, by raft id. */
   list(): readonly MemberAddress[] {
-    return [...this.applied.values()].sort((a, b) => (a.raftId < b.raftId ? -1 : 1));
+    return this.sorted;
   }
 
   /** Where to reach everyone but `self`. */
@@ -83,6 +87,10 @@ export class MemberList {
     for (const id of [...confState.voters, ...confState.learners]) {
       assert(this.applied.has(id), `member ${id} of the raft configuration has no address`);
     }
+  }
+
+  private sort(): void {
+    this.sorted = [...this.applied.values()].sort((a, b) => (a.raftId < b.raftId ? -1 : 1));
   }
 
   /** A new manager whose leader has moved since it was told of it would else never get the entry that says so. */
