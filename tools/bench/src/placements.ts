@@ -1,3 +1,4 @@
+import { nextTurn } from '@skep/adapter-system';
 import { aNode, aService, anId, aTask } from '@skep/objects/testing';
 import { computePlacements, DEFAULT_PLACEMENT_OPTIONS, PlacementIndex } from '@skep/scheduling';
 import { Store, type StoreAction } from '@skep/store';
@@ -39,7 +40,7 @@ export async function benchPlacements(): Promise<void> {
   );
   for (const situation of SITUATIONS) {
     // Gives the garbage of the last one time to go.
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextTurn();
     measure(situation);
   }
 }

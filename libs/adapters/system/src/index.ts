@@ -1,4 +1,5 @@
 export { countBuffersAsHeap, whileFillingHeap } from './collector.ts';
+export { nextTurn } from './next-turn.ts';
 export { type LogLevel, PinoLogger, type PinoLoggerOptions } from './pino-logger.ts';
 export { LOG_LEVEL_OPTION, type ProcessOption, readProcessOptions, SettingsError } from './process-options.ts';
 export { RunnableGroup } from './runnable-group.ts';

@@ -1,3 +1,4 @@
+import { nextTurn } from '@skep/adapter-system';
 import {
   type Carriers,
   ExposureKeeper,
@@ -90,7 +91,7 @@ export class ExposureTracker implements Runnable {
       const waitMs = dueMs === undefined ? IDLE_MS : Math.max(0, dueMs - clock.monotonicMs());
       await clock.sleep(waitMs, AbortSignal.any([signal, this.woken.signal]));
       // What else comes in this turn is looked at together.
-      await new Promise((resolve) => setImmediate(resolve));
+      await nextTurn();
       const periodMs = Math.max(this.isUrgent ? 0 : LOOK_PERIOD_MS, tookMs < 1 ? 0 : tookMs / LOOK_SHARE);
       const restMs = this.lookedAtMs + periodMs - clock.monotonicMs();
       if (restMs > 0) await clock.sleep(restMs, signal);

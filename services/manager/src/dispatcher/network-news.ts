@@ -1,4 +1,5 @@
 import { digestOf } from '@skep/adapter-grpc';
+import { nextTurn } from '@skep/adapter-system';
 import {
   type Carriers,
   type Exposures,
@@ -161,7 +162,7 @@ export class NetworkNews implements Runnable {
         sessionOf(nodeId)?.tellDue();
         told += 1;
         // Sessions write what their streams take in the turn in which they are told to.
-        if (told % TOLD_AT_ONCE === 0 || told === nodeIds.size) await new Promise((resolve) => setImmediate(resolve));
+        if (told % TOLD_AT_ONCE === 0 || told === nodeIds.size) await nextTurn();
         if (signal.aborted) return;
       }
       const tookMs = clock.monotonicMs() - startedAtMs;

@@ -1,3 +1,4 @@
+import { nextTurn } from '@skep/adapter-system';
 import type { Steps } from '@skep/base';
 import type { Clock } from '@skep/ports';
 
@@ -23,7 +24,7 @@ export async function inTurns<T>(
     const step = work.next();
     if (step.done === true) return step.value;
     if (clock.monotonicMs() < stretchEndsAtMs) continue;
-    await new Promise<void>((resolve) => setImmediate(resolve));
+    await nextTurn();
     if (signal?.aborted === true || clock.monotonicMs() > endsAtMs) return undefined;
     stretchEndsAtMs = clock.monotonicMs() + STRETCH_MS;
   }

@@ -1,3 +1,4 @@
+import { nextTurn } from '@skep/adapter-system';
 import type { Steps } from '@skep/base';
 import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent, StoreView } from '@skep/store';
@@ -155,7 +156,7 @@ export class KeyedController implements Runnable {
     let actionCount = 0;
     for (let next = keys.next(); next.done !== true && !signal.aborted; next = keys.next()) {
       const stretch = this.decide(next.value, keys);
-      if (stretch.isFull) await new Promise((resolve) => setImmediate(resolve));
+      if (stretch.isFull) await nextTurn();
       const proposing = this.propose(stretch, signal);
       // A failure is thrown below, where it is waited for.
       proposing.catch(() => undefined);

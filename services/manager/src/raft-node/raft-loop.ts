@@ -1,4 +1,5 @@
 import { encodeMember, type MemberAddress } from '@skep/adapter-manager-state';
+import { nextTurn } from '@skep/adapter-system';
 import { assertNever, mustExist } from '@skep/base';
 import type { RaftTransport, RaftTransportEvents } from '@skep/ports';
 import {
@@ -168,7 +169,7 @@ export class RaftLoop {
         this.settleReceived();
         const isMoreToApply = ready.committed.length > 0 && this.state.index < this.hard.commit;
         // With no disk to wait for, a long log would be applied at one go, and nobody answered meanwhile.
-        if (isMoreToApply && !ready.mustSync) await new Promise((resolve) => setImmediate(resolve));
+        if (isMoreToApply && !ready.mustSync) await nextTurn();
         this.takeInbox();
       }
       this.settleReceived();
