@@ -98,7 +98,7 @@ export class RaftChecker {
       if (before === undefined) continue;
       const byTerm = this.entriesAt(entry.index);
       const known = byTerm.get(entry.term);
-      if (known === undefined) byTerm.set(entry.term, { entry, before });
+      if (known === undefined) byTerm.set(entry.term, { entry: copyOf(entry), before });
       else {
         this.findings.expect(isSameEntry(known.entry, entry) && known.before === before, 'log-matching', () => {
           const other = `${describe(known.entry)} after ${known.before}`;
@@ -124,7 +124,7 @@ export class RaftChecker {
       this.findings.expect(entry.index === this.end + 1, 'state-machine-safety', () => {
         return `${id} applied ${entry.index}, but nobody has applied ${this.end + 1} yet`;
       });
-      this.committed.set(entry.index, { entry, knownInTerm: inTerm });
+      this.committed.set(entry.index, { entry: copyOf(entry), knownInTerm: inTerm });
       this.end = Math.max(this.end, entry.index);
       return;
     }
@@ -209,10 +209,13 @@ export class RaftChecker {
   }
 }
 
-/** The same bytes travel through the simulated network: only those that were read from a disk need a look. */
+/** All members share the bytes that travel through the simulated network: whoever changed them would do so for all. */
+function copyOf({ kind, term, index, data }: Entry): Entry {
+  return { kind, term, index, data: Buffer.from(data) };
+}
+
 function isSameEntry(one: Entry, other: Entry): boolean {
-  if (one.kind !== other.kind || one.term !== other.term) return false;
-  return one.data === other.data || Buffer.compare(one.data, other.data) === 0;
+  return one.kind === other.kind && one.term === other.term && Buffer.compare(one.data, other.data) === 0;
 }
 
 function describe({ kind, term, data }: Entry): string {
