@@ -4,8 +4,17 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
 const SEED_PROCESS = fileURLToPath(new URL('./seed-process.ts', import.meta.url));
-/** With a process on each processor, none is free for a collector's threads. */
-const NODE_OPTIONS = ['--single-threaded-gc', '--max-semi-space-size=16', '--initial-old-space-size=512'];
+const NODE_OPTIONS = [
+  // With a process on each processor, none is free for a collector's threads.
+  '--single-threaded-gc',
+  // Most seeds begin and end between two collections of young objects, so that nothing of them is ever moved.
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--no-minor-gc-task',
+  '--no-allocation-site-pretenuring',
+  '--initial-old-space-size=512',
+  '--external-memory-accounted-in-global-limit',
+];
 
 /** What a process of the pool is to simulate. */
 export interface SeedOrder {

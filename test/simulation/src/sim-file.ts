@@ -2,6 +2,7 @@ import type { SeededRandom } from '@skep/base';
 
 /** A disk writes sectors as a whole; between two syncs it writes them in any order. */
 const SECTOR_BYTES = 512;
+const NO_BYTES = Buffer.alloc(0);
 const UNWRITTEN_SECTOR = Buffer.alloc(SECTOR_BYTES);
 
 /** Sectors by number, with what they held before they were written. */
@@ -11,7 +12,7 @@ type Before = Map<number, Buffer>;
  * The contents of a simulated file: what a reader sees, and what of it may be gone when the power fails.
  */
 export class SimFile {
-  private bytes = Buffer.alloc(0);
+  private bytes = NO_BYTES;
   private size = 0;
   private durableSize = 0;
   /** Nothing but zeros was ever held from here on. */
@@ -126,9 +127,10 @@ export class SimFile {
   private reserve(size: number): void {
     const whole = Math.ceil(size / SECTOR_BYTES) * SECTOR_BYTES;
     if (whole <= this.bytes.length) return;
-    const larger = Buffer.alloc(Math.max(whole, 2 * this.bytes.length));
-    this.bytes.copy(larger);
-    this.bytes = larger;
+    // From Node's pool: memory of its own for each of the many small files is what the collector would be busy with.
+    const larger = Buffer.allocUnsafe(Math.max(whole, 2 * this.bytes.length));
+    larger.set(this.bytes);
+    this.bytes = larger.fill(0, this.bytes.length);
   }
 
   private keepBefore(start: number, end: number): void {

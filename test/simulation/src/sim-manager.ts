@@ -9,7 +9,7 @@ import {
   type RaftNodeOptions,
 } from '@skep/manager/raft-node';
 import { type Logger, type LogStore, LogStoreError } from '@skep/ports';
-import type { Entry, MemoryLog, RaftId } from '@skep/raft';
+import type { MemoryLog, RaftId } from '@skep/raft';
 import { FEATURE_LEVEL_SUPPORTED, FeatureLevelError } from '@skep/store';
 import {
   type Findings,
@@ -326,27 +326,33 @@ export class SimManager {
     storeChecker.started(this.nodeId, node.view, state.index);
     node.subscribe((commit) => storeChecker.told(this.nodeId, commit));
 
+    // Not by assignment: V8 takes a function that is assigned to a property for one that lives long, and its whole run
+    // would be copied by the collector until the next full collection.
     const append = log.append.bind(log);
-    log.append = (entries: readonly Entry[]): void => {
-      append(entries);
-      raftChecker.written(core.id, entries, termBefore);
-    };
+    Object.assign<MemoryLog, Partial<MemoryLog>>(log, {
+      append: (entries) => {
+        append(entries);
+        raftChecker.written(core.id, entries, termBefore);
+      },
+    });
     const apply = state.apply.bind(state);
-    state.apply = (entry, applyConfChange) => {
-      const result = apply(entry, applyConfChange);
-      raftChecker.applied(core.id, entry, core.term);
-      const commit = result?.kind === 'applied' ? result.commit : undefined;
-      storeChecker.applied(this.nodeId, entry.index, outcomeText(result), commit);
-      this.world.trace.note(this.world.scheduler.nowMs, this.nodeId, 'apply', entry.index, entry.term);
-      return result;
-    };
     const replace = state.replace.bind(state);
-    state.replace = (meta, content): void => {
-      replace(meta, content);
-      this.mark('restored', `${meta.index}`);
-      raftChecker.restored(core.id, meta.index, meta.term);
-      storeChecker.restored(this.nodeId, node.view, meta.index);
-    };
+    Object.assign<typeof state, Partial<typeof state>>(state, {
+      apply: (entry, applyConfChange) => {
+        const result = apply(entry, applyConfChange);
+        raftChecker.applied(core.id, entry, core.term);
+        const commit = result?.kind === 'applied' ? result.commit : undefined;
+        storeChecker.applied(this.nodeId, entry.index, outcomeText(result), commit);
+        this.world.trace.note(this.world.scheduler.nowMs, this.nodeId, 'apply', entry.index, entry.term);
+        return result;
+      },
+      replace: (meta, content) => {
+        replace(meta, content);
+        this.mark('restored', `${meta.index}`);
+        raftChecker.restored(core.id, meta.index, meta.term);
+        storeChecker.restored(this.nodeId, node.view, meta.index);
+      },
+    });
   }
 
   private logger(): Logger {

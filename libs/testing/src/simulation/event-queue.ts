@@ -5,19 +5,39 @@ export interface TimedEvent {
   readonly sequence: number;
 }
 
-/** A binary heap of events: the earliest first, and in one instant in the order in which they were made. */
+/** Events: the earliest first, and in one instant in the order in which they were made. */
 export class EventQueue<E extends TimedEvent> {
   private readonly heap: E[] = [];
+  /**
+   * Every second event is one of the present instant, which in the heap would rise to the top only to be taken from
+   * there. Those wait here, in order, from `presentAt` on.
+   */
+  private readonly present: (E | undefined)[] = [];
+  private presentAt = 0;
+  private presentEnd = 0;
 
-  get size(): number {
-    return this.heap.length;
+  /** `isPresent`: it is of the instant at which it is made. */
+  push(event: E, isPresent: boolean): void {
+    if (isPresent) this.present[this.presentEnd++] = event;
+    else this.pushToHeap(event);
   }
 
-  peek(): E | undefined {
-    return this.heap[0];
+  /** Takes out the earliest one, unless that is after `endMs`. */
+  takeUntil(endMs: number): E | undefined {
+    const top = this.heap[0];
+    const waiting = this.presentAt < this.presentEnd ? this.present[this.presentAt] : undefined;
+    if (waiting === undefined || (top !== undefined && isBefore(top, waiting))) {
+      if (top === undefined || top.atMs > endMs) return undefined;
+      this.dropTop();
+      return top;
+    }
+    if (waiting.atMs > endMs) return undefined;
+    this.present[this.presentAt++] = undefined;
+    if (this.presentAt === this.presentEnd) this.presentAt = this.presentEnd = 0;
+    return waiting;
   }
 
-  push(event: E): void {
+  private pushToHeap(event: E): void {
     const { heap } = this;
     let at = heap.length;
     heap.push(event);
@@ -31,24 +51,19 @@ export class EventQueue<E extends TimedEvent> {
     heap[at] = event;
   }
 
-  pop(): E | undefined {
+  private dropTop(): void {
     const { heap } = this;
-    const first = heap[0];
     const last = heap.pop();
-    if (first === undefined || last === undefined || heap.length === 0) return first;
+    if (last === undefined || heap.length === 0) return;
     let at = 0;
-    for (;;) {
-      let childAt = 2 * at + 1;
-      if (childAt >= heap.length) break;
-      const right = heap[childAt + 1];
-      if (right !== undefined && isBefore(right, heap[childAt] as E)) childAt += 1;
+    for (let childAt = 1; childAt < heap.length; childAt = 2 * at + 1) {
+      if (childAt + 1 < heap.length && isBefore(heap[childAt + 1] as E, heap[childAt] as E)) childAt += 1;
       const child = heap[childAt] as E;
       if (isBefore(last, child)) break;
       heap[at] = child;
       at = childAt;
     }
     heap[at] = last;
-    return first;
   }
 }
 

@@ -1,6 +1,5 @@
 export { Feed } from '../feed.ts';
 export { CALM_ENGINE, type EngineConditions } from './engine-conditions.ts';
-export { EventQueue, type TimedEvent } from './event-queue.ts';
 export { type CheckerName, type Finding, Findings } from './findings.ts';
 export { checkLinearizability, type LinearizabilityVerdict, type Operation } from './linearizability.ts';
 export { type ObservedCore, RaftChecker, type RaftMoments } from './raft-checker.ts';

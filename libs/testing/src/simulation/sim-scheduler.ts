@@ -63,7 +63,7 @@ export class SimScheduler {
   schedule(delayMs: number, owner: SimProcess | undefined, run: () => void): SimEvent {
     assert(delayMs >= 0, 'an event must not lie in the past');
     const event: SimEvent = { atMs: this.timeMs + delayMs, sequence: this.sequence++, run, owner };
-    this.queue.push(event);
+    this.queue.push(event, delayMs === 0);
     return event;
   }
 
@@ -119,9 +119,8 @@ export class SimScheduler {
   /** False when nothing is left until `endMs`. */
   private runNext(endMs: number): boolean {
     for (;;) {
-      const event = this.queue.peek();
-      if (event === undefined || event.atMs > endMs) return false;
-      this.queue.pop();
+      const event = this.queue.takeUntil(endMs);
+      if (event === undefined) return false;
       const { run, owner } = event;
       if (run === undefined || owner?.isAlive === false) continue;
       this.timeMs = event.atMs;

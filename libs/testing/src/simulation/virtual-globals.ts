@@ -19,6 +19,7 @@ export function replaceGlobals(scheduler: SimScheduler, random: SeededRandom, cr
     now: Date.now,
     random: Math.random,
     timeout: AbortSignal.timeout.bind(AbortSignal),
+    any: AbortSignal.any.bind(AbortSignal),
     randomBytes: crypto.randomBytes,
   };
   const later = (callback: (...args: unknown[]) => void, ...args: unknown[]): unknown => {
@@ -48,10 +49,14 @@ export function replaceGlobals(scheduler: SimScheduler, random: SeededRandom, cr
     setTimeout: refuseTimer('setTimeout', real.setTimeout),
     setInterval: refuseTimer('setInterval', real.setInterval),
   });
-  Date.now = () => (scheduler.isInEvent ? Math.floor(scheduler.nowMs) : real.now.call(Date));
-  Math.random = () => (scheduler.isInEvent ? random.nextFloat() : real.random());
-  const ownTimeout = Object.getOwnPropertyDescriptor(AbortSignal, 'timeout');
-  AbortSignal.timeout = timeout;
+  // V8 takes a function that is assigned to a property for long-lived: its run would not be freed when it ends.
+  Object.assign(Date, { now: () => (scheduler.isInEvent ? Math.floor(scheduler.nowMs) : real.now.call(Date)) });
+  Object.assign(Math, { random: () => (scheduler.isInEvent ? random.nextFloat() : real.random()) });
+  const { any: ownAny, timeout: ownTimeout } = Object.getOwnPropertyDescriptors(AbortSignal);
+  Object.assign(AbortSignal, {
+    timeout,
+    any: (signals: AbortSignal[]) => (scheduler.isInEvent ? anyOf(signals) : real.any(signals)),
+  });
   Object.assign(crypto, cryptoStandIns, { randomBytes });
   syncBuiltinESMExports();
   return () => {
@@ -62,8 +67,21 @@ export function replaceGlobals(scheduler: SimScheduler, random: SeededRandom, cr
     });
     Date.now = real.now;
     Math.random = real.random;
-    if (ownTimeout !== undefined) Object.defineProperty(AbortSignal, 'timeout', ownTimeout);
+    Object.defineProperties(AbortSignal, { any: ownAny, timeout: ownTimeout });
     Object.assign(crypto, realCrypto, { randomBytes: real.randomBytes });
     syncBuiltinESMExports();
   };
+}
+
+/** As AbortSignal.any. Node keeps its own for good while they have a listener, and with them the whole of their run. */
+function anyOf(signals: readonly AbortSignal[]): AbortSignal {
+  const aborted = signals.find((signal) => signal.aborted);
+  if (aborted !== undefined) return AbortSignal.abort(aborted.reason);
+  const controller = new AbortController();
+  const follow = ({ target }: Event): void => {
+    for (const signal of signals) signal.removeEventListener('abort', follow);
+    controller.abort((target as AbortSignal).reason);
+  };
+  for (const signal of signals) signal.addEventListener('abort', follow);
+  return controller.signal;
 }
