@@ -1,5 +1,8 @@
 import { Client, credentials } from '@grpc/grpc-js';
+import { once } from 'node:events';
 import { existsSync, mkdirSync } from 'node:fs';
+import { get, type IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { eventually, type Lab, type LabCluster, type LabHost } from '@skep/testing';
 import type { Peer } from './store-comparison.ts';
 
@@ -8,7 +11,7 @@ const CALL_DEADLINE_MS = 10_000;
 
 /**
  * Three etcd members on hosts of the lab, with their data on the same disk as everything else, and a client of the same
- * gRPC library that Skep's own client uses. The client reaches a member by a unix socket, as it reaches a manager.
+ * gRPC library that Skep's own client uses. The client reaches the leader by a unix socket, as it does ours.
  */
 export class EtcdPeer {
   /** The members' processes. */
@@ -23,14 +26,11 @@ export class EtcdPeer {
   static async start(lab: Lab, hosts: readonly LabHost[]): Promise<EtcdPeer> {
     const members = hosts.map((host) => `${host.name}=http://${host.address}:2380`).join(',');
     const pids = await Promise.all(hosts.map((host) => startMember(host, members)));
-    const sockets = hosts.map(socketOf);
-    const client = new Client(`unix:${sockets[0]}`, credentials.createInsecure());
-    const peer = new EtcdPeer(client, pids);
-    await eventually(() => peer.put('ready', new Uint8Array(1)), {
+    const leader = await eventually(() => leaderAmong(hosts), {
       timeoutMs: 30_000,
-      what: `etcd in ${lab.name} answers`,
+      what: `etcd in ${lab.name} elects`,
     });
-    return peer;
+    return new EtcdPeer(new Client(`unix:${socketOf(leader)}`, credentials.createInsecure()), pids);
   }
 
   /** KV.Put (etcd API v3, rpc.proto): key and value are fields 1 and 2 of its request. */
@@ -65,6 +65,20 @@ export class EtcdPeer {
 /** etcd makes the socket `host:port` of a unix URL below its working directory. */
 function socketOf(host: LabHost): string {
   return `${host.directory}/etcd/client:1`;
+}
+
+/** Rejects while none leads. A follower would pass each call on, which the manager that is measured need not. */
+async function leaderAmong(hosts: readonly LabHost[]): Promise<LabHost> {
+  for (const host of hosts) {
+    const request = get({
+      socketPath: socketOf(host),
+      path: '/metrics',
+      signal: AbortSignal.timeout(CALL_DEADLINE_MS),
+    });
+    const [answer] = (await once(request, 'response')) as [IncomingMessage];
+    if (/^etcd_server_is_leader 1$/m.test(await text(answer))) return host;
+  }
+  throw new Error('no member leads');
 }
 
 async function startMember(host: LabHost, members: string): Promise<number> {
