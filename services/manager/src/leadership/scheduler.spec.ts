@@ -1,4 +1,5 @@
 import { TASKS_PER_ALLOCATION_MAX } from '@skep/allocation';
+import type { ServiceSpec } from '@skep/contracts';
 import type { StoreAction } from '@skep/store';
 import { aCluster, aNetwork, aNode, anId, aService, aTask, VirtualClock } from '@skep/testing';
 import { expect, it } from 'vitest';
@@ -30,4 +31,14 @@ it('goes on by itself when more tasks wait for addresses than one plan takes', a
   await running;
   expect(store.view.waitingTasks()).toHaveLength(0);
   expect(new Set(store.view.list('task').map(({ networks }) => networks[0]?.address)).size).toBe(tasks.length);
+});
+
+it.each<[string, Partial<ServiceSpec>, readonly string[]]>([
+  ['labels', { annotations: { ...aService().spec.annotations, labels: { owner: 'ann' } } }, []],
+  ['rules for rebalancing', { rebalance: 'continuous' }, ['running-tasks']],
+  ['replicas', { mode: { kind: 'replicated', replicas: 7 } }, ['running-tasks']],
+])('looks at what runs, or does not, when a service has other %s', (_what, changed, keys) => {
+  const previous = aService();
+  const object = { ...previous, spec: { ...previous.spec, ...changed } };
+  expect(new SchedulerDecision().keysOf({ action: 'updated', kind: 'service', object, previous })).toEqual(keys);
 });

@@ -118,8 +118,10 @@ function mayGiveWay({ object, previous }: Extract<ChangeEvent, { kind: 'service'
   return priorityOf(object) < priorityOf(previous) || !deepEqual(object.spec.disruption, previous.spec.disruption);
 }
 
+/** Its own name and labels move no task, and a look at all that runs is dear. */
 function serviceChanged({ object, previous }: Extract<ChangeEvent, { kind: 'service'; action: 'updated' }>): boolean {
-  return object.spec !== previous.spec || object.updateStatus?.state !== previous.updateStatus?.state;
+  if (object.updateStatus?.state !== previous.updateStatus?.state) return true;
+  return !deepEqual({ ...object.spec, annotations: previous.spec.annotations }, previous.spec);
 }
 
 /** Which nodes have it is the tasks' doing. */
