@@ -29,8 +29,8 @@ interface Span {
 }
 
 /**
- * The lines of commits in the midst of their objects' histories, with patches. Those say the same in every snapshot that
- * holds them, and finding their patches is the dearest part of a history. A line goes when its commit does.
+ * The lines of commits in the midst of their objects' histories, with patches. Those say the same in every snapshot
+ * that holds them, and finding their patches is the dearest part of a history. A line goes when its commit does.
  */
 const innerLines = new WeakMap<HeldCommit, string>();
 
