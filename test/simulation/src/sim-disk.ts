@@ -124,8 +124,8 @@ export class SimDisk {
           this.change((names) => names.set(path, file));
           return this.open(process, path, file);
         }),
-      openForRead: (path) => this.openExisting(process, path),
-      openForWrite: (path) => this.openExisting(process, path),
+      openForRead: (path) => this.operate(process, () => this.open(process, path, this.find(path))),
+      openForWrite: (path) => this.operate(process, () => this.open(process, path, this.find(path))),
       rename: (from, to) =>
         this.operate(process, () => {
           const file = this.find(from);
@@ -151,14 +151,6 @@ export class SimDisk {
       },
       lock: (path) => this.operate(process, () => this.lock(process, path)),
     };
-  }
-
-  /** Every start asks for files that are not there: to throw for them would cost more than to open the others. */
-  private openExisting(process: SimProcess, path: string): Promise<OpenFile> {
-    if (!this.mayGoOn(process)) return new Promise(() => {});
-    const file = this.names.get(path);
-    if (file === undefined) return Promise.reject(diskError('ENOENT', path));
-    return Promise.resolve(this.open(process, path, file));
   }
 
   private open(process: SimProcess, path: string, file: SimFile): OpenFile {

@@ -2,7 +2,6 @@ import type { SeededRandom } from '@skep/base';
 
 /** A disk writes sectors as a whole; between two syncs it writes them in any order. */
 const SECTOR_BYTES = 512;
-const NO_BYTES = Buffer.alloc(0);
 const UNWRITTEN_SECTOR = Buffer.alloc(SECTOR_BYTES);
 
 /** Sectors by number, with what they held before they were written. */
@@ -12,7 +11,7 @@ type Before = Map<number, Buffer>;
  * The contents of a simulated file: what a reader sees, and what of it may be gone when the power fails.
  */
 export class SimFile {
-  private bytes = NO_BYTES;
+  private bytes = Buffer.alloc(0);
   private size = 0;
   private durableSize = 0;
   /** Nothing but zeros was ever held from here on. */

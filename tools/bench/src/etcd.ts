@@ -1,9 +1,6 @@
 import { Client, credentials } from '@grpc/grpc-js';
-import { once } from 'node:events';
 import { existsSync, mkdirSync } from 'node:fs';
-import { get, type IncomingMessage } from 'node:http';
-import { text } from 'node:stream/consumers';
-import { eventually, type Lab, type LabCluster, type LabHost } from '@skep/testing';
+import { EngineClient, eventually, type Lab, type LabCluster, type LabHost } from '@skep/testing';
 import type { Peer } from './store-comparison.ts';
 
 /** A call that takes longer is not a slow peer but a broken one. */
@@ -70,13 +67,9 @@ function socketOf(host: LabHost): string {
 /** Rejects while none leads. A follower would pass each call on, which the manager that is measured need not. */
 async function leaderAmong(hosts: readonly LabHost[]): Promise<LabHost> {
   for (const host of hosts) {
-    const request = get({
-      socketPath: socketOf(host),
-      path: '/metrics',
-      signal: AbortSignal.timeout(CALL_DEADLINE_MS),
-    });
-    const [answer] = (await once(request, 'response')) as [IncomingMessage];
-    if (/^etcd_server_is_leader 1$/m.test(await text(answer))) return host;
+    const metrics = new EngineClient(socketOf(host));
+    const { body } = await metrics.request('GET', '/metrics', undefined, { timeoutMs: CALL_DEADLINE_MS });
+    if (/^etcd_server_is_leader 1$/m.test(body)) return host;
   }
   throw new Error('no member leads');
 }

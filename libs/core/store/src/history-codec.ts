@@ -40,10 +40,9 @@ export function* historyLines(
   { inPatches }: { readonly inPatches: boolean },
 ): Generator<string, void, undefined> {
   const spanOf = spansOf(commits);
-  const isInner = (event: ChangeEvent): boolean => spanOf(event).first !== event && spanOf(event).last !== event;
   for (const held of commits) {
     const { commit, sizeBytes } = held;
-    const isLasting = inPatches && commit.events.every(isInner);
+    const isLasting = inPatches && commit.events.every((event) => isInner(event, spanOf(event)));
     let line = isLasting ? innerLines.get(held) : undefined;
     if (line === undefined) {
       const events = commit.events.map((event) => toWritten(event, spanOf(event), inPatches));
@@ -64,6 +63,10 @@ function spansOf(commits: readonly HeldCommit[]): (event: ChangeEvent) => Span {
   };
   for (const { commit } of commits) for (const event of commit.events) spanOf(event).last = event;
   return spanOf;
+}
+
+function isInner(event: ChangeEvent, { first, last }: Span): boolean {
+  return event !== first && event !== last;
 }
 
 function toWritten(event: ChangeEvent, { first, last }: Span, inPatches: boolean): WrittenEvent {

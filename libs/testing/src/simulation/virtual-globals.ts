@@ -7,6 +7,7 @@ import type { SimScheduler } from './sim-scheduler.ts';
  * Makes what simulated code takes from the process around it depend on the seed alone: immediates and time-outs become
  * events of the process that asked for them, salts come from the seed. Code outside of events (the test runner) keeps
  * the real things. Real timers are refused to simulated code, since it is meant to wait by its Clock.
+ * `AbortSignal.any` has a stand-in that leaves nothing behind its run.
  *
  * `cryptoStandIns` take the places of those of their names in node:crypto. Returns the way back. One world at a time.
  */

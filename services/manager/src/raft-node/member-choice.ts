@@ -44,10 +44,6 @@ export function isUpToDate(known: MemberAddress, own: Pick<MemberAddress, 'addre
 
 /** Those whom the entries add or change, applied or not. */
 export function newcomersIn(entries: readonly Entry[]): readonly MemberAddress[] {
-  const newcomers: MemberAddress[] = [];
-  for (const { kind, data } of entries) {
-    const change = kind === 'conf-change' ? decodeConfChange(data) : undefined;
-    if (change !== undefined && change.kind !== 'remove') newcomers.push(decodeMember(change));
-  }
-  return newcomers;
+  const changes = entries.filter(({ kind }) => kind === 'conf-change').map(({ data }) => decodeConfChange(data));
+  return changes.filter(({ kind }) => kind !== 'remove').map(decodeMember);
 }
