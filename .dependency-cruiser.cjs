@@ -10,7 +10,7 @@ module.exports = {
     },
     {
       name: 'core-is-pure',
-      comment: 'The core decides; it does no I/O and knows no framework (docs/architecture.md).',
+      comment: 'The core decides; it does no I/O and knows no framework (docs/internals/architecture.md).',
       severity: 'error',
       from: { path: '^libs/core/', pathNot: '\\.spec\\.ts$' },
       // Cron patterns and time zones are arithmetic, and the library that reads them is told every time.

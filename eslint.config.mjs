@@ -2,8 +2,16 @@ import nx from '@nx/eslint-plugin';
 import tseslint from 'typescript-eslint';
 
 const clockAndChance = [
-  { object: 'Date', property: 'now', message: 'The core is told the time; it never asks (docs/architecture.md).' },
-  { object: 'Math', property: 'random', message: 'Randomness comes in as a parameter (docs/architecture.md).' },
+  {
+    object: 'Date',
+    property: 'now',
+    message: 'The core is told the time; it never asks (docs/internals/architecture.md).',
+  },
+  {
+    object: 'Math',
+    property: 'random',
+    message: 'Randomness comes in as a parameter (docs/internals/architecture.md).',
+  },
 ];
 
 export default tseslint.config(
@@ -116,18 +124,21 @@ export default tseslint.config(
         'error',
         {
           patterns: [
-            { group: ['node:*', 'fs', 'net', 'path'], message: 'The core does no I/O (docs/architecture.md).' },
+            {
+              group: ['node:*', 'fs', 'net', 'path'],
+              message: 'The core does no I/O (docs/internals/architecture.md).',
+            },
           ],
         },
       ],
       'no-restricted-properties': ['error', ...clockAndChance],
       'no-restricted-syntax': [
         'error',
-        { selector: 'AwaitExpression', message: 'The core is synchronous (docs/architecture.md).' },
+        { selector: 'AwaitExpression', message: 'The core is synchronous (docs/internals/architecture.md).' },
         {
           selector:
             'FunctionDeclaration[async=true], ArrowFunctionExpression[async=true], FunctionExpression[async=true]',
-          message: 'The core is synchronous (docs/architecture.md).',
+          message: 'The core is synchronous (docs/internals/architecture.md).',
         },
         {
           selector: "NewExpression[callee.name='Date'][arguments.length=0]",

@@ -1,5 +1,5 @@
-# Alerts for one cluster. They take the series of docs/metrics.md, from the jobs skep-manager and skep-worker of
-# prometheus.yml. "critical" wants somebody now, "warning" wants somebody today. rules.test.yml shows when each fires.
+# Alerts for one cluster. They use the series of docs/reference/metrics.md, from the jobs skep-manager and
+# skep-worker of prometheus.yml. "critical" wants somebody now, "warning" wants somebody today. rules.test.yml shows when each fires.
 groups:
   # What the cluster holds is known to every manager, but only the leader's knowledge is current: a manager that was cut
   # off tells of the past. Without the instance a leader's change does not start an alert's wait anew.

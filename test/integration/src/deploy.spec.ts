@@ -49,9 +49,9 @@ function metricOf(series: string, metrics: ReadonlyMap<string, unknown>): string
   return metrics.has(series) ? series : histogram;
 }
 
-/** The tables of docs/metrics.md, by heading. */
+/** The tables of docs/reference/metrics.md, by heading. */
 function documented(): Map<string, Map<string, Metric>> {
-  const sections = read('docs/metrics.md').split(/^## /m).slice(1);
+  const sections = read('docs/reference/metrics.md').split(/^## /m).slice(1);
   return new Map(
     sections.map((section) => {
       const rows = [...section.matchAll(/^\| `(\w+)` \| (\w+) \|([^|]*)\| [^|]+ \|$/gm)];
@@ -154,12 +154,12 @@ describe('a running cluster', () => {
     }
   }, 240_000);
 
-  it.each(['Managers', 'Workers'] as const)('exposes just what docs/metrics.md says of %s', (kind) => {
+  it.each(['Managers', 'Workers'] as const)('exposes just what docs/reference/metrics.md says of %s', (kind) => {
     const own = [...exposed[kind]].filter(([name]) => name.startsWith('skep_'));
     expect(Object.fromEntries(own)).toEqual(Object.fromEntries(documented().get(kind) ?? []));
   });
 
-  it.each(['Managers', 'Workers'] as const)('has what docs/metrics.md says of both for %s', (kind) => {
+  it.each(['Managers', 'Workers'] as const)('has what docs/reference/metrics.md says of both for %s', (kind) => {
     const runtime = [...(documented().get('Both') ?? [])];
     expect(runtime).not.toHaveLength(0);
     expect(Object.fromEntries(runtime.map(([name]) => [name, exposed[kind].get(name)]))).toEqual(
@@ -179,7 +179,7 @@ describe('a running cluster', () => {
 
   it('has metrics that pass promtool, but for the documented exceptions', async () => {
     const exceptions =
-      read('docs/metrics.md')
+      read('docs/reference/metrics.md')
         .split('## Exceptions to the naming rules')[1]
         ?.match(/nodejs_\w+/g) ?? [];
     expect(exceptions).toHaveLength(3);

@@ -49,7 +49,9 @@ const wanted = firstOption === -1 ? process.argv.slice(2) : process.argv.slice(2
 const options = firstOption === -1 ? [] : process.argv.slice(firstOption);
 const names = Object.keys(BENCHMARKS).join(', ');
 if (options.includes('--help')) {
-  process.stdout.write(`npm run bench [-- NAME... [OPTION...]]\n\nBenchmarks: ${names}.\nSee docs/performance.md.\n`);
+  process.stdout.write(
+    `npm run bench [-- NAME... [OPTION...]]\n\nBenchmarks: ${names}.\nSee docs/internals/performance.md.\n`,
+  );
   process.exit(0);
 }
 if (wanted.length === 0 && options.length > 0) {

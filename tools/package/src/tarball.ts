@@ -17,7 +17,7 @@ export function buildTarball(file: string, stage: string, node: string): void {
   for (const part of ['install.sh', 'start-units.sh', 'systemd']) {
     cpSync(path.join(DEPLOY, part), path.join(folder, part), { recursive: true });
   }
-  cpSync(path.join(ROOT, 'docs', 'install.md'), path.join(folder, 'INSTALL.md'));
+  cpSync(path.join(ROOT, 'docs', 'guides', 'install.md'), path.join(folder, 'INSTALL.md'));
   normalizeModes(folder);
   // macOS has bsdtar, which names these options differently.
   const isGnu = run('tar', ['--version']).includes('GNU tar');
