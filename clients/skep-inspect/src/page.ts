@@ -4,7 +4,7 @@ import { InspectError } from './inspect-error.ts';
 export const LIMIT = 1_000;
 
 /** Which part of a long list is wanted: the last rows before `before`, or the first ones from `from` on. */
-export interface PageWish {
+export interface PageRequest {
   readonly from: number | undefined;
   /** Not included. */
   readonly before: number | undefined;
@@ -18,11 +18,11 @@ interface Page<T> {
 }
 
 /** The flags as they were given. Throws InspectError on what is no whole number. */
-export function parsePageWish(flags: {
+export function parsePageRequest(flags: {
   readonly from?: string | undefined;
   readonly before?: string | undefined;
   readonly limit?: string | undefined;
-}): PageWish {
+}): PageRequest {
   return {
     from: parse('from', flags.from),
     before: parse('before', flags.before),
@@ -31,7 +31,7 @@ export function parsePageWish(flags: {
 }
 
 /** Cuts a page out of rows whose index rises by one from each to the next. */
-export function cutPage<T extends { readonly index: number }>(all: readonly T[], wish: PageWish): Page<T> {
+export function cutPage<T extends { readonly index: number }>(all: readonly T[], wish: PageRequest): Page<T> {
   const { from = 0, before = Number.POSITIVE_INFINITY, limit } = wish;
   const wanted = all.filter(({ index }) => index >= from && index < before);
   const rows = wish.from === undefined ? wanted.slice(-limit) : wanted.slice(0, limit);

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 import type { LogDirectory } from '@skep/adapter-log-store';
 import { LogStoreError } from '@skep/ports';
 import { EXIT_CODES, InspectError } from './inspect-error.ts';
-import { LIMIT, type PageWish, parsePageWish } from './page.ts';
+import { LIMIT, type PageRequest, parsePageRequest } from './page.ts';
 import {
   listEntries,
   listFiles,
@@ -57,7 +57,7 @@ interface Inquiry {
   readonly files: StateFiles;
   readonly log: LogDirectory;
   readonly words: readonly string[];
-  readonly page: PageWish;
+  readonly page: PageRequest;
 }
 
 const COMMANDS: Readonly<Record<string, (inquiry: Inquiry) => Report | Promise<Report>>> = {
@@ -106,7 +106,7 @@ async function answer(args: readonly string[], output: Output): Promise<'sound' 
   if ((inspect === undefined && name !== 'verify') || words.length > (WORDS_MAX[name] ?? 0)) {
     throw new InspectError('usage', `Cannot run "${positionals.join(' ')}": see --help.`);
   }
-  const page = parsePageWish(values);
+  const page = parsePageRequest(values);
   if (!PAGED.includes(name) && (values.from ?? values.before ?? values.limit) !== undefined) {
     const wanted = `only ${PAGED.join(' and ')} list in pages`;
     throw new InspectError('usage', `Cannot use --before, --from or --limit with ${name}: ${wanted}.`);

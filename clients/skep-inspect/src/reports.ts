@@ -2,10 +2,10 @@ import { basename } from 'node:path';
 import { listSealedFiles, type LogDirectory, NodeFileSystem } from '@skep/adapter-log-store';
 import { isObjectKind, OBJECT_KINDS, type ObjectKind, type StoreView } from '@skep/store';
 import { InspectError } from './inspect-error.ts';
-import { cutPage, type PageWish } from './page.ts';
+import { cutPage, type PageRequest } from './page.ts';
 import { redact } from './redaction.ts';
 import { describeEntry, hasState, type ReplayedState, replay } from './replayed-state.ts';
-import { mustHaveKeys, type StateFiles } from './state-files.ts';
+import { requireKeys, type StateFiles } from './state-files.ts';
 import { verify } from './verification.ts';
 
 /** What a command found: for programs, and for people as lines or a table. */
@@ -23,7 +23,7 @@ interface Table {
 /** Who and where this is, and how much there is of everything. */
 export async function summary(files: StateFiles, found: LogDirectory): Promise<Report> {
   const { hardState, snapshot } = found;
-  const keys = mustHaveKeys(files);
+  const keys = requireKeys(files);
   const store = hasState(found) ? (await committedState(files, found)).store : undefined;
   const { node, member } = files;
   const json = {
@@ -54,7 +54,7 @@ export async function summary(files: StateFiles, found: LogDirectory): Promise<R
 export async function listFiles(files: StateFiles, found: LogDirectory): Promise<Report> {
   const sealed = await listSealedFiles(new NodeFileSystem(), files.logDirectory);
   const keyChecks = new Map(sealed.map(({ name, keyCheck }) => [name, keyCheck === undefined ? '' : hex(keyCheck)]));
-  const { current } = mustHaveKeys(files);
+  const { current } = requireKeys(files);
   const keyText = (check: string): string => (check === hex(current.keyCheck) ? check : `${check} (an earlier one)`);
   const sizes = new Map(files.files.map(({ name, sizeBytes }) => [name, sizeBytes]));
   const segments = found.segments.map(({ path, records = [], highestIndex, endOffset }) => ({
@@ -98,7 +98,7 @@ export async function listFiles(files: StateFiles, found: LogDirectory): Promise
 }
 
 /** Records as they stand in their files. */
-export function listRecords(found: LogDirectory, wish: PageWish): Report {
+export function listRecords(found: LogDirectory, wish: PageRequest): Report {
   const all = found.segments
     .flatMap(({ path, records = [] }) =>
       records.map((record, number) => ({ segment: basename(path), number, ...record })),
@@ -117,7 +117,7 @@ export function listRecords(found: LogDirectory, wish: PageWish): Report {
 }
 
 /** Entries behind the snapshot, the newest last. */
-export function listEntries(found: LogDirectory, wish: PageWish): Report {
+export function listEntries(found: LogDirectory, wish: PageRequest): Report {
   const page = cutPage(found.replay.entries, wish);
   const entries = page.rows.map((entry) => ({
     index: entry.index,
@@ -222,7 +222,7 @@ function nameOf(object: object): string {
 }
 
 function committedState(files: StateFiles, found: LogDirectory): Promise<ReplayedState> {
-  return replay(found, mustHaveKeys(files), found.hardState.commit);
+  return replay(found, requireKeys(files), found.hardState.commit);
 }
 
 function hex(bytes: Uint8Array): string {

@@ -108,7 +108,7 @@ export async function readLog(files: StateFiles, onDamage?: OnDamage): Promise<L
   if (files.files.length === 0) {
     throw new InspectError('usage', `${logDirectory} is empty: this manager has no log yet.`);
   }
-  return readLogDirectory(new NodeFileSystem(), logDirectory, mustHaveKeys(files), onDamage);
+  return readLogDirectory(new NodeFileSystem(), logDirectory, requireKeys(files), onDamage);
 }
 
 /** A log as far as it can be read. */
@@ -130,7 +130,7 @@ export async function readUpToDamage(files: StateFiles): Promise<ReadableLog> {
 }
 
 /** What opens the files of the log. */
-export function mustHaveKeys({ keys, raftDirectory }: StateFiles): KeyRing {
+export function requireKeys({ keys, raftDirectory }: StateFiles): KeyRing {
   if (keys !== undefined) return keys;
   throw new InspectError(
     'damaged',

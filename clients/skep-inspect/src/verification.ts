@@ -4,7 +4,7 @@ import { StateReader } from '@skep/adapter-manager-state';
 import { LogStoreError } from '@skep/ports';
 import { InspectError } from './inspect-error.ts';
 import { replay } from './replayed-state.ts';
-import { mustHaveKeys, readLog, type StateFiles } from './state-files.ts';
+import { requireKeys, readLog, type StateFiles } from './state-files.ts';
 
 /** What a restart on this directory would come to. */
 export interface Verification {
@@ -37,13 +37,13 @@ export async function verify(files: StateFiles): Promise<Verification> {
   for (const path of found.olderSnapshots) {
     await attempt(problems, async () => {
       const reader = new StateReader();
-      for await (const piece of readSnapshotData(new NodeFileSystem(), path, mustHaveKeys(files))) {
+      for await (const piece of readSnapshotData(new NodeFileSystem(), path, requireKeys(files))) {
         reader.push(piece);
       }
       checked.push(`${path}: ${reader.finish().members.length} members, kept to fall back to`);
     });
   }
-  const state = await attempt(problems, () => replay(found, mustHaveKeys(files), found.replay.end.index));
+  const state = await attempt(problems, () => replay(found, requireKeys(files), found.replay.end.index));
   if (state !== undefined) checked.push(`every entry up to ${state.index} applies`);
   const repairs = [...repairsAround(files), ...repairsOf(found)];
   return { checked, problems, repairs, restart: restartOf(files, found, problems) };

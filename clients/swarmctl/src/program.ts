@@ -1,14 +1,14 @@
 import { type Command, CommanderError } from 'commander';
-import { CliCommand } from './cli-command.ts';
-import { CliError, ContainerEnded, EXIT_CODES, isFailedCall } from './cli-error.ts';
-import { addCommands, type CommandTable } from './command-table.ts';
+import { CliCommand } from './cli/cli-command.ts';
+import { CliError, ContainerExited, EXIT_CODES, isFailedCall } from './cli/cli-error.ts';
+import { addCommands, type CommandTable } from './cli/command-table.ts';
 import { addCompletion } from './commands/completion.ts';
 import { addVersion, clientVersion } from './commands/version.ts';
-import { warnOfCollisions } from './flag-collisions.ts';
-import { addHostFlag, addStaleFlag, warnOfUnusedStale } from './host-flag.ts';
-import { groupCommands, listCommands, OWN_GROUP } from './listed-commands.ts';
-import { escapeLine } from './output/escape.ts';
-import type { Terminal } from './terminal.ts';
+import { warnOfCollisions } from './cli/flag-collisions.ts';
+import { addHostFlag, addStaleFlag, warnOfUnusedStale } from './client/host-flag.ts';
+import { groupCommands, listCommands, OWN_GROUP } from './cli/listed-commands.ts';
+import { escapeLine } from './cli/escape.ts';
+import type { Terminal } from './cli/terminal.ts';
 
 const EXIT_HELP = `
 Exit codes:
@@ -21,27 +21,27 @@ Exit codes:
 
 /** In the order of the help. */
 const COMMANDS: CommandTable = [
-  ['init', async () => (await import('./commands/init.ts')).addInit],
-  ['join-token', async () => (await import('./commands/join-token.ts')).addJoinToken],
-  ['join', async () => (await import('./commands/join.ts')).addJoin],
-  ['leave', async () => (await import('./commands/leave.ts')).addLeave],
-  ['rejoin', async () => (await import('./commands/rejoin.ts')).addRejoin],
-  ['swarm', async () => (await import('./commands/swarm.ts')).addSwarm],
-  ['service', async () => (await import('./commands/service.ts')).addService],
-  ['stack', async () => (await import('./commands/stack.ts')).addStack],
-  ['apply', async () => (await import('./commands/apply.ts')).addApply],
+  ['init', async () => (await import('./commands/cluster/init.ts')).addInit],
+  ['join-token', async () => (await import('./commands/cluster/join-token.ts')).addJoinToken],
+  ['join', async () => (await import('./commands/cluster/join.ts')).addJoin],
+  ['leave', async () => (await import('./commands/cluster/leave.ts')).addLeave],
+  ['rejoin', async () => (await import('./commands/cluster/rejoin.ts')).addRejoin],
+  ['swarm', async () => (await import('./commands/cluster/swarm.ts')).addSwarm],
+  ['service', async () => (await import('./commands/service/service.ts')).addService],
+  ['stack', async () => (await import('./commands/stack/stack.ts')).addStack],
+  ['apply', async () => (await import('./commands/apply/apply.ts')).addApply],
   ['run', async () => (await import('./commands/run.ts')).addRun],
-  ['job', async () => (await import('./commands/job.ts')).addJob],
+  ['job', async () => (await import('./commands/job/job.ts')).addJob],
   ['task', async () => (await import('./commands/task.ts')).addTask],
-  ['plan', async () => (await import('./commands/plan.ts')).addPlan],
+  ['plan', async () => (await import('./commands/apply/plan.ts')).addPlan],
   ['why', async () => (await import('./commands/why.ts')).addWhy],
-  ['network', async () => (await import('./commands/network.ts')).addNetwork],
+  ['network', async () => (await import('./commands/network/network.ts')).addNetwork],
   ['secret', async () => (await import('./commands/secret.ts')).addSecret],
   ['config', async () => (await import('./commands/config.ts')).addConfig],
   ['volume', async () => (await import('./commands/volume.ts')).addVolume],
-  ['node', async () => (await import('./commands/node.ts')).addNode],
-  ['cluster', async () => (await import('./commands/cluster.ts')).addCluster],
-  ['info', async () => (await import('./commands/info.ts')).addInfo],
+  ['node', async () => (await import('./commands/node/node.ts')).addNode],
+  ['cluster', async () => (await import('./commands/cluster/cluster.ts')).addCluster],
+  ['info', async () => (await import('./commands/cluster/info.ts')).addInfo],
   ['events', async () => (await import('./commands/events.ts')).addEvents],
   ['doctor', async () => (await import('./commands/doctor.ts')).addDoctor],
   ['version', async () => addVersion],
@@ -111,7 +111,7 @@ interface Failure {
 }
 
 function describeFailure(error: unknown): Failure {
-  if (error instanceof ContainerEnded) return { exitCode: error.exitCode, message: '' };
+  if (error instanceof ContainerExited) return { exitCode: error.exitCode, message: '' };
   if (error instanceof CliError) return { exitCode: EXIT_CODES[error.code], message: error.message };
   if (error instanceof CommanderError) return describeUsage(error);
   if (isFailedCall(error)) {

@@ -1,6 +1,6 @@
 import { StringDecoder } from 'node:string_decoder';
 import { run } from '../src/program.ts';
-import { escapingSink, type Terminal, type TextSink } from '../src/terminal.ts';
+import { escapingSink, type Terminal, type TextSink } from '../src/cli/terminal.ts';
 
 /** What a command line came to. */
 export interface Outcome {

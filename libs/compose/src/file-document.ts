@@ -34,7 +34,7 @@ export const fileSchema = {
 };
 
 /** A secret or config that a document asks for. */
-export interface WantedFile {
+export interface DesiredFile {
   readonly kind: FileKind;
   readonly annotations: Annotations;
   readonly templateDriver?: string;
@@ -45,11 +45,11 @@ export interface WantedFile {
 }
 
 /** What a document asks for, and what is wrong with it. Nothing of what it is to hold is in a problem's text. */
-export function toWantedFile(
+export function toDesiredFile(
   document: FileDocument,
   environment: Environment,
   documentFile: string,
-): { readonly wanted: WantedFile; readonly problems: readonly PathProblem[] } {
+): { readonly wanted: DesiredFile; readonly problems: readonly PathProblem[] } {
   const { kind, name, file, environment: variable, content, labels = {} } = document;
   const annotations = {
     name,

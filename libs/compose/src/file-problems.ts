@@ -24,7 +24,7 @@ export function valueProblems(yaml: YamlDocument, problems: readonly PathProblem
 }
 
 /** file:line:column */
-export function placeIn(file: SourceFile, { line, column }: Position): string {
+export function locationIn(file: SourceFile, { line, column }: Position): string {
   return `${file.name}:${line}:${column}`;
 }
 
@@ -32,5 +32,5 @@ export function placeIn(file: SourceFile, { line, column }: Position): string {
 export function problemLines(file: SourceFile, problems: readonly Problem[]): readonly string[] {
   return problems
     .toSorted((a, b) => a.position.line - b.position.line || a.position.column - b.position.column)
-    .map(({ position, text }) => `${placeIn(file, position)}: ${text}`);
+    .map(({ position, text }) => `${locationIn(file, position)}: ${text}`);
 }

@@ -1,5 +1,5 @@
-export type { WantedFile } from './file-document.ts';
+export type { DesiredFile } from './file-document.ts';
 export type { SourceFile } from './file-problems.ts';
-export { type ReadServices, readServiceFiles, type WantedService } from './service-files.ts';
+export { type ReadServices, readServiceFiles, type DesiredService } from './service-files.ts';
 export { type ReadStack, readStackFile } from './stack-file.ts';
 export { orderByDependencies } from './service-order.ts';

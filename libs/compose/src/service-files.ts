@@ -1,8 +1,15 @@
 import type { Environment } from './values/container-value.ts';
 import type { PathProblem } from './document-path.ts';
 import { toServiceSpec } from './document-to-spec.ts';
-import { toWantedFile, type WantedFile } from './file-document.ts';
-import { placeIn, type Problem, problemLines, shapeProblems, type SourceFile, valueProblems } from './file-problems.ts';
+import { toDesiredFile, type DesiredFile } from './file-document.ts';
+import {
+  locationIn,
+  type Problem,
+  problemLines,
+  shapeProblems,
+  type SourceFile,
+  valueProblems,
+} from './file-problems.ts';
 import { toNetworkSpec } from './network-document.ts';
 import {
   type CheckedShape,
@@ -17,7 +24,7 @@ import { type YamlDocument, readYaml } from './yaml-source.ts';
 import type { Annotations, NetworkSpec, ServiceSpec, VolumeSpec } from '@skep/contracts';
 
 /** A service that a document asks for. */
-export interface WantedService {
+export interface DesiredService {
   readonly spec: ServiceSpec;
   /** Where a message about its mode points to: file:line:column. */
   readonly modePlace: string;
@@ -27,10 +34,10 @@ export interface WantedService {
 export type ReadServices =
   | {
       readonly kind: 'services';
-      readonly services: readonly WantedService[];
+      readonly services: readonly DesiredService[];
       readonly networks: readonly NetworkSpec[];
       readonly volumes: readonly VolumeSpec[];
-      readonly files: readonly WantedFile[];
+      readonly files: readonly DesiredFile[];
     }
   | { readonly kind: 'problems'; readonly lines: readonly string[] };
 
@@ -52,19 +59,19 @@ export function readServiceFiles(files: readonly SourceFile[], environment: Envi
 type Kind = 'service' | 'network' | 'volume' | 'secret' | 'config';
 
 /** How documents of one kind are read, apart from services. */
-interface Reader<Document, Wanted> {
+interface Reader<Document, Desired> {
   readonly what: Kind;
   readonly shape: CheckedShape<Document>;
-  readonly convert: (document: Document) => { readonly wanted: Wanted; readonly problems: readonly PathProblem[] };
+  readonly convert: (document: Document) => { readonly wanted: Desired; readonly problems: readonly PathProblem[] };
   /** Where what is wanted goes when nothing is wrong. */
-  readonly into: Wanted[];
+  readonly into: Desired[];
 }
 
 class Reading {
-  readonly services: WantedService[] = [];
+  readonly services: DesiredService[] = [];
   readonly networks: NetworkSpec[] = [];
   readonly volumes: VolumeSpec[] = [];
-  readonly files: WantedFile[] = [];
+  readonly files: DesiredFile[] = [];
   readonly lines: string[] = [];
   private readonly environment: Environment;
   /** By kind and name. Names are unique without regard to case, as in the cluster. */
@@ -105,7 +112,7 @@ class Reading {
         return this.readObject(file, yaml, {
           what: kindOf(value) === 'Secret' ? 'secret' : 'config',
           shape: checkFileShape(value),
-          convert: (document) => toWantedFile(document, this.environment, file.name),
+          convert: (document) => toDesiredFile(document, this.environment, file.name),
           into: this.files,
         });
       default:
@@ -124,15 +131,15 @@ class Reading {
     if ('problems' in shape) return shapeProblems(yaml, shape.problems);
     const { spec, problems } = toServiceSpec(shape.document, this.environment);
     const found = [...valueProblems(yaml, problems), ...this.takeName(file, yaml, 'service', spec.annotations.name)];
-    const modePlace = placeIn(file, yaml.positionOf(['deploy', 'mode']));
+    const modePlace = locationIn(file, yaml.positionOf(['deploy', 'mode']));
     if (found.length === 0) this.services.push({ spec, modePlace });
     return found;
   }
 
-  private readObject<Document, Wanted extends { readonly annotations: Annotations }>(
+  private readObject<Document, Desired extends { readonly annotations: Annotations }>(
     file: SourceFile,
     yaml: YamlDocument,
-    { what, shape, convert, into }: Reader<Document, Wanted>,
+    { what, shape, convert, into }: Reader<Document, Desired>,
   ): Problem[] {
     if ('problems' in shape) return shapeProblems(yaml, shape.problems);
     const { wanted, problems } = convert(shape.document);
@@ -146,7 +153,7 @@ class Reading {
     const position = yaml.positionOf(['name']);
     const key = `${what} ${name.toLowerCase()}`;
     const earlier = this.placeOfName.get(key);
-    this.placeOfName.set(key, placeIn(file, position));
+    this.placeOfName.set(key, locationIn(file, position));
     if (earlier === undefined) return [];
     return [{ position, text: `name: "${name}" given, wanted another name than the ${what} at ${earlier}` }];
   }

@@ -1,4 +1,4 @@
-import type { WantedService } from './service-files.ts';
+import type { DesiredService } from './service-files.ts';
 import { resolveDependencies } from '@skep/objects';
 
 /**
@@ -6,11 +6,11 @@ import { resolveDependencies } from '@skep/objects';
  * circle of services that would wait for each other, the first one again at its end.
  */
 export function orderByDependencies(
-  services: readonly WantedService[],
-): { readonly ordered: readonly WantedService[] } | { readonly circle: readonly string[] } {
+  services: readonly DesiredService[],
+): { readonly ordered: readonly DesiredService[] } | { readonly circle: readonly string[] } {
   const byName = new Map(services.map((service) => [keyOf(service.spec.annotations.name), service]));
-  const ordered = new Set<WantedService>();
-  const visit = (service: WantedService, path: readonly WantedService[]): readonly string[] | undefined => {
+  const ordered = new Set<DesiredService>();
+  const visit = (service: DesiredService, path: readonly DesiredService[]): readonly string[] | undefined => {
     if (ordered.has(service)) return undefined;
     if (path.includes(service)) return [...path.slice(path.indexOf(service)), service].map(nameOf);
     for (const dependency of resolveDependencies(service.spec)) {
@@ -28,7 +28,7 @@ export function orderByDependencies(
   return { ordered: [...ordered] };
 }
 
-function nameOf({ spec }: WantedService): string {
+function nameOf({ spec }: DesiredService): string {
   return spec.annotations.name;
 }
 

@@ -2,21 +2,28 @@ import type { NetworkSpec } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
 import type { DocumentPath } from './document-path.ts';
 import { toServiceSpec } from './document-to-spec.ts';
-import { toWantedFile, type WantedFile } from './file-document.ts';
-import { placeIn, type Problem, problemLines, shapeProblems, type SourceFile, valueProblems } from './file-problems.ts';
+import { toDesiredFile, type DesiredFile } from './file-document.ts';
+import {
+  locationIn,
+  type Problem,
+  problemLines,
+  shapeProblems,
+  type SourceFile,
+  valueProblems,
+} from './file-problems.ts';
 import { interpolate } from './interpolation.ts';
 import { toNetworkSpec } from './network-document.ts';
 import { checkFileShape, checkNetworkShape, checkServiceShape } from './schema-check.ts';
-import type { ReadServices, WantedService } from './service-files.ts';
+import type { ReadServices, DesiredService } from './service-files.ts';
 import { TEXTUAL_PATHS } from './service-schema.ts';
 import { ignoredStackKeys } from './stack-ignored-keys.ts';
 import { scopeService, STACK_DEFAULT_NETWORK, type StackNames, type StackResource } from './stack-names.ts';
-import { type BesideFile, isMapping, type Mapping, prepareService } from './stack-service.ts';
+import { type FileContext, isMapping, type Mapping, prepareService } from './stack-service.ts';
 import type { Environment } from './values/container-value.ts';
 import { readYaml, type YamlDocument } from './yaml-source.ts';
 
 /** What a Compose file says besides its own text. */
-export interface StackOptions extends BesideFile {
+export interface StackOptions extends FileContext {
   /** The stack's name, with which the names of all that it has begin. */
   readonly stack: string;
   readonly environment: Environment;
@@ -126,7 +133,7 @@ class StackReading {
     return { name: typeof given === 'string' ? given : fallback, isExternal, definition };
   }
 
-  private readService(key: string, names: StackNames): readonly WantedService[] {
+  private readService(key: string, names: StackNames): readonly DesiredService[] {
     const yaml = this.yaml.at(['services', key]);
     yaml.keepTextAt(TEXTUAL_PATHS);
     const { value } = yaml;
@@ -143,11 +150,11 @@ class StackReading {
     const made = toServiceSpec(shape.document, this.options.environment);
     const scoped = scopeService(made.spec, names);
     this.problems.push(...valueProblems(yaml, [...made.problems, ...scoped.problems]));
-    return [{ spec: scoped.spec, modePlace: placeIn(this.file, yaml.positionOf(['deploy', 'mode'])) }];
+    return [{ spec: scoped.spec, modePlace: locationIn(this.file, yaml.positionOf(['deploy', 'mode'])) }];
   }
 
   /** Those that services use, as Docker makes them. */
-  private readNetworks({ networks, stack }: StackNames, services: readonly WantedService[]): readonly NetworkSpec[] {
+  private readNetworks({ networks, stack }: StackNames, services: readonly DesiredService[]): readonly NetworkSpec[] {
     const used = new Set(services.flatMap(({ spec }) => spec.task.networks.map(({ target }) => target)));
     return [...networks].flatMap(([key, { name, isExternal, definition }]) => {
       if (isExternal || !used.has(name)) return [];
@@ -163,7 +170,7 @@ class StackReading {
     });
   }
 
-  private readFiles(section: 'secrets' | 'configs', names: StackNames): readonly WantedFile[] {
+  private readFiles(section: 'secrets' | 'configs', names: StackNames): readonly DesiredFile[] {
     const kind = section === 'secrets' ? 'Secret' : 'Config';
     return [...names[section]].flatMap(([key, { name, isExternal, definition }]) => {
       if (isExternal) return [];
@@ -173,7 +180,7 @@ class StackReading {
         this.problems.push(...shapeProblems(yaml, shape.problems));
         return [];
       }
-      const { wanted, problems } = toWantedFile(shape.document, this.options.environment, this.file.name);
+      const { wanted, problems } = toDesiredFile(shape.document, this.options.environment, this.file.name);
       this.problems.push(...valueProblems(yaml, problems));
       return [ofStack(wanted, names.stack)];
     });

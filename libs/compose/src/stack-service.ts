@@ -31,7 +31,7 @@ const IGNORED_KEYS: ReadonlySet<string> = new Set([
 ]);
 
 /** What a service of a Compose file may say of files beside it. */
-export interface BesideFile {
+export interface FileContext {
   /** Where relative paths start from. */
   readonly directory: string;
   /** Reads a file by its path. Throws when it can't. */
@@ -46,7 +46,7 @@ export interface PreparedService {
 }
 
 /** Takes from a service in a Compose file what service documents do not have, or have in another form. */
-export function prepareService(given: Mapping, name: string, beside: BesideFile): PreparedService {
+export function prepareService(given: Mapping, name: string, beside: FileContext): PreparedService {
   const problems: PathProblem[] = [];
   const { env_file: envFile, tmpfs, volumes = [], depends_on: dependsOn, ...others } = given;
   const ignored = Object.keys(others).filter((key) => IGNORED_KEYS.has(key));
@@ -65,7 +65,7 @@ export function prepareService(given: Mapping, name: string, beside: BesideFile)
 }
 
 /** A path that starts with a dot is one beside the file. */
-function fromDirectory(mount: unknown, { directory }: BesideFile): unknown {
+function fromDirectory(mount: unknown, { directory }: FileContext): unknown {
   if (typeof mount === 'string' && mount.startsWith('.')) {
     const [source = '', ...rest] = mount.split(':');
     return [path.resolve(directory, source), ...rest].join(':');
@@ -94,7 +94,7 @@ function conditionsAlone(given: unknown): unknown {
 }
 
 /** What the service says itself counts more than what files say, and a later file more than the one before. */
-function withEnvFiles(files: unknown, own: unknown, beside: BesideFile, problems: PathProblem[]): Mapping {
+function withEnvFiles(files: unknown, own: unknown, beside: FileContext, problems: PathProblem[]): Mapping {
   const lines: string[] = [];
   for (const file of listOf(files)) {
     try {

@@ -1,6 +1,6 @@
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes, scrypt } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 
 /**
  * A backup file, all numbers little-endian:
@@ -46,7 +46,7 @@ export interface SealParameters {
 }
 
 /** Where in which file something stands. */
-export interface Place {
+export interface ChunkPosition {
   readonly path: string;
   readonly offset: number;
 }
@@ -91,7 +91,7 @@ export class BackupSeal {
   }
 
   /** How many sealed bytes follow a chunk's header. Throws CliError when it can't be one. */
-  sealedLength(head: Buffer, place: Place): number {
+  sealedLength(head: Buffer, place: ChunkPosition): number {
     const length = head.length < CHUNK_HEADER_BYTES ? 0 : (head.readUInt32LE(0) & ~LAST_FLAG) >>> 0;
     if (length > TAG_BYTES && length <= SEALED_BYTES_MAX) return length;
     const why = head.length < CHUNK_HEADER_BYTES ? 'it is cut off' : `a chunk of ${length} bytes is impossible`;
@@ -99,7 +99,7 @@ export class BackupSeal {
   }
 
   /** The plain text of the next chunk. Throws CliError when it is not what was sealed in this place. */
-  open(chunk: Buffer, place: Place): { readonly plain: Buffer; readonly isLast: boolean } {
+  open(chunk: Buffer, place: ChunkPosition): { readonly plain: Buffer; readonly isLast: boolean } {
     const sealed = chunk.subarray(CHUNK_HEADER_BYTES);
     const isLast = chunk.readUInt32LE(0) >= LAST_FLAG;
     const plain = crc32(sealed) === chunk.readUInt32LE(4) ? this.decipher(chunk, sealed, isLast) : undefined;

@@ -1,6 +1,6 @@
 import { StateReader } from '@skep/adapter-manager-state';
 import { OBJECT_KINDS } from '@skep/store';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 import { type BackupHeader, readBackup } from './backup-file.ts';
 
 /** What a backup file holds, every byte of it checked. */

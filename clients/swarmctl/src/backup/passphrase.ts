@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { type Command, Option } from 'commander';
-import { CliError } from '../cli-error.ts';
-import type { Terminal } from '../terminal.ts';
+import { CliError } from '../cli/cli-error.ts';
+import type { Terminal } from '../cli/terminal.ts';
 
 /** Never a flag's value: command lines are seen by everyone on the machine and kept by shells. */
 const VARIABLE = 'SKEP_BACKUP_PASSPHRASE';

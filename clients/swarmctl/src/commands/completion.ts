@@ -1,6 +1,6 @@
 import { Argument, type Command } from 'commander';
-import { completionScript, SHELLS, type Shell } from '../completion-script.ts';
-import type { Terminal } from '../terminal.ts';
+import { completionScript, SHELLS, type Shell } from '../cli/completion-script.ts';
+import type { Terminal } from '../cli/terminal.ts';
 
 /** `swarmctl completion` */
 export function addCompletion(program: Command, terminal: Terminal): void {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../cli/terminal.ts';
 import { addFileCommands } from './file-commands.ts';
 
 /** `swarmctl config …` */

@@ -1,14 +1,14 @@
 import { parseDuration } from '@skep/compose/values';
 import type { DiagnoseNetworkResponse, NetworkFinding } from '@skep/contracts';
 import type { Command } from 'commander';
-import { CliError } from '../cli-error.ts';
-import { withConnection } from '../connection.ts';
-import { addHostFlag, addressFor } from '../host-flag.ts';
+import { CliError } from '../cli/cli-error.ts';
+import { withConnection } from '../client/connection.ts';
+import { addHostFlag, addressFor } from '../client/host-flag.ts';
 import { checkFormat, printJson } from '../output/format.ts';
 import { describeDiagnosis } from '../output/diagnosis-description.ts';
 import { accept } from '../spec/flag-reader.ts';
 import { repeatable } from '../spec/service-flags.ts';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../cli/terminal.ts';
 
 /** Beyond three times the duration of the probes, by which the leader has answered. */
 const GRACE_MS = 15_000;

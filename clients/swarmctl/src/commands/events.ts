@@ -3,17 +3,17 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { AnyObject, ObjectKind, WatchRequest, WatchResponse } from '@skep/contracts';
 import { watchOf } from '@skep/objects';
 import type { Command } from 'commander';
-import { CliError, failedWith, isFailedCall } from '../cli-error.ts';
-import { type Connection, withConnection } from '../connection.ts';
-import { addHostFlag, addressFor } from '../host-flag.ts';
-import { READ } from '../listing.ts';
+import { CliError, failedWith, isFailedCall } from '../cli/cli-error.ts';
+import { type Connection, withConnection } from '../client/connection.ts';
+import { addHostFlag, addressFor } from '../client/host-flag.ts';
+import { READ } from '../client/listing.ts';
 import { scalingOf } from '../output/autoscale-description.ts';
 import { checkFormat } from '../output/format.ts';
 import { accept } from '../spec/flag-reader.ts';
 import { parseSince } from '../spec/since.ts';
 import { repeatable } from '../spec/service-flags.ts';
-import { printLine, type Terminal } from '../terminal.ts';
-import { warn } from '../warning.ts';
+import { printLine, type Terminal } from '../cli/terminal.ts';
+import { warn } from '../cli/warning.ts';
 
 interface EventsFlags {
   readonly filter?: readonly string[];

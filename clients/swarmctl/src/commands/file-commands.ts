@@ -2,21 +2,21 @@ import { parsePair, present } from '@skep/compose/values';
 import { readFile } from 'node:fs/promises';
 import { describeProblems, type FileKind, validateConfigSpec, validateSecretSpec } from '@skep/objects';
 import type { Command } from 'commander';
-import { CliError, isFailedCall } from '../cli-error.ts';
-import { withFreshRead } from '../conflict.ts';
-import { withConnection } from '../connection.ts';
-import { type FileMethods, fileMethods } from '../file-objects.ts';
-import { addHostFlag, addressFor } from '../host-flag.ts';
-import { addInspectFlags, type InspectFlags, printInspection } from '../inspection.ts';
+import { CliError, isFailedCall } from '../cli/cli-error.ts';
+import { withFreshRead } from '../client/conflict.ts';
+import { withConnection } from '../client/connection.ts';
+import { type FileMethods, fileMethods } from '../client/file-objects.ts';
+import { addHostFlag, addressFor } from '../client/host-flag.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../output/inspection.ts';
 import { describeAge } from '../output/age.ts';
 import { describeFile } from '../output/file-description.ts';
 import { checkListFormat, type ListFlags, printListing, shortId } from '../output/format.ts';
-import { addListFlags, ANNOTATED_FILTERS, readFilters, sortAnnotated } from '../selection.ts';
+import { addListFlags, ANNOTATED_FILTERS, readFilters, sortAnnotated } from '../output/selection.ts';
 import { accept } from '../spec/flag-reader.ts';
 import { changeMap, unmatchedLabels } from '../spec/list-change.ts';
 import { repeatable } from '../spec/service-flags.ts';
-import { printLine, type Terminal } from '../terminal.ts';
-import { warn } from '../warning.ts';
+import { printLine, type Terminal } from '../cli/terminal.ts';
+import { warn } from '../cli/warning.ts';
 
 // `swarmctl secret …` and `swarmctl config …`: the same commands for two kinds of objects.
 

@@ -2,20 +2,20 @@ import { present } from '@skep/compose/values';
 import { emptyServiceSpec } from '@skep/objects';
 import type { ServiceSpec } from '@skep/contracts';
 import type { Command } from 'commander';
-import { CliError, ContainerEnded } from '../cli-error.ts';
-import { type Connection, withConnection } from '../connection.ts';
-import { createService, readEnvFiles } from '../creation.ts';
-import { addHostFlag, addressFor } from '../host-flag.ts';
-import { READ } from '../listing.ts';
-import { OneOffRun } from '../one-off-run.ts';
+import { CliError, ContainerExited } from '../cli/cli-error.ts';
+import { type Connection, withConnection } from '../client/connection.ts';
+import { createService, readEnvFiles } from '../client/creation.ts';
+import { addHostFlag, addressFor } from '../client/host-flag.ts';
+import { READ } from '../client/listing.ts';
+import { OneOffRun } from '../wait/one-off-run.ts';
 import { addImageFlags, type ImageFlags, readImageCredentials, resolveSpecImage } from '../registry/image-flags.ts';
 import { FlagReader } from '../spec/flag-reader.ts';
 import { ineffectiveServiceFlags } from '../spec/ineffective-flags.ts';
-import { inventServiceName } from '../spec/invented-name.ts';
+import { generateServiceName } from '../spec/generated-name.ts';
 import { changeServiceSpec } from '../spec/service-changes.ts';
 import { addServiceFlags, repeatable } from '../spec/service-flags.ts';
-import { printLine, type Terminal } from '../terminal.ts';
-import { warn } from '../warning.ts';
+import { printLine, type Terminal } from '../cli/terminal.ts';
+import { warn } from '../cli/warning.ts';
 
 interface RunFlags extends ImageFlags {
   readonly name?: string;
@@ -62,7 +62,7 @@ export function addRun(program: Command, terminal: Terminal): void {
   command.addHelpText('after', EXAMPLES);
   command.action(async (image: string, args: readonly string[], flags: RunFlags) => {
     const reader = new FlagReader({ ...flags }, 'create');
-    const base = emptyServiceSpec(flags.name ?? inventServiceName(), image);
+    const base = emptyServiceSpec(flags.name ?? generateServiceName(), image);
     const oneOff = { ...asOneOff(base, args), ...present('removeAfterMs', removeAfterMs(reader)) };
     const outside = {
       environment: terminal.environment,
@@ -119,5 +119,5 @@ async function follow(
     }
   });
   const code = exitCode ?? EXIT_INTERRUPTED;
-  if (code !== 0) throw new ContainerEnded(code);
+  if (code !== 0) throw new ContainerExited(code);
 }

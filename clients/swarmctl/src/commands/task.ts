@@ -1,13 +1,13 @@
 import type { TaskState } from '@skep/contracts';
 import type { Command } from 'commander';
-import { withConnection } from '../connection.ts';
-import { addHostFlag, addressFor } from '../host-flag.ts';
-import { addInspectFlags, type InspectFlags, printInspection } from '../inspection.ts';
-import { listNodes, listTasks, nodeNamer, READ } from '../listing.ts';
+import { withConnection } from '../client/connection.ts';
+import { addHostFlag, addressFor } from '../client/host-flag.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../output/inspection.ts';
+import { listNodes, listTasks, nodeNamer, READ } from '../client/listing.ts';
 import { describeTask } from '../output/task-description.ts';
 import { repeatable } from '../spec/service-flags.ts';
-import { addTaskListFlags, checkTaskListFlags, printTasks, type TaskListFlags } from '../task-listing.ts';
-import type { Terminal } from '../terminal.ts';
+import { addTaskListFlags, checkTaskListFlags, printTasks, type TaskListFlags } from '../output/task-listing.ts';
+import type { Terminal } from '../cli/terminal.ts';
 
 /** What is listed without --all: what the managers want to run. */
 const WANTED_STATES: readonly TaskState[] = ['ready', 'running', 'complete'];

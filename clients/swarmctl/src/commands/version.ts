@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
-import { CliError, isFailedCall } from '../cli-error.ts';
-import { withConnection } from '../connection.ts';
-import { addHostFlag, addressFor } from '../host-flag.ts';
+import { CliError, isFailedCall } from '../cli/cli-error.ts';
+import { withConnection } from '../client/connection.ts';
+import { addHostFlag, addressFor } from '../client/host-flag.ts';
 import { checkFormat, printJson } from '../output/format.ts';
 import { renderPairs } from '../output/table.ts';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../cli/terminal.ts';
 
 /** A manager that hangs must not keep anyone from learning the version of what is in front of them. */
 const STATUS_DEADLINE_MS = 3_000;

@@ -1,22 +1,22 @@
 import type { ExplainTaskResponse, Service, Task } from '@skep/contracts';
 import { compareTaskStates, isJob, isTerminal } from '@skep/objects';
 import type { Command } from 'commander';
-import { failedWith } from '../cli-error.ts';
-import { type Connection, withConnection } from '../connection.ts';
-import { addHostFlag, addressFor } from '../host-flag.ts';
-import { listNodes, listTasks, nodeNamer, READ } from '../listing.ts';
+import { failedWith } from '../cli/cli-error.ts';
+import { type Connection, withConnection } from '../client/connection.ts';
+import { addHostFlag, addressFor } from '../client/host-flag.ts';
+import { listNodes, listTasks, nodeNamer, READ } from '../client/listing.ts';
 import { checkFormat, printJson } from '../output/format.ts';
 import { sortTasks } from '../output/task-rows.ts';
 import { whyReplicas } from '../output/autoscale-description.ts';
 import { describeWhy } from '../output/why-description.ts';
 import {
   faultLines,
-  faultsConcerning,
+  faultsAffecting,
   type ServiceExplanation,
   serviceLines,
   taskLines,
 } from '../output/why-service.ts';
-import { printLine, type Terminal } from '../terminal.ts';
+import { printLine, type Terminal } from '../cli/terminal.ts';
 
 interface WhyFlags {
   readonly format?: string;
@@ -53,7 +53,7 @@ async function whyTask(connection: Connection, reference: string, flags: WhyFlag
   if (flags.format === 'json') return printJson(terminal.out, answer);
   const { nodes } = await listNodes(connection.control);
   terminal.out.write(describeWhy(answer, nodeNamer(nodes)));
-  const faults = faultsConcerning({ tasks: [answer.task], answers: [answer] }, nodes, terminal.now());
+  const faults = faultsAffecting({ tasks: [answer.task], answers: [answer] }, nodes, terminal.now());
   for (const line of [...taskLines(answer.task), ...faultLines(faults)]) printLine(terminal.out, line);
 }
 
@@ -105,7 +105,7 @@ async function explainService({ control }: Connection, service: Service, nowMs: 
     waiting,
     lastFailure: failed.toSorted((a, b) => b.status.timestampMs - a.status.timestampMs)[0],
     warnings: [...new Set(running.flatMap((task) => task.status.warning ?? []))],
-    faults: faultsConcerning({ tasks: wanted, answers: waiting }, (await listNodes(control)).nodes, nowMs),
+    faults: faultsAffecting({ tasks: wanted, answers: waiting }, (await listNodes(control)).nodes, nowMs),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { DiagnoseNetworkResponse } from '@skep/contracts';
-import { escapeLine } from './escape.ts';
+import { escapeLine } from '../cli/escape.ts';
 import { renderTable } from './table.ts';
 
 /** Ways listed in full. Beyond that only those that do not work are, and findings name them anyway. */

@@ -1,6 +1,6 @@
-import { CliError } from '../cli-error.ts';
-import type { TextSink } from '../terminal.ts';
-import { escapeLine } from './escape.ts';
+import { CliError } from '../cli/cli-error.ts';
+import type { TextSink } from '../cli/terminal.ts';
+import { escapeLine } from '../cli/escape.ts';
 import { renderTable } from './table.ts';
 import { parseTemplate, renderTemplate, type Template } from './template.ts';
 

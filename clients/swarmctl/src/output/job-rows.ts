@@ -1,7 +1,7 @@
 import { formatDuration } from '@skep/compose/values';
 import type { JobRun, JobScheduleStatus, Service, ServiceStatus } from '@skep/contracts';
 import { resolveJobSchedule } from '@skep/objects';
-import type { ListedService } from '../listing.ts';
+import type { ListedService } from '../client/listing.ts';
 import { describeAge, describeComing } from './age.ts';
 import { shortId } from './format.ts';
 

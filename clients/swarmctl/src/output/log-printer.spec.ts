@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
-import { escapingSink } from '../terminal.ts';
+import { escapingSink } from '../cli/terminal.ts';
 import { LogPrinter } from './log-printer.ts';
 
 function bare() {

@@ -1,6 +1,6 @@
 import type { LogLine } from '@skep/contracts';
-import type { TextSink } from '../terminal.ts';
-import { escapeLine } from './escape.ts';
+import type { TextSink } from '../cli/terminal.ts';
+import { escapeLine } from '../cli/escape.ts';
 
 export interface LogPrinterOptions {
   readonly timestamps: boolean;

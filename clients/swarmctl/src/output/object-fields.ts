@@ -1,5 +1,5 @@
 import { descriptor, messages } from '@skep/contracts';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 
 /** What the contract says of a field. */
 interface FieldType {

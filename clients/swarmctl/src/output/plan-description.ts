@@ -6,7 +6,7 @@ import type {
   PlannedService,
   PlannedTask,
 } from '@skep/contracts';
-import { escapeLine } from './escape.ts';
+import { escapeLine } from '../cli/escape.ts';
 import { renderColumns } from './table.ts';
 
 /** What stands before a task, and what became of it. */

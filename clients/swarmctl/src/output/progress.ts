@@ -1,11 +1,11 @@
 import { TASK_STATE_RANK } from '@skep/objects';
-import type { PlaceProgress, ServiceProgress } from '../convergence.ts';
-import { printLine, type TextSink } from '../terminal.ts';
-import { escapeLine } from './escape.ts';
+import type { SlotProgress, ServiceProgress } from './convergence.ts';
+import { printLine, type TextSink } from '../cli/terminal.ts';
+import { escapeLine } from '../cli/escape.ts';
 import { truncate } from './format.ts';
 
 /** More places than this are summed up in one line: they would not fit on a screen. Docker's figure. */
-const PLACES_SHOWN_MAX = 20;
+const SLOTS_SHOWN_MAX = 20;
 const BAR_WIDTH = 30;
 const STATE_WIDTH = 10;
 
@@ -38,8 +38,8 @@ class TtyDisplay implements ProgressDisplay {
 
   show(progress: ServiceProgress): void {
     const lines = [overallLine(progress)];
-    if (progress.places.length <= PLACES_SHOWN_MAX) {
-      lines.push(...progress.places.map((place) => placeLine(place, progress.kind)));
+    if (progress.slots.length <= SLOTS_SHOWN_MAX) {
+      lines.push(...progress.slots.map((place) => placeLine(place, progress.kind)));
     }
     this.#replace(lines.map((line) => truncate(escapeLine(line), this.#sink.columns - 1)));
   }
@@ -68,7 +68,7 @@ class PlainDisplay implements ProgressDisplay {
   }
 
   show(progress: ServiceProgress): void {
-    for (const place of progress.places) {
+    for (const place of progress.slots) {
       this.#print(place.key, `${place.label}: ${describeState(place)}${place.error === '' ? '' : ` (${place.error})`}`);
     }
     this.#print('', overallLine(progress));
@@ -86,24 +86,24 @@ class PlainDisplay implements ProgressDisplay {
 }
 
 /** The state of the task in a place, marked when that task has an earlier spec. */
-export function describeState({ state, previousState }: PlaceProgress): string {
+export function describeState({ state, previousState }: SlotProgress): string {
   return previousState === undefined ? state : `${previousState} (previous version)`;
 }
 
 function overallLine(progress: ServiceProgress): string {
-  if (progress.kind === 'job') return `job progress: ${progress.settledCount} out of ${progress.wantedCount} complete`;
+  if (progress.kind === 'job') return `job progress: ${progress.settledCount} out of ${progress.desiredCount} complete`;
   const leaving = progress.surplusCount === 0 ? '' : `, ${progress.surplusCount} to stop`;
   const remark = progress.remark === '' ? '' : ` (${progress.remark})`;
-  return `overall progress: ${progress.settledCount} out of ${progress.wantedCount} tasks${leaving}${remark}`;
+  return `overall progress: ${progress.settledCount} out of ${progress.desiredCount} tasks${leaving}${remark}`;
 }
 
-function placeLine(place: PlaceProgress, kind: ServiceProgress['kind']): string {
+function placeLine(place: SlotProgress, kind: ServiceProgress['kind']): string {
   if (place.error !== '') return `${place.label}: ${place.error}`;
   if (place.previousState !== undefined) return `${place.label}: ${describeState(place)}`;
   return `${place.label}: ${place.state.padEnd(STATE_WIDTH)} ${bar(place, kind)}`;
 }
 
-function bar(place: PlaceProgress, kind: ServiceProgress['kind']): string {
+function bar(place: SlotProgress, kind: ServiceProgress['kind']): string {
   const goal = TASK_STATE_RANK[kind === 'job' ? 'complete' : 'running'];
   const share = place.isSettled ? 1 : Math.min(1, TASK_STATE_RANK[place.state] / goal);
   const length = Math.max(1, Math.round(share * BAR_WIDTH));

@@ -29,7 +29,7 @@ import {
   resolveRestartPolicy,
   resolveUpdateConfig,
 } from '@skep/objects';
-import { nodeName } from '../listing.ts';
+import { nodeName } from '../client/listing.ts';
 import { describeAge } from './age.ts';
 import { describeAutoscaling } from './autoscale-description.ts';
 import { describeJob } from './job-rows.ts';

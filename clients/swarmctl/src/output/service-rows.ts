@@ -1,6 +1,6 @@
 import { formatPort } from '@skep/compose/values';
 import type { Service, ServiceStatus } from '@skep/contracts';
-import type { ListedService } from '../listing.ts';
+import type { ListedService } from '../client/listing.ts';
 import { autoscaleMark } from './autoscale-description.ts';
 import { shortId } from './format.ts';
 

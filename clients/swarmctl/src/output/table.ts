@@ -1,4 +1,4 @@
-import { escapeLine } from './escape.ts';
+import { escapeLine } from '../cli/escape.ts';
 
 /** Blanks between columns, and the least width of one, as in Docker's tables. */
 const COLUMN_GAP = 3;

@@ -1,4 +1,4 @@
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 
 /** A text, or a field to fill in: `{{.Name}}`, or as JSON `{{json .Name}}`. No steps in the path: the whole object. */
 type Part =

@@ -1,5 +1,5 @@
 import type { ExplainTaskResponse, NodeVerdict } from '@skep/contracts';
-import { escapeLine } from './escape.ts';
+import { escapeLine } from '../cli/escape.ts';
 import { capitalise } from './format.ts';
 import { renderTable } from './table.ts';
 import { taskName } from './task-rows.ts';

@@ -1,5 +1,5 @@
 import type { ExplainTaskResponse, Node, NodeFault, ServiceStatus, Task } from '@skep/contracts';
-import { nodeName } from '../listing.ts';
+import { nodeName } from '../client/listing.ts';
 import { describeAge } from './age.ts';
 import { capitalise } from './format.ts';
 import { faultsOf } from './node-faults.ts';
@@ -26,7 +26,7 @@ export interface ServiceExplanation extends ServiceStatus {
 }
 
 /** Faults of the nodes that the tasks are on, and of those that refuse a waiting task for not being ready. */
-export function faultsConcerning(
+export function faultsAffecting(
   { tasks, answers }: { readonly tasks: readonly Task[]; readonly answers: readonly ExplainTaskResponse[] },
   nodes: readonly Node[],
   nowMs: number,

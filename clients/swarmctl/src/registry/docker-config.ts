@@ -1,7 +1,7 @@
 import type { Environment } from '@skep/compose/values';
 import { spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 
 /** A helper may ask its user for a password, but not for ever. */
 const HELPER_TIMEOUT_MS = 60_000;

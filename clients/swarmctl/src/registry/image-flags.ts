@@ -2,10 +2,10 @@ import type { Environment } from '@skep/compose/values';
 import type { Platform, RegistryCredentials, ResolveImageResponse, ServiceSpec } from '@skep/contracts';
 import { emptyPlacement, parseImageReference, registryOf } from '@skep/objects';
 import type { Command } from 'commander';
-import { failedWith } from '../cli-error.ts';
-import type { Connection } from '../connection.ts';
-import { READ } from '../listing.ts';
-import { printLine, type Terminal } from '../terminal.ts';
+import { failedWith } from '../cli/cli-error.ts';
+import type { Connection } from '../client/connection.ts';
+import { READ } from '../client/listing.ts';
+import { printLine, type Terminal } from '../cli/terminal.ts';
 import { readRegistryAuth } from './docker-config.ts';
 
 /** A registry that is slower than this is one that does not answer: the service is made all the same. */

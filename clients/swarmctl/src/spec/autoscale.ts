@@ -1,6 +1,6 @@
 import { type Parsed, present, problem, value } from '@skep/compose/values';
 import type { AutoscaleConfig, AutoscaleQuery } from '@skep/contracts';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 import type { FlagReader } from './flag-reader.ts';
 
 const DETAILS = [

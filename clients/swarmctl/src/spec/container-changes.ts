@@ -11,7 +11,7 @@ import {
   resolveEnv,
 } from '@skep/compose/values';
 import type { ContainerSpec, DnsConfig, HealthConfig } from '@skep/contracts';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 import { changeFiles } from './file-changes.ts';
 import { accept, type FlagReader } from './flag-reader.ts';
 import { changeList, changeMap, changeTexts } from './list-change.ts';

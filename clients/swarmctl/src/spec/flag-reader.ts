@@ -1,5 +1,5 @@
 import { type Parsed, parseBytes, parseCpus, parseDuration } from '@skep/compose/values';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 import type { FlagMode } from './service-flags.ts';
 
 /**

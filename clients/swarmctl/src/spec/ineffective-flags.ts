@@ -2,7 +2,7 @@ import { parsePair } from '@skep/compose/values';
 import type { ServiceSpec } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import type { FlagReader } from './flag-reader.ts';
-import { applyServiceFlags, type OutsideOfFlags } from './service-changes.ts';
+import { applyServiceFlags, type FlagContext } from './service-changes.ts';
 import { LISTS } from './service-flags.ts';
 
 /** Lists in which a later value can replace an earlier one. CliCommand checks those of the form NAME=VALUE. */
@@ -28,7 +28,7 @@ type Trial = (flag: string, texts: readonly string[]) => ServiceSpec;
 export function ineffectiveServiceFlags(
   before: ServiceSpec,
   flags: FlagReader,
-  outside: OutsideOfFlags,
+  outside: FlagContext,
 ): readonly string[] {
   const trial: Trial = (flag, texts) =>
     applyServiceFlags(before, flags.only(flag, texts), { ...outside, envFileLines: [] });

@@ -1,7 +1,7 @@
 import { present } from '@skep/compose/values';
 import type { JobSchedule, ServiceMode } from '@skep/contracts';
 import { isJob, resolveJobSchedule } from '@skep/objects';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 import type { FlagReader } from './flag-reader.ts';
 
 const MODES = ['replicated', 'global', 'replicated-job', 'global-job'] as const;

@@ -1,5 +1,5 @@
 import { REPLICAS_MAX } from '@skep/objects';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 
 /** A service, and how many tasks it is to run. */
 export interface Scaling {

@@ -27,7 +27,7 @@ import type {
   UpdateConfig,
 } from '@skep/contracts';
 import { deepEqual, describeProblems, emptyPlacement, validateServiceSpec } from '@skep/objects';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 import { changeAutoscale } from './autoscale.ts';
 import { changeContainer } from './container-changes.ts';
 import type { FlagReader } from './flag-reader.ts';
@@ -37,7 +37,7 @@ import { changeLogDriver, changeSwap } from './node-access.ts';
 import { changeEndpoint } from './endpoint-changes.ts';
 
 /** What the flags cannot say by themselves. */
-export interface OutsideOfFlags {
+export interface FlagContext {
   readonly environment: Environment;
   /** What --env-file names, read. */
   readonly envFileLines: readonly string[];
@@ -48,7 +48,7 @@ export interface OutsideOfFlags {
 }
 
 /** The spec with what the flags say changed. Throws CliError when a flag, or the whole, makes no sense. */
-export function changeServiceSpec(spec: ServiceSpec, flags: FlagReader, outside: OutsideOfFlags): ServiceSpec {
+export function changeServiceSpec(spec: ServiceSpec, flags: FlagReader, outside: FlagContext): ServiceSpec {
   const changed = applyServiceFlags(spec, flags, outside);
   const problems = validateServiceSpec(changed);
   if (problems.length > 0) throw new CliError('usage', `Cannot use this service spec: ${describeProblems(problems)}`);
@@ -56,7 +56,7 @@ export function changeServiceSpec(spec: ServiceSpec, flags: FlagReader, outside:
 }
 
 /** As changeServiceSpec, without validating the result. */
-export function applyServiceFlags(spec: ServiceSpec, flags: FlagReader, outside: OutsideOfFlags): ServiceSpec {
+export function applyServiceFlags(spec: ServiceSpec, flags: FlagReader, outside: FlagContext): ServiceSpec {
   const update = changeUpdateConfig(spec.update, flags, 'update');
   const rollback = changeUpdateConfig(spec.rollback, flags, 'rollback');
   const endpoint = changeEndpoint(spec.endpoint, flags, outside.assignedPorts ?? []);
@@ -83,7 +83,7 @@ export function applyServiceFlags(spec: ServiceSpec, flags: FlagReader, outside:
   };
 }
 
-function changeTask(task: TaskSpec, flags: FlagReader, outside: OutsideOfFlags): TaskSpec {
+function changeTask(task: TaskSpec, flags: FlagReader, outside: FlagContext): TaskSpec {
   const resources = changeResources(task.resources, flags);
   const restart = changeRestart(task.restart, flags);
   const placement = changePlacement(task.placement, flags);

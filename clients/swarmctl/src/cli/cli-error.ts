@@ -1,0 +1,50 @@
+/** How a command can end; the words stand for the exit codes that `swarmctl --help` lists. */
+export const EXIT_CODES = {
+  done: 0,
+  failed: 1,
+  usage: 2,
+  'not-converged': 3,
+  unreachable: 4,
+} as const;
+
+export type CliErrorCode = Exclude<keyof typeof EXIT_CODES, 'done'>;
+
+/** Ends a command with one exit code and a message for people: a sentence, or one line for each problem. */
+export class CliError extends Error {
+  override readonly name = 'CliError';
+  readonly code: CliErrorCode;
+
+  constructor(code: CliErrorCode, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+  }
+}
+
+/** Ends a command with the exit code of the container that it ran; what there was to say, the container has said. */
+export class ContainerExited extends Error {
+  override readonly name = 'ContainerExited';
+  readonly exitCode: number;
+
+  constructor(exitCode: number) {
+    super(`The container ended with exit code ${exitCode}.`);
+    this.exitCode = exitCode;
+  }
+}
+
+/**
+ * What a failed call looks like. The class itself stands in @skep/adapter-grpc, which is loaded only by commands that
+ * talk to a manager.
+ */
+interface FailedCall extends Error {
+  readonly name: 'RpcError';
+  readonly code: string;
+}
+
+export function isFailedCall(error: unknown): error is FailedCall {
+  return error instanceof Error && error.name === 'RpcError' && 'code' in error && typeof error.code === 'string';
+}
+
+/** True when a call failed with this code, such as "not-found". */
+export function failedWith(error: unknown, code: string): boolean {
+  return isFailedCall(error) && error.code === code;
+}

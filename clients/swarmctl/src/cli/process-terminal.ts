@@ -1,0 +1,69 @@
+import { escapeText } from './escape.ts';
+import { escapingSink, type Terminal, type TextSink } from './terminal.ts';
+
+/** Lines are cut to this when nobody says how wide the terminal is. */
+const DEFAULT_COLUMNS = 120;
+
+/** The terminal of this process. */
+export function processTerminal(): Terminal {
+  return {
+    out: sinkOf(process.stdout),
+    err: sinkOf(process.stderr),
+    environment: process.env,
+    now: () => Date.now(),
+    async readInput() {
+      const { text } = await import('node:stream/consumers');
+      return text(process.stdin);
+    },
+    async readInputBytes() {
+      const { buffer } = await import('node:stream/consumers');
+      return buffer(process.stdin);
+    },
+    ask,
+    interruptible,
+  };
+}
+
+function sinkOf(stream: NodeJS.WriteStream): TextSink {
+  // A reader that has gone away (`swarmctl task ls | head`) is no failure of ours.
+  stream.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code === 'EPIPE') process.exit(0);
+    throw error;
+  });
+  return escapingSink({
+    writeRaw: (chunk) => void stream.write(chunk),
+    isTty: stream.isTTY === true,
+    columns: stream.columns || DEFAULT_COLUMNS,
+  });
+}
+
+async function ask(question: string, options: { readonly hidden?: boolean } = {}): Promise<string | undefined> {
+  if (process.stdin.isTTY !== true) return undefined;
+  const [{ createInterface }, { Writable }] = await Promise.all([
+    import('node:readline/promises'),
+    import('node:stream'),
+  ]);
+  process.stderr.write(escapeText(question));
+  // The editor of lines echoes to its output: what is typed in hiding goes nowhere.
+  const output =
+    options.hidden === true ? new Writable({ write: (_chunk, _encoding, done) => done() }) : process.stderr;
+  const lines = createInterface({ input: process.stdin, output, terminal: true });
+  try {
+    return await lines.question('');
+  } finally {
+    lines.close();
+    if (options.hidden === true) process.stderr.write('\n');
+  }
+}
+
+async function interruptible<T>(run: (interrupted: AbortSignal) => Promise<T>): Promise<T> {
+  const controller = new AbortController();
+  const interrupt = () => controller.abort();
+  // Once: a second Ctrl-C ends the process, whatever it still does.
+  process.once('SIGINT', interrupt);
+  try {
+    return await run(controller.signal);
+  } finally {
+    process.off('SIGINT', interrupt);
+  }
+}

@@ -1,0 +1,42 @@
+import { escapeLine, escapeText } from './escape.ts';
+
+/** Where a command writes. */
+export interface TextSink {
+  /** Escapes control characters other than line feeds and tabs. */
+  write(text: string): void;
+  /** Writes unchanged: for container output, raw values and cursor movement. */
+  writeRaw(data: string | Uint8Array): void;
+  /** True for a terminal that shows colour and lets lines be overwritten. */
+  readonly isTty: boolean;
+  /** Width of the terminal in characters; a default when there is none. */
+  readonly columns: number;
+}
+
+/** Everything of the outside world that a command sees besides the manager; tests give one of their own. */
+export interface Terminal {
+  readonly out: TextSink;
+  readonly err: TextSink;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Milliseconds since the epoch. */
+  now(): number;
+  /** All of the standard input. */
+  readInput(): Promise<string>;
+  /** The same as it came, for what need not be text. */
+  readInputBytes(): Promise<Uint8Array>;
+  /**
+   * One line from the user, not shown while it is typed when `hidden`; undefined when there is no terminal to ask on.
+   */
+  ask(question: string, options?: { readonly hidden?: boolean }): Promise<string | undefined>;
+  /** Runs what ends by itself when the user presses Ctrl-C: its signal aborts. Elsewhere Ctrl-C ends the process. */
+  interruptible<T>(run: (interrupted: AbortSignal) => Promise<T>): Promise<T>;
+}
+
+/** A sink over a stream that writes whatever it is given. */
+export function escapingSink(stream: Omit<TextSink, 'write'>): TextSink {
+  return { ...stream, write: (text) => stream.writeRaw(escapeText(text)) };
+}
+
+/** Exactly one line, with its end: line breaks in the text are escaped. */
+export function printLine(sink: TextSink, line = ''): void {
+  sink.write(`${escapeLine(line)}\n`);
+}

@@ -1,0 +1,175 @@
+import { existsSync } from 'node:fs';
+import { connect as connectSocket } from 'node:net';
+import path from 'node:path';
+import type { RpcClient } from '@skep/adapter-grpc';
+import type {
+  ControlMethods,
+  ImagesMethods,
+  LocalNodeMethods,
+  LogsMethods,
+  RecoveryMethods,
+  StaleRead,
+} from '@skep/contracts';
+import { CliError, failedWith } from '../cli/cli-error.ts';
+import { withStaleReads } from './stale-reads.ts';
+
+export const MANAGER_SOCKET = '/run/skep/manager.sock';
+export const WORKER_SOCKET = '/run/skep/worker.sock';
+
+/** Longest wait for an answer that needs no more than a round of the log. A manager without a leader says so sooner. */
+export const REQUEST_DEADLINE_MS = 20_000;
+
+/** Asking for the node's role only improves an error message, so it must not hold that up. */
+const ROLE_DEADLINE_MS = 2_000;
+/** How a worker process, or the idle manager process beside it, refuses a call that needs a manager. */
+const NOT_SERVED = ['unimplemented', 'failed-precondition', 'unavailable'];
+
+/** The manager (or, for `join`, the worker) that a command talks to. */
+export interface Connection {
+  /** As given: unix:///run/skep/manager.sock. */
+  readonly address: string;
+  readonly control: RpcClient<ControlMethods>;
+  readonly localNode: RpcClient<LocalNodeMethods>;
+  readonly recovery: RpcClient<RecoveryMethods>;
+  readonly images: RpcClient<ImagesMethods>;
+  readonly logs: RpcClient<LogsMethods>;
+}
+
+/** A manager, and how its reads are to be. */
+export interface ManagerEndpoint {
+  readonly address: string;
+  /** Present when stale answers will do: told of each that came. */
+  readonly onStaleRead?: (read: StaleRead) => void;
+}
+
+/** Where a command finds the manager: the flag, else the environment, else the default socket. */
+export function managerAddress(
+  given: string | undefined,
+  environment: Readonly<Record<string, string | undefined>>,
+): string {
+  return given ?? environment['SKEP_HOST'] ?? `unix://${MANAGER_SOCKET}`;
+}
+
+/** The socket of the other process on the machine, where both have their usual names in one directory. */
+export function siblingSocket(address: string, name: 'manager' | 'worker'): string | undefined {
+  const sibling = path.join(path.dirname(socketPathOf(address)), `${name}.sock`);
+  return sibling !== socketPathOf(address) && existsSync(sibling) ? `unix://${sibling}` : undefined;
+}
+
+/** Runs `use` with a connection, and closes it whatever happens. Throws CliError `unreachable` when nobody answers. */
+export async function withConnection<T>(
+  to: string | ManagerEndpoint,
+  use: (connection: Connection) => Promise<T>,
+): Promise<T> {
+  const endpoint: ManagerEndpoint = typeof to === 'string' ? { address: to } : to;
+  const { address } = endpoint;
+  if (isRemote(address)) {
+    const { throughSsh } = await import('./ssh-tunnel.ts');
+    return throughSsh(address, MANAGER_SOCKET, (socketPath) => withSocket(socketPath, endpoint, use));
+  }
+  const socketPath = socketPathOf(address);
+  const refusal = await connectRefusal(socketPath);
+  if (refusal === undefined) return withSocket(socketPath, endpoint, use);
+  const worker = siblingSocket(address, 'worker');
+  const advice =
+    worker !== undefined && (await isListening(worker))
+      ? await withSocket(socketPathOf(worker), { address: worker }, ({ localNode }) => adviceOnWorker(localNode))
+      : undefined;
+  throw new CliError('unreachable', advice ?? `Cannot reach ${address}: ${refusal}`);
+}
+
+/** What to do instead when this node is a worker; undefined when it is not, or does not say. */
+async function adviceOnWorker(localNode: Connection['localNode']): Promise<string | undefined> {
+  const status = await localNode.getLocalStatus({}, { deadlineMs: ROLE_DEADLINE_MS }).catch(() => undefined);
+  if (status?.role !== 'worker') return undefined;
+  const host = status.managerAddress?.replace(/:\d+$/, '') || undefined;
+  const where = host === undefined ? 'a manager' : `a manager, such as ${host}`;
+  return (
+    `This node is a worker, not a manager. Run the command on ${where}, ` +
+    `or use "swarmctl --host ssh://root@${host ?? 'MANAGER'}".`
+  );
+}
+
+/** Whether the manager is on another machine. */
+export function isRemote(address: string): boolean {
+  return address.startsWith('ssh:');
+}
+
+async function withSocket<T>(
+  socketPath: string,
+  { address, onStaleRead }: ManagerEndpoint,
+  use: (connection: Connection) => Promise<T>,
+): Promise<T> {
+  const { RpcChannel } = await import('@skep/adapter-grpc');
+  const channel = new RpcChannel({ address: `unix://${socketPath}`, keepConnected: false });
+  const localNode = channel.client<LocalNodeMethods>('LocalNode');
+  const usage = { needsManager: false };
+  try {
+    const control = channel.client<ControlMethods>('Control');
+    return await use({
+      address,
+      get control() {
+        usage.needsManager = true;
+        return onStaleRead === undefined ? control : withStaleReads(control, onStaleRead);
+      },
+      localNode,
+      recovery: channel.client<RecoveryMethods>('Recovery'),
+      images: channel.client<ImagesMethods>('Images'),
+      logs: channel.client<LogsMethods>('Logs'),
+    });
+  } catch (error) {
+    const isRefused = usage.needsManager && NOT_SERVED.some((code) => failedWith(error, code));
+    const advice = isRefused ? await adviceOnWorker(localNode) : undefined;
+    throw advice === undefined ? error : new CliError('failed', advice, { cause: error });
+  } finally {
+    channel.close();
+  }
+}
+
+function socketPathOf(address: string): string {
+  if (address.startsWith('unix:///')) return address.slice('unix://'.length);
+  throw new CliError(
+    'usage',
+    `Cannot use "${address}" as --host: wanted unix:///path of a manager's socket, or ssh://root@HOST for another machine.`,
+  );
+}
+
+/** Whether a process listens on a local socket. */
+export async function isListening(address: string): Promise<boolean> {
+  return (await connectRefusal(socketPathOf(address))) === undefined;
+}
+
+const START_HINT =
+  'is the manager running? Start it, create a cluster with "swarmctl init", or name a manager with --host or SKEP_HOST.';
+
+/**
+ * Why nobody can be reached at a socket; undefined when somebody listens. Asked beforehand because gRPC would try again
+ * for a while, and words it less clearly.
+ */
+function connectRefusal(socketPath: string): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const socket = connectSocket(socketPath);
+    socket.once('connect', () => {
+      socket.destroy();
+      resolve(undefined);
+    });
+    socket.once('error', (error: NodeJS.ErrnoException) => {
+      socket.destroy();
+      resolve(describeRefusal(error));
+    });
+  });
+}
+
+function describeRefusal(error: NodeJS.ErrnoException): string {
+  switch (error.code ?? '') {
+    case 'ENOENT':
+      return `there is no such socket; ${START_HINT}`;
+    case 'ECONNREFUSED':
+      return `nobody listens on that socket; ${START_HINT}`;
+    case 'EACCES':
+    case 'EPERM':
+      return 'permission denied; only root may use this socket, so run swarmctl with sudo.';
+    default:
+      return `${error.message}; ${START_HINT}`;
+  }
+}

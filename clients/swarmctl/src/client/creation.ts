@@ -1,0 +1,43 @@
+import { envFileLines } from '@skep/compose/values';
+import { readFile } from 'node:fs/promises';
+import type { CreateServiceRequest, Service } from '@skep/contracts';
+import { CliError, failedWith } from '../cli/cli-error.ts';
+import type { Connection } from './connection.ts';
+import { READ } from './listing.ts';
+import { generateServiceName } from '../spec/generated-name.ts';
+
+/** An invented name may be taken already; another one is then tried. */
+const NAMES_TRIED_MAX = 5;
+
+/** Creates a service; under another name when an invented one is taken. */
+export async function createService(
+  connection: Connection,
+  request: CreateServiceRequest,
+  nameIsGenerated: boolean,
+): Promise<Service> {
+  let wanted = request.spec;
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return (await connection.control.createService({ ...request, spec: wanted }, READ)).service;
+    } catch (error) {
+      if (!nameIsGenerated || !failedWith(error, 'already-exists') || attempt === NAMES_TRIED_MAX) throw error;
+      wanted = { ...wanted, annotations: { ...wanted.annotations, name: generateServiceName() } };
+    }
+  }
+}
+
+/** The lines of all the files that --env-file names. */
+export async function readEnvFiles(paths: readonly string[]): Promise<readonly string[]> {
+  const lines: string[] = [];
+  for (const path of paths) {
+    try {
+      lines.push(...envFileLines(await readFile(path, 'utf8')));
+    } catch (error) {
+      throw new CliError(
+        'usage',
+        `Cannot use --env-file "${path}": ${(error as Error).message}; wanted a file to read.`,
+      );
+    }
+  }
+  return lines;
+}

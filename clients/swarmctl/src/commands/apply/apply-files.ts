@@ -1,0 +1,47 @@
+import type { DesiredFile } from '@skep/compose';
+import { present } from '@skep/compose/values';
+import path from 'node:path';
+import type { SecretSpec } from '@skep/contracts';
+import { describeProblems, validateConfigSpec, validateSecretSpec } from '@skep/objects';
+import { CliError } from '../../cli/cli-error.ts';
+import type { Connection } from '../../client/connection.ts';
+import { fileMethods } from '../../client/file-objects.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+import { applyObjects } from './apply-objects.ts';
+import { readData } from '../file-commands.ts';
+
+/** A secret or config with what it is to hold. */
+export interface ReadFile {
+  readonly kind: DesiredFile['kind'];
+  readonly spec: SecretSpec;
+}
+
+/** Reads what secrets and configs are to hold, so that nothing is changed when one of them can't be read. */
+export async function readFiles(wanted: readonly DesiredFile[], terminal: Terminal): Promise<readonly ReadFile[]> {
+  const read: ReadFile[] = [];
+  for (const { kind, annotations, content, documentFile, templateDriver } of wanted) {
+    const data =
+      'text' in content
+        ? Buffer.from(content.text).toString('base64')
+        : await readData(path.resolve(path.dirname(documentFile), content.path), terminal);
+    const spec = { annotations, data, ...present('templateDriver', templateDriver) };
+    const problems = kind === 'secret' ? validateSecretSpec(spec) : validateConfigSpec(spec);
+    if (problems.length > 0) {
+      throw new CliError('usage', `Cannot use the ${kind} "${annotations.name}": ${describeProblems(problems)}`);
+    }
+    read.push({ kind, spec });
+  }
+  return read;
+}
+
+/** Makes the secrets and configs that are not there, and changes labels of the others. Other data is refused. */
+export async function applyFiles(
+  { control }: Connection,
+  files: readonly ReadFile[],
+  terminal: Terminal,
+): Promise<void> {
+  for (const kind of ['secret', 'config'] as const) {
+    const specs = files.filter((file) => file.kind === kind).map(({ spec }) => spec);
+    await applyObjects(kind, specs, fileMethods(control, kind), terminal);
+  }
+}

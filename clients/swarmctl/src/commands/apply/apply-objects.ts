@@ -1,0 +1,62 @@
+import type { Annotations, NetworkSpec, VolumeSpec } from '@skep/contracts';
+import type { Connection } from '../../client/connection.ts';
+import { listNetworks, listVolumes, READ } from '../../client/listing.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+
+interface Spec {
+  readonly annotations: Annotations;
+}
+
+interface Stored {
+  readonly id: string;
+  readonly meta: { readonly versionIndex: number };
+  readonly spec: Spec;
+}
+
+interface Methods<S extends Spec> {
+  list(): Promise<readonly Stored[]>;
+  create(spec: S): Promise<unknown>;
+  update(id: string, versionIndex: number, spec: S): Promise<Stored>;
+}
+
+/** Makes the objects that are not there, and changes of the others what may change. The manager refuses the rest. */
+export async function applyObjects<S extends Spec>(
+  kind: 'network' | 'volume' | 'secret' | 'config',
+  wanted: readonly S[],
+  methods: Methods<S>,
+  terminal: Terminal,
+): Promise<void> {
+  if (wanted.length === 0) return;
+  const present = new Map((await methods.list()).map((object) => [object.spec.annotations.name.toLowerCase(), object]));
+  for (const spec of wanted) {
+    const { name } = spec.annotations;
+    const before = present.get(name.toLowerCase());
+    let deed = 'created';
+    if (before === undefined) await methods.create(spec);
+    else {
+      const annotations = { ...spec.annotations, name: before.spec.annotations.name };
+      const { versionIndex } = before.meta;
+      const { meta } = await methods.update(before.id, versionIndex, { ...spec, annotations });
+      deed = meta.versionIndex === versionIndex ? 'unchanged' : 'updated';
+    }
+    printLine(terminal.out, `${kind} ${name}: ${deed}`);
+  }
+}
+
+export function networkMethods(control: Connection['control']): Methods<NetworkSpec> {
+  return {
+    list: () => listNetworks(control),
+    create: (spec) => control.createNetwork({ spec }, READ),
+    update: async (networkId, versionIndex, spec) =>
+      (await control.updateNetwork({ networkId, versionIndex, spec }, READ)).network,
+  };
+}
+
+export function volumeMethods(control: Connection['control']): Methods<VolumeSpec> {
+  return {
+    list: () => listVolumes(control),
+    create: (spec) => control.createVolume({ spec }, READ),
+    update: async (volumeId, versionIndex, spec) =>
+      (await control.updateVolume({ volumeId, versionIndex, spec }, READ)).volume,
+  };
+}

@@ -1,0 +1,161 @@
+import type { HypotheticalChange, PlanChangesResponse } from '@skep/contracts';
+import type { Command } from 'commander';
+import { CliError } from '../../cli/cli-error.ts';
+import { type Connection, REQUEST_DEADLINE_MS, withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { listNodes, listServices, nodeNamer } from '../../client/listing.ts';
+import { checkFormat, printJson } from '../../output/format.ts';
+import { describePlan, verdictOf } from '../../output/plan-description.ts';
+import { type ImageFlags, resolveSpecImage } from '../../registry/image-flags.ts';
+import { withKeptReplicas } from '../../spec/kept-replicas.ts';
+import { parseScaling } from '../../spec/scaling.ts';
+import { repeatable } from '../../spec/service-flags.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+import { readCheckIndex, readDesiredState } from './apply.ts';
+
+interface PlanFlags extends ImageFlags {
+  readonly file?: readonly string[];
+  readonly drain?: readonly string[];
+  readonly pause?: readonly string[];
+  readonly activate?: readonly string[];
+  readonly lose?: readonly string[];
+  readonly scale?: readonly string[];
+  readonly remove?: readonly string[];
+  readonly rebalance?: boolean;
+  readonly checkIndex?: string;
+  readonly format?: string;
+}
+
+/** A rehearsal of a large cluster takes longer than an ordinary read. */
+export const PLAN_DEADLINE_MS = 2 * REQUEST_DEADLINE_MS;
+
+/** `swarmctl plan` */
+export function addPlan(program: Command, terminal: Terminal): void {
+  const command = program
+    .command('plan')
+    .description('show what changes would do, without making them')
+    .addOption(repeatable('-f, --file <file>', 'services as in "apply", - for the standard input'))
+    .addOption(repeatable('--scale <service=n>', 'a service with so many replicas'))
+    .addOption(repeatable('--remove <service>', 'without the service'))
+    .addOption(repeatable('--drain <node>', 'with the node drained'))
+    .addOption(repeatable('--pause <node>', 'with the node paused'))
+    .addOption(repeatable('--activate <node>', 'with the node active'))
+    .addOption(repeatable('--lose <node>', 'with the node lost'))
+    .option('--rebalance', 'with running tasks moved to better places, as "cluster rebalance" does it')
+    .option('--no-resolve-image', 'do not ask the registry which image a tag stands for now')
+    .option('--check-index <index>', 'only if nothing has changed since the plan of this index')
+    .option('--format <format>', 'table or json');
+  addHostFlag(command);
+  command.addHelpText('after', HELP);
+  command.action(async (flags: PlanFlags) => {
+    const verdict = await inPlan(async () => {
+      checkFormat(flags);
+      const checkIndex = readCheckIndex(flags);
+      const wanted = await readChanges(flags, terminal);
+      return withConnection(addressFor(command, terminal), async (connection) => {
+        const plan = await connection.control.planChanges(
+          {
+            changes: await pinned(connection, wanted, flags, terminal),
+            ...(checkIndex === undefined ? {} : { checkIndex }),
+          },
+          { deadlineMs: PLAN_DEADLINE_MS },
+        );
+        if (flags.format === 'json') printJson(terminal.out, plan);
+        else await printPlan(connection, plan, terminal);
+        rejectIncompletePlan(plan);
+        return verdictOf(plan);
+      });
+    });
+    if (verdict === 'changes') throw new CliError('failed', '');
+  });
+}
+
+const HELP = `
+Marks: + created, ~ replaced on its node, > moved, - stopped, ! without a node. The same decisions are taken as for the
+changes themselves, on a copy of what the cluster holds; tasks are taken to start and stop without trouble.
+
+Exit codes:
+  0  nothing would change
+  1  something would
+  2  no plan could be made
+
+Examples:
+  swarmctl plan -f web.yaml
+  swarmctl plan --drain node-3
+  swarmctl plan --lose node-1 --scale web=20 --format json
+  swarmctl plan -f web.yaml; swarmctl apply -f web.yaml --check-index 4711`;
+
+/** Every failure is exit code 2 here: 1 says that something would change. */
+async function inPlan<T>(work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    throw new CliError('usage', error instanceof Error ? error.message : String(error), { cause: error });
+  }
+}
+
+async function readChanges(flags: PlanFlags, terminal: Terminal): Promise<readonly HypotheticalChange[]> {
+  const files = flags.file ?? [];
+  const wanted =
+    files.length === 0
+      ? { networks: [], volumes: [], files: [], services: [] }
+      : await readDesiredState(files, terminal, 'plan');
+  const node =
+    (availability: 'active' | 'pause' | 'drain') =>
+    (reference: string): HypotheticalChange => {
+      return { kind: 'node-availability', reference, availability };
+    };
+  const changes: readonly HypotheticalChange[] = [
+    ...(flags.drain ?? []).map(node('drain')),
+    ...(flags.pause ?? []).map(node('pause')),
+    ...(flags.activate ?? []).map(node('active')),
+    ...(flags.lose ?? []).map((reference): HypotheticalChange => ({ kind: 'node-loss', reference })),
+    ...(flags.remove ?? []).map((reference): HypotheticalChange => ({ kind: 'service-removal', reference })),
+    ...wanted.networks.map((spec): HypotheticalChange => ({ kind: 'network', spec })),
+    // What they hold plays no part in a plan, and is not sent.
+    ...wanted.files.map(({ kind, annotations }): HypotheticalChange => ({ kind, spec: { annotations, data: '' } })),
+    ...wanted.volumes.map((spec): HypotheticalChange => ({ kind: 'volume', spec })),
+    ...wanted.services.map(({ spec }): HypotheticalChange => ({ kind: 'service', spec })),
+    ...(flags.rebalance === true ? [{ kind: 'rebalancing' } as const] : []),
+    ...(flags.scale ?? []).map((text): HypotheticalChange => ({ kind: 'service-scaling', ...parseScaling(text) })),
+  ];
+  if (changes.length > 0) return changes;
+  throw new CliError(
+    'usage',
+    'Cannot plan: nothing given, wanted a file or a change such as --drain NODE; see --help.',
+  );
+}
+
+/** Images and replica counts as `apply` would set them. */
+async function pinned(
+  connection: Connection,
+  changes: readonly HypotheticalChange[],
+  flags: ImageFlags,
+  terminal: Terminal,
+): Promise<readonly HypotheticalChange[]> {
+  if (!changes.some(({ kind }) => kind === 'service')) return changes;
+  const listed = await listServices(connection.control);
+  const present = new Map(listed.map(({ service }) => [service.spec.annotations.name.toLowerCase(), service.spec]));
+  const resolved: HypotheticalChange[] = [];
+  for (const change of changes) {
+    if (change.kind !== 'service') resolved.push(change);
+    else {
+      const before = present.get(change.spec.annotations.name.toLowerCase());
+      const spec = withKeptReplicas(change.spec, before);
+      resolved.push({ kind: 'service', spec: await resolveSpecImage(spec, flags, { terminal, connection }, before) });
+    }
+  }
+  return resolved;
+}
+
+/** A plan for people. */
+export async function printPlan({ control }: Connection, plan: PlanChangesResponse, terminal: Terminal): Promise<void> {
+  const { nodes } = await listNodes(control);
+  terminal.out.write(describePlan(plan, nodeNamer(nodes)));
+}
+
+/** A plan that was cut off before it came to anything is no answer. */
+export function rejectIncompletePlan(plan: PlanChangesResponse): void {
+  if (verdictOf(plan) !== 'unknown') return;
+  throw new CliError('failed', 'Cannot tell what would change: the plan reached its time limit before anything did.');
+}

@@ -1,0 +1,81 @@
+import type { Command } from 'commander';
+import { writeBackup } from '../../backup/backup-file.ts';
+import { addPassphraseFlag, type PassphraseFlags, readPassphrase } from '../../backup/passphrase.ts';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { checkFormat, printJson } from '../../output/format.ts';
+import { renderPairs } from '../../output/table.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+
+/** The largest store a manager holds, over a slow disk. */
+const BACKUP_DEADLINE_MS = 30 * 60_000;
+
+/** `swarmctl cluster backup FILE`, and `… backup verify FILE`. */
+export function addClusterBackup(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('backup')
+    .description('save everything the cluster knows, keys included, to a file sealed with a passphrase')
+    .usage('[options] FILE | verify FILE')
+    .argument('<file>', 'a new file');
+  addPassphraseFlag(command);
+  addHostFlag(command);
+  command.addHelpText(
+    'after',
+    `
+The backup is of one moment and holds every change acknowledged before it. Any manager can take it, while all run.
+Without a quorum "swarmctl --stale cluster backup FILE" saves what one manager has.
+
+Examples:
+  swarmctl cluster backup --passphrase-file /root/passphrase cluster.backup
+  swarmctl cluster backup verify cluster.backup`,
+  );
+  command.action(async (file: string, flags: PassphraseFlags) => {
+    const passphrase = await readPassphrase(flags, terminal, 'new');
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      const messages = control.backUpCluster({}, { signal: AbortSignal.timeout(BACKUP_DEADLINE_MS) });
+      const { header, sizeBytes } = await writeBackup(file, passphrase, messages);
+      const which = `cluster ${header.clusterId} at log index ${header.appliedIndex}`;
+      printLine(terminal.out, `Saved ${which} to ${file}: ${sizeBytes} bytes of state.`);
+      if (header.stale) printLine(terminal.err, 'Taken without a quorum: it may lack the newest changes.');
+    });
+  });
+  addVerify(command, terminal);
+}
+
+function addVerify(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('verify')
+    .description('read a backup as a whole and check it; needs no manager')
+    .argument('<file>', 'what "cluster backup" has written')
+    .option('--format <format>', 'table or json');
+  addPassphraseFlag(command);
+  command.action(async (file: string, flags: PassphraseFlags & { readonly format?: string }) => {
+    checkFormat(flags);
+    // A flag that stands before "verify" was read by the command above it.
+    const passphrase = await readPassphrase({ ...parent.opts(), ...flags }, terminal, 'present');
+    const { summariseBackup } = await import('../../backup/backup-summary.ts');
+    const summary = await summariseBackup(file, passphrase);
+    const { header, counts } = summary;
+    if (flags.format === 'json') {
+      printJson(terminal.out, summary);
+      return;
+    }
+    terminal.out.write(
+      renderPairs([
+        ['Backup', `${file} is whole`],
+        ['Cluster', `${header.clusterName} (${header.clusterId})`],
+        ['Log index', `${header.appliedIndex} of term ${header.term}`],
+        ['Taken', `${new Date(header.takenAtMs).toISOString()} by ${header.nodeId}, version ${header.version}`],
+        ['Managers then', summary.managerAddresses.join(', ')],
+        ['Size', `${summary.sizeBytes} bytes`],
+        [
+          'Objects',
+          Object.entries(counts)
+            .map(([kind, count]) => `${count} ${kind}`)
+            .join(', '),
+        ],
+      ]),
+    );
+    if (header.stale) printLine(terminal.err, 'Taken without a quorum: it may lack the newest changes.');
+  });
+}

@@ -1,0 +1,46 @@
+import type { Command } from 'commander';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';
+import { listNodes, nodeNamer, READ } from '../../client/listing.ts';
+import { describeCluster } from '../../output/cluster-description.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+import { addClusterBackup } from './cluster-backup.ts';
+import { addClusterDataKey } from './cluster-data-key.ts';
+import { addClusterRebalance } from './cluster-rebalance.ts';
+import { addClusterRecover } from './cluster-recover.ts';
+import { addClusterRestore } from './cluster-restore.ts';
+import { addClusterUpdate } from './cluster-update.ts';
+
+/** `swarmctl cluster …` */
+export function addCluster(program: Command, terminal: Terminal): void {
+  const cluster = program
+    .command('cluster')
+    .description('look at the cluster, change its settings, rebalance it, back it up, and recover it');
+  addClusterInspect(cluster, terminal);
+  addClusterUpdate(cluster, terminal);
+  addClusterRebalance(cluster, terminal);
+  addClusterBackup(cluster, terminal);
+  addClusterRestore(cluster, terminal);
+  addClusterRecover(cluster, terminal);
+  addClusterDataKey(cluster, terminal);
+}
+
+function addClusterInspect(parent: Command, terminal: Terminal): void {
+  const command = parent.command('inspect').description("show the cluster's settings and its managers");
+  addInspectFlags(command);
+  addHostFlag(command);
+  command.action(async (flags: InspectFlags) => {
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      const [{ cluster, addressPools }, status, { nodes }] = await Promise.all([
+        control.getCluster({}, READ),
+        control.getManagerStatus({}, READ),
+        listNodes(control),
+      ]);
+      printInspection(terminal.out, flags, {
+        objects: [{ ...cluster, managerStatus: status, addressPools }],
+        pretty: () => [describeCluster({ cluster, addressPools }, status, nodeNamer(nodes))],
+      });
+    });
+  });
+}

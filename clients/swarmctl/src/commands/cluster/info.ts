@@ -1,0 +1,63 @@
+import type { GetLocalStatusResponse } from '@skep/contracts';
+import type { Command } from 'commander';
+import { type Connection, isListening, isRemote, siblingSocket, withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { listNodes, nodeNamer, READ } from '../../client/listing.ts';
+import { describeCluster } from '../../output/cluster-description.ts';
+import { checkFormat, printJson } from '../../output/format.ts';
+import { renderPairs } from '../../output/table.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+
+/** `swarmctl info`, which also works on a worker and on a machine that is in no cluster. */
+export function addInfo(program: Command, terminal: Terminal): void {
+  const command = program
+    .command('info')
+    .description("show this node's role and, on a manager, the cluster's settings")
+    .option('--format <format>', 'table or json');
+  addHostFlag(command);
+  command.action(async (flags: { readonly format?: string }) => {
+    checkFormat(flags);
+    const endpoint = addressFor(command, terminal);
+    await withConnection({ ...endpoint, address: await answeringAddress(endpoint.address) }, async (connection) => {
+      const node = await connection.localNode.getLocalStatus({}, READ);
+      const isManager = node.process === 'manager' && node.nodeId !== '' && node.role !== 'worker';
+      const found = isManager ? await readCluster(connection) : undefined;
+      if (flags.format === 'json') printJson(terminal.out, { node, cluster: found?.cluster });
+      else terminal.out.write(describeNode(node) + (found === undefined ? '' : `\n${found.description}`));
+    });
+  });
+}
+
+/** The worker's socket, when the machine runs no manager process. */
+async function answeringAddress(address: string): Promise<string> {
+  if (isRemote(address) || (await isListening(address))) return address;
+  return siblingSocket(address, 'worker') ?? address;
+}
+
+function describeNode({ nodeId, clusterId, role, process, managerAddress, version }: GetLocalStatusResponse): string {
+  if (nodeId === '') {
+    return renderPairs([
+      ['Version', version],
+      ['Cluster', 'none; run "swarmctl init" or "swarmctl join"'],
+    ]);
+  }
+  return renderPairs([
+    ['Version', version],
+    ['Node', nodeId],
+    ['Role', role ?? process],
+    ['Cluster', clusterId],
+    ['Manager address', managerAddress],
+  ]);
+}
+
+async function readCluster({ control }: Connection): Promise<{ cluster: unknown; description: string }> {
+  const [{ cluster, addressPools }, managerStatus, { nodes }] = await Promise.all([
+    control.getCluster({}, READ),
+    control.getManagerStatus({}, READ),
+    listNodes(control),
+  ]);
+  return {
+    cluster: { ...cluster, managerStatus, addressPools },
+    description: describeCluster({ cluster, addressPools }, managerStatus, nodeNamer(nodes)),
+  };
+}

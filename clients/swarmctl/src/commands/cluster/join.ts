@@ -1,0 +1,70 @@
+import type { Command } from 'commander';
+import { CliError } from '../../cli/cli-error.ts';
+import { siblingSocket, WORKER_SOCKET, withConnection } from '../../client/connection.ts';
+import { addHostFlag, localManagerAddress, machineAddress } from '../../client/host-flag.ts';
+import {
+  halfJoined,
+  JOIN_DEADLINE_MS,
+  joinSibling,
+  printWarnings,
+  untilDaemonListens,
+} from '../../client/local-processes.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+
+/** Instead of the flag, where others see the command lines of this machine. */
+const TOKEN_VARIABLE = 'SKEP_JOIN_TOKEN';
+
+/** How a worker's warning begins when it could not start the manager process. */
+const MANAGER_DID_NOT_START = 'The manager process did not start';
+
+interface JoinFlags {
+  readonly token?: string;
+  readonly advertiseAddr?: string;
+  readonly listenAddr?: string;
+}
+
+/** `swarmctl join`: makes this machine a node of a cluster. */
+export function addJoin(program: Command, terminal: Terminal): void {
+  const command = program
+    .command('join')
+    .description('make this machine a node of a cluster; the token says whether as a worker or as a manager')
+    .argument('<address...>', 'host or host:port of managers (default port 2377); any that answers will do')
+    .option('--token <token>', `from "swarmctl join-token worker" or "… manager" on a manager (or ${TOKEN_VARIABLE})`)
+    .option('--advertise-addr <address>', 'host or host:port at which other nodes reach this one')
+    .option('--listen-addr <address>', 'host:port to listen on, for a manager (default 0.0.0.0:2377)');
+  addHostFlag(command);
+  command.addHelpText(
+    'after',
+    `
+Without --host or SKEP_HOST it speaks to ${WORKER_SOCKET} when that is there, else to the manager's socket.
+
+Examples:
+  swarmctl join --token SWMTKN-1-… 192.168.1.10
+  swarmctl join --token SWMTKN-1-… --advertise-addr 192.168.1.11 192.168.1.10:2377 192.168.1.12:2377`,
+  );
+  command.action(async (addresses: readonly string[], flags: JoinFlags) => {
+    const token = flags.token ?? terminal.environment[TOKEN_VARIABLE];
+    if (token === undefined) throw new CliError('usage', `No token given: use --token or ${TOKEN_VARIABLE}.`);
+    await untilDaemonListens(localManagerAddress(command, terminal));
+    await withConnection(machineAddress(command, terminal), async (connection) => {
+      const joined = await connection.localNode.join(
+        {
+          managerAddresses: addresses,
+          token,
+          advertiseAddress: flags.advertiseAddr ?? '',
+          listenAddress: flags.listenAddr ?? '',
+        },
+        { deadlineMs: JOIN_DEADLINE_MS },
+      );
+      printLine(terminal.out, `This machine has joined the cluster as a ${joined.role}: node ${joined.nodeId}.`);
+      printWarnings(joined, terminal);
+      await joinSibling(connection, 'worker', addresses, terminal);
+      if (joined.role !== 'manager') return;
+      await joinSibling(connection, 'manager', addresses, terminal);
+      const didNotStart = joined.warnings.some((warning) => warning.startsWith(MANAGER_DID_NOT_START));
+      if (didNotStart && siblingSocket(connection.address, 'manager') === undefined) {
+        throw halfJoined('manager', 'The manager process on this machine has not joined.');
+      }
+    });
+  });
+}

@@ -1,0 +1,33 @@
+import type { Command } from 'commander';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { requireJob } from './require-job.ts';
+import { READ } from '../../client/listing.ts';
+import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/format.ts';
+import { RUN_HEADER, runRows } from '../../output/job-rows.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+
+/** `swarmctl job history` */
+export function addJobHistory(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('history')
+    .description('list the runs of a job that are kept, the latest first')
+    .argument('<job>', 'name or id')
+    .option('-q, --quiet', 'print the numbers of the runs alone')
+    .option('--format <format>', LIST_FORMATS);
+  addHostFlag(command);
+  command.action(async (reference: string, flags: ListFlags) => {
+    checkListFormat(flags);
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      const { service, status } = await control.getService({ reference }, READ);
+      requireJob(service, 'list the runs of');
+      const runs = service.jobStatus?.runs ?? [];
+      printListing(terminal.out, flags, {
+        header: RUN_HEADER,
+        rows: runRows(runs, status, terminal.now()),
+        objects: runs.toReversed(),
+        ids: runs.toReversed().map((run) => String(run.iteration)),
+      });
+    });
+  });
+}

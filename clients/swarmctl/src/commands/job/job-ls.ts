@@ -1,0 +1,36 @@
+import { isJob } from '@skep/objects';
+import type { Command } from 'commander';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { listServices } from '../../client/listing.ts';
+import { checkListFormat, type ListFlags, printListing } from '../../output/format.ts';
+import { JOB_HEADER, jobRows } from '../../output/job-rows.ts';
+import { addListFlags, ANNOTATED_FILTERS, readFilters, sortByName } from '../../output/selection.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+
+/** `swarmctl job ls` */
+export function addJobLs(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('ls')
+    .alias('list')
+    .description('list jobs: when they run, and what came of it')
+    .option('--no-trunc', 'print whole ids');
+  addListFlags(command, ANNOTATED_FILTERS);
+  addHostFlag(command);
+  command.action(async (flags: ListFlags & { readonly trunc: boolean }) => {
+    checkListFormat(flags);
+    const isSelected = readFilters(flags, ANNOTATED_FILTERS);
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      const jobs = (await listServices(control)).filter(
+        ({ service }) => isJob(service.spec.mode) && isSelected(service),
+      );
+      const listed = sortByName(jobs, ({ service }) => service.spec.annotations.name);
+      printListing(terminal.out, flags, {
+        header: JOB_HEADER,
+        rows: jobRows(listed, { wholeIds: !flags.trunc, nowMs: terminal.now() }),
+        objects: listed.map(({ service, status }) => ({ ...service, status })),
+        ids: listed.map(({ service }) => service.id),
+      });
+    });
+  });
+}

@@ -1,0 +1,138 @@
+import type { JobRun, Service } from '@skep/contracts';
+import { anId, aService, type DeepPartial } from '@skep/objects/testing';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type Outcome, runCommandLine } from '../../../testing/captured-terminal.ts';
+import { FakeManager } from '../../../testing/fake-manager.ts';
+
+let manager: FakeManager;
+
+beforeEach(async () => {
+  manager = await FakeManager.start();
+});
+
+afterEach(async () => {
+  await manager.stop();
+});
+
+function swarmctl(...args: string[]): Promise<Outcome> {
+  return runCommandLine(args, { environment: { SKEP_HOST: manager.address } });
+}
+
+const run: JobRun = {
+  iteration: 3,
+  cause: 'schedule',
+  specVersion: 1,
+  scheduledAtMs: 30_000,
+  startedAtMs: 31_000,
+  endedAtMs: 36_200,
+  state: 'succeeded',
+  message: 'all tasks completed',
+  completedTasks: 2,
+  desiredTasks: 2,
+};
+const failed: JobRun = {
+  ...run,
+  iteration: 4,
+  cause: 'request',
+  state: 'failed',
+  message: 'task x',
+  completedTasks: 1,
+};
+
+function put(overrides: DeepPartial<Service>): Service {
+  const spec = {
+    annotations: { name: 'import' },
+    mode: { kind: 'replicated-job', totalCompletions: 2, maxConcurrent: 1 },
+    ...overrides.spec,
+  } as const;
+  const service = aService({ id: anId('import'), ...overrides, spec });
+  manager.services.set(service.id, service);
+  return service;
+}
+
+const schedule = { cron: '0 3 * * *', timeZone: 'Europe/Berlin', suspend: true };
+
+describe('job', () => {
+  it('ls shows when jobs run and what came of it, and no service', async () => {
+    put({ spec: { schedule }, jobStatus: { iteration: 3, runs: [run] } });
+    manager.services.set(anId('web'), aService({ id: anId('web') }));
+    const { code, out } = await swarmctl('job', 'ls');
+    expect(code).toBe(0);
+    expect(out).toMatch(/NAME +MODE +SCHEDULE +LAST RUN +NEXT RUN +STATE +COMPLETED/);
+    expect(out).toMatch(
+      /import +replicated-job +0 3 \* \* \* \(Europe\/Berlin\) +30 seconds ago +suspended +succeeded/,
+    );
+    expect(out).not.toContain('web');
+    const json = JSON.parse((await swarmctl('job', 'ls', '--format', 'json')).out) as unknown;
+    expect(json).toMatchObject([{ spec: { annotations: { name: 'import' } }, jobStatus: { iteration: 3 } }]);
+  });
+
+  it('history lists runs, the latest first', async () => {
+    put({ jobStatus: { iteration: 4, runs: [run, { ...failed }] } });
+    const { out } = await swarmctl('job', 'history', 'import');
+    const [, first, second] = out.split('\n');
+    expect(first).toMatch(/^4 +request .* 5s +failed +1\/2 +task x$/);
+    expect(second).toMatch(/^3 +schedule +1970-01-01T00:00:30Z +1970-01-01T00:00:31Z +5s +succeeded +2\/2/);
+    expect((await swarmctl('job', 'history', '-q', 'import')).out).toBe('4\n3\n');
+  });
+
+  it.each([
+    ['succeeded', 0, 'run 3 succeeded, 2 of 2 tasks completed'],
+    ['failed', 3, 'Job import has not completed: run 3 has failed: all tasks completed'],
+    ['replaced', 3, 'run 3 was stopped'],
+  ] as const)('run starts a run and waits for it; %s ends with %i', async (state, exitCode, said) => {
+    const service = put({ jobStatus: { iteration: 3, runs: [{ ...run, state }] } });
+    manager.operations = { runJob: async () => ({ service, iteration: 3 }) };
+    const { code, out, err } = await swarmctl('job', 'run', 'import');
+    expect({ code, out }).toEqual({ code: exitCode, out: 'import run 3\n' });
+    expect(err).toContain(said);
+  });
+
+  it('suspend and resume write the schedule, and nothing else', async () => {
+    const before = put({ spec: { schedule: { ...schedule, suspend: false } } });
+    expect(await swarmctl('job', 'suspend', 'import')).toMatchObject({ code: 0, out: 'import\n' });
+    expect(manager.service('import').spec.schedule).toMatchObject({ cron: '0 3 * * *', suspend: true });
+    expect(await swarmctl('job', 'resume', 'import')).toMatchObject({ code: 0 });
+    expect(manager.service('import').spec.schedule?.suspend).toBe(false);
+    expect(manager.service('import').spec.mode).toEqual(before.spec.mode);
+  });
+
+  it.each([
+    [['suspend', 'import'], 'Cannot suspend job import: it has no schedule, wanted one.'],
+    [['resume', 'web'], 'Cannot resume service web: it is replicated, wanted a job'],
+    [['history', 'web'], 'Cannot list the runs of service web'],
+  ])('%j says what is wrong, and ends with 1', async (args, message) => {
+    put({});
+    manager.services.set(anId('web'), aService({ id: anId('web') }));
+    const { code, err } = await swarmctl('job', ...args);
+    expect(code).toBe(1);
+    expect(err).toContain(message);
+  });
+});
+
+describe('a job in other commands', () => {
+  it('has completions in place of replicas, and its schedule when it is inspected', async () => {
+    put({ spec: { schedule }, jobStatus: { iteration: 3, runs: [run] } });
+    const { out } = await swarmctl('service', 'inspect', '--pretty', 'import');
+    expect(out).toMatch(/Schedule: +0 3 \* \* \* \(Europe\/Berlin\)/);
+    expect(out).toMatch(/Latest run: +3, by schedule, begun 30 seconds ago, succeeded: all tasks completed/);
+    expect(out).toMatch(/Concurrency: +forbid/);
+    expect(out).not.toContain('Rollback');
+  });
+
+  it('is not waited for when it runs by a schedule', async () => {
+    const args = [
+      '--name',
+      'tick',
+      '--mode',
+      'replicated-job',
+      '--schedule',
+      '0 3 * * *',
+      '--no-resolve-image',
+      'tick:1',
+    ];
+    const { code, err } = await swarmctl('service', 'create', ...args);
+    expect(code).toBe(0);
+    expect(err).toContain('tick: runs by its schedule');
+  });
+});

@@ -1,0 +1,13 @@
+import type { Service } from '@skep/contracts';
+import { isJob } from '@skep/objects';
+import { CliError } from '../../cli/cli-error.ts';
+
+/** Ends the command when the service is no job. `action` follows the word "Cannot". */
+export function requireJob(service: Service, action: string): void {
+  const { annotations, mode } = service.spec;
+  if (isJob(mode)) return;
+  throw new CliError(
+    'failed',
+    `Cannot ${action} service ${annotations.name}: it is ${mode.kind}, wanted a job (replicated-job or global-job).`,
+  );
+}

@@ -1,0 +1,220 @@
+import { parsePair, sortSubnets } from '@skep/compose/values';
+import type { NetworkSpec } from '@skep/contracts';
+import { resolveNetworkOptions } from '@skep/objects';
+import type { Command } from 'commander';
+import { CliError, isFailedCall } from '../../cli/cli-error.ts';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';
+import { addNetworkRotateKeys } from './network-rotate-keys.ts';
+import { listNetworks, listNodes, nodeNamer, READ } from '../../client/listing.ts';
+import { checkListFormat, type ListFlags, printListing, shortId } from '../../output/format.ts';
+import { describeNetwork } from '../../output/network-description.ts';
+import { addListFlags, ANNOTATED_FILTERS, readFilters, sortAnnotated } from '../../output/selection.ts';
+import { accept, FlagReader } from '../../spec/flag-reader.ts';
+import { changeMap } from '../../spec/list-change.ts';
+import { repeatable } from '../../spec/service-flags.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+
+/** `swarmctl network …` */
+export function addNetwork(program: Command, terminal: Terminal): void {
+  const network = program.command('network').description('networks that services and containers join');
+  addNetworkCreate(network, terminal);
+  addNetworkLs(network, terminal);
+  addNetworkInspect(network, terminal);
+  addNetworkRm(network, terminal);
+  addNetworkConnect(network, terminal);
+  addNetworkDisconnect(network, terminal);
+  addNetworkRotateKeys(network, terminal);
+}
+
+function addNetworkCreate(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('create')
+    .description('make a network that spans all nodes; prints its id')
+    .argument('<name>', 'its name')
+    .option('-d, --driver <driver>', 'overlay, which is what all networks are')
+    .addOption(
+      repeatable('--subnet <cidr>', 'its addresses, with --ipv6 also an IPv6 one (default: from the address pools)'),
+    )
+    .option('--gateway <address>', "the nodes' address in it (default: the subnet's first)")
+    .option('--ip-range <cidr>', 'part of the subnet that addresses are given from')
+    .option('--internal', 'no way out: containers reach each other alone')
+    .option('--attachable', 'containers that are not tasks may join: docker run --network NAME')
+    .option('--ipv6', 'IPv6 addresses beside the IPv4 ones')
+    .addOption(
+      repeatable(
+        '-o, --opt <NAME=VALUE>',
+        'encrypted (between nodes, by WireGuard), mtu (bytes), or node-addresses (each node’s share, default 16)',
+      ),
+    )
+    .addOption(repeatable('--label <NAME=VALUE>', 'label of the network'));
+  addHostFlag(command);
+  command.addHelpText(
+    'after',
+    `
+Examples:
+  swarmctl network create front
+  swarmctl network create --internal --subnet 10.70.0.0/24 vault
+  swarmctl network create --ipv6 --subnet fd00:70::/64 dual
+  swarmctl network create --attachable --opt mtu=1400 tools
+  swarmctl network create --opt encrypted ledger
+  docker run --rm -it --network tools busybox nslookup web`,
+  );
+  command.action(async (name: string, flags: Readonly<Record<string, unknown>>) => {
+    const spec = readSpec(name, flags);
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      printLine(terminal.out, (await control.createNetwork({ spec }, READ)).network.id);
+    });
+  });
+}
+
+function readSpec(name: string, flags: Readonly<Record<string, unknown>>): NetworkSpec {
+  const reader = new FlagReader(flags, 'create');
+  reader.choice('driver', ['overlay']);
+  const pairs = (flag: string) =>
+    changeMap(
+      {},
+      reader.list(flag).map((text) => accept(flag, text, parsePair(text))),
+      [],
+    );
+  const subnets = reader.list('subnet');
+  const addresses = accept('subnet', subnets.join(', '), sortSubnets(subnets, reader.switch('ipv6') === true));
+  const gateway = reader.text('gateway');
+  const ipRange = reader.text('ip-range');
+  return {
+    annotations: { name, labels: pairs('label') },
+    ...addresses,
+    ...(gateway === undefined ? {} : { gateway }),
+    ...(ipRange === undefined ? {} : { ipRange }),
+    internal: reader.switch('internal') === true,
+    attachable: reader.switch('attachable') === true,
+    driverOptions: pairs('opt'),
+  };
+}
+
+function addNetworkLs(parent: Command, terminal: Terminal): void {
+  const command = parent.command('ls').alias('list').description('list networks');
+  addListFlags(command, ANNOTATED_FILTERS);
+  addHostFlag(command);
+  command.action(async (flags: ListFlags) => {
+    checkListFormat(flags);
+    const isSelected = readFilters(flags, ANNOTATED_FILTERS);
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      const networks = sortAnnotated((await listNetworks(control)).filter(isSelected));
+      printListing(terminal.out, flags, {
+        header: ['ID', 'NAME', 'SUBNET', 'KIND', 'VNI'],
+        rows: networks.map(({ id, spec, subnet, vni }) => [
+          shortId(id),
+          spec.annotations.name,
+          subnet === '' ? '(waits for addresses)' : subnet,
+          [
+            ...(spec.internal ? ['internal'] : []),
+            ...(spec.attachable ? ['attachable'] : []),
+            ...(isEncrypted(spec) ? ['encrypted'] : []),
+          ].join(', ') || '-',
+          vni === 0 ? '' : String(vni),
+        ]),
+        objects: networks,
+        ids: networks.map(({ id }) => id),
+      });
+    });
+  });
+}
+
+function addNetworkInspect(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('inspect')
+    .description('show networks, who is in them, and how full they are')
+    .argument('<network...>', 'names or ids');
+  addInspectFlags(command);
+  addHostFlag(command);
+  command.action(async (references: readonly string[], flags: InspectFlags) => {
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      const [found, { nodes }] = await Promise.all([
+        Promise.all(references.map((reference) => control.getNetwork({ reference }, READ))),
+        listNodes(control),
+      ]);
+      printInspection(terminal.out, flags, {
+        objects: found.map(({ network, use }) => ({ ...network, use })),
+        pretty: () => found.map(({ network, use }) => describeNetwork(network, use, nodeNamer(nodes))),
+      });
+    });
+  });
+}
+
+function addNetworkRm(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('rm')
+    .alias('remove')
+    .description('remove networks that nobody is in')
+    .argument('<network...>', 'names or ids');
+  addHostFlag(command);
+  command.action(async (references: readonly string[]) => {
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      const refusals: string[] = [];
+      for (const reference of references) {
+        try {
+          await control.removeNetwork({ reference }, READ);
+          printLine(terminal.out, reference);
+        } catch (error) {
+          // One that is in use, or not there, need not keep the others.
+          if (!isFailedCall(error) || !['not-found', 'failed-precondition'].includes(error.code)) throw error;
+          refusals.push(error.message);
+        }
+      }
+      if (refusals.length > 0) throw new CliError('failed', refusals.join('\n'));
+    });
+  });
+}
+
+interface ConnectionFlags {
+  readonly node?: string;
+  readonly alias?: readonly string[];
+}
+
+const NODE_FLAG = ['--node <node>', 'take the second word for a container of this node that is not a task'] as const;
+
+function addNetworkConnect(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('connect')
+    .description('let a service join a network: its tasks are replaced; or a container, at once')
+    .argument('<network>', 'name or id; for a container, of an attachable network')
+    .argument('<target>', 'a service; with --node, a container of that node')
+    .option(...NODE_FLAG)
+    .addOption(repeatable('--alias <name>', 'another name for it in the network'));
+  addHostFlag(command);
+  command.addHelpText(
+    'after',
+    `
+Examples:
+  swarmctl network connect front web
+  swarmctl network connect --node worker-2 --alias db tools postgres-old`,
+  );
+  command.action(async (network: string, target: string, flags: ConnectionFlags) => {
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      await control.connectNetwork({ network, target, node: flags.node ?? '', aliases: flags.alias ?? [] }, READ);
+      printLine(terminal.out, target);
+    });
+  });
+}
+
+function addNetworkDisconnect(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('disconnect')
+    .description('take a service, or a container, out of a network')
+    .argument('<network>', 'name or id')
+    .argument('<target>', 'a service; with --node, a container of that node')
+    .option(...NODE_FLAG);
+  addHostFlag(command);
+  command.action(async (network: string, target: string, flags: ConnectionFlags) => {
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      await control.disconnectNetwork({ network, target, node: flags.node ?? '' }, READ);
+      printLine(terminal.out, target);
+    });
+  });
+}
+
+function isEncrypted(spec: NetworkSpec): boolean {
+  return resolveNetworkOptions(spec).isEncrypted;
+}

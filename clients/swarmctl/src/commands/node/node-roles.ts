@@ -1,0 +1,51 @@
+import type { Command } from 'commander';
+import { withFreshRead } from '../../client/conflict.ts';
+import { type Connection, withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { READ } from '../../client/listing.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+
+type Control = Connection['control'];
+
+/** `swarmctl node promote|demote|rm`. */
+export function addNodeRoles(node: Command, terminal: Terminal): void {
+  addNodeCommand(node, terminal, {
+    name: 'promote',
+    description: 'make workers managers; their machines start the manager process by themselves',
+    act: (control, reference) => control.promoteNode({ reference }, READ),
+  });
+  addNodeCommand(node, terminal, {
+    name: 'demote',
+    description: 'make managers workers; refused when those left would be no majority',
+    // A leader that is demoted hands over first, and says so: the next one is asked.
+    act: (control, reference) => withFreshRead(() => control.demoteNode({ reference }, READ)),
+  });
+  const remove = addNodeCommand(node, terminal, {
+    name: 'rm',
+    description: 'forget nodes that are down; their tasks run elsewhere, their certificates are refused',
+    act: (control, reference, { force }) =>
+      withFreshRead(() => control.removeNode({ reference, force: force === true }, READ)),
+  });
+  remove.alias('remove').option('-f, --force', 'also nodes that are up, and managers');
+}
+
+interface NodeCommand {
+  readonly name: string;
+  readonly description: string;
+  readonly act: (control: Control, reference: string, flags: { readonly force?: boolean }) => Promise<unknown>;
+}
+
+function addNodeCommand(parent: Command, terminal: Terminal, { name, description, act }: NodeCommand): Command {
+  const command = parent.command(name).description(description).argument('<node...>', 'host names or ids');
+  addHostFlag(command);
+  command.action(async (references: readonly string[], flags: { readonly force?: boolean }) => {
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      // One after the other: whether one more may go depends on those that went.
+      for (const reference of references) {
+        await act(control, reference, flags);
+        printLine(terminal.out, reference);
+      }
+    });
+  });
+  return command;
+}

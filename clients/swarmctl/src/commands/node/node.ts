@@ -1,0 +1,173 @@
+import { parsePair, present } from '@skep/compose/values';
+import type { Node, NodeAvailability } from '@skep/contracts';
+import type { Command } from 'commander';
+import { CliError } from '../../cli/cli-error.ts';
+import { withFreshRead } from '../../client/conflict.ts';
+import { type Connection, withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';
+import { listNodes, listTasks, nodeName, READ } from '../../client/listing.ts';
+import { checkListFormat, type ListFlags, printListing } from '../../output/format.ts';
+import { describeNode } from '../../output/node-description.ts';
+import { NODE_HEADER, nodeRows } from '../../output/node-rows.ts';
+import { addListFlags, beginsWith, type Filters, hasLabel, readFilters, sortByName } from '../../output/selection.ts';
+import { accept, FlagReader } from '../../spec/flag-reader.ts';
+import { changeMap, unmatchedLabels } from '../../spec/list-change.ts';
+import { repeatable } from '../../spec/service-flags.ts';
+import { addTaskListFlags, checkTaskListFlags, printTasks, type TaskListFlags } from '../../output/task-listing.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
+import { addImageCollectionFlags, changeImageCollection } from '../cluster/cluster-update.ts';
+import { addNodeRoles } from './node-roles.ts';
+
+const AVAILABILITIES: readonly NodeAvailability[] = ['active', 'pause', 'drain'];
+
+const FILTERS = {
+  id: ({ id }, given) => id.startsWith(given),
+  name: (node, given) => beginsWith(nodeName(node), given),
+  role: ({ role }, given) => role === given,
+  availability: ({ spec }, given) => spec.availability === given,
+  label: ({ spec }, given) => hasLabel(spec.labels, given),
+  // Docker's word for the same; its "label" are those of the engine.
+  'node.label': ({ spec }, given) => hasLabel(spec.labels, given),
+} satisfies Filters<Node>;
+
+/** `swarmctl node …` */
+export function addNode(program: Command, terminal: Terminal): void {
+  const node = program.command('node').description('look at the machines of the cluster, and change what they are for');
+  addNodeLs(node, terminal);
+  addNodePs(node, terminal);
+  addNodeInspect(node, terminal);
+  addNodeUpdate(node, terminal);
+  addNodeRoles(node, terminal);
+}
+
+function addNodeLs(parent: Command, terminal: Terminal): void {
+  const command = parent.command('ls').alias('list').description('list nodes; * is the one that answers');
+  addListFlags(command, FILTERS);
+  addHostFlag(command);
+  command.action(async (flags: ListFlags) => {
+    checkListFormat(flags);
+    const isSelected = readFilters(flags, FILTERS);
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      const { nodes: all, selfNodeId } = await listNodes(control);
+      const nodes = sortByName(all.filter(isSelected), nodeName);
+      printListing(terminal.out, flags, {
+        header: NODE_HEADER,
+        rows: nodeRows(nodes, selfNodeId, terminal.now()),
+        objects: nodes,
+        ids: nodes.map(({ id }) => id),
+      });
+    });
+  });
+}
+
+function addNodePs(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('ps')
+    .description("list nodes' tasks, the ended ones included")
+    .argument('[node...]', 'host names or ids (default: the node that answers)');
+  addTaskListFlags(command);
+  addHostFlag(command);
+  command.action(async (references: readonly string[], flags: TaskListFlags) => {
+    checkTaskListFlags(flags);
+    const nodes = references.length === 0 ? ['self'] : references;
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      await printTasks(connection, await listTasks(connection.control, { nodes }), flags, terminal);
+    });
+  });
+}
+
+function addNodeInspect(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('inspect')
+    .description('show all that is known of nodes')
+    .argument('<node...>', 'host names or ids; self is the node that answers');
+  addInspectFlags(command);
+  addHostFlag(command);
+  command.action(async (references: readonly string[], flags: InspectFlags) => {
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      const found = await Promise.all(references.map((reference) => control.getNode({ reference }, READ)));
+      const objects = found.map(({ node }) => node);
+      const pretty = () => found.map(({ node, warnings }) => describeNode(node, warnings, terminal.now()));
+      printInspection(terminal.out, flags, { objects, pretty });
+    });
+  });
+}
+
+function addNodeUpdate(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('update')
+    .description("change a node's labels, availability, role and image marks")
+    .argument('<node>', 'host name or id; self is the node that answers')
+    .option('--availability <availability>', 'active, pause (no new tasks) or drain (its tasks move elsewhere)')
+    .option('--role <role>', 'manager or worker, as "node promote" and "node demote" do')
+    .option(
+      '--drain-deadline <duration>',
+      'with drain: time for its tasks to leave, none before its successor is prepared',
+    )
+    .addOption(repeatable('--label-add <NAME=VALUE>', 'label to add or change'))
+    .addOption(repeatable('--label-rm <NAME>', 'label to remove'));
+  addImageCollectionFlags(command);
+  addHostFlag(command);
+  command.addHelpText(
+    'after',
+    `
+Examples:
+  swarmctl node update --label-add disk=ssd --label-add zone=a worker-1
+  swarmctl node update --availability drain worker-2
+  swarmctl node update --availability drain --drain-deadline 10m worker-2`,
+  );
+  command.action(async (reference: string, flags: Readonly<Record<string, unknown>>) => {
+    const reader = new FlagReader(flags, 'update');
+    const availability = reader.choice('availability', AVAILABILITIES);
+    const role = reader.choice('role', ['manager', 'worker']);
+    const add = reader.list('label-add').map((text) => accept('label-add', text, parsePair(text)));
+    const change = { availability, add, remove: reader.list('label-rm'), flags: reader };
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const { control } = connection;
+      const { id, spec } = await updateNode(connection, reference, change);
+      warn(terminal, ...unmatchedLabels(spec.labels, change.remove, `node ${reference}`));
+      // The role changes last: a manager that demotes itself answers no further call.
+      if (role === 'manager') await control.promoteNode({ reference: id }, READ);
+      if (role === 'worker') await withFreshRead(() => control.demoteNode({ reference: id }, READ));
+      printLine(terminal.out, reference);
+    });
+  });
+}
+
+interface NodeChange {
+  readonly availability: NodeAvailability | undefined;
+  readonly add: readonly (readonly [name: string, value: string])[];
+  readonly remove: readonly string[];
+  /** For what is said of images. */
+  readonly flags: FlagReader;
+}
+
+/** Returns the node as it was before the change. */
+function updateNode({ control }: Connection, reference: string, change: NodeChange): Promise<Node> {
+  return withFreshRead(async () => {
+    const { node } = await control.getNode({ reference }, READ);
+    const { drainDeadlineMs: deadlineBefore, ...rest } = node.spec;
+    const availability = change.availability ?? rest.availability;
+    const deadlineMs = change.flags.durationMs('drain-deadline');
+    if (deadlineMs !== undefined && availability !== 'drain') {
+      throw new CliError(
+        'usage',
+        'Cannot use --drain-deadline without --availability drain on a node that is not drained.',
+      );
+    }
+    // A drain that is ordered anew without a deadline has none.
+    const kept = change.availability === undefined ? deadlineBefore : undefined;
+    const spec = {
+      ...rest,
+      labels: changeMap(rest.labels, change.add, change.remove),
+      availability,
+      ...present('drainDeadlineMs', deadlineMs ?? kept),
+      ...present('imageCollection', changeImageCollection(node.spec.imageCollection, change.flags)),
+    };
+    const versionIndex = node.meta.versionIndex;
+    await control.updateNode({ nodeId: node.id, versionIndex, spec }, READ);
+    return node;
+  });
+}

@@ -1,0 +1,27 @@
+import type { Command } from 'commander';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { listNodes, READ } from '../../client/listing.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';
+import { describeService } from '../../output/service-description.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+
+/** `swarmctl service inspect` */
+export function addServiceInspect(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('inspect')
+    .description('show all that is known of services')
+    .argument('<service...>', 'names or ids');
+  addInspectFlags(command);
+  addHostFlag(command);
+  command.action(async (references: readonly string[], flags: InspectFlags) => {
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      const found = await Promise.all(references.map((reference) => control.getService({ reference }, READ)));
+      const { nodes } = flags.pretty === true ? await listNodes(control) : { nodes: [] };
+      printInspection(terminal.out, flags, {
+        objects: found.map(({ service }) => service),
+        pretty: () => found.map(({ service, status }) => describeService(service, status, terminal.now(), nodes)),
+      });
+    });
+  });
+}

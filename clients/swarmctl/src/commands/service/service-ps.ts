@@ -1,0 +1,25 @@
+import type { Command } from 'commander';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { listTasks, READ } from '../../client/listing.ts';
+import { addTaskListFlags, checkTaskListFlags, printTasks, type TaskListFlags } from '../../output/task-listing.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+
+/** `swarmctl service ps` */
+export function addServicePs(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('ps')
+    .description("list services' tasks, the ended ones included")
+    .argument('<service...>', 'names or ids');
+  addTaskListFlags(command);
+  addHostFlag(command);
+  command.action(async (references: readonly string[], flags: TaskListFlags) => {
+    checkTaskListFlags(flags);
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const { control } = connection;
+      const found = await Promise.all(references.map((reference) => control.getService({ reference }, READ)));
+      const tasks = await listTasks(control, { services: found.map(({ service }) => service.id) });
+      await printTasks(connection, tasks, flags, terminal);
+    });
+  });
+}

@@ -1,0 +1,52 @@
+import type { Command } from 'commander';
+import { CliError } from '../../cli/cli-error.ts';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { READ } from '../../client/listing.ts';
+import { addProgressFlags } from '../../spec/service-flags.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { type ProgressFlags, readProgressFlags, waitUnlessDetached } from '../../wait/wait.ts';
+
+interface RollbackFlags extends ProgressFlags {
+  readonly to?: string;
+}
+
+/** `swarmctl service rollback` */
+export function addServiceRollback(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('rollback')
+    .description('give a service the spec of a former version, and wait until its tasks run so')
+    .argument('<service>', 'name or id')
+    .option('--to <version>', 'one of those that "service history" lists; else the last that was good');
+  addProgressFlags(command);
+  addHostFlag(command);
+  command.addHelpText('after', EXAMPLES);
+  command.action(async (reference: string, flags: RollbackFlags) => {
+    const waiting = readProgressFlags(flags);
+    const toVersion = flags.to === undefined ? undefined : parseVersion(flags.to);
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const request = { reference, ...(toVersion === undefined ? {} : { toVersion }) };
+      const { service } = await connection.control.rollBackService(request, READ);
+      printLine(
+        terminal.out,
+        `${service.spec.annotations.name}: back to version ${service.history?.rolledBackTo ?? ''}`,
+      );
+      await waitUnlessDetached(connection, service, waiting, terminal);
+    });
+  });
+}
+
+const EXAMPLES = `
+The number of replicas stays as it is. What was good is what had been brought to all tasks, so a version that was itself
+rolled back is passed over; name it with --to to try it again.
+
+Examples:
+  swarmctl service rollback web
+  swarmctl service history web
+  swarmctl service rollback --to 3 web`;
+
+function parseVersion(text: string): number {
+  const version = Number(text);
+  if (/^\d+$/.test(text) && Number.isSafeInteger(version) && version > 0) return version;
+  throw new CliError('usage', `Cannot use --to "${text}": wanted the number of a version, such as 3.`);
+}

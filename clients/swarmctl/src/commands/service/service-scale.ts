@@ -1,0 +1,62 @@
+import type { Service, ServiceMode } from '@skep/contracts';
+import type { Command } from 'commander';
+import { CliError } from '../../cli/cli-error.ts';
+import { withFreshRead } from '../../client/conflict.ts';
+import { type Connection, withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { READ } from '../../client/listing.ts';
+import { parseScaling, type Scaling } from '../../spec/scaling.ts';
+import { addProgressFlags } from '../../spec/service-flags.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { type ProgressFlags, readProgressFlags, waitForAll } from '../../wait/wait.ts';
+
+/** `swarmctl service scale` */
+export function addServiceScale(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('scale')
+    .description('set how many tasks services run, or jobs complete')
+    .usage('[flags] SERVICE=REPLICAS...')
+    .argument('<service=replicas...>', 'such as web=3 api=0');
+  addProgressFlags(command);
+  addHostFlag(command);
+  command.action(async (texts: readonly string[], flags: ProgressFlags) => {
+    const waiting = readProgressFlags(flags);
+    const scalings = texts.map(parseScaling);
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const services: Service[] = [];
+      for (const scaling of scalings) {
+        services.push(await scale(connection, scaling));
+        printLine(terminal.out, `${scaling.reference} scaled to ${scaling.replicas}`);
+      }
+      await waitForAll(
+        connection,
+        services.map((service) => ({ service })),
+        waiting,
+        terminal,
+      );
+    });
+  });
+}
+
+function scale({ control }: Connection, { reference, replicas }: Scaling): Promise<Service> {
+  return withFreshRead(async () => {
+    const { service } = await control.getService({ reference }, READ);
+    const mode = scaled(service.spec.mode, replicas);
+    if (mode === undefined) {
+      const name = service.spec.annotations.name;
+      throw new CliError(
+        'failed',
+        `Cannot scale service ${name}: it is ${service.spec.mode.kind}, wanted a replicated service or a replicated-job.`,
+      );
+    }
+    const spec = { ...service.spec, mode };
+    const versionIndex = service.meta.versionIndex;
+    return (await control.updateService({ serviceId: service.id, versionIndex, spec }, READ)).service;
+  });
+}
+
+/** Undefined for modes that have no number of tasks. */
+function scaled(mode: ServiceMode, replicas: number): ServiceMode | undefined {
+  if (mode.kind === 'replicated') return { ...mode, replicas };
+  return mode.kind === 'replicated-job' ? { ...mode, totalCompletions: replicas } : undefined;
+}

@@ -1,0 +1,122 @@
+import { parseShellWords, present } from '@skep/compose/values';
+import type { ServiceSpec } from '@skep/contracts';
+import { isPredefinedNetwork } from '@skep/objects';
+import { type Command, Option } from 'commander';
+import { withFreshRead } from '../../client/conflict.ts';
+import { type Connection, withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { READ } from '../../client/listing.ts';
+import { addImageFlags, type ImageFlags, readImageCredentials, resolveSpecImage } from '../../registry/image-flags.ts';
+import { FlagReader } from '../../spec/flag-reader.ts';
+import { ineffectiveServiceFlags } from '../../spec/ineffective-flags.ts';
+import { changeServiceSpec, networksToResolve, type FlagContext } from '../../spec/service-changes.ts';
+import { addJobFlags, addProgressFlags, addServiceFlags } from '../../spec/service-flags.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { addSteeringFlags, readSteering, steer } from './update-steering.ts';
+import { type Awaited, type ProgressFlags, readProgressFlags, waitForAll } from '../../wait/wait.ts';
+import { warn } from '../../cli/warning.ts';
+
+/** `swarmctl service update` */
+export function addServiceUpdate(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('update')
+    .description('change a service and wait until its tasks run as changed')
+    .usage('[flags] SERVICE')
+    .argument('<service>', 'name or id')
+    .option('--image <image>', 'image to run')
+    .option('--args <line>', "arguments in place of the image's own")
+    .option('--force', 'replace every task although nothing else changes; a job without a schedule runs again')
+    .addOption(new Option('--replicas <n>', 'tasks to keep running, or of a job to complete'));
+  addProgressFlags(command);
+  addServiceFlags(command, 'update');
+  addImageFlags(command);
+  addSteeringFlags(command);
+  addJobFlags(command, 'update');
+  addHostFlag(command, 'short-only');
+  command.addHelpText('after', EXAMPLES);
+  command.action(async (reference: string, flags: ProgressFlags & ImageFlags) => {
+    const waiting = readProgressFlags(flags);
+    const steering = readSteering(command);
+    const reader = new FlagReader({ ...flags }, 'update');
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const awaited =
+        steering === undefined
+          ? await update(connection, reference, { reader, images: flags }, terminal)
+          : { service: await steer(connection, reference, steering) };
+      printLine(terminal.out, awaited.service.spec.annotations.name);
+      // A paused update has nothing to wait for.
+      if (steering !== 'pause') await waitForAll(connection, [awaited], waiting, terminal);
+    });
+  });
+}
+
+const EXAMPLES = `
+Examples:
+  swarmctl service update --image nginx:1.28 web
+  swarmctl service update --env-add LEVEL=debug --env-rm OLD --publish-add 8443:443 web
+  swarmctl service update --update-parallelism 2 --update-order start-first --image api:8 api
+  swarmctl service update --force web
+  swarmctl service update --update-canary 1 --image web:9 web
+  swarmctl service update --promote web`;
+
+async function update(
+  connection: Connection,
+  reference: string,
+  given: { readonly reader: FlagReader; readonly images: ImageFlags },
+  terminal: Terminal,
+): Promise<Awaited> {
+  const { control } = connection;
+  const { reader: flags, images } = given;
+  const outside: FlagContext = {
+    environment: terminal.environment,
+    envFileLines: [],
+    networkIds: await resolveNetworks(connection, networksToResolve(flags)),
+  };
+  return withFreshRead(async () => {
+    const { service } = await control.getService({ reference }, READ);
+    const known = { ...outside, assignedPorts: service.endpoint.ports };
+    const changed = changeServiceSpec(withUpdateOnlyFlags(service.spec, flags), flags, known);
+    // Only an image that was named is asked for: nothing else of an update may bring in another one.
+    const spec =
+      flags.text('image') === undefined ? changed : await resolveSpecImage(changed, images, { terminal, connection });
+    const registryCredentials = await readImageCredentials(spec.task.container.image, images, terminal);
+    const request = { serviceId: service.id, versionIndex: service.meta.versionIndex, spec };
+    const credentials = present('registryCredentials', registryCredentials);
+    const { service: updated } = await control.updateService({ ...request, ...credentials }, READ);
+    warn(terminal, ...ineffectiveServiceFlags(service.spec, flags, known));
+    // Repeating the command whose update was paused must not turn its failure into a success.
+    const isRepeated = updated.meta.versionIndex === service.meta.versionIndex && !flags.hasAny(['replicas']);
+    return { service: updated, needsRollout: isRepeated || flags.hasAny(['image']) };
+  });
+}
+
+/** From what the user called them to their ids, which stored specs name them by. */
+async function resolveNetworks(
+  { control }: Connection,
+  references: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
+  const ids = new Map<string, string>();
+  for (const reference of references) {
+    // Those that every engine has stand in specs by their names.
+    const isOurs = !isPredefinedNetwork(reference);
+    ids.set(reference, isOurs ? (await control.getNetwork({ reference }, READ)).network.id : reference);
+  }
+  return ids;
+}
+
+/** What `service create` says with its arguments, or has no use for. */
+function withUpdateOnlyFlags(spec: ServiceSpec, flags: FlagReader): ServiceSpec {
+  const { task } = spec;
+  return {
+    ...spec,
+    task: {
+      ...task,
+      forceUpdate: task.forceUpdate + (flags.switch('force') === true ? 1 : 0),
+      container: {
+        ...task.container,
+        image: flags.text('image') ?? task.container.image,
+        args: flags.parse('args', parseShellWords) ?? task.container.args,
+      },
+    },
+  };
+}

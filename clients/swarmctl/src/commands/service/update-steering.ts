@@ -1,0 +1,47 @@
+import type { Service, UpdateSteering } from '@skep/contracts';
+import type { Command } from 'commander';
+import { CliError } from '../../cli/cli-error.ts';
+import type { Connection } from '../../client/connection.ts';
+import { READ } from '../../client/listing.ts';
+
+/** A flag that acts on the service's updates instead of changing its spec. */
+type Steering = UpdateSteering | 'rollback';
+
+/** What each flag is for, in the order of the help. */
+const STEERINGS: Readonly<Record<Steering, string>> = {
+  pause: 'change no further tasks; what runs stays as it is',
+  resume: 'go on with a paused update or rollback; failures so far count no more',
+  abort: 'roll back to the version before the update',
+  promote: 'the canaries are good: change the other tasks too',
+  rollback: 'go back to the last good version, as "service rollback" does',
+};
+
+/** Flags that go along with any of these. */
+const OTHER_FLAGS: ReadonlySet<string> = new Set(['detach', 'quiet', 'timeout', 'H']);
+
+export function addSteeringFlags(command: Command): void {
+  for (const [name, description] of Object.entries(STEERINGS)) {
+    const option = command.createOption(`--${name}`, description);
+    command.addOption(option.helpGroup('An update under way:'));
+  }
+}
+
+/** What the flags say is to be done about an update under way; undefined when they change the service instead. */
+export function readSteering(command: Command): Steering | undefined {
+  const given = command.options.flatMap((option) => {
+    const name = option.attributeName();
+    const isGiven = command.getOptionValueSource(name) === 'cli';
+    return isGiven ? [option.long?.slice(2) ?? name] : [];
+  });
+  const steerings = (Object.keys(STEERINGS) as Steering[]).filter((name) => given.includes(name));
+  const [steering] = steerings;
+  if (steering === undefined) return undefined;
+  const surplus = given.find((name) => name !== steering && !OTHER_FLAGS.has(name));
+  if (surplus === undefined) return steering;
+  throw new CliError('usage', `Cannot use --${steering} with --${surplus}: wanted one of them alone.`);
+}
+
+export async function steer({ control }: Connection, reference: string, steering: Steering): Promise<Service> {
+  if (steering === 'rollback') return (await control.rollBackService({ reference }, READ)).service;
+  return (await control.steerUpdate({ reference, steering }, READ)).service;
+}

@@ -1,0 +1,76 @@
+import type { Command } from 'commander';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { listServices, listTasks } from '../../client/listing.ts';
+import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/format.ts';
+import { sortByName } from '../../output/selection.ts';
+import {
+  addServiceListFlags,
+  checkServiceListFlags,
+  printServices,
+  type ServiceListFlags,
+} from '../../output/service-listing.ts';
+import { servicesOfStack, stackOf } from '../../client/stack-members.ts';
+import { addTaskListFlags, checkTaskListFlags, printTasks, type TaskListFlags } from '../../output/task-listing.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+
+/** `swarmctl stack ls` */
+export function addStackLs(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('ls')
+    .alias('list')
+    .description('list stacks')
+    .option('-q, --quiet', 'print names alone')
+    .option('--format <format>', LIST_FORMATS);
+  addHostFlag(command);
+  command.action(async (flags: ListFlags) => {
+    checkListFormat(flags);
+    await withConnection(addressFor(command, terminal), async ({ control }) => {
+      const counts = new Map<string, number>();
+      for (const { service } of await listServices(control)) {
+        const name = stackOf(service);
+        if (name !== undefined) counts.set(name, (counts.get(name) ?? 0) + 1);
+      }
+      const stacks = sortByName([...counts], ([name]) => name);
+      printListing(terminal.out, flags, {
+        header: ['NAME', 'SERVICES'],
+        rows: stacks.map(([name, count]) => [name, String(count)]),
+        objects: stacks.map(([name, services]) => ({ name, services })),
+        ids: stacks.map(([name]) => name),
+      });
+    });
+  });
+}
+
+/** `swarmctl stack services` */
+export function addStackServices(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('services')
+    .description('list the services of a stack')
+    .argument('<stack>', 'its name');
+  addServiceListFlags(command);
+  addHostFlag(command);
+  command.action(async (stack: string, flags: ServiceListFlags) => {
+    checkServiceListFlags(flags);
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      printServices(await servicesOfStack(connection, stack), flags, terminal);
+    });
+  });
+}
+
+/** `swarmctl stack ps` */
+export function addStackPs(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('ps')
+    .description("list a stack's tasks, the ended ones included")
+    .argument('<stack>', 'its name');
+  addTaskListFlags(command);
+  addHostFlag(command);
+  command.action(async (stack: string, flags: TaskListFlags) => {
+    checkTaskListFlags(flags);
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const services = (await servicesOfStack(connection, stack)).map(({ service }) => service.id);
+      await printTasks(connection, await listTasks(connection.control, { services }), flags, terminal);
+    });
+  });
+}

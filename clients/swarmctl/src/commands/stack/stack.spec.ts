@@ -1,0 +1,126 @@
+import { STACK_LABEL } from '@skep/objects';
+import { aNetwork, anId } from '@skep/objects/testing';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { runCommandLine } from '../../../testing/captured-terminal.ts';
+import { FakeManager } from '../../../testing/fake-manager.ts';
+
+const { RpcError } = await import('@skep/adapter-grpc');
+
+const COMPOSE =
+  'services:\n  web: { image: "nginx:1", depends_on: [db] }\n  db: { image: "db:1", deploy: { replicas: 2 } }\n';
+
+let manager: FakeManager;
+let networks: ReturnType<typeof aNetwork>[];
+const deploy = (input: string, ...flags: readonly string[]) =>
+  runCommandLine(['--host', manager.address, 'stack', 'deploy', '-qc', '-', ...flags, 'shop'], { input });
+const stack = (...args: readonly string[]) => runCommandLine(['--host', manager.address, 'stack', ...args]);
+
+beforeEach(async () => {
+  manager = await FakeManager.start();
+  networks = [];
+  manager.operations = {
+    listNetworks: async () => ({ networks, nextPageToken: '' }),
+    createNetwork: async ({ spec }) => {
+      const network = aNetwork({ id: anId('network'), spec });
+      networks.push(network);
+      return { network };
+    },
+    updateNetwork: async ({ networkId }) => {
+      const network = networks.find(({ id }) => id === networkId);
+      if (network === undefined) throw new RpcError('not-found', 'There is no such network.');
+      return { network };
+    },
+  };
+});
+afterEach(() => manager.stop());
+
+describe('stack deploy', () => {
+  it('makes what the file describes, and changes nothing the second time', async () => {
+    expect(await deploy(COMPOSE)).toEqual({
+      code: 0,
+      out: 'network shop_default: created\nshop_db: created\nshop_web: created\n2 created, 0 updated, 0 unchanged\n',
+      err: '',
+    });
+    expect(manager.service('shop_web').spec.annotations.labels).toEqual({ [STACK_LABEL]: 'shop' });
+    expect((await deploy(COMPOSE)).out).toContain('0 created, 0 updated, 2 unchanged\n');
+  });
+
+  it('removes with --prune what the file no longer has, and nothing of others', async () => {
+    await deploy(COMPOSE);
+    await runCommandLine(['--host', manager.address, 'service', 'create', '-dq', '--name', 'other', 'nginx']);
+    const less = 'services: { db: { image: "db:1", deploy: { replicas: 2 } } }';
+    expect((await deploy(less)).out).not.toContain('removed');
+    expect((await deploy(less, '--prune')).out).toContain('shop_web: removed\n');
+    expect([...manager.services.values()].map(({ spec }) => spec.annotations.name).sort()).toEqual([
+      'other',
+      'shop_db',
+    ]);
+  });
+
+  it('keeps the replicas of a scaled service unless the file names a count', async () => {
+    await deploy(COMPOSE, '-d');
+    await runCommandLine(['--host', manager.address, 'service', 'scale', '-d', 'shop_web=4', 'shop_db=4']);
+    expect((await deploy(COMPOSE, '-d')).out).toContain('shop_db: updated\nshop_web: unchanged\n');
+    expect(manager.service('shop_web').spec.mode).toMatchObject({ replicas: 4 });
+    expect(manager.service('shop_db').spec.mode).toMatchObject({ replicas: 2 });
+  });
+
+  it('prunes nothing when it refuses a second file, or a change of mode', async () => {
+    await deploy(COMPOSE, '-d');
+    const second = await deploy(COMPOSE, '--prune', '-c', 'more.yml');
+    expect(second.code).toBe(2);
+    expect(second.err).toContain('Cannot deploy several Compose files (-c - -c more.yml)');
+    expect((await deploy('services: { db: { image: "db:1", deploy: { mode: global } } }', '--prune')).code).toBe(2);
+    expect(manager.services.size).toBe(2);
+  });
+
+  it('changes nothing when anything is wrong', async () => {
+    const { code, out, err } = await deploy(COMPOSE.replace('image: "db:1"', 'imag: "db:1"'));
+    expect({ code, out }).toEqual({ code: 2, out: '' });
+    expect(err).toMatch(/^stdin:3:(.|\n)*unknown key "imag"(.|\n)*Cannot deploy: .* nothing was changed\.\n$/);
+  });
+
+  it('is what "apply" names for a Compose file', async () => {
+    const { code, err } = await runCommandLine(['--host', manager.address, 'apply', '-f', '-'], { input: COMPOSE });
+    expect(code).toBe(2);
+    expect(err).toMatch(/^stdin:1:1: a Compose file given, .*"swarmctl stack deploy" takes Compose files/);
+  });
+});
+
+describe('a stack', () => {
+  it('is listed with its services and tasks', async () => {
+    await deploy(COMPOSE);
+    expect((await stack('ls')).out).toBe('NAME      SERVICES\nshop      2\n');
+    expect((await stack('services', 'shop', '--format', '{{.Name}} {{.Replicas}}')).out).toBe(
+      'shop_db 2/2\nshop_web 1/1\n',
+    );
+    expect((await stack('ps', 'shop', '--format', '{{.Name}}')).out).toBe('shop_db.1\nshop_db.2\nshop_web.1\n');
+    expect(await stack('ps', 'shoe')).toMatchObject({
+      code: 1,
+      err: 'There is no stack "shoe": no service has its label.\n',
+    });
+  });
+
+  it('is removed with its network, once its tasks have left that', async () => {
+    await deploy(COMPOSE);
+    let refusals = 1;
+    manager.operations = {
+      ...manager.operations,
+      listSecrets: async () => ({ secrets: [], nextPageToken: '' }),
+      listConfigs: async () => ({ configs: [], nextPageToken: '' }),
+      removeNetwork: async ({ reference }) => {
+        if (refusals > 0) {
+          refusals -= 1;
+          throw new RpcError('failed-precondition', 'The network is in use.');
+        }
+        networks = networks.filter(({ id }) => id !== reference);
+        return { networkId: reference };
+      },
+    };
+    expect(await stack('rm', 'shop')).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/shop_db: removed\n(.|\n)*network shop_default: removed\n$/) as unknown,
+    });
+    expect({ services: manager.services.size, networks }).toEqual({ services: 0, networks: [] });
+  });
+});

@@ -1,0 +1,18 @@
+import type { Command } from 'commander';
+import { addCommands, type CommandTable } from '../../cli/command-table.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+
+/** In the order of the help. */
+const COMMANDS: CommandTable = [
+  ['deploy', async () => (await import('./stack-deploy.ts')).addStackDeploy],
+  ['ls', async () => (await import('./stack-listings.ts')).addStackLs],
+  ['services', async () => (await import('./stack-listings.ts')).addStackServices],
+  ['ps', async () => (await import('./stack-listings.ts')).addStackPs],
+  ['rm', async () => (await import('./stack-rm.ts')).addStackRm],
+];
+
+/** `swarmctl stack …` */
+export async function addStack(program: Command, terminal: Terminal, words: readonly string[]): Promise<void> {
+  const stack = program.command('stack').description('deploy Compose files, and see to what they have made');
+  await addCommands(stack, terminal, COMMANDS, words);
+}

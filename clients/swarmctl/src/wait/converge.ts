@@ -1,0 +1,356 @@
+import { formatDuration } from '@skep/compose/values';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Service, Task, UpdateStatus } from '@skep/contracts';
+import { isJob, resolveRestartPolicy, resolveUpdateConfig, watchOf } from '@skep/objects';
+import { CliError, failedWith, isFailedCall } from '../cli/cli-error.ts';
+import type { Connection } from '../client/connection.ts';
+import {
+  isInProgress,
+  MovementMeter,
+  measureProgress,
+  type ServiceProgress,
+  type ServiceSnapshot,
+} from '../output/convergence.ts';
+import { awaitedRun, measureJobProgress } from '../output/job-progress.ts';
+import { listNodes, listTasks, READ } from '../client/listing.ts';
+import { describeState, type ProgressDisplay } from '../output/progress.ts';
+import { withoutDigest } from '../output/service-rows.ts';
+import { EARLY_EXITS_MAX, TaskMonitor } from './task-monitor.ts';
+
+/** The least time that a changed service must stay settled, however short its monitor period is. */
+export const STABLE_MS = 1_000;
+/** Least time between two looks, however fast changes come. */
+const READ_GAP_MS = 100;
+/** A look is taken this often although no change was reported: the stream of changes may have broken. */
+const READ_PERIOD_MS = 1_000;
+/** Failures that pass by themselves: an election, a manager that restarts. */
+const PASSING_FAILURES: ReadonlySet<string> = new Set([
+  'unavailable',
+  'deadline-exceeded',
+  'cancelled',
+  'resource-exhausted',
+]);
+
+export interface ConvergeOptions {
+  /** Without any movement for so long, waiting ends; 0: never. */
+  readonly stallMs: number;
+  /** The least time that the service must stay settled. Each task must also outlast the monitor period. */
+  readonly stableMs: number;
+  /** The command asked for the current spec, so an update to it that was already paused is a failure too. */
+  readonly needsRollout: boolean;
+  readonly wallTimeMs: () => number;
+  readonly display: ProgressDisplay;
+  /** The run of a job to wait for; absent: that of the spec given. */
+  readonly iteration?: number;
+  /** Ends the waiting; the service goes on. */
+  readonly interrupted: AbortSignal;
+}
+
+/**
+ * Waits until the service runs as its present spec wants it. `service` is as the manager answered to the write, so that
+ * what an earlier update came to is not taken for this one's end. Throws CliError `not-converged` when it does not
+ * get there, and why.
+ */
+export async function converge(connection: Connection, service: Service, options: ConvergeOptions): Promise<void> {
+  const stop = new AbortController();
+  const changes = new Changes(connection, service.id, stop.signal);
+  try {
+    await new Waiting(connection, service, options, changes).run();
+  } finally {
+    stop.abort();
+  }
+}
+
+class Waiting {
+  private readonly connection: Connection;
+  private readonly service: Service;
+  private readonly options: ConvergeOptions;
+  private readonly changes: Changes;
+  private readonly meter = new MovementMeter();
+  private readonly monitor: TaskMonitor;
+  private isMonitoringAnnounced = false;
+  /** Why the managers rolled back: the status drops the reason when the rollback completes. */
+  private rollbackReason: string | undefined;
+  private specVersion: number;
+  private movedAtMs = performance.now();
+  private settledAtMs: number | undefined;
+  /** When a settled service will have run long enough; undefined while it is not settled. */
+  private stableAtMs: number | undefined;
+  private progress: ServiceProgress | undefined;
+
+  constructor(connection: Connection, service: Service, options: ConvergeOptions, changes: Changes) {
+    this.connection = connection;
+    this.service = service;
+    this.options = options;
+    this.changes = changes;
+    this.specVersion = service.specVersion;
+    this.monitor = new TaskMonitor(options.wallTimeMs);
+  }
+
+  async run(): Promise<void> {
+    for (;;) {
+      const snapshot = await this.read();
+      const nowMs = performance.now();
+      if (snapshot !== undefined && this.look(snapshot, nowMs)) return;
+      this.endWhenStalled(nowMs);
+      await this.changes.next(this.nextLookInMs(nowMs), this.options.interrupted);
+      if (this.options.interrupted.aborted) this.end('waiting was interrupted');
+    }
+  }
+
+  /** When to look again although nothing is reported. */
+  private nextLookInMs(nowMs: number): number {
+    const { stableAtMs = Number.NEGATIVE_INFINITY } = this;
+    const stableInMs = stableAtMs < nowMs ? READ_PERIOD_MS : stableAtMs - nowMs;
+    const stalledInMs = this.stalledAtMs() - nowMs;
+    return Math.max(READ_GAP_MS, Math.min(READ_PERIOD_MS, stableInMs, stalledInMs));
+  }
+
+  /** True when the service has converged. */
+  private look(snapshot: ServiceSnapshot, nowMs: number): boolean {
+    const { service } = snapshot;
+    if (service.specVersion !== this.specVersion) {
+      this.specVersion = service.specVersion;
+      this.meter.reset();
+    }
+    if (isJob(service.spec.mode)) return this.lookAtJob(snapshot, nowMs);
+    const progress = measureProgress(snapshot);
+    this.progress = progress;
+    if (this.meter.moved(progress)) this.movedAtMs = nowMs;
+    this.options.display.show(progress);
+    this.endWhenUpdateFailed(service.updateStatus, snapshot.tasks);
+    for (const task of this.monitor.observe(snapshot.tasks, nowMs)) this.endWhenTaskFailed(task, service);
+    if (!this.isStable(progress, service, nowMs) || isInProgress(service.updateStatus)) return false;
+    this.endWhenImageReplaced(service);
+    this.noteWarnings(snapshot.tasks);
+    this.options.display.note(describeSuccess(service, progress));
+    return true;
+  }
+
+  /** What a node could not apply to a task that runs all the same. */
+  private noteWarnings(tasks: readonly Task[]): void {
+    const current = tasks.filter(({ desiredState }) => desiredState === 'running');
+    for (const warning of new Set(current.flatMap(({ status }) => status.warning || []))) {
+      this.options.display.note(`${nameOf(this.service)}: warning: ${warning}`);
+    }
+  }
+
+  /** Whether the service is settled and each of its tasks has outlasted the monitor period. */
+  private isStable(progress: ServiceProgress, { spec }: Service, nowMs: number): boolean {
+    if (!progress.isConverged) {
+      this.settledAtMs = undefined;
+      this.stableAtMs = undefined;
+      this.isMonitoringAnnounced = false;
+      return false;
+    }
+    this.settledAtMs ??= nowMs;
+    const isRollback = this.specVersion !== this.service.specVersion || this.isRollbackOrdered();
+    const { monitorMs } = resolveUpdateConfig(isRollback ? spec.rollback : spec.update);
+    this.stableAtMs = Math.max(this.settledAtMs + this.options.stableMs, this.monitor.lastStartMs + monitorMs);
+    if (this.stableAtMs - nowMs > STABLE_MS && !this.isMonitoringAnnounced) {
+      this.isMonitoringAnnounced = true;
+      this.options.display.note(
+        `${nameOf(this.service)}: checking that tasks stay up for ${formatDuration(monitorMs)}`,
+      );
+    }
+    return nowMs >= this.stableAtMs;
+  }
+
+  /** Ends the wait when a task that exited will not be replaced, or its replacements keep exiting. */
+  private endWhenTaskFailed(task: Task, service: Service): void {
+    // An old task's exit is no verdict on the new spec, and the managers judge an update under way.
+    if (task.specVersion !== service.specVersion || isInProgress(service.updateStatus)) return;
+    const { condition } = resolveRestartPolicy(service.spec.task);
+    if (condition === 'none' && task.status.state === 'failed') {
+      this.end(`task ${task.id} failed, and its restart condition is none`);
+    }
+    if (this.monitor.exitCountOf(task) >= EARLY_EXITS_MAX) {
+      this.end(`a replica started and then exited ${EARLY_EXITS_MAX} times`);
+    }
+  }
+
+  /** Another update's success is not this command's, if it has undone the image that this one asked for. */
+  private endWhenImageReplaced({ spec }: Service): void {
+    const { image } = spec.task.container;
+    if (!this.options.needsRollout || withoutDigest(image) === withoutDigest(this.service.spec.task.container.image)) {
+      return;
+    }
+    this.end(`another update changed its image to ${image}`);
+  }
+
+  private isRollbackOrdered(): boolean {
+    return this.service.updateStatus?.state === 'rollback-started';
+  }
+
+  /** True when the run has succeeded, or there is none to wait for before its time comes. */
+  private lookAtJob(snapshot: ServiceSnapshot, nowMs: number): boolean {
+    const { service } = snapshot;
+    const { iteration } = this.options;
+    const name = nameOf(service);
+    if (iteration === undefined && service.spec.schedule !== undefined) {
+      this.options.display.note(`${name}: runs by its schedule; look with "swarmctl job ls"`);
+      return true;
+    }
+    const { specVersion } = this.service;
+    const run = awaitedRun(service, iteration === undefined ? { specVersion } : { specVersion, iteration });
+    const progress = measureJobProgress(snapshot, run);
+    this.progress = progress;
+    // A task that runs may take its time: what does not move is what does not even run.
+    const runs = progress.slots.some((place) => place.state === 'running');
+    if (this.meter.moved(progress) || runs) this.movedAtMs = nowMs;
+    this.options.display.show(progress);
+    if (run === undefined) {
+      if ((service.jobStatus?.iteration ?? 0) > (iteration ?? Number.POSITIVE_INFINITY)) {
+        this.end(`run ${iteration} is no longer kept`);
+      }
+      return false;
+    }
+    if (run.state === 'failed') this.end(`run ${run.iteration} has failed: ${run.message}`);
+    if (run.state === 'replaced') this.end(`run ${run.iteration} was stopped: ${run.message}`);
+    if (run.state === 'running') return false;
+    // More was asked of it just now, and it goes on as soon as the orchestrator has seen that.
+    if (iteration === undefined && run.completedTasks < progress.slots.length) return false;
+    this.options.display.note(
+      `${name}: run ${run.iteration} succeeded, ${run.completedTasks} of ${run.desiredTasks} tasks completed`,
+    );
+    return true;
+  }
+
+  private endWhenUpdateFailed(status: UpdateStatus | undefined, tasks: readonly Task[]): void {
+    if (status === undefined) return;
+    const isOld = isSameUpdate(status, this.service.updateStatus);
+    if (isOld && !(this.options.needsRollout && isPaused(status))) return;
+    const why = status.message === '' ? '' : `: ${status.message}`;
+    if (status.state === 'paused') this.end(`its update is paused${why}`);
+    if (status.state === 'rollback-paused') this.end(`its rollback is paused${why}`);
+    // Who ordered the roll-back is glad of its end.
+    if (this.isRollbackOrdered()) return;
+    if (status.state === 'rollback-started') this.rollbackReason ??= why;
+    if (status.state !== 'rollback-completed') return;
+    // A quick rollback starts and completes between two looks, but the task that caused it stays in the history.
+    const cause = tasks.find((task) => task.specVersion === this.service.specVersion && task.status.error !== '');
+    const reason = cause && `: task ${cause.id} failed: ${cause.status.error}`;
+    this.end(`it was rolled back${reason ?? this.rollbackReason ?? why}`);
+  }
+
+  private endWhenStalled(nowMs: number): void {
+    if (nowMs >= this.stalledAtMs()) this.end(`nothing has moved for ${formatDuration(this.options.stallMs)}`);
+  }
+
+  /** The monitor period does not count as a standstill. */
+  private stalledAtMs(): number {
+    const { stallMs } = this.options;
+    if (stallMs === 0) return Number.POSITIVE_INFINITY;
+    const { stableAtMs } = this;
+    if (stableAtMs === undefined) return this.movedAtMs + stallMs;
+    // The managers need a moment to record the end of an update.
+    return Math.max(this.movedAtMs, stableAtMs) + Math.max(stallMs, READ_PERIOD_MS);
+  }
+
+  private end(reason: string): never {
+    const name = nameOf(this.service);
+    if (this.progress?.kind === 'job') {
+      throw new CliError(
+        'not-converged',
+        `Job ${name} has not completed: ${reason}${describeLack(this.progress)}. ` +
+          `Look with "swarmctl service ps ${name}" and "swarmctl service logs ${name}".`,
+      );
+    }
+    throw new CliError(
+      'not-converged',
+      `Service ${name} is accepted, but has not converged: ${reason}${describeLack(this.progress)}. ` +
+        `The cluster keeps trying; look with "swarmctl service ps ${name}".`,
+    );
+  }
+
+  /** Undefined when the managers could not be asked just now. */
+  private async read(): Promise<ServiceSnapshot | undefined> {
+    const { control } = this.connection;
+    try {
+      const [{ service }, tasks, { nodes }] = await Promise.all([
+        control.getService({ reference: this.service.id }, READ),
+        listTasks(control, { services: [this.service.id] }),
+        listNodes(control),
+      ]);
+      return { service, tasks, nodes };
+    } catch (error) {
+      if (failedWith(error, 'not-found')) this.end('it was removed meanwhile');
+      if (isFailedCall(error) && PASSING_FAILURES.has(error.code)) return undefined;
+      throw error;
+    }
+  }
+}
+
+function nameOf(service: Service): string {
+  return service.spec.annotations.name;
+}
+
+function describeSuccess(service: Service, { settledCount, desiredCount }: ServiceProgress): string {
+  const name = nameOf(service);
+  if (service.updateStatus?.state === 'canary') {
+    return `${name}: its canaries run; go on with "swarmctl service update --promote ${name}", or go back with --abort`;
+  }
+  const paused = isPaused(service.updateStatus) ? '; its update is still paused' : '';
+  return `${name}: converged, ${settledCount} of ${desiredCount} tasks run${paused}`;
+}
+
+function isPaused(status: UpdateStatus | undefined): boolean {
+  return status?.state === 'paused' || status?.state === 'rollback-paused';
+}
+
+function isSameUpdate(a: UpdateStatus, b: UpdateStatus | undefined): boolean {
+  return b !== undefined && a.startedAtMs === b.startedAtMs && a.state === b.state;
+}
+
+/** The places that lack a running task, each with its reason; the first few of them. */
+function describeLack(progress: ServiceProgress | undefined): string {
+  const REASONS_MAX = 3;
+  if (progress === undefined) return '';
+  const lacking = progress.slots.filter((place) => !place.isSettled);
+  const reasons = [...new Set(lacking.map((place) => place.error || `${place.label} is ${describeState(place)}`))];
+  const shown = reasons.slice(0, REASONS_MAX).map((reason) => `; ${reason.replace(/\.$/, '')}`);
+  const more = reasons.length > REASONS_MAX ? `; and ${reasons.length - REASONS_MAX} more` : '';
+  const done = progress.kind === 'job' ? 'completed' : 'run';
+  return `; ${progress.settledCount} of ${progress.desiredCount} tasks ${done}${shown.join('')}${more}`;
+}
+
+/** Follows what the managers report of a service, as a hint to look again. It never fails: looks are taken anyway. */
+class Changes {
+  private readonly connection: Connection;
+  private readonly serviceId: string;
+  private hasChanged = false;
+  private wake: () => void = () => undefined;
+
+  constructor(connection: Connection, serviceId: string, signal: AbortSignal) {
+    this.connection = connection;
+    this.serviceId = serviceId;
+    void this.follow(signal);
+  }
+
+  /** Resolves when something has changed since the last call, or the time is over, but not before READ_GAP_MS. */
+  async next(timeoutMs: number, interrupted: AbortSignal): Promise<void> {
+    const woken = new AbortController();
+    this.wake = () => woken.abort();
+    const signal = AbortSignal.any([interrupted, woken.signal]);
+    await delay(READ_GAP_MS, undefined, { signal: interrupted }).catch(() => undefined);
+    const restMs = timeoutMs - READ_GAP_MS;
+    if (!this.hasChanged && restMs > 0) await delay(restMs, undefined, { signal }).catch(() => undefined);
+    this.hasChanged = false;
+  }
+
+  private async follow(signal: AbortSignal): Promise<void> {
+    const request = watchOf({ kinds: ['service', 'task'], serviceId: this.serviceId });
+    while (!signal.aborted) {
+      try {
+        const changes = this.connection.control.watch(request, { signal })[Symbol.asyncIterator]();
+        while ((await changes.next()).done !== true) {
+          this.hasChanged = true;
+          this.wake();
+        }
+      } catch {
+        // The next look finds what is wrong; here there is nothing to do but to listen again.
+      }
+      await delay(READ_PERIOD_MS, undefined, { signal }).catch(() => undefined);
+    }
+  }
+}

@@ -1,0 +1,127 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { JobRun, SubscribeLogsRequest, Task } from '@skep/contracts';
+import { watchOf } from '@skep/objects';
+import { CliError, isFailedCall } from '../cli/cli-error.ts';
+import type { Connection } from '../client/connection.ts';
+import { listTasks, READ } from '../client/listing.ts';
+import { LogPrinter } from '../output/log-printer.ts';
+import { SeenLines } from './seen-lines.ts';
+import { printLine, type Terminal } from '../cli/terminal.ts';
+
+/** A look is taken this often although no change was reported: the stream of changes may have broken. */
+const READ_PERIOD_MS = 1_000;
+/** Before a stream that broke is opened again. */
+const REOPEN_MS = 500;
+
+/** Follows a job of one task: prints what its container prints until it has ended. */
+export class OneOffRun {
+  private readonly connection: Connection;
+  private readonly serviceId: string;
+  private readonly terminal: Terminal;
+  private readonly printer: LogPrinter;
+  private readonly seen = new SeenLines();
+  private saidWhy = '';
+
+  constructor(connection: Connection, serviceId: string, terminal: Terminal) {
+    this.connection = connection;
+    this.serviceId = serviceId;
+    this.terminal = terminal;
+    this.printer = new LogPrinter(
+      { stdout: terminal.out, stderr: terminal.err },
+      { timestamps: false, prefixOf: async () => '' },
+    );
+  }
+
+  /** Resolves with the container's exit code; undefined when it was interrupted. */
+  async follow(interrupted: AbortSignal): Promise<number | undefined> {
+    const ended = new AbortController();
+    const stop = AbortSignal.any([interrupted, ended.signal]);
+    const printing = this.printWhileRunning(stop);
+    try {
+      const run = await this.waitForEnd(interrupted);
+      ended.abort();
+      await printing;
+      if (run === undefined) return undefined;
+      // What came in the moment of the end may not have been sent: the whole is read again, for what is new in it.
+      await this.printOnce({ services: [this.serviceId], tasks: [], follow: false }, interrupted);
+      return exitCodeOf(run, await this.tasks());
+    } finally {
+      ended.abort();
+      await printing;
+      this.printer.finish();
+    }
+  }
+
+  private async waitForEnd(interrupted: AbortSignal): Promise<JobRun | undefined> {
+    while (!interrupted.aborted) {
+      const run = await this.look();
+      if (run !== undefined) return run;
+      await this.nextChange(interrupted);
+    }
+    return undefined;
+  }
+
+  /** The run, once it has ended. Says why nothing runs yet, if a manager says so. */
+  private async look(): Promise<JobRun | undefined> {
+    try {
+      const { service } = await this.connection.control.getService({ reference: this.serviceId }, READ);
+      const run = service.jobStatus?.runs.at(-1);
+      if (run !== undefined && run.state !== 'running') return run;
+      const waiting = (await this.tasks()).find(({ status }) => status.state === 'pending' && status.error !== '');
+      const why = waiting?.status.error ?? run?.message ?? '';
+      if (why !== '' && why !== this.saidWhy) printLine(this.terminal.err, `waiting: ${why}`);
+      this.saidWhy = why;
+    } catch (error) {
+      // No leader just now, or a manager that restarts: the container runs on, and so does this command.
+      if (!isFailedCall(error) || !['unavailable', 'deadline-exceeded'].includes(error.code)) throw error;
+    }
+    return undefined;
+  }
+
+  private async nextChange(interrupted: AbortSignal): Promise<void> {
+    const signal = AbortSignal.any([interrupted, AbortSignal.timeout(READ_PERIOD_MS)]);
+    const request = watchOf({ kinds: ['service'], serviceId: this.serviceId });
+    try {
+      for await (const { events } of this.connection.control.watch(request, { signal })) {
+        if (events.length > 0) return;
+      }
+    } catch {
+      // The time is over, or the stream broke: the next look finds out.
+    }
+    await delay(0);
+  }
+
+  private async printWhileRunning(stop: AbortSignal): Promise<void> {
+    while (!stop.aborted) {
+      await this.printOnce({ services: [this.serviceId], tasks: [], follow: true }, stop);
+      await delay(REOPEN_MS, undefined, { signal: stop }).catch(() => undefined);
+    }
+  }
+
+  private async printOnce(request: SubscribeLogsRequest, signal: AbortSignal): Promise<void> {
+    this.seen.restart();
+    try {
+      for await (const { lines, warning } of this.connection.logs.subscribeLogs(request, { signal })) {
+        for (const line of lines) if (this.seen.isNew(line)) await this.printer.print(line);
+        if (warning !== '' && !request.follow) printLine(this.terminal.err, `warning: ${warning}`);
+      }
+    } catch (error) {
+      // What is read at the end must be all; a stream that is followed is opened again.
+      if (!request.follow && !signal.aborted) throw error;
+    }
+  }
+
+  private async tasks(): Promise<readonly Task[]> {
+    const tasks = await listTasks(this.connection.control, { services: [this.serviceId] });
+    return tasks.toSorted((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
+  }
+}
+
+/** Of the last task that ended by itself. Throws CliError when no container ever ran. */
+function exitCodeOf(run: JobRun, tasks: readonly Task[]): number {
+  if (run.state === 'succeeded') return 0;
+  const last = tasks.find(({ status }) => status.state === 'failed' || status.state === 'rejected');
+  const exitCode = last?.status.container?.exitCode;
+  if (exitCode !== undefined && exitCode !== 0) return exitCode;
+  throw new CliError('failed', `The container has not run to its end: ${run.message}.`);
+}
