@@ -11,7 +11,7 @@ import type { BackUpClusterResponse, RestoreClusterRequest } from '@skep/contrac
 import { aNode, anId } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createControlHandlers } from '../control-api/control-handlers.ts';
+import { createControlHandlers } from '../api/control-handlers.ts';
 import { ClusterRuntime } from '../process/cluster-runtime.ts';
 import { ManagerMetrics } from '../telemetry/manager-metrics.ts';
 import { aCall, controlFixture, failureOf, RecordedOutput } from '../testing/control-fixture.ts';

@@ -2,7 +2,7 @@ import { aCluster, aService, anId } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import { VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
-import { copyOf, Rehearsal } from '../planning/rehearsal.ts';
+import { copyOf, Rehearsal } from '../api/plans/rehearsal.ts';
 import { inTurns } from './in-turns.ts';
 
 /** Each of its steps takes 15 ms. */

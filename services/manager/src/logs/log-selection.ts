@@ -3,7 +3,7 @@ import { assertNever } from '@skep/base';
 import type { SubscribeLogsRequest, Task } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
-import { resolveService, resolveTask } from '../control-api/references.ts';
+import { resolveService, resolveTask } from '../api/base/references.ts';
 
 /** Whose lines an operator wants, as ids. Invariant: not empty. */
 export interface LogSelection {

@@ -11,7 +11,7 @@ import type {
 import type { Clock, Logger, Random, Signer } from '@skep/ports';
 import { authoriseWithoutStore } from '../access/access-guard.ts';
 import { createRecoveryHandlers } from '../cluster-operations/recovery-handlers.ts';
-import { toRpcError } from '../control-api/errors.ts';
+import { toRpcError } from '../api/base/errors.ts';
 import { createLocalNodeHandlers } from '../local-node/local-node-handlers.ts';
 import { systemAddresses } from '../local-node/system-addresses.ts';
 import type { SnapshotSettings } from '../raft-node/options.ts';

@@ -1,0 +1,122 @@
+import { type CallContext, RpcError } from '@skep/adapter-grpc';
+import { mustExist } from '@skep/base';
+import type { StaleRead } from '@skep/contracts';
+import type { Clock } from '@skep/ports';
+import type { Change, CommitEvent, ObjectKind, StoredObjects, StoreView } from '@skep/store';
+import { type ReplicatedStore, ReplicationError } from '../../replicated-store.ts';
+import { fromRefusal, fromReplicationError } from './errors.ts';
+import { PagedView, type PageRequest } from './paging.ts';
+
+/** However patient the caller: Swarm too gives a request 20 s, in which a new leader is long found. */
+const REQUEST_DEADLINE_MS_MAX = 20_000;
+
+/**
+ * How long a read waits to be confirmed. Longer than electing a leader takes, and well within a caller's patience, so
+ * that it is told which members are missing instead of hearing nothing.
+ */
+const READ_WAIT_MS_MAX = 5_000;
+
+/** What a handler wants to happen to the store; made without an `await`, so that it rests on one version. */
+export type WritePlan<T> =
+  | { readonly kind: 'change'; readonly change: Change; readonly result: (commit: CommitEvent) => T }
+  | { readonly kind: 'unchanged'; readonly result: T };
+
+/** The same plan with another answer. */
+export function mapResult<T, U>(plan: WritePlan<T>, map: (result: T) => U): WritePlan<U> {
+  if (plan.kind === 'unchanged') return { kind: 'unchanged', result: map(plan.result) };
+  return { kind: 'change', change: plan.change, result: (commit) => map(plan.result(commit)) };
+}
+
+/** What every Get and List request may ask for. */
+export interface ReadRequest {
+  /** To be answered from what is applied here, without making sure that it is all there is. */
+  readonly stale?: boolean;
+}
+
+/** Linearizable reads and writes for handlers. What it throws is an RpcError. */
+export class StoreAccess {
+  private readonly store: ReplicatedStore;
+  private readonly clock: Clock;
+  private readonly selfNodeId: string;
+
+  constructor(store: ReplicatedStore, clock: Clock, selfNodeId = '') {
+    this.store = store;
+    this.clock = clock;
+    this.selfNodeId = selfNodeId;
+  }
+
+  /**
+   * The view, once it holds everything that was committed before the call; as it is, for a stale read. To be used
+   * without an `await`.
+   */
+  async read(context: CallContext, request: ReadRequest = {}): Promise<StoreView> {
+    if (request.stale === true) return this.store.view;
+    const deadlineMs = Math.min(this.deadlineMs(context), READ_WAIT_MS_MAX);
+    await mapped(this.store.readBarrier({ deadlineMs }));
+    return this.store.view;
+  }
+
+  /** For one page of a list: the view at the version of its first page. To be used without an `await`. */
+  async readPage(context: CallContext, request: PageRequest & ReadRequest): Promise<PagedView> {
+    return new PagedView(await this.read(context, request), request);
+  }
+
+  /** What marks the answer to a stale read; nothing for any other. To be called together with `read`. */
+  mark(request: ReadRequest): { readonly staleRead?: StaleRead } {
+    if (request.stale !== true) return {};
+    return { staleRead: { appliedIndex: this.store.position().appliedIndex, nodeId: this.selfNodeId } };
+  }
+
+  /**
+   * Plans on the present view, proposes, and gives the plan's result. A ready leader's view holds all that was
+   * acknowledged, so a change is planned at once and its preconditions judge it; but a leader that was deposed without
+   * knowing it would see an old state, so a refusal or "nothing to do" is only given after a read barrier.
+   */
+  async write<T>(context: CallContext, plan: (view: StoreView) => WritePlan<T>): Promise<T> {
+    const early = this.store.leadership().isReadyLeader ? attempt(() => plan(this.store.view)) : undefined;
+    const planned = early?.kind === 'change' ? early : plan(await this.read(context));
+    if (planned.kind === 'unchanged') return planned.result;
+    const outcome = await mapped(this.store.propose(planned.change, { deadlineMs: this.deadlineMs(context) }));
+    if (outcome.kind !== 'applied') throw fromRefusal(outcome);
+    return planned.result(outcome.commit);
+  }
+
+  /** What is left of the caller's patience, within our own. */
+  deadlineMs(context: CallContext): number {
+    const left = (context.deadlineAtMs ?? Number.POSITIVE_INFINITY) - this.clock.wallTimeMs();
+    if (left <= 0) throw new RpcError('deadline-exceeded', 'The deadline had passed before the work began.');
+    return Math.min(left, REQUEST_DEADLINE_MS_MAX);
+  }
+}
+
+/** The object as a commit left it. The commit must have created or updated it. */
+export function objectIn<K extends ObjectKind>(commit: CommitEvent, kind: K, id: string): StoredObjects[K] {
+  const event = commit.events.findLast((candidate) => candidate.kind === kind && candidate.object.id === id);
+  return mustExist(event, `${kind} ${id} in its commit`).object as StoredObjects[K];
+}
+
+function attempt<T>(plan: () => WritePlan<T>): WritePlan<T> | undefined {
+  try {
+    return plan();
+  } catch (error) {
+    if (error instanceof RpcError) return undefined;
+    throw error;
+  }
+}
+
+async function mapped<T>(work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    throw error instanceof ReplicationError ? fromReplicationError(error) : error;
+  }
+}
+
+/** Throws RpcError when the store has moved past the index that the caller has seen; absent: it did not say. */
+export function refuseNewerStore(view: StoreView, checkIndex: number | undefined): void {
+  if (checkIndex === undefined || view.versionIndex <= checkIndex) return;
+  throw new RpcError(
+    'aborted',
+    `The cluster has changed meanwhile: index ${checkIndex} was given, it is at ${view.versionIndex}; plan again.`,
+  );
+}

@@ -1,0 +1,166 @@
+import { type CallContext, RpcError, type RpcHandlers } from '@skep/adapter-grpc';
+import { computeIpv6PoolFill, computePoolFill } from '@skep/allocation';
+import { compareText } from '@skep/base';
+import type { Cluster, ControlMethods, JoinTokens, NodeRole, UpdateClusterRequest } from '@skep/contracts';
+import { deepEqual, validateClusterSpec } from '@skep/objects';
+import { FEATURE_LEVEL_SUPPORTED, type StoreView } from '@skep/store';
+import { memberOfNode } from '../../raft-node/member-choice.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { refuseProblems, versionMismatch } from '../base/errors.ts';
+import { redactCluster } from '../base/presentation.ts';
+import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+
+/** A rotation meets another change of the cluster object seldom, and then once. */
+const ROTATION_ATTEMPTS_MAX = 3;
+
+type ClusterMethod =
+  | 'getCluster'
+  | 'updateCluster'
+  | 'rebalanceCluster'
+  | 'getJoinTokens'
+  | 'rotateJoinToken'
+  | 'getManagerStatus';
+
+/** The cluster itself: settings, join tokens, and the state of this manager. */
+export function clusterHandlers(
+  access: StoreAccess,
+  dependencies: ControlDependencies,
+): RpcHandlers<Pick<ControlMethods, ClusterMethod>> {
+  const { store, clock, createJoinToken, selfNodeId, productVersion } = dependencies;
+  return {
+    getCluster: async (request, context) => {
+      const view = await access.read(context, request);
+      const cluster = mustHaveCluster(view);
+      const { total, used, routes, ...fill } = computePoolFill(view, cluster);
+      const warnings = [...fill.warnings, ...computeIpv6PoolFill(view, cluster).warnings];
+      const addressPools = { subnets: total, subnetsFree: total - used, obstacles: routes, warnings };
+      return { cluster: redactCluster(cluster), addressPools, ...access.mark(request) };
+    },
+
+    updateCluster: async (request, context) => ({
+      cluster: redactCluster(await access.write(context, (view) => planUpdate(view, request))),
+    }),
+
+    rebalanceCluster: async (_request, context) => ({
+      cluster: redactCluster(await access.write(context, (view) => planRebalance(view, clock.wallTimeMs()))),
+    }),
+
+    getJoinTokens: async (_request, context) => {
+      const { rootCa } = mustHaveCluster(await access.read(context));
+      const addresses = store.members().map((member) => member.address);
+      return {
+        tokens: rootCa.joinTokens,
+        managerAddresses: addresses.filter((address) => address !== '').sort(compareText),
+      };
+    },
+
+    rotateJoinToken: async ({ role }, context) => ({
+      tokens: await rotate(access, context, (view) => planRotation(view, role, createJoinToken)),
+    }),
+
+    getManagerStatus: async () => {
+      const { role, leaderRaftId } = store.leadership();
+      const { term, commitIndex, appliedIndex } = store.position();
+      const members = store.members();
+      return {
+        nodeId: selfNodeId,
+        raftId: memberOfNode(members, selfNodeId)?.raftId ?? '',
+        role,
+        leaderRaftId,
+        term,
+        commitIndex,
+        appliedIndex,
+        members: members.map(({ reachable, ...member }) => ({
+          ...member,
+          reachability: reachable ? 'reachable' : 'unreachable',
+        })),
+        version: productVersion,
+        featureLevel: FEATURE_LEVEL_SUPPORTED,
+      };
+    },
+  };
+}
+
+/** Asks for the tasks to be rebalanced once. What was asked before and is not done yet begins anew. */
+export function planRebalance(view: StoreView, nowMs: number): WritePlan<Cluster> {
+  const before = mustHaveCluster(view);
+  const { id, meta } = before;
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind: 'cluster', id, versionIndex: meta.versionIndex }],
+      actions: [{ action: 'update', kind: 'cluster', object: { ...before, rebalanceRequestedAtMs: nowMs } }],
+    },
+    result: (commit) => objectIn(commit, 'cluster', id),
+  };
+}
+
+/** Settings that every node's data plane was built on. */
+const FIXED_SETTINGS = ['vxlanPort'] as const;
+
+function planUpdate(view: StoreView, { versionIndex, spec }: UpdateClusterRequest): WritePlan<Cluster> {
+  const before = mustHaveCluster(view);
+  const { id, meta } = before;
+  if (meta.versionIndex !== versionIndex) {
+    throw versionMismatch({ objectKind: 'cluster', id, wanted: versionIndex, found: meta.versionIndex });
+  }
+  refuseProblems(validateClusterSpec(spec));
+  if (spec.annotations.name !== before.spec.annotations.name) {
+    throw new RpcError('invalid-argument', 'annotations.name: another name given, wanted the one the cluster has.');
+  }
+  const fixed = FIXED_SETTINGS.find((setting) => !deepEqual(spec[setting], before.spec[setting]));
+  if (fixed !== undefined) {
+    throw new RpcError('invalid-argument', `${fixed}: another value given, wanted the one the cluster was made with.`);
+  }
+  if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: before };
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind: 'cluster', id, versionIndex }],
+      actions: [{ action: 'update', kind: 'cluster', object: { ...before, spec } }],
+    },
+    result: (commit) => objectIn(commit, 'cluster', id),
+  };
+}
+
+/** The caller named no version, so a conflict is not the caller's: the plan is made again. */
+async function rotate(
+  access: StoreAccess,
+  context: CallContext,
+  plan: (view: StoreView) => WritePlan<JoinTokens>,
+): Promise<JoinTokens> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await access.write(context, plan);
+    } catch (error) {
+      const isConflict = error instanceof RpcError && error.code === 'aborted';
+      if (!isConflict || attempt === ROTATION_ATTEMPTS_MAX) throw error;
+    }
+  }
+}
+
+function planRotation(
+  view: StoreView,
+  role: NodeRole,
+  createJoinToken: (rootCertificatePem: string) => string,
+): WritePlan<JoinTokens> {
+  const cluster = mustHaveCluster(view);
+  const { id, meta, rootCa } = cluster;
+  const joinTokens = { ...rootCa.joinTokens, [role]: createJoinToken(rootCa.certificate) };
+  const object: Cluster = { ...cluster, rootCa: { ...rootCa, joinTokens } };
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind: 'cluster', id, versionIndex: meta.versionIndex }],
+      actions: [{ action: 'update', kind: 'cluster', object }],
+    },
+    result: (commit) => objectIn(commit, 'cluster', id).rootCa.joinTokens,
+  };
+}
+
+/** The cluster's object. Throws failed-precondition before the first change of all is applied. */
+export function mustHaveCluster(view: StoreView): Cluster {
+  const cluster = view.cluster();
+  if (cluster === undefined) throw new RpcError('failed-precondition', 'There is no cluster here yet.');
+  return cluster;
+}

@@ -1,0 +1,80 @@
+import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
+import { computeRouteConflicts, describeConflict } from '@skep/allocation';
+import type { ControlMethods, Node, NodeSpec, UpdateNodeRequest } from '@skep/contracts';
+import { deepEqual, validateNodeSpec } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { refuseProblems, versionMismatch } from '../base/errors.ts';
+import { presentNode } from '../base/presentation.ts';
+import { resolveNode } from '../base/references.ts';
+import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+
+/** A node with more of them has one trouble, not many. */
+const WARNINGS_MAX = 20;
+
+/** Nodes: the machines of the cluster, and what users want of them. */
+export function nodeHandlers(
+  access: StoreAccess,
+  { store, clock, selfNodeId }: ControlDependencies,
+): RpcHandlers<Pick<ControlMethods, 'getNode' | 'listNodes' | 'updateNode'>> {
+  return {
+    getNode: async (request, context) => {
+      const view = await access.read(context, request);
+      const node = resolveNode(view, request.reference, selfNodeId);
+      return { node: presentNode(node, store), warnings: warningsOf(view, node), ...access.mark(request) };
+    },
+
+    listNodes: async (request, context) => {
+      const page = await access.readPage(context, request);
+      const { items, nextPageToken } = page.cut(page.view.list('node'));
+      const nodes = items.map((node) => presentNode(node, store));
+      return { nodes, nextPageToken, selfNodeId, ...access.mark(request) };
+    },
+
+    updateNode: async (request, context) => {
+      const node = await access.write(context, (view) => planUpdate(view, request, clock.wallTimeMs()));
+      return { node: presentNode(node, store) };
+    },
+  };
+}
+
+function warningsOf(view: StoreView, { id }: Node): string[] {
+  const conflicts = computeRouteConflicts(view).filter(({ node }) => node.id === id);
+  return conflicts.slice(0, WARNINGS_MAX).map(describeConflict);
+}
+
+function planUpdate(view: StoreView, request: UpdateNodeRequest, nowMs: number): WritePlan<Node> {
+  const { nodeId, versionIndex, spec } = request;
+  const before = view.get('node', nodeId);
+  if (before === undefined) throw new RpcError('not-found', `There is no node with the id "${nodeId}".`);
+  const found = before.meta.versionIndex;
+  if (found !== versionIndex) throw versionMismatch({ objectKind: 'node', id: nodeId, wanted: versionIndex, found });
+  refuseProblems(validateNodeSpec(spec));
+  if (spec.role !== before.spec.role) {
+    throw new RpcError(
+      'invalid-argument',
+      `role: "${spec.role}" given, wanted "${before.spec.role}": an update changes labels and availability; promote or demote the node.`,
+    );
+  }
+  if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: before };
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind: 'node', id: nodeId, versionIndex }],
+      actions: [{ action: 'update', kind: 'node', object: withNodeSpec(before, spec, nowMs) }],
+    },
+    result: (commit) => objectIn(commit, 'node', nodeId),
+  };
+}
+
+/** The node with another spec, and with the times that go with its availability. */
+export function withNodeSpec(before: Node, spec: NodeSpec, nowMs: number): Node {
+  const { drainStartedAtMs, ...rest } = before;
+  const wasActive = before.spec.availability === 'active';
+  return {
+    ...rest,
+    spec,
+    ...(spec.availability === 'drain' ? { drainStartedAtMs: drainStartedAtMs ?? nowMs } : {}),
+    ...(spec.availability === 'active' && !wasActive ? { usableSinceAtMs: nowMs } : {}),
+  };
+}

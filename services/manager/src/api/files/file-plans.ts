@@ -1,0 +1,137 @@
+import { RpcError } from '@skep/adapter-grpc';
+import {
+  deepEqual,
+  type FileKind,
+  findTemplateProblem,
+  TEMPLATE_WANTED,
+  usesSecret,
+  validateFileAnnotations,
+} from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_FILES, type StoredObjects, type StoreView } from '@skep/store';
+import { servicesReturningToFile, servicesWithFile } from './container-files.ts';
+import { refuseProblems, versionMismatch } from '../base/errors.ts';
+import { objectIn, type WritePlan } from '../base/store-access.ts';
+
+/** In an error, more names would help nobody. */
+const SERVICES_NAMED_MAX = 5;
+
+/** A secret or a config: they differ in who may see them, not in what can be done with them. */
+type File<K extends FileKind> = StoredObjects[K];
+
+/** Refuses a template that would not be filled in. What a secret holds is in no sentence. */
+export function refuseUnknownPlaceholders(kind: FileKind, { data, templateDriver }: File<FileKind>['spec']): void {
+  if (templateDriver === undefined) return;
+  const problem = findTemplateProblem(Buffer.from(data, 'base64').toString(), 'file');
+  if (problem === undefined) return;
+  const given = kind === 'secret' ? 'another placeholder' : `"${problem}"`;
+  throw new RpcError('invalid-argument', `data: ${given} given, wanted ${TEMPLATE_WANTED}.`);
+}
+
+/** For a spec that has been found valid. */
+export function planFileCreate<K extends FileKind>(
+  view: StoreView,
+  file: { readonly kind: K; readonly id: string; readonly spec: File<K>['spec'] },
+): WritePlan<File<K>> {
+  const { kind, id, spec } = file;
+  const level = featureLevelOf(view.cluster());
+  if (level < LEVEL_OF_FILES) {
+    throw new RpcError(
+      'failed-precondition',
+      `Cannot keep a ${kind}: the cluster is at feature level ${level}, ${LEVEL_OF_FILES} is wanted; ` +
+        'it rises by itself once every manager has been upgraded.',
+    );
+  }
+  const { name } = spec.annotations;
+  const holder = view.byName(kind, name);
+  if (holder !== undefined) {
+    throw new RpcError('already-exists', `The name "${name}" belongs to ${kind} ${holder.id}; another name is wanted.`);
+  }
+  const object = { id, meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 }, spec };
+  return {
+    kind: 'change',
+    change: { preconditions: [], actions: [{ action: 'create', kind, object }] },
+    result: (commit) => objectIn(commit, kind, id),
+  };
+}
+
+/** Changes labels; refuses everything else, which stays as it is for life. */
+export function planFileUpdate<K extends FileKind>(
+  view: StoreView,
+  request: {
+    readonly kind: K;
+    readonly id: string;
+    readonly versionIndex: number;
+    readonly spec: File<K>['spec'];
+  },
+): WritePlan<File<K>> {
+  const { kind, id, versionIndex, spec } = request;
+  const before: File<K> | undefined = view.get(kind, id);
+  if (before === undefined) throw new RpcError('not-found', `There is no ${kind} with the id "${id}".`);
+  const found = before.meta.versionIndex;
+  if (found !== versionIndex) throw versionMismatch({ objectKind: kind, id, wanted: versionIndex, found });
+  refuseProblems(validateFileAnnotations(spec.annotations));
+  const { name, labels } = before.spec.annotations;
+  const changed = changedForLife(before.spec, spec);
+  if (changed !== undefined) {
+    throw new RpcError(
+      'failed-precondition',
+      `The ${kind} "${name}" keeps its ${changed} for life; only labels can change. ` +
+        `Create another ${kind}, and give services that one instead.`,
+    );
+  }
+  if (deepEqual(spec.annotations.labels, labels)) return { kind: 'unchanged', result: before };
+  const object = { ...before, spec: { ...before.spec, annotations: spec.annotations } };
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind, id, versionIndex }],
+      actions: [{ action: 'update', kind, object }],
+    },
+    result: (commit) => objectIn(commit, kind, id),
+  };
+}
+
+/** What a new spec says otherwise than it can be, in a word; what it leaves out stays. */
+function changedForLife(before: File<FileKind>['spec'], after: File<FileKind>['spec']): string | undefined {
+  if (after.annotations.name !== before.annotations.name) return 'name';
+  if (after.data !== '' && after.data !== before.data) return 'data';
+  const isSame = after.templateDriver === undefined || after.templateDriver === before.templateDriver;
+  return isSame ? undefined : 'template driver';
+}
+
+function nameServices(names: readonly string[]): string {
+  const more = names.length - SERVICES_NAMED_MAX;
+  const named = names.slice(0, SERVICES_NAMED_MAX).join(', ');
+  return `${names.length === 1 ? 'service' : 'services'} ${named}${more > 0 ? ` and ${more} more` : ''}`;
+}
+
+/** Refused while services or volumes use it: the store checks again when the removal is applied. */
+export function planFileRemoval(view: StoreView, kind: FileKind, file: File<FileKind>): WritePlan<string> {
+  const { id, meta, spec } = file;
+  const name = `The ${kind} "${spec.annotations.name}"`;
+  const users = servicesWithFile(view, id);
+  if (users.length > 0) {
+    throw new RpcError('failed-precondition', `${name} is in use by ${nameServices(users)}; take it from them first.`);
+  }
+  const updated = servicesReturningToFile(view, id);
+  if (updated.length > 0) {
+    throw new RpcError(
+      'failed-precondition',
+      `${name} is needed should the update of ${nameServices(updated)} be rolled back; ` +
+        'it can be removed once that has come to its end.',
+    );
+  }
+  const volume = view.list('volume').find(({ spec: wanted }) => usesSecret(wanted, id));
+  if (volume !== undefined) {
+    const { name: needing } = volume.spec.annotations;
+    throw new RpcError('failed-precondition', `${name} is in use by volume ${needing}; remove that first.`);
+  }
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind, id, versionIndex: meta.versionIndex }],
+      actions: [{ action: 'remove', kind, id }],
+    },
+    result: () => id,
+  };
+}

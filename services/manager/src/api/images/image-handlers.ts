@@ -1,0 +1,80 @@
+import { type CallContext, type RpcClient, RpcError, type RpcHandlers } from '@skep/adapter-grpc';
+import type { ImagesMethods, Node, ResolveImageRequest, ResolveImageResponse } from '@skep/contracts';
+import { parseImageReference, registryOf } from '@skep/objects';
+import type { Clock } from '@skep/ports';
+import type { StoreView } from '@skep/store';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { LeaderWait } from '../leader-wait.ts';
+import type { ReplicatedStore } from '../../replicated-store.ts';
+
+/** For all nodes together. A registry that is slower counts as one that does not answer. */
+const RESOLVE_DEADLINE_MS = 10_000;
+const FORWARD_DEADLINE_MS = 15_000;
+/** One node may lack a route or a certificate for the registry. */
+const NODES_ASKED_MAX = 3;
+
+export interface ImageHandlersOptions {
+  readonly store: ReplicatedStore;
+  readonly clock: Clock;
+  readonly askNode: ControlDependencies['askNode'];
+  /** Undefined when the leader's address is not known. */
+  readonly leaderClient: () => RpcClient<ImagesMethods> | undefined;
+}
+
+/** The leader resolves tags, because the nodes' sessions are with it. */
+export function createImageHandlers(options: ImageHandlersOptions): RpcHandlers<ImagesMethods> {
+  const waiting = new LeaderWait(options.store, options.clock);
+  return {
+    resolveImage: async (request, context) => {
+      if (parseImageReference(request.image) === undefined) {
+        throw new RpcError('invalid-argument', `"${request.image}" is not an image. Use [registry/]name[:tag].`);
+      }
+      if ((await waiting.untilKnown(context)).role === 'leader') return resolveOnNodes(request, context, options);
+      const client = context.forwardedBy === undefined ? options.leaderClient() : undefined;
+      if (client === undefined) throw waiting.noLeader();
+      const call = { deadlineMs: FORWARD_DEADLINE_MS, signal: context.signal, forward: context };
+      return client.resolveImage(request, call);
+    },
+  };
+}
+
+async function resolveOnNodes(
+  request: ResolveImageRequest,
+  { signal }: CallContext,
+  { store, clock, askNode }: ImageHandlersOptions,
+): Promise<ResolveImageResponse> {
+  const endsAtMs = clock.monotonicMs() + RESOLVE_DEADLINE_MS;
+  const auth = registryAuthFor(request, store.view);
+  let firstFailure: string | undefined;
+  for (const node of nodesToAsk(store.view)) {
+    const leftMs = Math.floor(endsAtMs - clock.monotonicMs());
+    if (leftMs <= 0) break;
+    const name = node.description?.hostname || node.id;
+    const registryAuth = node.role === 'manager' ? auth : '';
+    try {
+      const answer = await askNode(node.id, { kind: 'find-image', image: request.image, registryAuth }, leftMs, signal);
+      if (answer.foundImage !== undefined) return answer.foundImage;
+      const hint = registryAuth === auth ? '' : ' (without credentials, which only managers get for this)';
+      firstFailure ??= `node ${name}${hint}: ${answer.error}`;
+    } catch (error) {
+      if (!(error instanceof RpcError) || signal.aborted) throw error;
+      firstFailure ??= `node ${name}: ${error.message}`;
+    }
+  }
+  throw new RpcError('failed-precondition', firstFailure ?? 'no ready node has a worker that can resolve tags');
+}
+
+/** Managers first. An older worker would not understand the question. */
+function nodesToAsk(view: StoreView): readonly Node[] {
+  return view
+    .list('node')
+    .filter(({ status, description }) => status.state === 'ready' && description?.resolvesImages === true)
+    .sort((a, b) => Number(b.role === 'manager') - Number(a.role === 'manager'))
+    .slice(0, NODES_ASKED_MAX);
+}
+
+/** Credentials go only to the registry that they are for. */
+function registryAuthFor({ image, credentials, serviceName }: ResolveImageRequest, view: StoreView): string {
+  const found = credentials ?? view.byName('service', serviceName)?.registryCredentials;
+  return found?.registry === registryOf(image) ? found.registryAuth : '';
+}

@@ -1,0 +1,205 @@
+import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
+import { assertNever } from '@skep/base';
+import type {
+  Annotations,
+  ControlMethods,
+  HypotheticalChange,
+  NetworkSpec,
+  ServiceMode,
+  ServiceSpec,
+  VolumeSpec,
+} from '@skep/contracts';
+import { type FileKind, validateFileAnnotations } from '@skep/objects';
+import { explainTask, PlacementIndex } from '@skep/scheduling';
+import type { Change } from '@skep/store';
+import { plannedFiles, plannedNetworks, plannedNodes, plannedServices, plannedVolumes } from './planned-changes.ts';
+import { copyOf, Rehearsal } from './rehearsal.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { refuseProblems } from '../base/errors.ts';
+import { planFileCreate, planFileUpdate } from '../files/file-plans.ts';
+import { inTurns } from '../../leadership/in-turns.ts';
+import { planCreate as planNetwork, planUpdate as planLabels } from '../networks/networks.ts';
+import { planRebalance } from '../cluster/cluster.ts';
+import { withNodeSpec } from '../cluster/nodes.ts';
+import { resolveNode, resolveService, resolveTask } from '../base/references.ts';
+import { planCreate, planUpdate } from '../services/services.ts';
+import { refuseNewerStore, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+import { newVolume, planUpdate as planVolumeUpdate } from '../volumes/volumes.ts';
+
+/** Changes in one plan. */
+const CHANGES_MAX = 1_000;
+/** Steps of one rehearsal: an update of a thousand replicas, one by one, takes about three for each. */
+const STEPS_MAX = 10_000;
+/** A plan that has taken this long is given as far as it has come. */
+const PLAN_MS_MAX = 10_000;
+
+/** What would be, and why something is. */
+export function planHandlers(
+  access: StoreAccess,
+  { clock, selfNodeId }: ControlDependencies,
+): RpcHandlers<Pick<ControlMethods, 'explainTask' | 'planChanges'>> {
+  return {
+    explainTask: async (request, context) => {
+      const view = await access.read(context, request);
+      const task = resolveTask(view, request.reference);
+      const limit = { clock, endsAtMs: clock.monotonicMs() + PLAN_MS_MAX, signal: context.signal };
+      const index = await inTurns(PlacementIndex.build(view.list('node'), view.list('task')), limit);
+      if (index === undefined) throw tooBusy();
+      return { task, ...explainTask(view, task, clock.wallTimeMs(), index), ...access.mark(request) };
+    },
+
+    planChanges: async (request, context) => {
+      const { changes, checkIndex } = request;
+      if (changes.length > CHANGES_MAX) {
+        throw new RpcError('invalid-argument', `changes: "${changes.length}" given, wanted at most ${CHANGES_MAX}.`);
+      }
+      const view = await access.read(context);
+      refuseNewerStore(view, checkIndex);
+      const { versionIndex } = view;
+      const limit = { clock, endsAtMs: clock.monotonicMs() + PLAN_MS_MAX, signal: context.signal };
+      // Both of this version: the store goes on while they are made, and while the rehearsal runs.
+      const copies = [copyOf(view), copyOf(view)] as const;
+      const before = await inTurns(copies[0], limit);
+      const store = await inTurns(copies[1], limit);
+      if (before === undefined || store === undefined) throw tooBusy();
+      const rehearsal = new Rehearsal(store, clock.wallTimeMs());
+      for (const change of changes) perform(rehearsal, change, { selfNodeId, nowMs: clock.wallTimeMs() });
+      const incomplete = (await inTurns(rehearsal.run(STEPS_MAX), limit)) !== true;
+      const after = rehearsal.store;
+      const services = plannedServices(before, after, rehearsal.reasons);
+      const waiting = services.flatMap(({ tasks }) => tasks.filter(({ deed }) => deed === 'wait'));
+      const networks = plannedNetworks(before, after);
+      const nodes = plannedNodes(before, after);
+      const [secrets, configs] = [plannedFiles(before, after, 'secret'), plannedFiles(before, after, 'config')];
+      const objects = { networks, nodes, secrets, configs, volumes: plannedVolumes(before, after) };
+      return { versionIndex, services, waitingTasks: waiting.length, incomplete, ...objects };
+    },
+  };
+}
+
+function tooBusy(): RpcError {
+  return new RpcError('deadline-exceeded', 'This manager has too much else to do for this question now; try again.');
+}
+
+interface Circumstances {
+  readonly selfNodeId: string;
+  readonly nowMs: number;
+}
+
+/** Makes the change on the rehearsal's store as the API would on the real one; refuses what the API would refuse. */
+function perform(rehearsal: Rehearsal, change: HypotheticalChange, circumstances: Circumstances): void {
+  const planned = storeChange(rehearsal, change, circumstances);
+  if (planned === undefined) return;
+  if (!rehearsal.change(planned)) {
+    throw new RpcError(
+      'failed-precondition',
+      'Two of the changes contradict each other; changes that can be made one after the other are wanted.',
+    );
+  }
+}
+
+function storeChange(
+  rehearsal: Rehearsal,
+  change: HypotheticalChange,
+  circumstances: Circumstances,
+): Change | undefined {
+  const { store } = rehearsal;
+  switch (change.kind) {
+    case 'service':
+      return changeOf(wantedService(rehearsal, change.spec, circumstances.nowMs));
+    case 'network':
+      return changeOf(wantedNetwork(rehearsal, change.spec));
+    case 'secret':
+    case 'config':
+      return changeOf(wantedFile(rehearsal, change.kind, change.spec.annotations));
+    case 'volume':
+      return wantedVolume(rehearsal, change.spec);
+    case 'service-removal': {
+      const { id } = resolveService(store, change.reference);
+      return { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] };
+    }
+    case 'service-scaling': {
+      const { spec } = resolveService(store, change.reference);
+      const scaled: ServiceSpec = { ...spec, mode: scaledMode(spec.mode, change.replicas) };
+      return changeOf(wantedService(rehearsal, scaled, circumstances.nowMs));
+    }
+    case 'node-availability': {
+      const node = resolveNode(store, change.reference, circumstances.selfNodeId);
+      const object = withNodeSpec(node, { ...node.spec, availability: change.availability }, circumstances.nowMs);
+      return { preconditions: [], actions: [{ action: 'update', kind: 'node', object }] };
+    }
+    case 'node-loss': {
+      const node = resolveNode(store, change.reference, circumstances.selfNodeId);
+      const status = { ...node.status, state: 'down', sinceAtMs: circumstances.nowMs } as const;
+      return { preconditions: [], actions: [{ action: 'update', kind: 'node', object: { ...node, status } }] };
+    }
+    case 'rebalancing':
+      return changeOf(planRebalance(store, circumstances.nowMs));
+    default:
+      return assertNever(change, 'hypothetical change');
+  }
+}
+
+/** As "service scale" does it: of a job the tasks that are to complete. */
+function scaledMode(mode: ServiceMode, replicas: number): ServiceMode {
+  if (mode.kind === 'replicated') return { ...mode, replicas };
+  if (mode.kind === 'replicated-job') return { ...mode, totalCompletions: replicas };
+  throw new RpcError(
+    'invalid-argument',
+    `mode: "${mode.kind}" given, wanted a replicated service or a replicated-job to scale.`,
+  );
+}
+
+function wantedNetwork(rehearsal: Rehearsal, spec: NetworkSpec): WritePlan<unknown> {
+  const { store } = rehearsal;
+  const before = store.byName('network', spec.annotations.name);
+  if (before === undefined) return planNetwork(store, spec, rehearsal.newId());
+  const annotations = { ...spec.annotations, name: before.spec.annotations.name };
+  const request = { networkId: before.id, versionIndex: before.meta.versionIndex, spec: { ...spec, annotations } };
+  return planLabels(store, request);
+}
+
+/** A new volume is one that its plugin has made, where it was to: else all tasks that want it would wait. */
+function wantedVolume(rehearsal: Rehearsal, spec: VolumeSpec): Change | undefined {
+  const { store } = rehearsal;
+  const before = store.byName('volume', spec.annotations.name);
+  if (before === undefined) {
+    const pluginVolume = { handle: '', capacityBytes: 0, context: {}, accessibleTopologies: spec.requiredTopologies };
+    const object = { ...newVolume(store, spec, rehearsal.newId()), creating: true, pluginVolume };
+    return { preconditions: [], actions: [{ action: 'create', kind: 'volume', object }] };
+  }
+  const annotations = { ...spec.annotations, name: before.spec.annotations.name };
+  const request = { volumeId: before.id, versionIndex: before.meta.versionIndex, spec: { ...spec, annotations } };
+  return changeOf(planVolumeUpdate(store, request));
+}
+
+/** What it holds is not asked for, and plays no part. */
+function wantedFile(rehearsal: Rehearsal, kind: FileKind, annotations: Annotations): WritePlan<unknown> {
+  const { store } = rehearsal;
+  const before = store.byName(kind, annotations.name);
+  const spec = { annotations, data: '' };
+  if (before === undefined) {
+    refuseProblems(validateFileAnnotations(annotations));
+    return planFileCreate(store, { kind, id: rehearsal.newId(), spec });
+  }
+  const named = { ...spec, annotations: { ...annotations, name: before.spec.annotations.name } };
+  return planFileUpdate(store, { kind, id: before.id, versionIndex: before.meta.versionIndex, spec: named });
+}
+
+function wantedService(rehearsal: Rehearsal, spec: ServiceSpec, nowMs: number): WritePlan<unknown> {
+  const { store } = rehearsal;
+  const before = store.byName('service', spec.annotations.name);
+  if (before === undefined) return planCreate(store, { spec, id: rehearsal.newId(), registryCredentials: undefined });
+  // As apply does it: the name as it is, and what counts replacements by force is not the file's to say.
+  const kept: ServiceSpec = {
+    ...spec,
+    annotations: { ...spec.annotations, name: before.spec.annotations.name },
+    task: { ...spec.task, forceUpdate: before.spec.task.forceUpdate },
+  };
+  const request = { serviceId: before.id, versionIndex: before.meta.versionIndex, spec: kept };
+  return planUpdate(store, request, nowMs);
+}
+
+function changeOf(plan: WritePlan<unknown>): Change | undefined {
+  return plan.kind === 'change' ? plan.change : undefined;
+}

@@ -1,0 +1,65 @@
+import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
+import type { ControlMethods, Service } from '@skep/contracts';
+import { isJob } from '@skep/objects';
+import { startRun } from '@skep/orchestration';
+import type { StoreView } from '@skep/store';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { redactService } from '../base/presentation.ts';
+import { resolveService } from '../base/references.ts';
+import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+
+/**
+ * A job's object changes whenever a run of it begins or ends, so a request may lose a race or two without there being
+ * anything wrong with it.
+ */
+const RACES_LOST_MAX = 5;
+
+/** Runs of jobs that operators ask for; all others are the orchestrator's. */
+export function jobHandlers(
+  access: StoreAccess,
+  { clock }: ControlDependencies,
+): RpcHandlers<Pick<ControlMethods, 'runJob'>> {
+  return {
+    runJob: async ({ reference }, context) => {
+      for (let lost = 0; ; lost += 1) {
+        try {
+          return await access.write(context, (view) => planRun(view, reference, clock.wallTimeMs()));
+        } catch (error) {
+          if (!(error instanceof RpcError) || error.code !== 'aborted' || lost === RACES_LOST_MAX) throw error;
+        }
+      }
+    },
+  };
+}
+
+function planRun(
+  view: StoreView,
+  reference: string,
+  nowMs: number,
+): WritePlan<{ service: Service; iteration: number }> {
+  const service = resolveService(view, reference);
+  const { name } = service.spec.annotations;
+  if (!isJob(service.spec.mode)) {
+    throw new RpcError(
+      'failed-precondition',
+      `Cannot run service ${name}: it is ${service.spec.mode.kind}, wanted a job (replicated-job or global-job).`,
+    );
+  }
+  const started = startRun(service, { kind: 'request' }, nowMs);
+  if (started.kind === 'refused') {
+    throw new RpcError('failed-precondition', `Cannot run job ${name} now: ${started.reason}.`);
+  }
+  const { status } = started;
+  const after: Service = { ...service, jobStatus: status };
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind: 'service', id: service.id, versionIndex: service.meta.versionIndex }],
+      actions: [{ action: 'update', kind: 'service', object: after }],
+    },
+    result: (commit) => ({
+      service: redactService(objectIn(commit, 'service', service.id)),
+      iteration: status.iteration,
+    }),
+  };
+}

@@ -1,0 +1,159 @@
+import { RpcError } from '@skep/adapter-grpc';
+import type { NetworkAttachmentConfig, PortConfig, Service, ServiceSpec } from '@skep/contracts';
+import {
+  deepEqual,
+  normaliseServiceSpec,
+  predefinedNetworkOf,
+  resolveAutoscale,
+  type ResolvedPort,
+  resolvePort,
+  validateServiceSpec,
+} from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
+import { refuseProblems } from '../base/errors.ts';
+import { resolveNetwork } from '../base/references.ts';
+import { dependenciesOf } from './service-dependencies.ts';
+import { refuseOversizedService } from './service-size.ts';
+
+/**
+ * The spec as it is stored: checked, with defaults written out, and with networks, secrets and configs by their ids.
+ * Throws RpcError when it can't be. `serviceId` is that of the service it is for; empty for a new one.
+ *
+ * That a published port is free is checked against what the view holds. Two requests at the same moment may both pass;
+ * the allocator, which gives ports one by one, has the last word.
+ */
+export function prepareSpec(view: StoreView, given: ServiceSpec, serviceId: string): ServiceSpec {
+  // Before the rest, for where a file is to be may follow from its name.
+  const named = withKnownFiles(view, given);
+  refuseProblems(newProblemsOf(named, view.get('service', serviceId)?.spec));
+  const spec = normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId));
+  refuseTakenPorts(view, spec, serviceId);
+  refusePrivileged(view, spec);
+  const dependsOn = dependenciesOf(view, spec);
+  const networks = attachmentsOf(view, spec);
+  refuseIpv6Ports(view, spec, networks);
+  const prepared = {
+    ...spec,
+    task: { ...spec.task, networks },
+    ...(dependsOn === undefined ? {} : { dependsOn }),
+  };
+  refuseOversizedService(view, prepared, serviceId);
+  return prepared;
+}
+
+/** A stored DNS setting that is invalid today does not block other changes: workers cut it at its line break. */
+function newProblemsOf(spec: ServiceSpec, stored: ServiceSpec | undefined): ReturnType<typeof validateServiceSpec> {
+  const isDnsKept = stored !== undefined && deepEqual(spec.task.container.dns, stored.task.container.dns);
+  return validateServiceSpec(spec).filter(({ path }) => !(isDnsKept && path.startsWith('task.container.dns.')));
+}
+
+/**
+ * An autoscaled service keeps its number of replicas when none is given. A new number must lie within the bounds; the
+ * present one may lie outside of new ones, and the autoscaler brings it inside.
+ */
+function withAutoscaledReplicas(view: StoreView, given: ServiceSpec, serviceId: string): ServiceSpec {
+  const autoscale = resolveAutoscale(given.autoscale);
+  if (autoscale === undefined || given.mode.kind !== 'replicated') return given;
+  const { minReplicas: min, maxReplicas: max } = autoscale;
+  const before = view.get('service', serviceId)?.spec.mode;
+  const present = before?.kind === 'replicated' ? before.replicas : undefined;
+  const { replicas } = given.mode;
+  if (replicas === undefined) {
+    const kept = Math.min(max, Math.max(min, present ?? min));
+    return { ...given, mode: { kind: 'replicated', replicas: kept } };
+  }
+  if (replicas === present || (replicas >= min && replicas <= max)) return given;
+  throw new RpcError(
+    'invalid-argument',
+    `mode.replicas: "${replicas}" given, wanted a number from ${min} to ${max}: the service is autoscaled. ` +
+      'Other bounds can be set with --autoscale-min and --autoscale-max, and --no-autoscale ends it.',
+  );
+}
+
+/** Throws RpcError when a spec that the service had before can't be used any more: what it names has changed hands. */
+export function checkFormerSpec(view: StoreView, spec: ServiceSpec, serviceId: string): void {
+  refuseTakenPorts(view, spec, serviceId);
+  refusePrivileged(view, spec);
+  refuseGoneFiles(view, spec);
+  refuseOversizedService(view, spec, serviceId);
+  if (predefinedNetworkOf(spec.task) !== undefined) return;
+  for (const { target } of spec.task.networks) resolveNetwork(view, target);
+}
+
+/** Whoever may run such containers is root on every node, so the cluster must allow it first. */
+function refusePrivileged(view: StoreView, spec: ServiceSpec): void {
+  if (spec.task.container.privileged !== true || view.cluster()?.spec.allowPrivileged === true) return;
+  throw new RpcError(
+    'failed-precondition',
+    'task.container.privileged: "true" given, wanted a cluster that allows privileged services; ' +
+      'see "swarmctl cluster update --allow-privileged".',
+  );
+}
+
+function attachmentsOf(view: StoreView, spec: ServiceSpec): readonly NetworkAttachmentConfig[] {
+  if (spec.task.networks.length === 0) return [{ target: defaultNetworkId(view), aliases: [] }];
+  if (predefinedNetworkOf(spec.task) !== undefined) return spec.task.networks;
+  const attachments = spec.task.networks.map((attachment) => ({
+    ...attachment,
+    target: resolveNetwork(view, attachment.target).id,
+  }));
+  attachments.forEach(({ target }, index) => {
+    if (attachments.findIndex((other) => other.target === target) === index) return;
+    throw new RpcError(
+      'invalid-argument',
+      `task.networks[${index}].target: "${spec.task.networks[index]?.target ?? ''}" given, wanted each network once.`,
+    );
+  });
+  return attachments;
+}
+
+/** Nothing translates between the two kinds of addresses, so such a port would be open nowhere. */
+function refuseIpv6Ports(view: StoreView, spec: ServiceSpec, networks: readonly NetworkAttachmentConfig[]): void {
+  const index = spec.endpoint?.ports.findIndex(({ hostAddress }) => hostAddress?.includes(':') === true) ?? -1;
+  if (index === -1 || networks.some(({ target }) => view.get('network', target)?.spec.ipv6 !== undefined)) return;
+  throw new RpcError(
+    'invalid-argument',
+    `endpoint.ports[${index}].hostAddress: "${spec.endpoint?.ports[index]?.hostAddress ?? ''}" given, ` +
+      'wanted an IPv4 address, or a network with IPv6 for the service.',
+  );
+}
+
+function defaultNetworkId(view: StoreView): string {
+  const id = view.cluster()?.defaultNetworkId ?? '';
+  if (view.get('network', id) === undefined) {
+    throw new RpcError('failed-precondition', 'The cluster has no default network; a network of its own is wanted.');
+  }
+  return id;
+}
+
+/** The routing mesh takes a port on every node; a host port only where its task runs, so two services may share it. */
+function refuseTakenPorts(view: StoreView, spec: ServiceSpec, serviceId: string): void {
+  const wanted = publishedPorts(spec.endpoint?.ports ?? []);
+  if (wanted.length === 0) return;
+  for (const other of view.list('service')) {
+    if (other.id === serviceId) continue;
+    const taken = takenPorts(other);
+    const clash = wanted.find((port) => taken.some((held) => clashes(port, held)));
+    if (clash === undefined) continue;
+    throw new RpcError(
+      'failed-precondition',
+      `Port ${clash.publishedPort}/${clash.protocol} is published by service ${other.spec.annotations.name} ` +
+        `(${other.id}) already; another port is wanted.`,
+    );
+  }
+}
+
+/** What the service asks for, and what it was given: a port that was chosen for it is taken too. */
+function takenPorts(service: Service): readonly ResolvedPort[] {
+  return publishedPorts([...(service.spec.endpoint?.ports ?? []), ...service.endpoint.ports]);
+}
+
+function publishedPorts(ports: readonly PortConfig[]): readonly ResolvedPort[] {
+  return ports.map(resolvePort).filter((port) => port.publishedPort !== 0);
+}
+
+function clashes(a: ResolvedPort, b: ResolvedPort): boolean {
+  const isMeshed = a.publishMode === 'ingress' || b.publishMode === 'ingress';
+  return isMeshed && a.publishedPort === b.publishedPort && a.protocol === b.protocol;
+}

@@ -1,0 +1,71 @@
+import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
+import type { ControlMethods, Service } from '@skep/contracts';
+import { formerVersions } from '@skep/objects';
+import { historyOf, rollbackTarget, steerUpdate, withRollback } from '@skep/orchestration';
+import type { StoreView } from '@skep/store';
+import { filesPresent } from '../files/container-files.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { redactService } from '../base/presentation.ts';
+import { resolveService } from '../base/references.ts';
+import { checkFormerSpec } from './service-draft.ts';
+import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+
+/** What operators do about updates: go back to former versions, pause, resume, abort and promote. */
+export function serviceUpdateHandlers(
+  access: StoreAccess,
+  { clock }: ControlDependencies,
+): RpcHandlers<Pick<ControlMethods, 'rollBackService' | 'steerUpdate'>> {
+  return {
+    rollBackService: ({ reference, toVersion }, context) =>
+      access.write(context, (view) => planRollback(view, reference, toVersion, clock.wallTimeMs())),
+
+    steerUpdate: ({ reference, steering }, context) =>
+      access.write(context, (view) => {
+        const before = resolveService(view, reference);
+        const verdict = steerUpdate(before, steering, clock.wallTimeMs());
+        if (verdict.kind === 'refused') throw new RpcError('failed-precondition', verdict.reason);
+        return planWrite(view, before, verdict.service);
+      }),
+  };
+}
+
+function planRollback(
+  view: StoreView,
+  reference: string,
+  toVersion: number | undefined,
+  now: number,
+): WritePlan<{ service: Service }> {
+  const before = resolveService(view, reference);
+  const { version } = historyOf(before);
+  const former = formerVersions(before);
+  const name = before.spec.annotations.name;
+  const target = toVersion === undefined ? rollbackTarget(before) : former.find((known) => known.version === toVersion);
+  if (target === undefined) {
+    const numbers = former.map((known) => known.version).join(', ');
+    const choice = numbers === '' ? 'it has no former versions' : `wanted is one of its former versions: ${numbers}`;
+    const found =
+      toVersion === undefined
+        ? `Service ${name} has no former version, other than the present one, that was brought to all of its tasks`
+        : `Service ${name} can't be rolled back to version ${toVersion}` +
+          (toVersion === version ? ', which is the present one' : ', which it does not have');
+    throw new RpcError('failed-precondition', `${found}; ${choice}.`);
+  }
+  checkFormerSpec(view, target.spec, before.id);
+  const message = `rolled back to version ${target.version} by an operator`;
+  return planWrite(view, before, withRollback(before, target, { now, message }));
+}
+
+function planWrite(view: StoreView, before: Service, after: Service): WritePlan<{ service: Service }> {
+  const { id } = before;
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [
+        { kind: 'service', id, versionIndex: before.meta.versionIndex },
+        ...filesPresent(view, after.spec),
+      ],
+      actions: [{ action: 'update', kind: 'service', object: after }],
+    },
+    result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)) }),
+  };
+}

@@ -1,0 +1,197 @@
+import { type CallContext, RpcError, type RpcHandlers } from '@skep/adapter-grpc';
+import type { ControlMethods, RegistryCredentials, Service, ServiceSpec } from '@skep/contracts';
+import { applyChanges, changesOf, deepEqual, registryOf } from '@skep/objects';
+import { isRolledOut, withSpec } from '@skep/orchestration';
+import type { StoreView } from '@skep/store';
+import { filesPresent } from '../files/container-files.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { versionMismatch } from '../base/errors.ts';
+import { mergeById } from '../base/paging.ts';
+import { resolveService } from '../base/references.ts';
+import { redactService } from '../base/presentation.ts';
+import { prepareSpec } from './service-draft.ts';
+import { serviceStatus } from './service-status.ts';
+import { objectIn, refuseNewerStore, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+
+type ServiceMethod = 'createService' | 'getService' | 'listServices' | 'updateService' | 'removeService';
+
+/** Services: what users ask for. Tasks follow from them, made by the orchestrator. */
+export function serviceHandlers(
+  access: StoreAccess,
+  { random, clock }: ControlDependencies,
+): RpcHandlers<Pick<ControlMethods, ServiceMethod>> {
+  return {
+    createService: ({ spec, registryCredentials, checkIndex }, context) => {
+      // Chosen once: a plan that is made again is for the same service.
+      const id = random.objectId();
+      return access.write(context, (view) => {
+        refuseNewerStore(view, checkIndex);
+        return planCreate(view, { spec, id, registryCredentials });
+      });
+    },
+
+    getService: async (request, context) => {
+      const view = await access.read(context, request);
+      const service = resolveService(view, request.reference);
+      const status = serviceStatus(view, service, clock.wallTimeMs());
+      return { service: redactService(service), status, ...access.mark(request) };
+    },
+
+    listServices: async (request, context) => {
+      const page = await access.readPage(context, request);
+      const { view } = page;
+      const wanted = request.references.map((reference) => [resolveService(view, reference)]);
+      const candidates = wanted.length === 0 ? view.list('service') : mergeById(wanted);
+      const { items, nextPageToken } = page.cut(candidates, (service) => hasLabels(service, request.labels));
+      const nowMs = clock.wallTimeMs();
+      const statuses = items.map((service) => serviceStatus(view, service, nowMs));
+      return { services: items.map(redactService), statuses, nextPageToken, ...access.mark(request) };
+    },
+
+    updateService: (request, context) =>
+      access.write(context, (view) => {
+        refuseNewerStore(view, request.checkIndex);
+        return planUpdate(view, request, clock.wallTimeMs());
+      }),
+
+    removeService: ({ reference }, context) => removeService(access, reference, context),
+  };
+}
+
+export function planCreate(
+  view: StoreView,
+  request: {
+    readonly spec: ServiceSpec;
+    readonly id: string;
+    readonly registryCredentials: RegistryCredentials | undefined;
+  },
+): WritePlan<{ service: Service }> {
+  const { spec: given, id, registryCredentials } = request;
+  // Before the ports: who creates a service twice should hear of its name, not of the ports it publishes.
+  const holder = view.byName('service', given.annotations.name);
+  if (holder !== undefined) {
+    const { name } = holder.spec.annotations;
+    throw new RpcError('already-exists', `The name "${name}" belongs to service ${holder.id}; another name is wanted.`);
+  }
+  const spec = prepareSpec(view, given, '');
+  const service: Service = {
+    id,
+    meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 },
+    spec,
+    specVersion: 1,
+    endpoint: { ports: [], virtualIps: [] },
+    ...(registryCredentials === undefined ? {} : { registryCredentials }),
+  };
+  return {
+    kind: 'change',
+    change: {
+      preconditions: filesPresent(view, spec),
+      actions: [{ action: 'create', kind: 'service', object: service }],
+    },
+    result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)) }),
+  };
+}
+
+/**
+ * The new spec takes the old one's place, which stays as one to roll back to. When tasks must be replaced for it, an
+ * update that was under way, or paused, is over with that: the updater starts afresh when it finds tasks of an older
+ * spec version.
+ */
+export function planUpdate(
+  view: StoreView,
+  request: {
+    readonly serviceId: string;
+    readonly versionIndex: number;
+    readonly spec: ServiceSpec;
+    readonly registryCredentials?: RegistryCredentials;
+  },
+  now: number,
+): WritePlan<{ service: Service }> {
+  const { serviceId, versionIndex } = request;
+  const before = view.get('service', serviceId);
+  if (before === undefined) throw new RpcError('not-found', `There is no service with the id "${serviceId}".`);
+  const found = before.meta.versionIndex;
+  if (found !== versionIndex) {
+    throw versionMismatch({ objectKind: 'service', id: serviceId, wanted: versionIndex, found });
+  }
+  refuseIdentityChange(before.spec, request.spec);
+  // Shares with the former spec what is equal, so that whoever compares the two need not look at that again.
+  const spec = applyChanges(before.spec, changesOf(before.spec, prepareSpec(view, request.spec, serviceId)));
+  const renewed = withCredentials(before, spec, request.registryCredentials);
+  if (deepEqual(spec, before.spec)) return planRenewal(before, renewed);
+  const after = withSpec(renewed, spec, { now, isRolledOut: isRolledOut(view, before) });
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind: 'service', id: serviceId, versionIndex }, ...filesPresent(view, spec)],
+      actions: [{ action: 'update', kind: 'service', object: after }],
+    },
+    result: (commit) => ({ service: withoutFormer(redactService(objectIn(commit, 'service', serviceId))) }),
+  };
+}
+
+/** Who updates a service knows what it was; its former versions would be most of the answer. */
+function withoutFormer(service: Service): Service {
+  return service.history === undefined ? service : { ...service, history: { ...service.history, former: [] } };
+}
+
+/** Only the credentials change, if anything: tasks and an update under way go on as they are. */
+function planRenewal(before: Service, renewed: Service): WritePlan<{ service: Service }> {
+  const { id, meta } = before;
+  if (deepEqual(renewed, before)) return { kind: 'unchanged', result: { service: redactService(before) } };
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind: 'service', id, versionIndex: meta.versionIndex }],
+      actions: [{ action: 'update', kind: 'service', object: renewed }],
+    },
+    result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)) }),
+  };
+}
+
+/** New credentials replace those that are kept; without new ones they stay, but are never shown to another registry. */
+function withCredentials(before: Service, spec: ServiceSpec, given: RegistryCredentials | undefined): Service {
+  if (given !== undefined) return { ...before, registryCredentials: given };
+  const kept = before.registryCredentials;
+  if (kept === undefined || kept.registry === registryOf(spec.task.container.image)) return before;
+  const copy: { -readonly [K in keyof Service]: Service[K] } = { ...before };
+  delete copy.registryCredentials;
+  return copy;
+}
+
+function refuseIdentityChange(before: ServiceSpec, after: ServiceSpec): void {
+  if (after.annotations.name !== before.annotations.name) {
+    throw new RpcError(
+      'invalid-argument',
+      `annotations.name: "${after.annotations.name}" given, wanted "${before.annotations.name}": ` +
+        'a service keeps its name.',
+    );
+  }
+  if (after.mode.kind !== before.mode.kind) {
+    throw new RpcError(
+      'invalid-argument',
+      `mode: "${after.mode.kind}" given, wanted "${before.mode.kind}": a service keeps its mode.`,
+    );
+  }
+}
+
+/** Removes the service alone. Its tasks are then without one, and the orchestrator stops and removes them. */
+function removeService(
+  access: StoreAccess,
+  reference: string,
+  context: CallContext,
+): Promise<{ readonly serviceId: string }> {
+  return access.write(context, (view) => {
+    const { id } = resolveService(view, reference);
+    return {
+      kind: 'change',
+      change: { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] },
+      result: () => ({ serviceId: id }),
+    };
+  });
+}
+
+function hasLabels(service: Service, labels: Readonly<Record<string, string>>): boolean {
+  const own = service.spec.annotations.labels;
+  return Object.entries(labels).every(([name, value]) => Object.hasOwn(own, name) && own[name] === value);
+}
