@@ -5,7 +5,7 @@ import { aSecret } from '@skep/objects/testing';
 import type { Random } from '@skep/ports';
 import { aCluster, aNetwork, aNode, anId, aService, aTask, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
-import { UsageBoard } from '../autoscaling/usage-board.ts';
+import { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
 import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
 import { NodeEnd } from '../testing/node-end.ts';
 import { silentLogger } from '../testing/silent-logger.ts';

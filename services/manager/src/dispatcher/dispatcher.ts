@@ -10,9 +10,9 @@ import type {
 } from '@skep/contracts';
 import type { Clock, Logger, Random, Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent } from '@skep/store';
-import type { UsageBoard } from '../autoscaling/usage-board.ts';
-import { inTurns } from '../leadership/in-turns.ts';
-import { PROPOSAL_DEADLINE_MS, proposeChanges } from '../leadership/propose-changes.ts';
+import type { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
+import { inTurns } from '../reconcile/time-slice.ts';
+import { PROPOSAL_DEADLINE_MS, proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { Admission } from './admission.ts';
 import { membershipChanged, nodesOfTaskEvent } from './event-concerns.ts';

@@ -14,8 +14,8 @@ import { atOnce, type Steps } from '@skep/base';
 import type { Node } from '@skep/contracts';
 import type { Clock, Runnable } from '@skep/ports';
 import type { ChangeEvent } from '@skep/store';
-import { DirtyKeys } from '../leadership/dirty-keys.ts';
-import { inTurns } from '../leadership/in-turns.ts';
+import { DirtyKeys } from '../reconcile/dirty-keys.ts';
+import { inTurns } from '../reconcile/time-slice.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { NodeSession, SessionTopic } from './node-session.ts';
 

@@ -1,5 +1,5 @@
 import type { SessionRequest } from '@skep/contracts';
-import { DirtyKeys } from '../leadership/dirty-keys.ts';
+import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 
 /** What a node says of itself, which belongs into its object. */
 export type NodeReport = Extract<SessionRequest, { readonly kind: 'description-changed' | 'container-attachments' }>;

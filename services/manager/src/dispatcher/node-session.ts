@@ -17,7 +17,7 @@ import { mustExist } from '@skep/base';
 import type { HeldAssignments, NodeDirectives, NodeQuestion, SessionResponse, Task } from '@skep/contracts';
 import type { Random } from '@skep/ports';
 import type { StoreView } from '@skep/store';
-import { DirtyKeys } from '../leadership/dirty-keys.ts';
+import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { type AssignmentMessage, changeMessages, setMessages } from './assignment-messages.ts';
 import { CarriedGeneration } from './carried-generation.ts';
 import { nextHeartbeatMs } from './heartbeat-period.ts';

@@ -2,8 +2,8 @@ import type { Task, TaskStatus } from '@skep/contracts';
 import { agentMayWrite, canAdvance } from '@skep/objects';
 import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { Change, StoreView } from '@skep/store';
-import { ALL_KEYS, DirtyKeys } from '../leadership/dirty-keys.ts';
-import { proposeChanges } from '../leadership/propose-changes.ts';
+import { ALL_KEYS, DirtyKeys } from '../reconcile/dirty-keys.ts';
+import { proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 
 /**

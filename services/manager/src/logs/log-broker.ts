@@ -6,7 +6,7 @@ import type {
   SubscribeLogsResponse,
 } from '@skep/contracts';
 import type { Clock, Logger, Random, Runnable } from '@skep/ports';
-import { DirtyKeys } from '../leadership/dirty-keys.ts';
+import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { concernsSelection, resolveSelection } from './log-selection.ts';
 import { LogSubscriptionStream, subscriptionIsOver } from './log-subscription.ts';

@@ -17,9 +17,9 @@ import type {
 import type { Clock, Logger, Random, RaftTransportEvents, Runnable, Signer } from '@skep/ports';
 import { type Change, FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { AccessGuard } from '../access/access-guard.ts';
-import { Autoscaler } from '../autoscaling/autoscaler.ts';
-import { queryPrometheus } from '../autoscaling/prometheus-query.ts';
-import { UsageBoard } from '../autoscaling/usage-board.ts';
+import { Autoscaler } from '../controllers/autoscaling/autoscaler.ts';
+import { queryPrometheus } from '../controllers/autoscaling/prometheus-query.ts';
+import { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
 import { createCaHandlers } from '../ca/ca-handlers.ts';
 import { OwnCertificate } from '../ca/own-certificate.ts';
 import { isMemberRefusal } from '../cluster-operations/ask-to-join.ts';
@@ -32,9 +32,9 @@ import { toRpcError } from '../api/base/errors.ts';
 import { forwardToLeader } from '../api/forwarding.ts';
 import { Dispatcher } from '../dispatcher/dispatcher.ts';
 import { createDispatcherHandlers } from '../dispatcher/dispatcher-handlers.ts';
-import { createControllers } from '../leadership/controllers.ts';
-import { LeaderDuties } from '../leadership/leader-duties.ts';
-import { PROPOSAL_DEADLINE_MS } from '../leadership/propose-changes.ts';
+import { createControllers } from '../controllers/controllers.ts';
+import { LeaderDuties } from './leader-duties.ts';
+import { PROPOSAL_DEADLINE_MS } from '../reconcile/propose-changes.ts';
 import { DEFAULT_LISTEN_ADDRESS } from '../local-node/addresses.ts';
 import { createImageHandlers } from '../api/images/image-handlers.ts';
 import { LogBroker } from '../logs/log-broker.ts';
@@ -44,7 +44,7 @@ import { JOIN_DEADLINE_MS, type Joined, membershipHandlers, removeMember } from 
 import type { MemberDirectory, RaftNodeOptions, SnapshotSettings } from '../raft-node/options.ts';
 import { RaftNode } from '../raft-node/raft-node.ts';
 import type { ManagerMetrics } from '../telemetry/manager-metrics.ts';
-import { VolumeController } from '../volumes/volume-controller.ts';
+import { VolumeController } from '../controllers/volume-controller.ts';
 import { createHealthHandlers } from './health.ts';
 import { LeaderLink } from './leader-link.ts';
 

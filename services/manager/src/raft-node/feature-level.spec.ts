@@ -3,7 +3,7 @@ import { mustExist } from '@skep/base';
 import { aCluster, aNode } from '@skep/objects/testing';
 import { FeatureLevelError } from '@skep/store';
 import { afterEach, describe, expect, it } from 'vitest';
-import { computeLevelRaise } from '../leadership/feature-level.ts';
+import { computeLevelRaise } from '../controllers/feature-level.ts';
 import { addMember } from './membership.ts';
 import { leaderOf, TestCluster, type TestMember, until } from './test-cluster.ts';
 

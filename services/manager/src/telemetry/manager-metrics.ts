@@ -5,12 +5,12 @@ import { type AutoscaleOutcome, enums, type VolumeDeed } from '@skep/contracts';
 import { isJob } from '@skep/objects';
 import type { Clock } from '@skep/ports';
 import type { ChangeEvent, StoreView } from '@skep/store';
-import type { AutoscaleObserver } from '../autoscaling/autoscaler.ts';
+import type { AutoscaleObserver } from '../controllers/autoscaling/autoscaler.ts';
 import { taskCounts } from '../api/services/service-status.ts';
-import { inTurns } from '../leadership/in-turns.ts';
+import { inTurns } from '../reconcile/time-slice.ts';
 import type { RaftObserver } from '../raft-node/options.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
-import type { VolumeObserver } from '../volumes/volume-controller.ts';
+import type { VolumeObserver } from '../controllers/volume-controller.ts';
 
 /** Series of a manager, all under `skep_`. Gauges are read from the store when they are scraped. */
 export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeObserver {

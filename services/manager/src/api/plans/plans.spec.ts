@@ -3,7 +3,7 @@ import { emptyNetworkSpec, emptyPlacement, emptyServiceSpec, normaliseServiceSpe
 import { aCluster, aNode, anId, aService, aTask, aVolume, type DeepPartial } from '@skep/objects/testing';
 import { LEVEL_OF_VOLUMES } from '@skep/store';
 import { describe, expect, it } from 'vitest';
-import { createDecisions } from '../../leadership/controllers.ts';
+import { createDecisions } from '../../controllers/controllers.ts';
 import { aCall, controlFixture, failureOf } from '../../testing/control-fixture.ts';
 
 const call = aCall();

@@ -17,7 +17,7 @@ import { copyOf, Rehearsal } from './rehearsal.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseProblems } from '../base/errors.ts';
 import { planFileCreate, planFileUpdate } from '../files/file-plans.ts';
-import { inTurns } from '../../leadership/in-turns.ts';
+import { inTurns } from '../../reconcile/time-slice.ts';
 import { planCreate as planNetwork, planUpdate as planLabels } from '../networks/networks.ts';
 import { planRebalance } from '../cluster/cluster.ts';
 import { withNodeSpec } from '../cluster/nodes.ts';

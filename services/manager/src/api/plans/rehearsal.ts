@@ -10,8 +10,8 @@ import {
   type StoreAction,
   type StoreView,
 } from '@skep/store';
-import { createDecisions } from '../../leadership/controllers.ts';
-import type { KeyedDecision } from '../../leadership/keyed-controller.ts';
+import { createDecisions } from '../../controllers/controllers.ts';
+import type { KeyedDecision } from '../../reconcile/keyed-controller.ts';
 
 /**
  * How long the cluster of a rehearsal may do nothing before it counts as having come to rest. Longer than the delays of

@@ -5,7 +5,7 @@ import { aCluster, aNetwork, aNode, anId, aService, aTask, VirtualClock } from '
 import { expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
 import { silentLogger } from '../testing/silent-logger.ts';
-import { KeyedController } from './keyed-controller.ts';
+import { KeyedController } from '../reconcile/keyed-controller.ts';
 import { SchedulerDecision } from './scheduler.ts';
 
 it('goes on by itself when more tasks wait for addresses than one plan takes', async () => {

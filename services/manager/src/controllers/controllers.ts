@@ -13,7 +13,7 @@ import type { ReplicatedStore } from '../replicated-store.ts';
 import { Dependents } from './dependents.ts';
 import { computeLevelRaise } from './feature-level.ts';
 import { GlobalServices } from './global-services.ts';
-import { KeyedController, type KeyedDecision, type KeyedPlan } from './keyed-controller.ts';
+import { KeyedController, type KeyedDecision, type KeyedPlan } from '../reconcile/keyed-controller.ts';
 import { computeManagerRoles } from './manager-roles.ts';
 import { SchedulerDecision } from './scheduler.ts';
 

@@ -6,8 +6,8 @@ import { computeVolumePlan, type VolumePlan, type VolumeStep, withStepDone } fro
 import type { Clock, Logger, Runnable } from '@skep/ports';
 import { VolumeUses } from '@skep/scheduling';
 import type { Change, ChangeEvent } from '@skep/store';
-import { DirtyKeys } from '../leadership/dirty-keys.ts';
-import { proposeChanges } from '../leadership/propose-changes.ts';
+import { DirtyKeys } from '../reconcile/dirty-keys.ts';
+import { proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 
 /** As long as Docker Swarm gives a plugin for one call. */

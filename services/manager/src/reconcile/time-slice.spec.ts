@@ -3,7 +3,7 @@ import { Store } from '@skep/store';
 import { VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { copyOf, Rehearsal } from '../api/plans/rehearsal.ts';
-import { inTurns } from './in-turns.ts';
+import { inTurns } from './time-slice.ts';
 
 /** Each of its steps takes 15 ms. */
 function* work(clock: VirtualClock, steps: number): Generator<void, string, void> {

@@ -1,7 +1,7 @@
 import type { TaskUsage } from '@skep/contracts';
 import type { UsageSample } from '@skep/orchestration';
 import type { Clock } from '@skep/ports';
-import type { ReplicatedStore } from '../replicated-store.ts';
+import type { ReplicatedStore } from '../../replicated-store.ts';
 
 /**
  * What workers last measured of the tasks of autoscaled services. In memory alone: a new leader begins with an empty

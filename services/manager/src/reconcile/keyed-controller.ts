@@ -4,7 +4,7 @@ import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent, StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { ALL_KEYS, DirtyKeys } from './dirty-keys.ts';
-import { inTurns, STRETCH_MS } from './in-turns.ts';
+import { inTurns, STRETCH_MS } from './time-slice.ts';
 import { proposeChanges } from './propose-changes.ts';
 
 /** What a decision wants done for one key, and when it wants to look again although nothing may have changed. */

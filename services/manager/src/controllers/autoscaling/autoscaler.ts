@@ -3,9 +3,9 @@ import { deepEqual, resolveAutoscale } from '@skep/objects';
 import { type AutoscaleMemory, computeAutoscaling, type QueryAnswer } from '@skep/orchestration';
 import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { ChangeEvent } from '@skep/store';
-import { DirtyKeys } from '../leadership/dirty-keys.ts';
-import { proposeChanges } from '../leadership/propose-changes.ts';
-import type { ReplicatedStore } from '../replicated-store.ts';
+import { DirtyKeys } from '../../reconcile/dirty-keys.ts';
+import { proposeChanges } from '../../reconcile/propose-changes.ts';
+import type { ReplicatedStore } from '../../replicated-store.ts';
 import type { UsageBoard } from './usage-board.ts';
 
 /** Services looked at at once: a Prometheus that is slow must not be asked more by that. */

@@ -11,7 +11,7 @@ import {
 } from '@skep/scheduling';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import { concernsAllocation } from './allocation-concerns.ts';
-import type { KeyedDecision, KeyedPlan } from './keyed-controller.ts';
+import type { KeyedDecision, KeyedPlan } from '../reconcile/keyed-controller.ts';
 
 /** Everything that lacks addresses or ports. */
 const UNALLOCATED = 'unallocated';

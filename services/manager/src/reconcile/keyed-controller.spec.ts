@@ -5,7 +5,7 @@ import { aService, anId, eventually, VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
 import { silentLogger } from '../testing/silent-logger.ts';
-import { STRETCH_MS } from './in-turns.ts';
+import { STRETCH_MS } from './time-slice.ts';
 import { KeyedController, type KeyedDecision, type KeyedPlan } from './keyed-controller.ts';
 
 const logger: Logger = silentLogger();
