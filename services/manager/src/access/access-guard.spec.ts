@@ -11,9 +11,9 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createClusterObjects } from '../ca/bootstrap.ts';
 import { certify } from '../ca/certify.ts';
 import { ReplicationError } from '../replicated-store.ts';
-import { aCall } from '../testing/control-fixture.ts';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { aCall } from '../../testing/control-fixture.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { AccessGuard, authoriseWithoutStore } from './access-guard.ts';
 import { ACCESS_RULES } from './access-rules.ts';
 

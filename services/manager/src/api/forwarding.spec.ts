@@ -5,7 +5,7 @@ import { anId, aService } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { HAND_OVER_TIMEOUT_MS } from '../raft-node/limits.ts';
 import { ReplicationError } from '../replicated-store.ts';
-import { aCall, controlFixture, failureOf } from '../testing/control-fixture.ts';
+import { aCall, controlFixture, failureOf } from '../../testing/control-fixture.ts';
 import { forwardToLeader } from './forwarding.ts';
 import { LEADER_WAIT_MS_MAX, WAITING_WRITES_MAX } from './leader-wait.ts';
 

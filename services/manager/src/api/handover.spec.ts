@@ -4,8 +4,8 @@ import type { ControlMethods } from '@skep/contracts';
 import { aCluster } from '@skep/objects/testing';
 import { LEVEL_OF_FILES } from '@skep/store';
 import { afterEach, describe, expect, it } from 'vitest';
-import { leaderOf, TestCluster, type TestMember, until } from '../raft-node/test-cluster.ts';
-import { aCall, controlFixture } from '../testing/control-fixture.ts';
+import { leaderOf, TestCluster, type TestMember, until } from '../../testing/test-cluster.ts';
+import { aCall, controlFixture } from '../../testing/control-fixture.ts';
 import { createControlHandlers } from './control-handlers.ts';
 import { forwardToLeader } from './forwarding.ts';
 

@@ -9,7 +9,7 @@ import { aNode, anId, aService, aTask } from '@skep/objects/testing';
 import type { Logger } from '@skep/ports';
 import { HISTORY_EVENTS_MAX } from '@skep/store';
 import { afterEach, describe, expect, it } from 'vitest';
-import { controlFixture, failureOf } from '../testing/control-fixture.ts';
+import { controlFixture, failureOf } from '../../testing/control-fixture.ts';
 import { authoriseWithoutStore } from '../access/access-guard.ts';
 
 const PATIENCE = { deadlineMs: 5_000 };

@@ -12,7 +12,7 @@ import { PinoLogger, SystemClock, SystemRandom } from '@skep/adapter-system';
 import { createJoinToken, parseJoinToken, rootDigest, SECRET_BYTES, X509Signer } from '@skep/adapter-x509';
 import type { CaMethods, ControlMethods, Node } from '@skep/contracts';
 import { afterEach, describe, expect, it } from 'vitest';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { createClusterObjects } from './bootstrap.ts';
 import { createCaHandlers } from './ca-handlers.ts';
 

@@ -6,7 +6,7 @@ import { mustExist } from '@skep/base';
 import { afterEach, expect, it } from 'vitest';
 import { authoriseWithoutStore } from '../access/access-guard.ts';
 import { createClusterObjects } from '../ca/bootstrap.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { askToJoinOnce, isMemberRefusal } from './ask-to-join.ts';
 
 const HOUR_MS = 60 * 60 * 1000;

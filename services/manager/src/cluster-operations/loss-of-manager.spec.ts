@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { membersOf } from '../testing/members-of.ts';
+import { membersOf } from '../../testing/members-of.ts';
 import { describeLossOfManager } from './loss-of-manager.ts';
 
 // The first member is the one that goes.

@@ -3,8 +3,8 @@ import type { ServiceSpec } from '@skep/contracts';
 import type { StoreAction } from '@skep/store';
 import { aCluster, aNetwork, aNode, anId, aService, aTask, VirtualClock } from '@skep/testing';
 import { expect, it } from 'vitest';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { KeyedController } from '../reconcile/keyed-controller.ts';
 import { SchedulerDecision } from './scheduler.ts';
 

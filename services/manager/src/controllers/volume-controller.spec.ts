@@ -2,8 +2,8 @@ import { RpcError } from '@skep/adapter-grpc';
 import type { NodeInquiry, Volume, VolumeDeed } from '@skep/contracts';
 import { aNode, anId, aTask, aVolume, VirtualClock } from '@skep/testing';
 import { afterEach, expect, it } from 'vitest';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { VolumeController } from './volume-controller.ts';
 
 const PLUGIN_VOLUME = { handle: 'h', capacityBytes: 0, context: {}, accessibleTopologies: [] };

@@ -2,8 +2,8 @@ import type { SessionRequest, SessionResponse } from '@skep/contracts';
 import type { Random } from '@skep/ports';
 import { aCluster, aNetwork, aNode, anId, aTask, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { Dispatcher } from './dispatcher.ts';
 
 const NODES = 1_000;

@@ -6,9 +6,9 @@ import type { Random } from '@skep/ports';
 import { aCluster, aNetwork, aNode, anId, aService, aTask, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
-import { NodeEnd } from '../testing/node-end.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { NodeEnd } from '../../testing/node-end.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { Dispatcher } from './dispatcher.ts';
 
 const [N1, N2, WEB, TASK] = [anId('n1'), anId('n2'), anId('web'), anId('task')];

@@ -2,8 +2,8 @@ import type { TaskState, TaskStatus } from '@skep/contracts';
 import { Store } from '@skep/store';
 import { aTask, VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { computeStatusChanges, StatusCollector } from './status-collector.ts';
 
 const NOW_MS = 1_000_000;

@@ -5,9 +5,9 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
 import { createControllers } from '../controllers/controllers.ts';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
-import { NodeEnd } from '../testing/node-end.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { NodeEnd } from '../../testing/node-end.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { Dispatcher } from './dispatcher.ts';
 
 const [NODE, NETWORK] = [anId('n1'), anId('network')];

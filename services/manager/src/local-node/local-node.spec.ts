@@ -8,7 +8,7 @@ import { X509Signer } from '@skep/adapter-x509';
 import type { CaMethods } from '@skep/contracts';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createCaHandlers } from '../ca/ca-handlers.ts';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { createLocalNodeHandlers, type LocalNodeDependencies } from './local-node-handlers.ts';
 
 const signer = new X509Signer();

@@ -11,8 +11,14 @@ import type {
 } from '@skep/contracts';
 import { aNode, anId, aService, aTask, type DeepPartial } from '@skep/objects/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { aCall, type ControlFixture, controlFixture, failureOf, RecordedOutput } from '../testing/control-fixture.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import {
+  aCall,
+  type ControlFixture,
+  controlFixture,
+  failureOf,
+  RecordedOutput,
+} from '../../testing/control-fixture.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { LogBroker, SUBSCRIPTIONS_MAX } from './log-broker.ts';
 import { NODE_ANSWER_MS_MAX } from './log-subscription.ts';
 

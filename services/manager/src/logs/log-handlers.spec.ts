@@ -1,8 +1,8 @@
 import { RpcError, type RpcClient } from '@skep/adapter-grpc';
 import type { LogsMethods, SubscribeLogsResponse } from '@skep/contracts';
 import { describe, expect, it } from 'vitest';
-import { aCall, failureOf, RecordedOutput } from '../testing/control-fixture.ts';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
+import { aCall, failureOf, RecordedOutput } from '../../testing/control-fixture.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { createLogBrokerHandlers, createLogsHandlers } from './log-handlers.ts';
 
 const request = { services: ['web'], tasks: [], follow: true };

@@ -2,8 +2,8 @@ import { SystemClock } from '@skep/adapter-system';
 import type { Runnable } from '@skep/ports';
 import { eventually } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { LeaderDuties } from './leader-duties.ts';
 
 /** A part that runs until it is told to stop, or fails when `break` is called. */

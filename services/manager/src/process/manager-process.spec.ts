@@ -8,7 +8,7 @@ import { X509Signer } from '@skep/adapter-x509';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createClusterObjects } from '../ca/bootstrap.ts';
 import { ManagerMetrics } from '../telemetry/manager-metrics.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { ManagerProcess } from './manager-process.ts';
 
 let parent = '';

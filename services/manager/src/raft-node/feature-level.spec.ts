@@ -5,7 +5,7 @@ import { FeatureLevelError } from '@skep/store';
 import { afterEach, describe, expect, it } from 'vitest';
 import { computeLevelRaise } from '../controllers/feature-level.ts';
 import { addMember } from './membership.ts';
-import { leaderOf, TestCluster, type TestMember, until } from './test-cluster.ts';
+import { leaderOf, TestCluster, type TestMember, until } from '../../testing/test-cluster.ts';
 
 const DEADLINE = { deadlineMs: 5_000 };
 

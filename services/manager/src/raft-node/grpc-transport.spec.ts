@@ -11,12 +11,12 @@ import { aNode } from '@skep/objects/testing';
 import type { KeyAndCertificate } from '@skep/ports';
 import type { Change } from '@skep/store';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { GrpcRaftTransport } from './grpc-transport.ts';
 import { membershipHandlers, removeMember } from './membership.ts';
 import type { RaftNodeOptions } from './options.ts';
 import { RaftNode } from './raft-node.ts';
-import { until } from './test-cluster.ts';
+import { until } from '../../testing/test-cluster.ts';
 
 const DEADLINE = { deadlineMs: 5_000 };
 const signer = new X509Signer();

@@ -7,7 +7,7 @@ import { VirtualClock } from '@skep/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ReplicationError } from '../replicated-store.ts';
 import { STEP_DOWN_TICKS, TICK_PERIOD_MS } from './limits.ts';
-import { leaderOf, simulatedDisk, TestCluster, type TestMember, until } from './test-cluster.ts';
+import { leaderOf, simulatedDisk, TestCluster, type TestMember, until } from '../../testing/test-cluster.ts';
 
 const STEP_DOWN_MS = STEP_DOWN_TICKS * TICK_PERIOD_MS;
 const DEADLINE = { deadlineMs: 5_000 };

@@ -1,7 +1,7 @@
 import { VirtualClock } from '@skep/testing';
 import { expect, it } from 'vitest';
 import { TICK_PERIOD_MS } from './limits.ts';
-import { simulatedDisk, TestCluster, until } from './test-cluster.ts';
+import { simulatedDisk, TestCluster, until } from '../../testing/test-cluster.ts';
 
 it('a leader whose connections close is replaced before any time has passed', async () => {
   const clock = new VirtualClock();

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Leadership } from '../replicated-store.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { LeadershipNews } from './leadership-news.ts';
 
 const BEFORE: Required<Leadership> = {

@@ -7,7 +7,7 @@ import { COMMITTED_BYTES_PER_READY } from './limits.ts';
 import { RAFT_DEFAULTS } from './options.ts';
 import { raftDirectoryOf } from './recovered-member.ts';
 import { createLogStore } from './sealed-log-store.ts';
-import { DATA_KEY, leaderOf, TestCluster, type TestMember, until } from './test-cluster.ts';
+import { DATA_KEY, leaderOf, TestCluster, type TestMember, until } from '../../testing/test-cluster.ts';
 
 const DEADLINE = { deadlineMs: 5_000 };
 /** The leader is to stay. At a test cluster's own pace it takes one slow sync for a disk that hangs, and steps down. */

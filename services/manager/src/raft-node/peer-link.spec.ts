@@ -3,7 +3,7 @@ import { X509Signer } from '@skep/adapter-x509';
 import type { RaftMethods } from '@skep/contracts';
 import type { Entry, Message } from '@skep/raft';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { PeerLink } from './peer-link.ts';
 
 const ENVELOPE = { from: 'a', to: 'b', term: 1 };

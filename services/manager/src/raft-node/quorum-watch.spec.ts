@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { membersOf } from '../testing/members-of.ts';
+import { membersOf } from '../../testing/members-of.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 
 describe('a quorum', () => {

@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { PROPOSALS_MAX, READ_BARRIERS_MAX } from './limits.ts';
 import { addMember, removeMember } from './membership.ts';
 import type { RaftNodeOptions } from './options.ts';
-import { leaderOf, simulatedDisk, TestCluster, type TestMember, until } from './test-cluster.ts';
+import { leaderOf, simulatedDisk, TestCluster, type TestMember, until } from '../../testing/test-cluster.ts';
 
 const DEADLINE = { deadlineMs: 5_000 };
 /** What the third manager says when it has no log. */

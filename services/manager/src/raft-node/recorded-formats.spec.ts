@@ -8,11 +8,11 @@ import { decodeTransactionEntry, SnapshotFormatError, StateReader } from '@skep/
 import { decodeConfChange } from '@skep/raft';
 import { StoreFormatError } from '@skep/store';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { applyAll, makeLog, recordLog, replayRecorded, snapshotBytes } from '../testing/recorded-log.ts';
+import { applyAll, makeLog, recordLog, replayRecorded, snapshotBytes } from '../../testing/recorded-log.ts';
 import { AppliedState } from './applied-state.ts';
 
 const TESTDATA = join(import.meta.dirname, '../../testdata');
-const REPLAY = join(import.meta.dirname, '../testing/replay-process.ts');
+const REPLAY = join(import.meta.dirname, '../../testing/replay-process.ts');
 
 /**
  * SKEP_RECORD=1 records levels that are not there yet. What is there is what older programs wrote: it never changes.

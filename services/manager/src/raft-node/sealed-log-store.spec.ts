@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { type MemberFile, readMemberFile, writeMemberFile } from './member-file.ts';
 import { raftDirectoryOf } from './recovered-member.ts';
 import { createLogStore, openSealedDirectory } from './sealed-log-store.ts';
-import { DATA_KEY, leaderOf, simulatedDisk, TestCluster } from './test-cluster.ts';
+import { DATA_KEY, leaderOf, simulatedDisk, TestCluster } from '../../testing/test-cluster.ts';
 
 const RAFT = '/raft';
 const MEMBER: MemberFile = {

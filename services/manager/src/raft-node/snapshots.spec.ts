@@ -3,7 +3,7 @@ import type { LogStore, RaftTransport } from '@skep/ports';
 import { EMPTY_CONF_STATE, type Entry, type InstallSnapshot, MemoryLog } from '@skep/raft';
 import { VirtualClock } from '@skep/testing';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { AppliedState } from './applied-state.ts';
 import { Inbox } from './inbox.ts';
 import { SNAPSHOT_STALL_TIMEOUT_MS } from './limits.ts';

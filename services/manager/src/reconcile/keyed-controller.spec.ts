@@ -3,8 +3,8 @@ import type { Logger } from '@skep/ports';
 import type { ChangeEvent, StoreAction, StoreView } from '@skep/store';
 import { aService, anId, eventually, VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { STRETCH_MS } from './time-slice.ts';
 import { KeyedController, type KeyedDecision, type KeyedPlan } from './keyed-controller.ts';
 

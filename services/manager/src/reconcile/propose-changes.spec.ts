@@ -3,8 +3,8 @@ import { type Change, OBJECT_BYTES_MAX, TRANSACTION_BYTES_MAX } from '@skep/stor
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ReplicationError } from '../replicated-store.ts';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
-import { silentLogger } from '../testing/silent-logger.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { ACTIONS_PER_TRANSACTION_MAX, batchChanges, joinChanges, proposeChanges } from './propose-changes.ts';
 
 const change = (id: string, actions: number): Change => ({

@@ -1,7 +1,7 @@
 import { createMetricsRegistry } from '@skep/adapter-prometheus';
 import { aCluster, aNetwork, aNode, aService, aTask, anId } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { MemoryReplicatedStore } from '../testing/memory-replicated-store.ts';
+import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { ManagerMetrics } from './manager-metrics.ts';
 
 function setUp(): {

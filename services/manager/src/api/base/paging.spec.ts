@@ -2,7 +2,7 @@ import { aCluster, aNetwork, anId, aService } from '@skep/objects/testing';
 import { HISTORY_EVENTS_MAX, Store } from '@skep/store';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { failureOf } from '../../testing/control-fixture.ts';
+import { failureOf } from '../../../testing/control-fixture.ts';
 import { PAGE_BYTES_MAX, type Page, PagedView, type PageRequest } from './paging.ts';
 
 /** A page of objects that never change. */

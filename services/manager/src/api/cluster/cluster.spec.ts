@@ -3,7 +3,7 @@ import { aCluster, anId } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { ReplicationError } from '../../replicated-store.ts';
-import { aCall, controlFixture } from '../../testing/control-fixture.ts';
+import { aCall, controlFixture } from '../../../testing/control-fixture.ts';
 
 const call = aCall();
 

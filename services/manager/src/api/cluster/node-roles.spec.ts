@@ -1,7 +1,7 @@
 import { aNode, anId } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { ReplicationError } from '../../replicated-store.ts';
-import { aCall, type ControlFixture, controlFixture, failureOf } from '../../testing/control-fixture.ts';
+import { aCall, type ControlFixture, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
 
 /** Three managers, of which self leads; `unreachable` do not answer. */
 function threeManagers(unreachable: readonly string[] = []): ControlFixture {

@@ -1,7 +1,7 @@
 import type { NodeSpec } from '@skep/contracts';
 import { aNode, anId, aService, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { aCall, controlFixture, failureOf } from '../../testing/control-fixture.ts';
+import { aCall, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
 
 const call = aCall();
 const page = { pageSize: 0, pageToken: '' };

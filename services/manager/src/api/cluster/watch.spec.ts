@@ -5,7 +5,7 @@ import { watchOf } from '@skep/objects';
 import { aCluster, aNode, anId, aService, aTask } from '@skep/objects/testing';
 import { HISTORY_EVENTS_MAX } from '@skep/store';
 import { describe, expect, it } from 'vitest';
-import { aCall, controlFixture, failureOf, RecordedOutput } from '../../testing/control-fixture.ts';
+import { aCall, controlFixture, failureOf, RecordedOutput } from '../../../testing/control-fixture.ts';
 
 function watching(request: Partial<WatchRequest> = {}) {
   const fixture = controlFixture();

@@ -10,7 +10,7 @@ import {
   controlFixture,
   failureOf,
   RecordedOutput,
-} from '../../testing/control-fixture.ts';
+} from '../../../testing/control-fixture.ts';
 
 const call = aCall();
 const HUNTER2 = 'aHVudGVyMg==';

@@ -3,8 +3,8 @@ import type { Node, NodeAnswer } from '@skep/contracts';
 import { aNode, anId, aService } from '@skep/objects/testing';
 import { VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
-import { aCall } from '../../testing/control-fixture.ts';
-import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { aCall } from '../../../testing/control-fixture.ts';
+import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { createImageHandlers } from './image-handlers.ts';
 
 const FOUND = { digest: `sha256:${'a'.repeat(64)}`, platforms: [] };

@@ -2,7 +2,7 @@ import type { NetworkSpec } from '@skep/contracts';
 import { emptyNetworkSpec, emptyServiceSpec } from '@skep/objects';
 import { aNode, anId } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { aCall, controlFixture, failureOf } from '../../testing/control-fixture.ts';
+import { aCall, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
 
 const call = aCall();
 

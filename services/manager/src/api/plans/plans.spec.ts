@@ -4,7 +4,7 @@ import { aCluster, aNode, anId, aService, aTask, aVolume, type DeepPartial } fro
 import { LEVEL_OF_VOLUMES } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { createDecisions } from '../../controllers/controllers.ts';
-import { aCall, controlFixture, failureOf } from '../../testing/control-fixture.ts';
+import { aCall, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
 
 const call = aCall();
 const NETWORK = { networkId: anId('network'), address: '10.64.0.2', aliases: [] };

@@ -1,7 +1,7 @@
 import type { Service } from '@skep/contracts';
 import { aService, type DeepPartial } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { aCall, controlFixture, failureOf } from '../../testing/control-fixture.ts';
+import { aCall, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
 
 const call = aCall();
 const schedule = { cron: '0 3 * * *', timeZone: 'UTC', suspend: true };

@@ -1,7 +1,7 @@
 import type { ServiceMode, ServiceSpec } from '@skep/contracts';
 import { aNode, anId, aService } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { refuseOversizedService } from './service-size.ts';
 
 const replicas = (count: number): ServiceMode => ({ kind: 'replicated', replicas: count });

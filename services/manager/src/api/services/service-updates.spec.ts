@@ -2,7 +2,7 @@ import type { ServiceSpec } from '@skep/contracts';
 import { emptyServiceSpec } from '@skep/objects';
 import { anId, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { aCall, controlFixture, failureOf } from '../../testing/control-fixture.ts';
+import { aCall, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
 
 const call = aCall();
 

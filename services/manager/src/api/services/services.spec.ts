@@ -3,7 +3,7 @@ import { formerVersions } from '@skep/objects';
 import { aNetwork, anId, aService, aTask, type DeepPartial } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { ReplicationError } from '../../replicated-store.ts';
-import { aCall, controlFixture, failureOf } from '../../testing/control-fixture.ts';
+import { aCall, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
 
 const call = aCall();
 const port = { name: '', targetPort: 80, publishedPort: 8080 };

@@ -1,6 +1,6 @@
 import { aService } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
-import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { prepareSpec } from './service-draft.ts';
 
 it('accepts a line break in a DNS option only while the stored service has the same', () => {

@@ -3,7 +3,7 @@ import { emptyServiceSpec } from '@skep/objects';
 import { aCluster, anId, aTask, aVolume } from '@skep/objects/testing';
 import { LEVEL_OF_VOLUMES } from '@skep/store';
 import { describe, expect, it } from 'vitest';
-import { aCall, type ControlFixture, controlFixture, failureOf } from '../../testing/control-fixture.ts';
+import { aCall, type ControlFixture, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
 
 const call = aCall();
 const { spec } = aVolume();

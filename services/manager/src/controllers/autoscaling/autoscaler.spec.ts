@@ -3,8 +3,8 @@ import type { AutoscaleConfig, AutoscaleOutcome, Service } from '@skep/contracts
 import type { QueryAnswer } from '@skep/orchestration';
 import { aCluster, anId, aService, aTask, eventually } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
-import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
-import { silentLogger } from '../../testing/silent-logger.ts';
+import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
+import { silentLogger } from '../../../testing/silent-logger.ts';
 import { Autoscaler } from './autoscaler.ts';
 import { UsageBoard } from './usage-board.ts';
 

@@ -6,11 +6,11 @@ import { SimulatedDisk } from '@skep/adapter-log-store/simulated-disk';
 import { SystemClock, SystemRandom } from '@skep/adapter-system';
 import { SeededRandom } from '@skep/base';
 import type { RaftTransportEvents } from '@skep/ports';
-import { silentLogger } from '../testing/silent-logger.ts';
-import { addMember } from './membership.ts';
+import { silentLogger } from './silent-logger.ts';
+import { addMember } from '../src/raft-node/membership.ts';
 import { MemoryNetwork } from './memory-network.ts';
-import { type MemberDirectory, RAFT_DEFAULTS, type RaftNodeOptions } from './options.ts';
-import { RaftNode } from './raft-node.ts';
+import { type MemberDirectory, RAFT_DEFAULTS, type RaftNodeOptions } from '../src/raft-node/options.ts';
+import { RaftNode } from '../src/raft-node/raft-node.ts';
 
 /** Seals the logs of all members. */
 export const DATA_KEY = new Uint8Array(32).fill(3);

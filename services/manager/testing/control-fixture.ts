@@ -2,8 +2,8 @@ import { type CallContext, RpcError, type RpcHandlers, type StreamOutput } from 
 import type { ControlMethods } from '@skep/contracts';
 import { aCluster, aNetwork, aNode, anId } from '@skep/objects/testing';
 import type { Clock } from '@skep/ports';
-import type { ControlDependencies } from '../api/base/control-dependencies.ts';
-import { createControlHandlers } from '../api/control-handlers.ts';
+import type { ControlDependencies } from '../src/api/base/control-dependencies.ts';
+import { createControlHandlers } from '../src/api/control-handlers.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';
 
 /** A clock that stands still; whoever sleeps is woken by `pass` or by its signal. */
