@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { IprouteHost, ShellCommandRunner } from '@skep/adapter-iproute';
 import { StateDirectory } from '@skep/adapter-state-dir';
 import { PinoLogger, SettingsError, SystemClock } from '@skep/adapter-system';
-import { NodeNames } from './network/node-names.ts';
+import { NodeNames } from './network/dns/node-names.ts';
 import { parseSettings, WORKER_HELP, type WorkerSettings } from './settings.ts';
 
 /** Most of the program. Each holds the process up while it is loaded, so that names wait for one of them at most. */

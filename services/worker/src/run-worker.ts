@@ -5,7 +5,7 @@ import type { StateDirectory } from '@skep/adapter-state-dir';
 import { SystemRandom } from '@skep/adapter-system';
 import { parseJoinToken, rootDigest, X509Signer } from '@skep/adapter-x509';
 import type { Clock, Logger } from '@skep/ports';
-import type { NodeNames } from './network/node-names.ts';
+import type { NodeNames } from './network/dns/node-names.ts';
 import type { WorkerSettings } from './settings.ts';
 import { MeteredEngine } from './telemetry/metered-engine.ts';
 import { WorkerMetrics } from './telemetry/worker-metrics.ts';

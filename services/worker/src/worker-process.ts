@@ -9,7 +9,7 @@ import { createLocalNodeHandlers } from './local-node/local-node-handlers.ts';
 import { MachineSetup } from './local-node/machine-setup.ts';
 import { LocalManager } from './manager-process/local-manager.ts';
 import { ManagerControl } from './manager-process/manager-control.ts';
-import type { NodeNames } from './network/node-names.ts';
+import type { NodeNames } from './network/dns/node-names.ts';
 import { AssignmentFile } from './task-manager/assignment-file.ts';
 import {
   ASSIGNMENT_FILE,

@@ -1,7 +1,7 @@
 import type { ContainerSpec, Mount, Task } from '@skep/contracts';
 import type { Logger } from '@skep/ports';
 import { aTask, FakeEngine, VirtualClock } from '@skep/testing';
-import type { NetworkAgent } from '../src/network/network-agent.ts';
+import type { NetworkAgent } from '../src/network/model/network-agent.ts';
 import { Reporter } from '../src/reporter/reporter.ts';
 import type { VolumePlace } from '../src/volumes/volume-mounts.ts';
 import { TaskExecutor } from '../src/task-manager/task-executor.ts';

@@ -1,6 +1,6 @@
 // What a simulation runs of a worker: all of it that needs neither the kernel nor files nor sockets.
-export type { NetworkAgent } from '../network/network-agent.ts';
-export { placeTask } from '../network/task-networking.ts';
+export type { NetworkAgent } from '../network/model/network-agent.ts';
+export { placeTask } from '../network/model/task-networking.ts';
 export { ManagerList } from '../session/manager-list.ts';
 export type { DispatcherConnector, DispatcherStream } from '../session/session-parts.ts';
 export { TaskExecutor } from '../task-manager/task-executor.ts';

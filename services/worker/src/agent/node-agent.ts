@@ -2,7 +2,7 @@ import type { NodeDescription, NodeDirectives } from '@skep/contracts';
 import type { BootClock, Clock, ContainerEngine, Logger, Random, Runnable } from '@skep/ports';
 import { Contact } from '../fencing/contact.ts';
 import { FenceGuard, type FenceGuardParts } from '../fencing/fence-guard.ts';
-import type { NetworkAgent } from '../network/network-agent.ts';
+import type { NetworkAgent } from '../network/model/network-agent.ts';
 import { NodeDescriber, type NodeDescriberOptions } from '../node-describer.ts';
 import { Reporter } from '../reporter/reporter.ts';
 import { SessionLoop, type SessionLoopParts } from '../session/session-loop.ts';

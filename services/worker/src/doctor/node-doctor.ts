@@ -1,6 +1,6 @@
 import type { NetworkProbeReport, ProbeNetwork } from '@skep/contracts';
-import { finding } from '../network/finding.ts';
-import type { NetworkDoctor } from '../network/network-doctor.ts';
+import { finding } from '../network/doctor/finding.ts';
+import type { NetworkDoctor } from '../network/doctor/network-doctor.ts';
 import { readSystemFacts, type SystemFactsDependencies } from './system-facts.ts';
 import { summariseSystem, systemFindings } from './system-findings.ts';
 

@@ -1,7 +1,7 @@
 import type { Validity } from '@skep/adapter-x509';
 import type { NetworkFinding, SystemSummary } from '@skep/contracts';
 import type { DiskUsage } from '@skep/ports';
-import { finding } from '../network/finding.ts';
+import { finding } from '../network/doctor/finding.ts';
 
 /** The newest major version of the Docker Engine whose behaviour Skep was checked against. */
 const ENGINE_MAJOR_KNOWN = 29;

@@ -3,7 +3,7 @@ import type { Logger } from '@skep/ports';
 import type { BootMoment } from '@skep/task-machine';
 import { aTask, FakeEngine, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { NetworkAgent } from '../network/network-agent.ts';
+import type { NetworkAgent } from '../network/model/network-agent.ts';
 import { Reporter } from '../reporter/reporter.ts';
 import { TaskExecutor } from '../task-manager/task-executor.ts';
 import { Contact } from './contact.ts';

@@ -1,7 +1,7 @@
 import type { Task } from '@skep/contracts';
 import { DEFAULT_STOP_GRACE_PERIOD_MS, resolveStopGracePeriodMs } from '@skep/objects';
 import type { ContainerEngine, ContainerInspection, Logger } from '@skep/ports';
-import type { NetworkAgent } from '../network/network-agent.ts';
+import type { NetworkAgent } from '../network/model/network-agent.ts';
 import type { TaskFiles } from '../task-files/task-files.ts';
 import { NODE_ID_LABEL, TASK_ID_LABEL } from '../task-manager/container-creation.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';

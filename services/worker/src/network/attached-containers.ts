@@ -8,7 +8,7 @@ import {
   type Logger,
   type PacketFilter,
 } from '@skep/ports';
-import { type ContainerNames, readHostResolvConf } from './container-names.ts';
+import { type ContainerNames, readHostResolvConf } from './dns/container-names.ts';
 import {
   ATTEMPT_TABLE,
   engineNetworkOf,
@@ -17,12 +17,12 @@ import {
   NETWORK_LABEL,
   TASK_LABEL,
   VIRTUAL_ADDRESS_TABLE,
-} from './data-plane-names.ts';
-import { replaceEngineResolvConf } from './engine-resolv-conf.ts';
+} from './model/data-plane-names.ts';
+import { replaceEngineResolvConf } from './dns/engine-resolv-conf.ts';
 import { firstAddress, mustParseSubnet } from './ipv4.ts';
-import { type LocalContainer, type LocalContainers, networksOf, toLocalContainer } from './local-containers.ts';
-import { type StaleConnections, staleOfEnded } from './stale-connections.ts';
-import { namingOf, taskResolvConf } from './task-networking.ts';
+import { type LocalContainer, type LocalContainers, networksOf, toLocalContainer } from './model/local-containers.ts';
+import { type StaleConnections, staleOfEnded } from './filter/stale-connections.ts';
+import { namingOf, taskResolvConf } from './model/task-networking.ts';
 
 /** Keeps the ids of containers that are not tasks apart from those of tasks. */
 const KEY_PREFIX = 'attached-';

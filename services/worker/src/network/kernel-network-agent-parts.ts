@@ -1,7 +1,7 @@
 import type { BpfHost, IprouteHost, WireguardHost } from '@skep/adapter-iproute';
 import type { Clock, CommandRunner, ContainerEngine, Logger, PacketFilter } from '@skep/ports';
-import type { DriftKind } from './drift.ts';
-import type { NodeNames } from './node-names.ts';
+import type { DriftKind } from './model/drift.ts';
+import type { NodeNames } from './dns/node-names.ts';
 
 /** What the network agent works with. */
 export interface KernelNetworkAgentParts {

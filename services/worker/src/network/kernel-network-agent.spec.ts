@@ -5,9 +5,9 @@ import type { NetworkState } from '@skep/contracts';
 import type { CommandRunner, ContainerEngine, ContainerInspection, Logger, PacketFilter } from '@skep/ports';
 import { aNodeNetwork, VirtualClock } from '@skep/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { TASK_LABEL } from './data-plane-names.ts';
+import { TASK_LABEL } from './model/data-plane-names.ts';
 import { KernelNetworkAgent } from './kernel-network-agent.ts';
-import { StateFile } from './state-file.ts';
+import { StateFile } from './model/state-file.ts';
 
 let directory: string;
 

@@ -4,41 +4,41 @@ import type { NetworkState, PublishFinding, Task } from '@skep/contracts';
 import { type Clock, type ContainerEngine, type ContainerInspection, EngineError, type Logger } from '@skep/ports';
 import { WakeSignal } from '../wake-signal.ts';
 import { AttachedContainers } from './attached-containers.ts';
-import { ContainerDoctor } from './container-doctor.ts';
-import { type ContainerNames, readHostResolvConf } from './container-names.ts';
-import { engineNetworkOf } from './data-plane-names.ts';
+import { ContainerDoctor } from './doctor/container-doctor.ts';
+import { type ContainerNames, readHostResolvConf } from './dns/container-names.ts';
+import { engineNetworkOf } from './model/data-plane-names.ts';
 import { EndedTasks, leadsTo, withoutDeparted } from './departures.ts';
-import type { DriftKind } from './drift.ts';
-import { type FilterPass, FilterPlane } from './filter-plane.ts';
+import type { DriftKind } from './model/drift.ts';
+import { type FilterPass, FilterPlane } from './filter/filter-plane.ts';
 import { EncryptionPlane } from './encryption/encryption-plane.ts';
-import { DUAL_GATEWAY, formerNeighbour, nameAddressesOf, plainGateway, withoutIpv6 } from './gateways.ts';
-import { meshMtuOf } from './host-plan.ts';
-import { HostPlane } from './host-plane.ts';
-import { bindHostPorts, describeHeldHostPort } from './host-port-holders.ts';
-import type { HostPortPlan } from './host-ports.ts';
+import { DUAL_GATEWAY, formerNeighbour, nameAddressesOf, plainGateway, withoutIpv6 } from './model/gateways.ts';
+import { meshMtuOf } from './host/host-plan.ts';
+import { HostPlane } from './host/host-plane.ts';
+import { bindHostPorts, describeHeldHostPort } from './mesh/host-port-holders.ts';
+import type { HostPortPlan } from './model/host-ports.ts';
 import { interruptible } from './interruptible.ts';
 import {
   type KernelNetworkAgentOptions,
   type KernelNetworkAgentParts,
   NETWORK_AGENT_DEFAULTS,
 } from './kernel-network-agent-parts.ts';
-import { findRunningTasks, type LocalContainers, toLocalContainer } from './local-containers.ts';
-import type { NetworkAgent, TaskNetworking } from './network-agent.ts';
-import { NetworkAgentError } from './network-agent-error.ts';
-import { NetworkDoctor, type NetworkDoctorParts } from './network-doctor.ts';
+import { findRunningTasks, type LocalContainers, toLocalContainer } from './model/local-containers.ts';
+import type { NetworkAgent, TaskNetworking } from './model/network-agent.ts';
+import { NetworkAgentError } from './model/network-agent-error.ts';
+import { NetworkDoctor, type NetworkDoctorParts } from './doctor/network-doctor.ts';
 import { NetworkProblems, WHOLE_NODE } from './network-problems.ts';
-import { findStateProblems } from './network-state-check.ts';
-import { NodeNames } from './node-names.ts';
+import { findStateProblems } from './model/network-state-check.ts';
+import { NodeNames } from './dns/node-names.ts';
 import { PassLoop } from './pass-loop.ts';
-import type { PortConflict } from './published-ports.ts';
-import { createRelays, type RelaysByFamily } from './relays-by-family.ts';
-import { ResolvConfFiles } from './resolv-conf-files.ts';
-import { type StaleConnections, staleOfEnded } from './stale-connections.ts';
-import { isUpToDate, type SavedNetworkState, type StateFile } from './state-file.ts';
-import { structureOf } from './structure.ts';
+import type { PortConflict } from './mesh/published-ports.ts';
+import { createRelays, type RelaysByFamily } from './mesh/relays-by-family.ts';
+import { ResolvConfFiles } from './dns/resolv-conf-files.ts';
+import { type StaleConnections, staleOfEnded } from './filter/stale-connections.ts';
+import { isUpToDate, type SavedNetworkState, type StateFile } from './model/state-file.ts';
+import { structureOf } from './model/structure.ts';
 import { refuseImpossible } from './task-refusals.ts';
-import { containerNetworks, nameserverFor, namingOf, placeTask, taskResolvConf } from './task-networking.ts';
-import { whenListening, whenNoneWaits } from './waiting-connections.ts';
+import { containerNetworks, nameserverFor, namingOf, placeTask, taskResolvConf } from './model/task-networking.ts';
+import { whenListening, whenNoneWaits } from './filter/waiting-connections.ts';
 
 /**
  * The network agent over nftables, VXLAN and the container engine's bridge networks.

@@ -1,6 +1,6 @@
 import type { NetworkState, Task } from '@skep/contracts';
 import { encryptedNetworks } from './encryption/tunnel-plan.ts';
-import { NetworkAgentError } from './network-agent-error.ts';
+import { NetworkAgentError } from './model/network-agent-error.ts';
 
 /** What this node can't do for networks. */
 export interface NodeLimits {

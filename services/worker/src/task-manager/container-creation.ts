@@ -8,7 +8,7 @@ import type {
   Task,
 } from '@skep/contracts';
 import type { ContainerCreation, MountedFile } from '@skep/ports';
-import type { TaskNetworking } from '../network/network-agent.ts';
+import type { TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumePlace } from '../volumes/volume-mounts.ts';
 import { type ContainerNode, fillInTemplates } from './task-template.ts';
 

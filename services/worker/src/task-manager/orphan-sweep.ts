@@ -1,6 +1,6 @@
 import { DEFAULT_STOP_GRACE_PERIOD_MS } from '@skep/objects';
 import type { ContainerEngine, ContainerInspection, Logger } from '@skep/ports';
-import type { NetworkAgent } from '../network/network-agent.ts';
+import type { NetworkAgent } from '../network/model/network-agent.ts';
 import { NODE_ID_LABEL, TASK_ID_LABEL } from './container-creation.ts';
 
 export interface OrphanSweepParts {

@@ -3,7 +3,7 @@ import { deepEqual, isTerminal, TASK_STATE_RANK } from '@skep/objects';
 import type { Clock, ContainerEngine, Logger, Runnable } from '@skep/ports';
 import type { CollectionOrder } from '../images/image-collector.ts';
 import type { ImageRecord } from '../images/image-record.ts';
-import type { NetworkAgent } from '../network/network-agent.ts';
+import type { NetworkAgent } from '../network/model/network-agent.ts';
 import { Permits } from '../permits.ts';
 import type { Reporter } from '../reporter/reporter.ts';
 import type { TaskFiles } from '../task-files/task-files.ts';

@@ -14,7 +14,7 @@ import {
   type MountedFile,
 } from '@skep/ports';
 import type { ImageRecord } from '../images/image-record.ts';
-import type { NetworkAgent, TaskNetworking } from '../network/network-agent.ts';
+import type { NetworkAgent, TaskNetworking } from '../network/model/network-agent.ts';
 import type { Permits } from '../permits.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import { TASK_ID_LABEL, taskName, toContainerCreation, type WorkerIdentity } from './container-creation.ts';

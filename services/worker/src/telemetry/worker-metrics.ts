@@ -1,7 +1,7 @@
 import { Counter, Gauge, Histogram, LATENCY_BUCKETS_SECONDS, type Registry } from '@skep/adapter-prometheus';
 import { enums, type NetworkState, type TaskState } from '@skep/contracts';
 import type { DiskUsage } from '@skep/ports';
-import { DRIFT_KINDS, type DriftKind } from '../network/drift.ts';
+import { DRIFT_KINDS, type DriftKind } from '../network/model/drift.ts';
 import type { ImageObserver } from '../images/image-collector.ts';
 import type { SessionObserver } from '../session/session-loop.ts';
 

@@ -16,9 +16,9 @@ import {
   WIREGUARD_OVERHEAD_BYTES,
   wireguardDevice,
   wireguardPort,
-} from '../data-plane-names.ts';
-import type { DriftKind } from '../drift.ts';
-import { findUnderlay } from '../underlay.ts';
+} from '../model/data-plane-names.ts';
+import type { DriftKind } from '../model/drift.ts';
+import { findUnderlay } from '../host/underlay.ts';
 import { planKeys } from './key-plan.ts';
 import { KeyStore, type OwnKey } from './key-store.ts';
 import { renderEncryptionTable } from './render-encryption-table.ts';

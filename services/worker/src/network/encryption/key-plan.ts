@@ -1,4 +1,4 @@
-import type { KeySlot } from '../data-plane-names.ts';
+import type { KeySlot } from '../model/data-plane-names.ts';
 import type { OwnKey } from './key-store.ts';
 
 /** As often as Docker Swarm changes the keys of its networks. */

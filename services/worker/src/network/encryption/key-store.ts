@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { mustExist } from '@skep/base';
-import type { KeySlot } from '../data-plane-names.ts';
+import type { KeySlot } from '../model/data-plane-names.ts';
 
 /** A WireGuard key of this node. Its private half is in the file and nowhere else. */
 export interface OwnKey {

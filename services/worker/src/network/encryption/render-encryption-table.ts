@@ -1,5 +1,5 @@
 import type { FilterTable } from '@skep/ports';
-import { ENCRYPTION_TABLE, KEY_SLOTS, TUNNEL_SUBNET, wireguardDevice } from '../data-plane-names.ts';
+import { ENCRYPTION_TABLE, KEY_SLOTS, TUNNEL_SUBNET, wireguardDevice } from '../model/data-plane-names.ts';
 
 /**
  * The table that keeps encrypted networks inside their tunnels, both ways: what carries one of their network

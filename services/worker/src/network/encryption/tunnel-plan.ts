@@ -1,8 +1,8 @@
 import type { ObservedRoute, ObservedWireguard } from '@skep/adapter-iproute';
 import { mustExist } from '@skep/base';
 import type { NetworkState, TunnelKey } from '@skep/contracts';
-import { type KeySlot, tunnelAddress, WIREGUARD_PREFIX } from '../data-plane-names.ts';
-import { reachablePeers } from '../host-plan.ts';
+import { type KeySlot, tunnelAddress, WIREGUARD_PREFIX } from '../model/data-plane-names.ts';
+import { reachablePeers } from '../host/host-plan.ts';
 
 /** Another node with which this one shares an encrypted network. */
 export interface EncryptedPeer {

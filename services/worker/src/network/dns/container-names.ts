@@ -1,0 +1,165 @@
+import { readFile } from 'node:fs/promises';
+import { type DnsAnswer, type DnsQuestion, DnsServer, parseResolvConf, type ResolvConf } from '@skep/adapter-dns';
+import { compareText } from '@skep/base';
+import type { NetworkState, NodeNetwork } from '@skep/contracts';
+import type { Clock, Logger } from '@skep/ports';
+import { engineNetworkOf } from '../model/data-plane-names.ts';
+import { DUAL_GATEWAY } from '../model/gateways.ts';
+import { contains, mustParseSubnet, parseIpv4 } from '../ipv4.ts';
+import { gatewayAddressOf, type LocalContainer, type LocalContainers, networksOf } from '../model/local-containers.ts';
+import type { HostListener } from '../mesh/published-ports.ts';
+import { hasInternalOnly, type TaskNaming } from '../model/task-networking.ts';
+import { answerName } from './zone.ts';
+
+/** Virtual addresses move within a connection's lifetime at most; nobody should hold an answer longer than that. */
+const TTL_SECONDS = 1;
+
+/** How long a query may wait for its container's virtual addresses: well below the 5 s a C library waits. */
+const HOLD_MS = 2_000;
+
+/** The node's own resolv.conf is read again after this long. */
+const HOST_SERVERS_AGE_MS = 5_000;
+
+const HOST_RESOLV_CONF = '/etc/resolv.conf';
+
+/** Of the name server, at each of its addresses. */
+export const NAME_PORT = 53;
+
+/** Names for containers: from the cluster's state, and from the node's or the user's servers for all else. */
+export class ContainerNames {
+  private readonly server: DnsServer;
+  private readonly containers: LocalContainers;
+  private readonly clock: Clock;
+  private readonly namings = new Map<string, TaskNaming>();
+  private readonly gatewaySubnet: string;
+  private state: NetworkState | undefined;
+  private hostServers: { readonly readAtMs: number; readonly servers: readonly string[] } | undefined;
+
+  constructor(
+    parts: { readonly containers: LocalContainers; readonly clock: Clock; readonly logger: Logger },
+    gatewaySubnet: string,
+  ) {
+    this.containers = parts.containers;
+    this.clock = parts.clock;
+    this.gatewaySubnet = gatewaySubnet;
+    this.server = new DnsServer({
+      resolve: (question, client, signal) => this.answer(question, client, signal),
+      logger: parts.logger,
+      ttlSeconds: TTL_SECONDS,
+      port: NAME_PORT,
+    });
+  }
+
+  /** Sockets that belong to the name server. */
+  get listeners(): HostListener[] {
+    return this.server.addresses.flatMap((address) => [
+      { protocol: 'udp' as const, address, port: NAME_PORT },
+      { protocol: 'tcp' as const, address, port: NAME_PORT },
+    ]);
+  }
+
+  /** Addresses at which containers are to find names and don't, each with the error. */
+  get failures(): ReadonlyMap<string, string> {
+    return this.server.failures;
+  }
+
+  get knownNamings(): readonly TaskNaming[] {
+    return [...this.namings.values()];
+  }
+
+  addNaming(naming: TaskNaming): void {
+    this.namings.set(naming.taskId, naming);
+  }
+
+  hasNaming(taskId: string): boolean {
+    return this.namings.has(taskId);
+  }
+
+  removeNaming(taskId: string): void {
+    this.namings.delete(taskId);
+  }
+
+  /** Answers from this state from now on: one that the kernel carries. */
+  setState(state: NetworkState): void {
+    this.state = state;
+  }
+
+  listenOn(addresses: readonly string[]): Promise<void> {
+    return this.server.listenOn(addresses);
+  }
+
+  close(): Promise<void> {
+    return this.server.close();
+  }
+
+  private async answer(question: DnsQuestion, client: string, signal: AbortSignal): Promise<DnsAnswer> {
+    if (!this.isContainerAddress(client)) return { kind: 'failure' };
+    const container = await this.containers.whenProgrammed(client, HOLD_MS, signal);
+    if (container === undefined) return { kind: 'failure' };
+    const networks = this.state?.networks ?? [];
+    const own = networksOf(container, networks);
+    const asker = {
+      // By name: ids are random, and the order decides a name that two networks have.
+      networkIds: own.toSorted((a, b) => compareText(a.name, b.name)).map((network) => network.networkId),
+      isConfined: gatewayAddressOf(container) === undefined || hasInternalOnly(own),
+      stack: stackOf(container.taskId, networks),
+      hasIpv6: networks.some((network) => isKnownByIpv6(container, network)),
+    };
+    const answer = answerName(question.name, asker, networks);
+    if (answer.kind === 'known' || answer.kind === 'no-such-name') return answer;
+    const { nameservers = [], search = [] } = this.namings.get(container.taskId) ?? {};
+    const servers = nameservers.length > 0 ? nameservers : await this.serversOfHost();
+    const names = search.map((domain) => `${question.name}.${domain}`);
+    if (answer.kind === 'elsewhere') return { kind: 'forward', servers, relatives: names };
+    return names.length === 0 || servers.length === 0 ? { kind: 'no-such-name' } : { kind: 'search', names, servers };
+  }
+
+  private isContainerAddress(client: string): boolean {
+    const address = parseIpv4(client);
+    if (address === undefined) return false;
+    const subnets = [
+      this.gatewaySubnet,
+      DUAL_GATEWAY.subnet,
+      ...(this.state?.networks ?? []).map((network) => network.subnet),
+    ];
+    return subnets.some((subnet) => contains(mustParseSubnet(subnet), address));
+  }
+
+  private async serversOfHost(): Promise<readonly string[]> {
+    const nowMs = this.clock.monotonicMs();
+    if (this.hostServers === undefined || nowMs - this.hostServers.readAtMs > HOST_SERVERS_AGE_MS) {
+      const { nameservers } = await readHostResolvConf();
+      const own = new Set(this.server.addresses);
+      this.hostServers = { readAtMs: nowMs, servers: nameservers.filter((server) => !own.has(server)) };
+    }
+    return this.hostServers.servers;
+  }
+}
+
+/** The node's own settings; a node without any has no servers. */
+export async function readHostResolvConf(): Promise<ResolvConf> {
+  try {
+    return parseResolvConf(await readFile(HOST_RESOLV_CONF, 'utf8'));
+  } catch {
+    return { nameservers: [], search: [], options: [] };
+  }
+}
+
+/** Whether the state, which the other nodes have too, tells of an IPv6 address of the container in a network. */
+function isKnownByIpv6({ taskId, addresses }: LocalContainer, network: NodeNetwork): boolean {
+  const address = addresses[engineNetworkOf(network)];
+  if (network.ipv6 === undefined || address === undefined) return false;
+  return [...network.endpoints.filter((one) => one.taskId === taskId), ...network.containers].some(
+    (one) => one.address === address && one.ipv6Address !== undefined,
+  );
+}
+
+/** The stack of a task's service; empty when it has none. */
+function stackOf(taskId: string, networks: readonly NodeNetwork[]): string {
+  for (const { endpoints, services } of networks) {
+    const serviceId = endpoints.find((endpoint) => endpoint.taskId === taskId)?.names?.serviceId;
+    const service = serviceId === undefined ? undefined : services.find((one) => one.serviceId === serviceId);
+    if (service !== undefined) return service.naming?.stack ?? '';
+  }
+  return '';
+}

@@ -1,0 +1,65 @@
+import { networkInterfaces } from 'node:os';
+import type { IprouteHost } from '@skep/adapter-iproute';
+import type { Clock, Logger } from '@skep/ports';
+import { ContainerNames } from './container-names.ts';
+import { nameAddressesOf } from '../model/gateways.ts';
+import { NETWORK_AGENT_DEFAULTS } from '../kernel-network-agent-parts.ts';
+import { LocalContainers } from '../model/local-containers.ts';
+import { findStateProblems } from '../model/network-state-check.ts';
+import { type SavedNetworkState, StateFile } from '../model/state-file.ts';
+
+export interface NodeNamesParts {
+  readonly host: Pick<IprouteHost, 'networkNamespace'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/**
+ * What containers miss first while the worker is away, and all that it takes to have it back: their names, from what
+ * the kernel carried when the worker ended. It needs little of the program, so that it can go before the rest is
+ * loaded. The network agent goes on with its parts.
+ */
+export class NodeNames {
+  readonly containers: LocalContainers;
+  readonly server: ContainerNames;
+  readonly file: StateFile<SavedNetworkState>;
+  private readonly gatewaySubnet: string;
+  private readonly host: NodeNamesParts['host'];
+  private readonly logger: Logger;
+  private resuming: Promise<SavedNetworkState | undefined> | undefined;
+
+  /** `directory` is where the worker keeps its state. */
+  constructor(parts: NodeNamesParts, directory: string, gatewaySubnet = NETWORK_AGENT_DEFAULTS.gatewaySubnet) {
+    const { clock, logger } = parts;
+    this.gatewaySubnet = gatewaySubnet;
+    this.host = parts.host;
+    this.logger = logger;
+    this.containers = new LocalContainers(clock);
+    this.server = new ContainerNames({ containers: this.containers, clock, logger }, this.gatewaySubnet);
+    this.file = new StateFile(`${directory}/network-state.json`);
+  }
+
+  /** Idempotent. Resolves to what was saved, once names are answered from it; undefined when there is nothing. */
+  resume(): Promise<SavedNetworkState | undefined> {
+    this.resuming ??= this.load();
+    return this.resuming;
+  }
+
+  private async load(): Promise<SavedNetworkState | undefined> {
+    const saved = await this.file.load();
+    if (saved === undefined) return undefined;
+    const { state, tasks, containers = [] } = saved;
+    const problems = findStateProblems(state);
+    if (problems.length > 0) {
+      this.logger.error('network.state-refused', { version: state.version, problems });
+      return undefined;
+    }
+    for (const naming of tasks) this.server.addNaming(naming);
+    this.server.setState(state);
+    await this.containers.recall(containers, this.host);
+    const present = new Set(Object.values(networkInterfaces()).flatMap((all = []) => all.map((one) => one.address)));
+    await this.server.listenOn(nameAddressesOf(state, this.gatewaySubnet).filter((address) => present.has(address)));
+    this.logger.debug('network.names-resumed', { containers: this.containers.running().length });
+    return saved;
+  }
+}

@@ -1,0 +1,301 @@
+import type { NetworkContainer, NetworkEndpoint, NetworkService, NodeNetwork, ServicePort } from '@skep/contracts';
+import { containsIpv6, formatIpv6, parseIpv6, parseIpv6Range } from '@skep/objects';
+import { contains, mustParseSubnet, parseIpv4 } from '../ipv4.ts';
+
+/** Who asks: a container, as far as names matter. */
+export interface Asker {
+  /** The cluster networks it is on, in the order in which their names are searched. */
+  readonly networkIds: readonly string[];
+  /** Whether it may learn anything from outside: a container with internal networks only may not. */
+  readonly isConfined: boolean;
+  /** The stack it belongs to, in which services go by their short names; empty for none. */
+  readonly stack: string;
+  /** Whether it has an IPv6 address that other nodes know of: nobody else could answer it. */
+  readonly hasIpv6: boolean;
+}
+
+/** Where a service is offered under a name for it (RFC 2782). */
+interface ServiceLocation {
+  /** A name that stands for the addresses. */
+  readonly target: string;
+  readonly port: number;
+  readonly addresses: readonly string[];
+}
+
+export type ZoneAnswer =
+  /** The name is known here; nothing of what is asked for means that nothing stands behind it just now. */
+  | {
+      readonly kind: 'known';
+      readonly addresses: readonly string[];
+      readonly locations?: readonly ServiceLocation[];
+      readonly names?: readonly string[];
+    }
+  | { readonly kind: 'no-such-name' }
+  /** A single word that is not ours: it may mean something in one of the asker's search domains. */
+  | { readonly kind: 'unknown-word' }
+  /** Not ours to answer. */
+  | { readonly kind: 'elsewhere' };
+
+/** A name without the network's name, split into its parts. */
+interface ParsedName {
+  /** Of an SRV name. */
+  readonly port?: { readonly name: string; readonly protocol: string };
+  /** Which tasks of the service its prefix selects; undefined without a prefix. */
+  readonly tasks?: 'healthy' | 'started';
+  readonly word: string;
+}
+
+/**
+ * Whose names a lookup considers: those of the asker's stack, full or short; everybody's full names; or the short
+ * names of every stack, which `docker stack deploy` makes aliases on all networks of a service.
+ */
+type Scope = 'own-stack' | 'full-names' | 'short-names';
+
+interface Lookup {
+  readonly network: NodeNetwork;
+  readonly scope: Scope;
+  readonly stack: string;
+}
+
+/** Each is searched in all of the asker's networks before the next. */
+const SCOPES: readonly Scope[] = ['own-stack', 'full-names', 'short-names'];
+const NAME_PARTS = /^(?:_([^.]+)\._(tcp|udp|sctp)\.)?(?:(tasks|all-tasks)\.)?(.*)$/s;
+const REVERSE_SUFFIX = '.in-addr.arpa';
+const REVERSE_IPV6_SUFFIX = '.ip6.arpa';
+const NO_SUCH_NAME: ZoneAnswer = { kind: 'no-such-name' };
+
+/**
+ * Answers by the asker's own networks, and never tells of others. In each of them:
+ * - `web` is the virtual address of a service with that name or alias, or its replicas' addresses in mode dnsrr; a
+ *   service of a stack also goes by its short name, and by `web.STACK`;
+ * - `tasks.web` its healthy replicas' addresses, and `all-tasks.web` those of all that have started;
+ * - `web.1`, or a container's name, short id or host name, one task's address;
+ * - `_http._tcp.web` where a port is offered, by its name or number; with `tasks.` at each replica;
+ * each of which may be followed by the name of the network to say which. The asker's own stack comes first.
+ */
+export function answerName(name: string, asker: Asker, networks: readonly NodeNetwork[]): ZoneAnswer {
+  const own = asker.networkIds.flatMap((id) => networks.filter((network) => network.networkId === id));
+  if (name.endsWith(REVERSE_SUFFIX) || name.endsWith(REVERSE_IPV6_SUFFIX)) return answerReverse(name, asker, own);
+  const found = findName(name, asker.stack, own);
+  if (found !== undefined) return asker.hasIpv6 ? found : withoutIpv6Addresses(found);
+  if (asker.isConfined || name === '') return NO_SUCH_NAME;
+  if (!name.includes('.')) return { kind: 'unknown-word' };
+  return isOursAlone(name) ? NO_SUCH_NAME : { kind: 'elsewhere' };
+}
+
+function withoutIpv6Addresses(answer: ZoneAnswer): ZoneAnswer {
+  if (answer.kind !== 'known') return answer;
+  const { addresses, locations } = answer;
+  const ipv4Of = (all: readonly string[]): string[] => all.filter((address) => parseIpv4(address) !== undefined);
+  return {
+    ...answer,
+    addresses: ipv4Of(addresses),
+    ...(locations && { locations: locations.map((one) => ({ ...one, addresses: ipv4Of(one.addresses) })) }),
+  };
+}
+
+/** Shapes of name that nobody outside can know: they must not be asked about there. */
+function isOursAlone(name: string): boolean {
+  const bare = name.replace(/^(_[^.]+\.){1,2}/, '');
+  const word = parseName(bare).word;
+  const isDecorated = word !== name;
+  return (isDecorated && !word.includes('.')) || /\.\d+$/.test(name);
+}
+
+/** Addresses of an overlay that belong to nobody have no names, and the outside is not to be asked about them. */
+function answerReverse(name: string, asker: Asker, own: readonly NodeNetwork[]): ZoneAnswer {
+  const address = reversedAddress(name);
+  const network = own.find((one) => address !== undefined && isAddressOf(one, address));
+  if (address === undefined || network === undefined) return asker.isConfined ? NO_SUCH_NAME : { kind: 'elsewhere' };
+  const names = [
+    ...network.endpoints
+      .filter((one) => one.address === address || one.ipv6Address === address)
+      .map((one) => one.names?.names[0]),
+    ...network.services
+      .filter((one) => one.virtualIp === address || one.ipv6?.virtualIp === address)
+      .map((one) => one.name),
+    ...network.containers
+      .filter((one) => one.address === address || one.ipv6Address === address)
+      .map((one) => one.names[0]),
+  ].flatMap((found) => (found === undefined ? [] : [`${found}.${network.name}`]));
+  return names.length === 0 ? NO_SUCH_NAME : { kind: 'known', addresses: [], names: names.slice(0, 1) };
+}
+
+/** The address that a reverse name is about; undefined when it is about none, or about many. */
+function reversedAddress(name: string): string | undefined {
+  if (name.endsWith(REVERSE_SUFFIX)) {
+    const address = name.slice(0, -REVERSE_SUFFIX.length).split('.').reverse().join('.');
+    return parseIpv4(address) === undefined ? undefined : address;
+  }
+  // Each digit is a label of its own (RFC 3596, 2.5).
+  const digits = name.slice(0, -REVERSE_IPV6_SUFFIX.length).split('.').reverse().join('');
+  return /^[0-9a-f]{32}$/.test(digits) ? formatIpv6(BigInt(`0x${digits}`)) : undefined;
+}
+
+function isAddressOf(network: NodeNetwork, address: string): boolean {
+  const ipv4 = parseIpv4(address);
+  if (ipv4 !== undefined) return contains(mustParseSubnet(network.subnet), ipv4);
+  const range = parseIpv6Range(network.ipv6?.subnet ?? '');
+  return range !== undefined && containsIpv6(range, parseIpv6(address) ?? -1n);
+}
+
+function withoutNetworkName(name: string, network: NodeNetwork): string {
+  const suffix = `.${network.name.toLowerCase()}`;
+  return name.endsWith(suffix) ? name.slice(0, -suffix.length) : name;
+}
+
+function findName(name: string, stack: string, networks: readonly NodeNetwork[]): ZoneAnswer | undefined {
+  for (const scope of SCOPES) {
+    if (scope === 'own-stack' && stack === '') continue;
+    // A service comes before a container with the same host name, whichever networks they are on.
+    for (const find of [findService, findContainer]) {
+      for (const network of networks) {
+        const lookup = { network, scope, stack };
+        const bare = withoutNetworkName(name, network);
+        const found = find(bare, lookup) ?? (bare === name ? undefined : find(name, lookup));
+        if (found !== undefined) return found;
+      }
+    }
+  }
+  return undefined;
+}
+
+function parseName(name: string): ParsedName {
+  const [, portName, protocol = '', prefix, word = ''] = NAME_PARTS.exec(name) ?? [];
+  return {
+    word,
+    ...(portName === undefined ? {} : { port: { name: portName, protocol } }),
+    ...(prefix === undefined ? {} : { tasks: prefix === 'tasks' ? 'healthy' : 'started' }),
+  };
+}
+
+function findService(name: string, lookup: Lookup): ZoneAnswer | undefined {
+  const parsed = parseName(name);
+  // A name or alias may itself begin like a prefix.
+  return answerService(parsed, lookup) ?? (parsed.word === name ? undefined : answerService({ word: name }, lookup));
+}
+
+function answerService({ port, tasks, word }: ParsedName, lookup: Lookup): ZoneAnswer | undefined {
+  const { network } = lookup;
+  const services = servicesNamed(word, lookup).map((one) => (tasks === 'started' ? withStarted(one, network) : one));
+  if (services.length === 0) return undefined;
+  const wantsTasks = tasks !== undefined;
+  if (port !== undefined) {
+    const locations = services.flatMap((service) => {
+      const ports = (service.naming?.ports ?? []).filter((one) => isPortNamed(one, port.name, port.protocol));
+      return ports.flatMap((one) => locationsOf(service, one, wantsTasks, network));
+    });
+    return { kind: 'known', addresses: [], locations };
+  }
+  // Two services may share an alias: it stands for both.
+  const addresses = services.flatMap((service) => (wantsTasks ? replicasOf(service) : addressesOf(service)));
+  return { kind: 'known', addresses: [...new Set(addresses)] };
+}
+
+/** The service as if every task that has started were healthy. */
+function withStarted(service: NetworkService, { endpoints }: NodeNetwork): NetworkService {
+  const started = endpoints.filter(({ names }) => names?.serviceId === service.serviceId && names.started === true);
+  const backends = [...new Set([...service.backends, ...started.map(({ address }) => address)])];
+  if (service.ipv6 === undefined) return { ...service, backends };
+  const ipv6 = [...new Set([...service.ipv6.backends, ...started.flatMap(({ ipv6Address }) => ipv6Address ?? [])])];
+  return { ...service, backends, ipv6: { ...service.ipv6, backends: ipv6 } };
+}
+
+function servicesNamed(word: string, lookup: Lookup): readonly NetworkService[] {
+  const services = servicesInScope(lookup);
+  const byShortName = lookup.scope === 'full-names' ? [] : services.filter((one) => shortName(one) === word);
+  if (byShortName.length > 0 || lookup.scope === 'short-names') return byShortName;
+  return services.filter(
+    (one) =>
+      one.name.toLowerCase() === word ||
+      one.aliases.some((alias) => alias.toLowerCase() === word) ||
+      `${shortName(one)}.${one.naming?.stack.toLowerCase()}` === word,
+  );
+}
+
+function servicesInScope({ network: { services }, scope, stack }: Lookup): readonly NetworkService[] {
+  return scope === 'own-stack' ? services.filter((one) => one.naming?.stack === stack) : services;
+}
+
+/** The name without "STACK_"; no name when it does not start so. */
+function shortName({ name, naming }: NetworkService): string | undefined {
+  const prefix = `${naming?.stack}_`;
+  return naming !== undefined && naming.stack !== '' && name.startsWith(prefix)
+    ? name.slice(prefix.length).toLowerCase()
+    : undefined;
+}
+
+function isPortNamed({ name, protocol, targetPort }: ServicePort, wanted: string, wantedProtocol: string): boolean {
+  return protocol === wantedProtocol && (name === '' ? String(targetPort) : name.toLowerCase()) === wanted;
+}
+
+function locationsOf(
+  service: NetworkService,
+  { targetPort: port }: ServicePort,
+  wantsTasks: boolean,
+  network: NodeNetwork,
+): ServiceLocation[] {
+  if (!wantsTasks && service.mode === 'vip' && service.virtualIp !== '') {
+    return [{ target: `${service.name}.${network.name}`, port, addresses: addressesOf(service) }];
+  }
+  return service.backends.map((address) => {
+    const own = network.endpoints.find((endpoint) => endpoint.address === address);
+    const target = `${own?.names?.names[0] ?? `tasks.${service.name}`}.${network.name}`;
+    return { target, port, addresses: own === undefined ? [address] : addressesAt(own) };
+  });
+}
+
+/** The tasks and containers with this name; where a task is being replaced, the one that is healthy. */
+function findContainer(word: string, lookup: Lookup): ZoneAnswer | undefined {
+  const { network, scope } = lookup;
+  if (scope === 'short-names') return undefined;
+  const named = scope === 'own-stack' ? tasksOfStackNamed(word, lookup) : tasksNamed(word, network.endpoints);
+  const healthy = named.filter((one) => isBackend(one, network));
+  const containers =
+    scope === 'own-stack' ? [] : network.containers.filter(({ names }) => names.some((one) => isSameName(one, word)));
+  const addresses = [...(healthy.length > 0 ? healthy : named), ...containers].flatMap(addressesAt);
+  return addresses.length === 0 ? undefined : { kind: 'known', addresses };
+}
+
+/** Within its stack, task `shop_web.1` is also `web.1`. */
+function tasksOfStackNamed(word: string, lookup: Lookup): readonly NetworkEndpoint[] {
+  const serviceIds = new Set(servicesInScope(lookup).map(({ serviceId }) => serviceId));
+  const own = lookup.network.endpoints.filter(({ names }) => serviceIds.has(names?.serviceId ?? ''));
+  const long = `${lookup.stack.toLowerCase()}_${word}`;
+  return own.filter((one) => hasName(one, word) || hasSlotName(one, long));
+}
+
+function tasksNamed(word: string, endpoints: readonly NetworkEndpoint[]): readonly NetworkEndpoint[] {
+  return endpoints.filter((one) => hasName(one, word));
+}
+
+function hasName(endpoint: NetworkEndpoint, word: string): boolean {
+  return hasSlotName(endpoint, word) || (endpoint.names?.names.some((name) => isSameName(name, word)) ?? false);
+}
+
+/** `web.1`, or the container's name, `web.1.TASKID`. */
+function hasSlotName({ names, taskId }: NetworkEndpoint, word: string): boolean {
+  const slotName = names?.names[0];
+  return slotName !== undefined && (isSameName(slotName, word) || isSameName(`${slotName}.${taskId}`, word));
+}
+
+function isSameName(name: string, lowerCase: string): boolean {
+  return name.length === lowerCase.length && name.toLowerCase() === lowerCase;
+}
+
+function isBackend({ names, address }: NetworkEndpoint, { services }: NodeNetwork): boolean {
+  return services.some((one) => one.serviceId === names?.serviceId && one.backends.includes(address));
+}
+
+function addressesOf(service: NetworkService): readonly string[] {
+  if (service.mode === 'dnsrr' || service.virtualIp === '') return replicasOf(service);
+  return [service.virtualIp, ...(service.ipv6?.virtualIp ? [service.ipv6.virtualIp] : [])];
+}
+
+function replicasOf(service: NetworkService): readonly string[] {
+  return [...service.backends, ...(service.ipv6?.backends ?? [])];
+}
+
+function addressesAt({ address, ipv6Address }: NetworkEndpoint | NetworkContainer): string[] {
+  return ipv6Address === undefined ? [address] : [address, ipv6Address];
+}

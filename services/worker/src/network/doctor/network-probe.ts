@@ -1,0 +1,234 @@
+import { createSocket, type Socket } from 'node:dgram';
+import { readFile } from 'node:fs/promises';
+import { createConnection, createServer, type Server } from 'node:net';
+import type { ManagerProbe, NetworkPeer, NetworkProbeReport, PathProbe, ProbeNetwork } from '@skep/contracts';
+import type { Clock } from '@skep/ports';
+import { meshAddress } from '../model/data-plane-names.ts';
+import type { NodeDiagnosis } from './node-diagnosis.ts';
+
+/** Between two rounds of datagrams to everybody. */
+const ROUND_MS = 200;
+/** Enough for several segments as large as any tunnel takes, with offloads at work. */
+const TCP_BYTES = 256 * 1024;
+const TCP_TIMEOUT_MS = 2_000;
+/** Headers of IPv4 and UDP. */
+const UDP_OVERHEAD_BYTES = 28;
+/** Connections that the answering end holds at once: more nodes than ever probe one node. */
+const CONNECTIONS_MAX = 256;
+
+/** Where a node stands in the mesh, for its probes. */
+export interface ProbePlace {
+  readonly nodeId: string;
+  readonly meshIndex: number;
+  readonly meshMtuBytes: number;
+}
+
+interface Tally {
+  heardSmall: number;
+  heardLarge: number;
+  answeredSmall: number;
+  answeredLarge: number;
+  roundTripUs: number;
+  tcp: boolean;
+  tcpError: string;
+}
+
+/**
+ * One node's share of a diagnosis: sends datagrams through the tunnels to the other nodes and answers theirs, lets a
+ * TCP connection carry data there and back, and tries the managers' ports. Everything ends with `durationMs`.
+ */
+export class NetworkProbe {
+  private readonly clock: Clock;
+  private readonly request: ProbeNetwork;
+  private readonly place: ProbePlace;
+  private readonly tallies = new Map<string, Tally>();
+  private readonly sentAtMs = new Map<string, number>();
+  private readonly peers: ReadonlyMap<string, NetworkPeer>;
+
+  constructor(clock: Clock, request: ProbeNetwork, place: ProbePlace) {
+    this.clock = clock;
+    this.request = request;
+    this.place = place;
+    this.peers = new Map(request.targets.map((target) => [target.nodeId, target]));
+  }
+
+  async run(diagnose: () => Promise<NodeDiagnosis>, signal: AbortSignal): Promise<NetworkProbeReport> {
+    const heardAtMs = Math.round(this.clock.wallTimeMs());
+    const checksumsBefore = await countChecksumErrors();
+    const managers = Promise.all(this.request.managerAddresses.map((address) => probeManager(address)));
+    if (this.place.meshIndex > 0) await this.probePaths(signal);
+    const report = await diagnose();
+    return {
+      heardAtMs,
+      paths: [...this.tallies].map(([nodeId, tally]): PathProbe => ({ nodeId, ...tally })),
+      managers: await managers,
+      ...report,
+      checksumErrors: Math.max(0, (await countChecksumErrors()) - checksumsBefore),
+      answeredAtMs: Math.round(this.clock.wallTimeMs()),
+    };
+  }
+
+  private async probePaths(signal: AbortSignal): Promise<void> {
+    const { durationMs, port, targets } = this.request;
+    const own = meshAddress(this.place.meshIndex);
+    for (const { nodeId } of targets) this.tally(nodeId);
+    const socket = await listenUdp(own, port);
+    let server: Server | undefined;
+    try {
+      server = await listenTcp(own, port);
+      socket.on('message', (message, from) => this.receive(socket, message, from));
+      const until = this.clock.monotonicMs() + durationMs;
+      const connections = Promise.all(targets.map((target) => this.probeTcp(target, own, until, signal)));
+      for (let round = 0; this.clock.monotonicMs() < until && !signal.aborted; round += 1) {
+        for (const target of targets) this.sendRound(socket, target, round);
+        await this.clock.sleep(ROUND_MS, signal);
+      }
+      await connections;
+    } finally {
+      socket.close();
+      server?.close();
+    }
+  }
+
+  private sendRound(socket: Socket, { nodeId, meshIndex }: NetworkPeer, round: number): void {
+    for (const size of ['small', 'large'] as const) {
+      const key = `${nodeId} ${size} ${round}`;
+      this.sentAtMs.set(key, this.clock.monotonicMs());
+      const text = `ask ${this.request.probeId} ${this.place.nodeId} ${size} ${round} `;
+      const length =
+        size === 'small' ? text.length : Math.max(text.length, this.place.meshMtuBytes - UDP_OVERHEAD_BYTES);
+      send(socket, text.padEnd(length, '.'), this.request.port, meshAddress(meshIndex));
+    }
+  }
+
+  /**
+   * "ask" or "answer", the diagnosis, the sender, the size, the round. Answers are small: one way is tried at a time.
+   */
+  private receive(socket: Socket, message: Buffer, from: { readonly address: string; readonly port: number }): void {
+    const [what, probeId, nodeId = '', size, round = ''] = message.toString('latin1', 0, 200).split(' ');
+    if (probeId !== this.request.probeId || !this.peers.has(nodeId)) return;
+    const tally = this.tally(nodeId);
+    if (what === 'ask') {
+      if (size === 'large') tally.heardLarge += 1;
+      else tally.heardSmall += 1;
+      send(socket, `answer ${probeId} ${this.place.nodeId} ${size} ${round} `, from.port, from.address);
+      return;
+    }
+    const sentAtMs = this.sentAtMs.get(`${nodeId} ${size} ${round}`);
+    if (what !== 'answer' || sentAtMs === undefined) return;
+    if (size === 'large') tally.answeredLarge += 1;
+    else tally.answeredSmall += 1;
+    const roundTripUs = Math.max(1, Math.round((this.clock.monotonicMs() - sentAtMs) * 1_000));
+    tally.roundTripUs = tally.roundTripUs === 0 ? roundTripUs : Math.min(tally.roundTripUs, roundTripUs);
+  }
+
+  /** Again and again until it works or the time is over: the other end may have begun a moment later. */
+  private async probeTcp(target: NetworkPeer, own: string, until: number, signal: AbortSignal): Promise<void> {
+    const tally = this.tally(target.nodeId);
+    while (!tally.tcp && this.clock.monotonicMs() < until && !signal.aborted) {
+      tally.tcpError = await carryBytes(meshAddress(target.meshIndex), this.request.port, own);
+      tally.tcp = tally.tcpError === '';
+      if (!tally.tcp) await this.clock.sleep(ROUND_MS, signal);
+    }
+  }
+
+  private tally(nodeId: string): Tally {
+    let tally = this.tallies.get(nodeId);
+    if (tally === undefined) {
+      tally = {
+        heardSmall: 0,
+        heardLarge: 0,
+        answeredSmall: 0,
+        answeredLarge: 0,
+        roundTripUs: 0,
+        tcp: false,
+        tcpError: '',
+      };
+      this.tallies.set(nodeId, tally);
+    }
+    return tally;
+  }
+}
+
+/** What can't be sent was not heard, which is what the report is about. */
+function send(socket: Socket, text: string, port: number, address: string): void {
+  // Sending to port 0 throws, and a datagram may name that as its source.
+  if (port !== 0) socket.send(text, port, address, () => undefined);
+}
+
+async function listenUdp(address: string, port: number): Promise<Socket> {
+  const socket = createSocket('udp4');
+  await new Promise<void>((resolve, reject) => {
+    socket.once('error', reject);
+    socket.bind({ address, port, exclusive: true }, () => resolve());
+  });
+  socket.on('error', () => undefined);
+  return socket;
+}
+
+/** Sends back whatever it is sent. */
+async function listenTcp(address: string, port: number): Promise<Server> {
+  const server = createServer((connection) => {
+    connection.on('error', () => connection.destroy());
+    connection.setTimeout(TCP_TIMEOUT_MS, () => connection.destroy());
+    connection.pipe(connection);
+  });
+  server.maxConnections = CONNECTIONS_MAX;
+  await new Promise<void>((resolve, reject) => {
+    // Stays for errors of later accepts.
+    server.on('error', reject);
+    server.listen({ host: address, port }, () => resolve());
+  });
+  return server;
+}
+
+/** Why data did not come back; empty when it did. */
+function carryBytes(host: string, port: number, localAddress: string): Promise<string> {
+  return new Promise((resolve) => {
+    let received = 0;
+    const connection = createConnection({ host, port, localAddress }, () => connection.write(Buffer.alloc(TCP_BYTES)));
+    const end = (error: string): void => {
+      connection.destroy();
+      resolve(error);
+    };
+    connection.setTimeout(TCP_TIMEOUT_MS, () => end(`${received} of ${TCP_BYTES} bytes came back in time`));
+    connection.on('data', (chunk) => {
+      received += chunk.length;
+      if (received >= TCP_BYTES) end('');
+    });
+    connection.on('error', (error) => end(error.message));
+    connection.on('close', () => end(`closed after ${received} of ${TCP_BYTES} bytes`));
+  });
+}
+
+function probeManager(address: string): Promise<ManagerProbe> {
+  const colon = address.lastIndexOf(':');
+  const host = address.slice(0, colon).replace(/^\[|\]$/g, '');
+  return new Promise<ManagerProbe>((resolve) => {
+    const connection = createConnection({ host, port: Number(address.slice(colon + 1)) });
+    const end = (error: string): void => {
+      connection.destroy();
+      resolve({ address, error });
+    };
+    connection.setTimeout(TCP_TIMEOUT_MS, () => end(`no answer within ${TCP_TIMEOUT_MS} ms`));
+    connection.on('connect', () => end(''));
+    connection.on('error', (error) => end(error.message));
+  }).catch((error: unknown) => ({ address, error: String(error) }));
+}
+
+/** Of IP, ICMP, TCP and UDP together, since the machine was started. */
+async function countChecksumErrors(): Promise<number> {
+  let text: string;
+  try {
+    text = await readFile('/proc/self/net/snmp', 'utf8');
+  } catch {
+    return 0;
+  }
+  const lines = text.split('\n');
+  let sum = 0;
+  for (let index = 0; index + 1 < lines.length; index += 2) {
+    const column = lines[index]?.split(' ').indexOf('InCsumErrors') ?? -1;
+    if (column > 0) sum += Number(lines[index + 1]?.split(' ')[column] ?? 0);
+  }
+  return sum;
+}

@@ -1,0 +1,244 @@
+import { readFile } from 'node:fs/promises';
+import { HostNetworkError, type IprouteHost } from '@skep/adapter-iproute';
+import type { FindingSeverity, NetworkFinding, NetworkPeer, NetworkProbeReport, PublishFinding } from '@skep/contracts';
+import type { PacketFilter } from '@skep/ports';
+import { NAME_PORT } from '../dns/container-names.ts';
+import { KEY_SLOTS, MESH_DEVICE, wireguardPort } from '../model/data-plane-names.ts';
+import { finding } from './finding.ts';
+import { hasEngineChain } from '../host/firewall-plan.ts';
+import { describeOwner } from '../mesh/host-port-holders.ts';
+import { findHolder } from '../model/host-ports.ts';
+import { findClosedChains } from './nft-firewalls.ts';
+import { PUBLISH_REMEDIES } from '../mesh/publish-findings.ts';
+
+/** What a node says of itself in a diagnosis. */
+export type NodeDiagnosis = Pick<
+  NetworkProbeReport,
+  'findings' | 'rulesDigest' | 'wantedRulesDigest' | 'underlayMtuBytes'
+>;
+
+/** What the agent knows of its own work. */
+export interface AgentFacts {
+  readonly nodeAddress: string;
+  readonly vxlanPort: number;
+  /** 0 while the node has no place in the mesh. */
+  readonly meshIndex: number;
+  /** Published ports that are not open as their services ask. */
+  readonly publishFindings: readonly PublishFinding[];
+  /** Engine networks that can't be made as wanted: name -> why. */
+  readonly engineConflicts: ReadonlyMap<string, string>;
+  /** Addresses at which containers are to find names and don't: address -> error. */
+  readonly nameFailures: ReadonlyMap<string, string>;
+  /** Why the node cannot isolate networks, with the remedy; undefined when it can. */
+  readonly isolationProblem: string | undefined;
+  /** Why the kernel does not translate MAC addresses for attached containers; undefined when it does. */
+  readonly macProblem: string | undefined;
+  /** The newest state's version, and that which the kernel carries; undefined before the first. */
+  readonly wantedVersion: number | undefined;
+  readonly carriedVersion: number | undefined;
+}
+
+/** A setting of the kernel that the data plane rests on. */
+interface Setting {
+  readonly path: string;
+  readonly wanted: string;
+  readonly isOk: (value: string) => boolean;
+  readonly severity: FindingSeverity;
+  readonly why: string;
+}
+
+/** Everything on the node itself that is not as it should be. Reads only. */
+export async function findOnNode(
+  facts: AgentFacts,
+  { host, filter }: { readonly host: IprouteHost; readonly filter: PacketFilter },
+  signal: AbortSignal,
+): Promise<NetworkFinding[]> {
+  const ruleset = (await filter.hostRules(signal)) ?? '';
+  const findings = [
+    ...kernelFindings(facts),
+    ...(await settingFindings(facts)),
+    ...(await addressFindings(facts, host, signal)),
+    ...(await firewallFindings(facts, host, ruleset, signal)),
+    ...nftFindings(facts, ruleset),
+    ...publishFindings(facts.publishFindings),
+    ...(await nameFindings(facts.nameFailures, host)),
+  ];
+  for (const [name, why] of facts.engineConflicts) {
+    const remedy =
+      'Stop the containers on it, for tasks by draining the node, or rename it. The worker then creates it.';
+    findings.push(finding('engine-network-differs', 'warning', `The engine's network "${name}": ${why}.`, remedy));
+  }
+  if (facts.wantedVersion !== undefined && facts.wantedVersion !== facts.carriedVersion) {
+    const message = `The kernel carries network state ${facts.carriedVersion ?? 'none'}, wanted ${facts.wantedVersion}.`;
+    findings.push(finding('state-behind', 'warning', message, 'Look for "network.pass-failed" in the worker’s log.'));
+  }
+  return findings;
+}
+
+/** `problem` is why the accelerator that is wanted does nothing. */
+export function acceleratorFindings(problem: string | undefined): NetworkFinding[] {
+  if (problem === undefined) return [];
+  const message = `Connections go by nftables, without the accelerator that is wanted: ${problem}`;
+  return [finding('accelerator', 'warning', message, 'Mend that, or start the worker with --accelerator off.')];
+}
+
+/** Published ports that are not open here as their services ask. */
+export function publishFindings(found: readonly PublishFinding[]): NetworkFinding[] {
+  return found.map(({ code, message }) => finding(code, 'warning', message, PUBLISH_REMEDIES.get(code) ?? ''));
+}
+
+/** Whoever has the port at one of the addresses mostly has it at all, so the first one speaks for the others. */
+export async function nameFindings(
+  failures: AgentFacts['nameFailures'],
+  host: Pick<IprouteHost, 'listeners' | 'ownerOf'>,
+): Promise<NetworkFinding[]> {
+  const [first] = failures;
+  if (first === undefined) return [];
+  const [hostAddress, error] = first;
+  const ports = (['udp', 'tcp'] as const).map((protocol) => ({ protocol, hostAddress, hostPort: NAME_PORT }));
+  const holder = findHolder(ports, await host.listeners());
+  const why =
+    holder === undefined
+      ? error
+      : `port ${NAME_PORT}/${holder.protocol} is held by ${describeOwner(await host.ownerOf(holder))}`;
+  const others = failures.size === 1 ? '' : ` and ${failures.size - 1} more`;
+  const message = `Containers find no names of the cluster at ${hostAddress}${others}: ${why}.`;
+  const remedy =
+    'Have other name servers of the node listen on their own addresses only (dnsmasq: listen-address and ' +
+    'bind-interfaces; BIND: listen-on), or stop them; the worker has the port within half a minute.';
+  return [finding('name-server', 'error', message, remedy)];
+}
+
+/** `silent` are peers from which nothing comes back through the tunnels of encrypted networks. */
+export function tunnelFindings(silent: readonly NetworkPeer[], vxlanPort: number): NetworkFinding[] {
+  const ports = KEY_SLOTS.map((slot) => `${wireguardPort(vxlanPort, slot)}/udp`).join(' and ');
+  return silent.map(({ nodeId, address }) => {
+    const message = `Nothing comes back through the WireGuard tunnel to ${address}: encrypted networks end there.`;
+    const remedy = `Open ${ports} on both nodes for each other, and between the two.`;
+    return { ...finding('tunnel-broken', 'error', message, remedy), peerNodeId: nodeId };
+  });
+}
+
+function kernelFindings({ isolationProblem, macProblem }: AgentFacts): NetworkFinding[] {
+  const findings: NetworkFinding[] = [];
+  if (isolationProblem !== undefined) {
+    findings.push(finding('isolation-unavailable', 'error', 'It starts no tasks.', isolationProblem));
+  }
+  if (macProblem !== undefined) {
+    const message = `Other nodes cannot reach its attached containers: ${macProblem.split('\n', 1)[0]}`;
+    findings.push(finding('kernel-module', 'error', message, 'Use a kernel with CONFIG_NF_TABLES_BRIDGE.'));
+  }
+  return findings;
+}
+
+async function settingFindings(facts: AgentFacts): Promise<NetworkFinding[]> {
+  const settings: Setting[] = [
+    {
+      path: 'net/ipv4/ip_forward',
+      wanted: '1',
+      isOk: (value) => value === '1',
+      severity: 'error',
+      why: 'containers reach nothing outside without it',
+    },
+    {
+      path: 'net/bridge/bridge-nf-call-iptables',
+      wanted: '0',
+      isOk: (value) => value === '0' || value === '',
+      severity: 'warning',
+      why: 'frames between containers pass iptables, which costs a quarter of the speed and lets its rules drop them',
+    },
+  ];
+  if (facts.meshIndex > 0) {
+    settings.push({
+      path: `net/ipv4/conf/${MESH_DEVICE}/rp_filter`,
+      wanted: '2',
+      isOk: (value) => value === '2' || value === '0',
+      severity: 'error',
+      why: 'connections to published ports that come over another node are dropped',
+    });
+  }
+  const findings: NetworkFinding[] = [];
+  for (const { path, wanted, isOk, severity, why } of settings) {
+    const value = await readSetting(path);
+    if (isOk(value)) continue;
+    const name = path.replaceAll('/', '.');
+    const message = `The kernel setting ${name} is ${value || 'not there'}, wanted ${wanted}: ${why}.`;
+    findings.push(
+      finding('kernel-setting', severity, message, `sysctl -w ${name}=${wanted}, and see what sets it otherwise.`),
+    );
+  }
+  return findings;
+}
+
+async function addressFindings(
+  { nodeAddress }: AgentFacts,
+  host: IprouteHost,
+  signal: AbortSignal,
+): Promise<NetworkFinding[]> {
+  const addresses = await host.addresses(signal);
+  if (addresses.some(({ address }) => address === nodeAddress)) return [];
+  const message = `No interface of the node has the address ${nodeAddress}, which it advertises to the others.`;
+  return [
+    finding('advertise-address', 'error', message, 'Restart the worker with --advertise-addr and an address it has.'),
+  ];
+}
+
+/** Firewalls drop tunnelled packets without a word, and whose rules come first can't be told for certain. */
+async function firewallFindings(
+  { vxlanPort }: AgentFacts,
+  host: IprouteHost,
+  nftRuleset: string,
+  signal: AbortSignal,
+): Promise<NetworkFinding[]> {
+  const findings: NetworkFinding[] = [];
+  let rules: string;
+  try {
+    rules = await host.filterRules(signal);
+  } catch (error) {
+    if (!(error instanceof HostNetworkError)) throw error;
+    rules = '';
+  }
+  const drops = /^-P INPUT DROP$/m.test(rules) || /-A INPUT .*-j (DROP|REJECT)/.test(rules);
+  const opens = new RegExp(`--dports? (\\S*,)?${vxlanPort}\\b.* -j ACCEPT`).test(rules);
+  const isUfw = rules.includes('ufw-user-input');
+  if (drops && !opens) {
+    const what = isUfw ? 'ufw' : 'A firewall (iptables)';
+    const remedy = isUfw
+      ? `ufw allow ${vxlanPort}/udp; on managers also ufw allow 2377/tcp.`
+      : `iptables -I INPUT -p udp --dport ${vxlanPort} -j ACCEPT; on managers also 2377/tcp.`;
+    findings.push(
+      finding('firewall', 'warning', `${what} drops packets, and no rule of it opens ${vxlanPort}/udp.`, remedy),
+    );
+  }
+  return [...findings, ...engineFirewallFindings(rules, nftRuleset)];
+}
+
+/** An engine keeps its rules in iptables, where it has the chain DOCKER-USER, or in an nftables table of its own. */
+export function engineFirewallFindings(iptablesRules: string, nftRuleset: string): NetworkFinding[] {
+  if (hasEngineChain(iptablesRules) || /^table ip docker-bridges \{/m.test(nftRuleset)) return [];
+  const message = 'The Docker Engine has no firewall rules, neither in iptables nor in nftables.';
+  const remedy = 'Remove "iptables": false from its daemon.json if that is set, and restart the engine.';
+  return [finding('engine-chain-missing', 'warning', message, remedy)];
+}
+
+/** Firewalls that are none of iptables': what they drop, no rule of anybody else lets through. */
+function nftFindings({ vxlanPort }: AgentFacts, ruleset: string): NetworkFinding[] {
+  if (vxlanPort === 0) return [];
+  return findClosedChains(ruleset, vxlanPort).map(({ family, table, chain }) => {
+    const isFirewalld = table === 'firewalld';
+    const what = isFirewalld ? 'firewalld' : `The nftables chain ${chain} of table ${family} ${table}`;
+    const remedy = isFirewalld
+      ? `firewall-cmd --permanent --add-port=${vxlanPort}/udp && firewall-cmd --reload; on managers also 2377/tcp.`
+      : `nft insert rule ${family} ${table} ${chain} udp dport ${vxlanPort} accept; on managers also tcp dport 2377.`;
+    const message = `${what} drops packets, and no rule of it opens ${vxlanPort}/udp.`;
+    return finding('firewall', 'warning', message, remedy);
+  });
+}
+
+async function readSetting(path: string): Promise<string> {
+  try {
+    return (await readFile(`/proc/sys/${path}`, 'utf8')).trim();
+  } catch {
+    return '';
+  }
+}

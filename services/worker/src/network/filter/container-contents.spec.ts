@@ -1,0 +1,36 @@
+import type { PacketFilter } from '@skep/ports';
+import { describe, expect, it } from 'vitest';
+import { ContainerContents } from './container-contents.ts';
+import { ContainerTables } from './container-tables.ts';
+import type { LocalContainer } from '../model/local-containers.ts';
+
+const { signal } = new AbortController();
+
+function aContainer(taskId: string): LocalContainer {
+  return { taskId, containerId: taskId, pid: 1, namespace: taskId, addresses: {}, ipv6Addresses: {} };
+}
+
+describe('the contents of containers', () => {
+  it('are compared in every other look at each container, whoever comes and goes beside it', async () => {
+    const compared: string[] = [];
+    const filter = {
+      replaceTables: async () => {},
+      tableRevision: async () => 'current',
+      tableContents: async ({ namespace }: { readonly namespace: string }) => {
+        compared.push(namespace);
+        return new Map<string, string>();
+      },
+    } as unknown as PacketFilter;
+    const contents = new ContainerContents(filter);
+    const [a, b, c, d] = [aContainer('a'), aContainer('b'), aContainer('c'), aContainer('d')];
+    const tables = new ContainerTables();
+    const state = { version: 1, vxlanPort: 7789, meshIndex: 1, peers: [], networks: [], ports: [] };
+    for (const one of [a, b, c, d]) await contents.replace(one, tables.tablesFor(one, state), [], signal);
+    const rounds: string[][] = [];
+    for (const present of [[a, b, c], [b, c], [c, d], [d, c], [c]]) {
+      for (const one of present) await contents.haveDrifted(one, signal);
+      rounds.push(compared.splice(0));
+    }
+    expect(rounds).toEqual([['b'], ['c'], ['d'], ['c'], []]);
+  });
+});

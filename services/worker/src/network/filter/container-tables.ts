@@ -1,0 +1,105 @@
+import { createHash } from 'node:crypto';
+import type { Balancing, NetworkState } from '@skep/contracts';
+import type { FilterTable, FilterTableChange } from '@skep/ports';
+import { type AddressFamily, IPV4, IPV6 } from '../model/address-family.ts';
+import { VIRTUAL_ADDRESS_TABLE } from '../model/data-plane-names.ts';
+import { type LocalContainer, networksOf } from '../model/local-containers.ts';
+import { expectContents, renderVipChange, renderVipTable, type VirtualAddress } from './render-vip-table.ts';
+
+/** The virtual addresses that a container knows. Containers on the same networks share them. */
+interface AddressBook {
+  readonly family: AddressFamily;
+  /** Those that are as they were in the state before are the same objects. */
+  readonly byAddress: ReadonlyMap<string, VirtualAddress>;
+  readonly digest: string;
+}
+
+/**
+ * A container's table of one address family. It is written when it is asked for: with a thousand services in fifty
+ * containers that is 15 MB of text, of which a change of one endpoint needs a line for each container.
+ */
+export class VipTable implements FilterTable {
+  readonly family: FilterTable['family'];
+  readonly name = VIRTUAL_ADDRESS_TABLE;
+  readonly revision: string;
+  private readonly book: AddressBook;
+  private readonly asker: string;
+
+  constructor(book: AddressBook, asker: string) {
+    this.family = book.family.name;
+    this.book = book;
+    this.asker = asker;
+    this.revision = `${asker} ${book.digest}`;
+  }
+
+  get body(): string {
+    return renderVipTable([...this.book.byAddress.values()], this.asker, this.book.family);
+  }
+
+  /** What the kernel is expected to list of the parts that changes touch. */
+  get expectedContents(): ReadonlyMap<string, string> {
+    return expectContents([...this.book.byAddress.values()], this.asker, this.book.family);
+  }
+
+  /** How the same container's table of before becomes this one. */
+  changeFrom(before: VipTable): FilterTableChange {
+    const commands = renderVipChange(before.book.byAddress, this.book.byAddress, this.asker, this.book.family);
+    return { from: before, to: this, commands };
+  }
+}
+
+/** Makes the containers' tables for one state after the other. */
+export class ContainerTables {
+  private state: NetworkState | undefined;
+  /** For the networks that a container is on. */
+  private books = new Map<string, readonly AddressBook[]>();
+  private booksBefore: ReadonlyMap<string, readonly AddressBook[]> = new Map();
+
+  /** A container's tables. It is told of the services of its own networks only, and of IPv6 when one of them has it. */
+  tablesFor(container: LocalContainer, state: NetworkState): VipTable[] {
+    if (state !== this.state) {
+      this.booksBefore = this.books;
+      this.books = new Map();
+      this.state = state;
+    }
+    const networks = networksOf(container, state.networks);
+    const key = networks.map((network) => network.networkId).join();
+    let books = this.books.get(key);
+    if (books === undefined) {
+      books = booksOf(networks, this.booksBefore.get(key) ?? []);
+      this.books.set(key, books);
+    }
+    return books.map((book) => new VipTable(book, container.taskId));
+  }
+}
+
+function booksOf(networks: NetworkState['networks'], before: readonly AddressBook[]): AddressBook[] {
+  const services = networks.flatMap((network) => network.services).filter((service) => service.mode === 'vip');
+  const ipv4 = services.flatMap((service) => virtualAddress(service, service.balancing));
+  const book = toBook(ipv4, IPV4, before[0]);
+  if (networks.every((network) => network.ipv6 === undefined)) return [book];
+  const ipv6 = services.flatMap(({ ipv6: spread, balancing }) => (spread ? virtualAddress(spread, balancing) : []));
+  return [book, toBook(ipv6, IPV6, before[1])];
+}
+
+function toBook(addresses: readonly VirtualAddress[], family: AddressFamily, before?: AddressBook): AddressBook {
+  const hash = createHash('sha256');
+  const byAddress = new Map<string, VirtualAddress>();
+  for (const virtual of addresses) {
+    const text = JSON.stringify(virtual);
+    hash.update(text);
+    const known = before?.byAddress.get(virtual.address);
+    byAddress.set(virtual.address, known !== undefined && JSON.stringify(known) === text ? known : virtual);
+  }
+  return { family, byAddress, digest: hash.digest('hex') };
+}
+
+/** The weights are those of the replicas, in their order, whichever of their addresses it is about. */
+function virtualAddress(
+  spread: { readonly virtualIp: string; readonly backends: readonly string[] },
+  balancing: Balancing | undefined,
+): VirtualAddress[] {
+  if (spread.virtualIp === '') return [];
+  const { virtualIp: address, backends } = spread;
+  return [{ address, backends, ...(balancing === undefined ? {} : { balancing }) }];
+}

@@ -1,0 +1,409 @@
+import { createHash } from 'node:crypto';
+import { type BpfHost, type IprouteHost, isProgramMissing } from '@skep/adapter-iproute';
+import type { NetworkState, PublishedPort, PublishFinding } from '@skep/contracts';
+import { type Clock, type FilterTable, type Logger, type PacketFilter, PacketFilterError } from '@skep/ports';
+import { Accelerator, type AcceleratorOptions } from './accelerator/accelerator.ts';
+import { type AddressFamily, IPV4, IPV6 } from '../model/address-family.ts';
+import { AttemptTimeout } from './attempt-timeout.ts';
+import { ContainerContents } from './container-contents.ts';
+import { ContainerTables } from './container-tables.ts';
+import {
+  bridgeName,
+  DUAL_GATEWAY_IPV6_SUBNET,
+  GUARD_TABLE,
+  IPV6_GATEWAY_TABLE,
+  KEY_SLOTS,
+  MAC_TABLE,
+  MESH_TABLE,
+  tunnelAddress,
+} from '../model/data-plane-names.ts';
+import type { DriftKind } from '../model/drift.ts';
+import { encryptedNetworks, encryptedPeers } from '../encryption/tunnel-plan.ts';
+import { gatewaysFor, wantsIpv6Mesh } from '../model/gateways.ts';
+import { type HostFacts, meshMtuOf, reachablePeers } from '../host/host-plan.ts';
+import { HostTable } from '../host/host-table.ts';
+import { inParallel } from '../model/in-parallel.ts';
+import {
+  gatewayAddressOf,
+  gatewayIpv6AddressOf,
+  type LocalContainer,
+  type LocalContainers,
+} from '../model/local-containers.ts';
+import { LoopbackPorts, type OpenPorts } from '../mesh/loopback-ports.ts';
+import { NetworkAgentError } from '../model/network-agent-error.ts';
+import { PortPrecedence } from '../mesh/port-precedence.ts';
+import type { RelaysByFamily } from '../mesh/relays-by-family.ts';
+import { PUBLISH_FINDINGS_MAX, toPublishFinding } from '../mesh/publish-findings.ts';
+import {
+  conflictsAmong,
+  mergeObstacles,
+  type HostListener,
+  type PortConflict,
+  type PortObstacle,
+  type PublishedPortsPlan,
+  relayedPorts,
+} from '../mesh/published-ports.ts';
+import { renderIpv6GatewayTable } from './render-ipv6-gateway-table.ts';
+import { renderMacTable } from './render-mac-table.ts';
+import { renderGuardTable, renderMeshTable } from '../mesh/render-mesh-table.ts';
+import { type StaleConnections, staleInContainer, staleInNetworks, stalePublished } from './stale-connections.ts';
+
+/**
+ * Containers programmed at once. A transaction mostly waits for the kernel (16 ms), so with 16 of them under way 50
+ * containers take 0.1 s instead of 0.8.
+ */
+const CONTAINERS_AT_ONCE = 16;
+
+const HOST = { kind: 'host' } as const;
+
+export interface FilterPass {
+  readonly state: NetworkState;
+  /** The state the kernel carried before; undefined when that is not known. */
+  readonly before: NetworkState | undefined;
+  readonly facts: HostFacts;
+  /** Sockets of the agent itself. */
+  readonly ownListeners: readonly HostListener[];
+  /** Look into the kernel rather than trust what was last loaded. */
+  readonly checksDrift: boolean;
+}
+
+/** Carries the packet filter's tables, in the containers and on the host, to what a state asks for. */
+export class FilterPlane {
+  private readonly filter: PacketFilter;
+  private readonly host: IprouteHost;
+  private readonly containers: LocalContainers;
+  private readonly logger: Logger;
+  private readonly onDrift: (what: DriftKind) => void;
+  private hostText: string | undefined;
+  private loadedTables: readonly FilterTable[] = [];
+  private readonly tables = new ContainerTables();
+  private readonly contents: ContainerContents;
+  private readonly attempts: AttemptTimeout;
+  private readonly macs: HostTable;
+  readonly accelerator: Accelerator;
+  readonly precedence: PortPrecedence;
+  /** Whether the host may have tables for IPv6. */
+  private mayHaveIpv6 = true;
+  private isConntrackMissed = false;
+  private readonly relays: RelaysByFamily;
+  private readonly loopback: LoopbackPorts;
+  /** As the host's tables have them. */
+  private openPorts: OpenPorts = { ipv4: [], ipv6: [] };
+  private obstacles: readonly PortObstacle[] = [];
+  private findings: readonly PublishFinding[] = [];
+
+  constructor(
+    parts: {
+      readonly filter: PacketFilter;
+      readonly host: IprouteHost;
+      readonly bpf?: BpfHost;
+      readonly containers: LocalContainers;
+      readonly relays: RelaysByFamily;
+      readonly clock: Clock;
+      readonly logger: Logger;
+      readonly onDrift: (what: DriftKind) => void;
+    },
+    options: AcceleratorOptions,
+  ) {
+    this.filter = parts.filter;
+    this.host = parts.host;
+    this.containers = parts.containers;
+    this.relays = parts.relays;
+    this.loopback = new LoopbackPorts(parts);
+    this.contents = new ContainerContents(parts.filter);
+    this.attempts = new AttemptTimeout(parts);
+    this.macs = new HostTable(parts, { family: 'bridge', name: MAC_TABLE });
+    this.accelerator = new Accelerator(parts, options);
+    this.precedence = new PortPrecedence(parts.clock);
+    this.onDrift = parts.onDrift;
+    this.logger = parts.logger;
+  }
+
+  /** Published ports that a process of this node keeps to itself. */
+  get portConflicts(): readonly PortConflict[] {
+    return conflictsAmong(this.obstacles);
+  }
+
+  /** Why containers with a MAC address of their own cannot be reached from other nodes; undefined when they can. */
+  get macProblem(): string | undefined {
+    return this.macs.refusal;
+  }
+
+  /** What keeps published ports from being open here as their services ask. */
+  get publishFindings(): readonly PublishFinding[] {
+    return this.findings;
+  }
+
+  /**
+   * Digests of the rules that the kernel has and of those it should have: equal when all tables are whole. The tables
+   * that have drifted are named in the first.
+   */
+  async digests(signal: AbortSignal): Promise<{ readonly found: string; readonly wanted: string }> {
+    const wanted = digestOf(this.hostText ?? '');
+    const drifted: string[] = [];
+    for (const table of this.loadedTables) {
+      if ((await this.filter.tableRevision(HOST, table, signal)) === 'drifted') drifted.push(table.name);
+    }
+    for (const container of this.containers.running()) {
+      try {
+        if (await this.contents.haveChanged(container, signal)) drifted.push(container.taskId);
+      } catch (error) {
+        if (!(error instanceof PacketFilterError) || error.code !== 'namespace-gone') throw error;
+      }
+    }
+    return { found: drifted.length === 0 ? wanted : `without ${drifted.slice(0, 3).join(', ')}`, wanted };
+  }
+
+  async reconcile(pass: FilterPass, signal: AbortSignal): Promise<void> {
+    await this.reconcileContainers(pass, signal);
+    await this.reconcileHost(pass, signal);
+    await this.accelerator.reconcile(pass, signal);
+  }
+
+  /** Programs every running container. One that fails does not keep the others back. */
+  async reconcileContainers(pass: FilterPass, signal: AbortSignal): Promise<void> {
+    const running = this.containers.running();
+    this.filter.keepNamespaces(new Set(running.map((container) => container.namespace)));
+    await this.attempts.reconcileHost(pass.checksDrift, signal);
+    await this.macs.reconcile(renderMacTable(running, pass.state.networks), pass.checksDrift, signal);
+    const stale = staleInNetworks(pass.before, pass.state);
+    const failures = await inParallel(running, CONTAINERS_AT_ONCE, (container) =>
+      this.programContainer(container, pass, stale, signal),
+    );
+    if (failures.length === 0) return;
+    const message = `${failures.length} of ${running.length} containers cannot be programmed, first: ${String(failures[0])}`;
+    throw new NetworkAgentError('incomplete', message, { cause: failures[0] });
+  }
+
+  /** Programs the host's tables: published ports, and who may send into the tunnels. */
+  private async reconcileHost(pass: FilterPass, signal: AbortSignal): Promise<void> {
+    const tables = await this.hostTables(pass, signal);
+    const text = textOf(tables);
+    const hasDrifted = pass.checksDrift && (await this.hostHasDrifted(signal));
+    // Datagrams that came without the tables are tracked as the node's own, as before their port was published.
+    const before = hasDrifted || (await this.isMeshMissing(signal)) ? undefined : pass.before;
+    if (hasDrifted || text !== this.hostText) {
+      const loaded = new Set(hasDrifted ? [] : this.loadedTables.map((table) => textOf([table])));
+      const changed = tables.filter((table) => !loaded.has(textOf([table])));
+      await this.filter.replaceTables(HOST, changed, signal);
+      await this.removeIpv6Tables(tables, signal);
+      this.mayHaveIpv6 = tables.some((table) => table.family === 'ip6');
+      this.hostText = text;
+      this.loadedTables = tables;
+    }
+    await this.forget(stalePublished(before, pass.state), signal);
+    await this.loopback.reconcile(this.openPorts, pass.checksDrift, signal);
+  }
+
+  /** Forgets tracked connections that lead to a place where nobody is. */
+  async forget(stale: readonly StaleConnections[], signal: AbortSignal): Promise<void> {
+    for (const { where, matches } of stale) {
+      try {
+        await this.host.forgetConnections(where, matches, signal);
+      } catch (error) {
+        if (!isProgramMissing(error)) throw error;
+        if (!this.isConntrackMissed) this.logger.warn('network.conntrack-missing', { error: String(error) });
+        this.isConntrackMissed = true;
+      }
+    }
+  }
+
+  /** Ends what works in the containers' namespaces. What is there stays. */
+  close(): void {
+    this.loopback.close();
+    this.filter.keepNamespaces(new Set());
+  }
+
+  async removeAll(signal: AbortSignal): Promise<void> {
+    await this.accelerator.removeAll(signal);
+    await this.filter.removeTable(HOST, 'ip', MESH_TABLE, signal);
+    await this.filter.removeTable(HOST, 'ip', GUARD_TABLE, signal);
+    await this.removeIpv6Tables([], signal);
+    await this.attempts.removeAll(signal);
+    await this.macs.reconcile('', false, signal);
+    await this.loopback.removeAll(signal);
+    this.hostText = undefined;
+    this.loadedTables = [];
+  }
+
+  /** Those of the host that are not among `kept`. */
+  private async removeIpv6Tables(kept: readonly FilterTable[], signal: AbortSignal): Promise<void> {
+    const wanted = kept.filter((table) => table.family === 'ip6').map((table) => table.name);
+    if (!this.host.hasIpv6 || !this.mayHaveIpv6) return;
+    for (const name of [MESH_TABLE, IPV6_GATEWAY_TABLE]) {
+      if (!wanted.includes(name)) await this.filter.removeTable(HOST, 'ip6', name, signal);
+    }
+  }
+
+  /**
+   * Learns how the tables look that were loaded since the last time, for later rounds to compare. To be called when
+   * there is nothing else to do: `signal` ends it early, and what is left is for the next time.
+   */
+  async noteContents(signal: AbortSignal): Promise<void> {
+    const notes = [
+      () => this.filter.noteHostContents(signal),
+      ...this.containers.running().map((container) => () => this.contents.note(container, signal)),
+    ];
+    await inParallel(notes, CONTAINERS_AT_ONCE, (note) => (signal.aborted ? Promise.resolve() : note()));
+  }
+
+  private async programContainer(
+    container: LocalContainer,
+    pass: FilterPass,
+    stale: ReturnType<typeof staleInNetworks>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    try {
+      // A process number may have been given away since: never program somebody else's namespace.
+      if ((await this.host.networkNamespace(container.pid)) !== container.namespace) {
+        this.containers.noteEnded(container);
+        return;
+      }
+      const tables = this.tables.tablesFor(container, pass.state);
+      const hasDrifted = pass.checksDrift && (await this.contents.haveDrifted(container, signal));
+      const change = hasDrifted ? 'drifted' : await this.contents.change(container, tables, signal);
+      if (change === 'drifted') this.onDrift('container-table');
+      if (change !== 'done') await this.contents.replace(container, tables, this.attempts.containerTables, signal);
+      await this.forget(staleInContainer(container, pass.before, stale), signal);
+      this.containers.noteProgrammed(container);
+    } catch (error) {
+      if (!(error instanceof PacketFilterError) || error.code !== 'namespace-gone') throw error;
+      this.containers.noteEnded(container);
+    }
+  }
+
+  private async hostTables(pass: FilterPass, signal: AbortSignal): Promise<FilterTable[]> {
+    const { state, facts } = pass;
+    const peers = reachablePeers(state);
+    const gateways = gatewaysFor(state, facts.gatewaySubnet);
+    const guard = renderGuardTable({
+      nodeAddress: facts.nodeAddress,
+      vxlanPort: state.vxlanPort,
+      peerAddresses: [...peers.map((peer) => peer.address), ...tunnelAddressesOf(state)],
+      nameAddresses: [...gateways.map(({ address }) => address), ...state.networks.map(({ gateway }) => gateway)],
+    });
+    // Without a place in the mesh the node takes no published ports: it could neither pass them on nor get any.
+    if (state.meshIndex === 0) return [guard];
+    const place = { seesBridgedFrames: facts.lacksBridgeNetfilter !== true, meshMtuBytes: meshMtuOf(state, facts) };
+    const addresses = this.localAddresses(gatewayAddressOf);
+    const ipv6Addresses = this.localAddresses(gatewayIpv6AddressOf);
+    await this.relays.ip.reconcile(relayedPorts(state.ports, addresses));
+    await this.relays.ip6.reconcile(relayedPorts(state.ports, ipv6Addresses));
+    const plan = await this.planPorts(pass, state.ports, { addresses, family: IPV4 }, signal);
+    const mesh = renderMeshTable({
+      ...place,
+      ...plan,
+      nodeAddress: facts.nodeAddress,
+      peers,
+      gatewaySubnets: gateways.map((gateway) => gateway.subnet),
+    });
+    if (!wantsIpv6Mesh(state)) {
+      this.openPorts = { ipv4: plan.ports, ipv6: [] };
+      await this.noteObstacles(plan.obstacles);
+      return [guard, mesh];
+    }
+    const ipv6 = { addresses: ipv6Addresses, family: IPV6 };
+    const ipv6Plan = await this.planPorts(pass, state.ports, ipv6, signal);
+    this.openPorts = { ipv4: plan.ports, ipv6: ipv6Plan.ports };
+    await this.noteObstacles(mergeObstacles(plan.obstacles, ipv6Plan.obstacles));
+    const sources = {
+      nodeAddress: facts.nodeIpv6Address,
+      peers: peers.map(({ meshIndex, ipv6Address }) => ({ meshIndex, address: ipv6Address })),
+      gatewaySubnets: [DUAL_GATEWAY_IPV6_SUBNET],
+    };
+    const ipv6Mesh = renderMeshTable({ ...place, ...ipv6Plan, ...sources }, IPV6);
+    const overlays = state.networks.filter((network) => network.ipv6 !== undefined);
+    const gateway = renderIpv6GatewayTable(overlays.map((network) => bridgeName(network.networkId)));
+    return [guard, mesh, ipv6Mesh, gateway];
+  }
+
+  private async planPorts(
+    pass: FilterPass,
+    ports: readonly PublishedPort[],
+    own: { readonly addresses: ReadonlyMap<string, string>; readonly family: AddressFamily },
+    signal: AbortSignal,
+  ): Promise<PublishedPortsPlan> {
+    const { family, addresses: localAddresses } = own;
+    const relays = this.relays[family.name];
+    return this.precedence.plan({
+      ports,
+      peerIndexes: new Map(reachablePeers(pass.state).map((peer) => [peer.nodeId, peer.meshIndex])),
+      localAddresses,
+      listeners: await this.host.listeners(family === IPV6 ? 'ipv6' : 'ipv4'),
+      ownListeners: [...pass.ownListeners.filter((one) => isOf(family, one.address)), ...relays.listeners],
+      addressesOfDevice: await this.addressesOfDevice(ports, family, signal),
+      hasSctp: await this.host.tracksSctp(),
+      relays: relays.sockets,
+      family,
+    });
+  }
+
+  private localAddresses(addressOf: (container: LocalContainer) => string | undefined): Map<string, string> {
+    const addresses = new Map<string, string>();
+    for (const container of this.containers.running()) {
+      const address = addressOf(container);
+      if (address !== undefined) addresses.set(container.taskId, address);
+    }
+    return addresses;
+  }
+
+  /** Only asked for when a port is to be open somewhere in particular. */
+  private async addressesOfDevice(
+    ports: readonly PublishedPort[],
+    family: AddressFamily,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, string[]>> {
+    const isAsked = ports.some((port) => port.hostAddress !== undefined || port.hostInterface !== undefined);
+    return isAsked ? await this.host.addressesOfDevices(signal, family === IPV6 ? 6 : 4) : new Map();
+  }
+
+  private async noteObstacles(obstacles: readonly PortObstacle[]): Promise<void> {
+    const isNews = JSON.stringify(obstacles) !== JSON.stringify(this.obstacles);
+    this.obstacles = obstacles;
+    if (!isNews) return;
+    const findings: PublishFinding[] = [];
+    for (const obstacle of obstacles.slice(0, PUBLISH_FINDINGS_MAX)) {
+      const { listener } = obstacle;
+      const owner = listener === undefined ? undefined : await this.host.ownerOf(listener);
+      const finding = toPublishFinding(obstacle, owner);
+      findings.push(finding);
+      const event = finding.code === 'late-listener' ? 'network.late-listener' : 'network.port-not-open';
+      this.logger.warn(event, { ...finding });
+    }
+    this.findings = findings;
+  }
+
+  /** Whether published ports were never open here since the machine was started. */
+  private async isMeshMissing(signal: AbortSignal): Promise<boolean> {
+    if (this.loadedTables.some(({ name }) => name === MESH_TABLE)) return false;
+    return (await this.filter.hostRules(signal, { family: 'ip', name: MESH_TABLE })) === undefined;
+  }
+
+  private async hostHasDrifted(signal: AbortSignal): Promise<boolean> {
+    for (const table of this.loadedTables) {
+      if ((await this.filter.tableRevision(HOST, table, signal)) === 'current') continue;
+      this.onDrift('host-table');
+      return true;
+    }
+    return false;
+  }
+}
+
+/** Addresses from which frames of encrypted networks come; the table of those lets them in by the tunnels alone. */
+function tunnelAddressesOf(state: NetworkState): string[] {
+  return encryptedNetworks(state).length === 0
+    ? []
+    : encryptedPeers(state).flatMap(({ meshIndex }) => KEY_SLOTS.map((slot) => tunnelAddress(meshIndex, slot)));
+}
+
+function digestOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 16);
+}
+
+function isOf(family: AddressFamily, address: string): boolean {
+  return (family === IPV6) === address.includes(':');
+}
+
+function textOf(tables: readonly FilterTable[]): string {
+  return tables.map((table) => `${table.family} ${table.name}\n${table.body}`).join('\n');
+}

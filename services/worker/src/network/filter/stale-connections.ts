@@ -1,0 +1,141 @@
+import type { ConnectionMatch } from '@skep/adapter-iproute';
+import type { NetworkState, NodeNetwork, PublishedPort } from '@skep/contracts';
+import { IPV4, IPV6 } from '../model/address-family.ts';
+import { wantsIpv6Mesh } from '../model/gateways.ts';
+import { reachablePeers } from '../host/host-plan.ts';
+import type { LocalContainer } from '../model/local-containers.ts';
+import { gatewayAddressOf, gatewayIpv6AddressOf, networksOf } from '../model/local-containers.ts';
+
+/** Tracked connections to forget. */
+export interface StaleConnections {
+  readonly where: { readonly kind: 'host' } | { readonly kind: 'process'; readonly pid: number };
+  readonly matches: readonly ConnectionMatch[];
+}
+
+/**
+ * Connections that would go on to a place where nobody is, by the network they are in. A replica that left a virtual
+ * address keeps the TCP connections it has until it ends; datagrams have no end, so what they are tracked by goes at
+ * once. An address that has left the network altogether takes all its connections with it: their clients then hear a
+ * reset, not silence.
+ */
+export function staleInNetworks(
+  before: NetworkState | undefined,
+  after: NetworkState,
+): ReadonlyMap<string, readonly ConnectionMatch[]> {
+  const now = new Map(after.networks.map((network) => [network.networkId, network]));
+  return new Map(
+    (before?.networks ?? []).map((network) => [network.networkId, staleIn(network, now.get(network.networkId))]),
+  );
+}
+
+/** Those that a container may have, by `staleInNetworks` of the state before. */
+export function staleInContainer(
+  container: LocalContainer,
+  before: NetworkState | undefined,
+  stale: ReadonlyMap<string, readonly ConnectionMatch[]>,
+): StaleConnections[] {
+  const networks = networksOf(container, before?.networks ?? []);
+  const matches = networks.flatMap(({ networkId }) => stale.get(networkId) ?? []);
+  return matches.length === 0 ? [] : [{ where: { kind: 'process', pid: container.pid }, matches }];
+}
+
+function staleIn(before: NodeNetwork, after: NodeNetwork | undefined): ConnectionMatch[] {
+  const present = endpointAddresses(after);
+  const ended = [...endpointAddresses(before)].filter((address) => !present.has(address));
+  const stale = ended.map((address): ConnectionMatch => ({ family: familyOf(address), replySource: address }));
+  const now = backendsByAddress(after);
+  for (const [virtualIp, backends] of backendsByAddress(before)) {
+    for (const backend of backends) {
+      if (now.get(virtualIp)?.has(backend) === true || !present.has(backend)) continue;
+      const family = familyOf(virtualIp);
+      stale.push({ family, protocol: 'udp', originalDestination: virtualIp, replySource: backend });
+    }
+  }
+  return stale;
+}
+
+/** Addresses that have left the container's networks altogether. */
+export function endedAddresses(container: LocalContainer, before: NetworkState, after: NetworkState): string[] {
+  const addressesIn = ({ networks }: NetworkState): string[] =>
+    networksOf(container, networks).flatMap((network) => [...endpointAddresses(network)]);
+  const present = new Set(addressesIn(after));
+  return addressesIn(before).filter((address) => !present.has(address));
+}
+
+function familyOf(address: string): ConnectionMatch['family'] {
+  return address.includes(':') ? 'ipv6' : 'ipv4';
+}
+
+function endpointAddresses(network: NodeNetwork | undefined): Set<string> {
+  const { endpoints = [], ipv6 } = network ?? {};
+  return new Set(
+    endpoints.flatMap(({ address, ipv6Address }) =>
+      ipv6 === undefined || ipv6Address === undefined ? [address] : [address, ipv6Address],
+    ),
+  );
+}
+
+function backendsByAddress(network: NodeNetwork | undefined): Map<string, Set<string>> {
+  const spreads = (network?.services ?? []).flatMap((one) => (one.ipv6 === undefined ? [one] : [one, one.ipv6]));
+  return new Map(spreads.filter((one) => one.virtualIp !== '').map((one) => [one.virtualIp, new Set(one.backends)]));
+}
+
+/** Connections to published ports that would go on to a place where nobody is. */
+export function stalePublished(before: NetworkState | undefined, after: NetworkState): StaleConnections[] {
+  const matches = [...staleDatagrams(before, after), ...lostStreams(before, after)];
+  return matches.length === 0 ? [] : [{ where: { kind: 'host' }, matches }];
+}
+
+/**
+ * Datagrams have no end, and would stick to a replica that is no longer in, or to the node itself when they came before
+ * there was a first one. Those that stay where they are are forgotten too, and only find their place anew.
+ */
+function staleDatagrams(before: NetworkState | undefined, after: NetworkState): ConnectionMatch[] {
+  const had = portsOf(before, 'udp');
+  const has = portsOf(after, 'udp');
+  return [...new Set([...had.keys(), ...has.keys()])].flatMap((originalPort): ConnectionMatch[] => {
+    const former = had.get(originalPort)?.backends ?? [];
+    const present = has.get(originalPort)?.backends ?? [];
+    const staying = new Set(present.map(({ taskId }) => taskId));
+    const hasOpened = former.length === 0 && present.length > 0;
+    if (!hasOpened && former.every(({ taskId }) => staying.has(taskId))) return [];
+    const match = { protocol: 'udp', originalPort } as const;
+    const hasIpv6 = [...former, ...present].some((backend) => backend.hasIpv6 === true);
+    return [{ family: 'ipv4', ...match }, ...(hasIpv6 ? [{ family: 'ipv6', ...match } as const] : [])];
+  });
+}
+
+/** TCP connections that were passed on to a node whose replicas have been lost with it since. */
+function lostStreams(before: NetworkState | undefined, after: NetworkState): ConnectionMatch[] {
+  const had = portsOf(before, 'tcp');
+  const meshIndexes = new Map(reachablePeers(after).map((peer) => [peer.nodeId, peer.meshIndex]));
+  const families = wantsIpv6Mesh(after) ? [IPV4, IPV6] : [IPV4];
+  return [...portsOf(after, 'tcp')].flatMap(([originalPort, { lostNodes }]) => {
+    const known = had.get(originalPort)?.lostNodes?.nodeIds ?? [];
+    const lost = (lostNodes?.nodeIds ?? []).filter((nodeId) => !known.includes(nodeId));
+    const addresses = lost
+      .flatMap((nodeId) => meshIndexes.get(nodeId) ?? [])
+      .flatMap((meshIndex) => families.map((family) => family.meshAddress(meshIndex)));
+    return addresses.map((replySource): ConnectionMatch => {
+      return { family: familyOf(replySource), protocol: 'tcp', originalPort, replySource };
+    });
+  });
+}
+
+/** By number. */
+function portsOf(
+  state: NetworkState | undefined,
+  protocol: PublishedPort['protocol'],
+): ReadonlyMap<number, PublishedPort> {
+  const ports = (state?.ports ?? []).filter((port) => port.protocol === protocol);
+  return new Map(ports.map((port) => [port.publishedPort, port]));
+}
+
+/** Connections that end at a container of this node which is no more. */
+export function staleOfEnded(container: LocalContainer): StaleConnections[] {
+  const addresses = [gatewayAddressOf(container), gatewayIpv6AddressOf(container)];
+  const matches = addresses.flatMap((address): ConnectionMatch[] =>
+    address === undefined ? [] : [{ family: familyOf(address), replySource: address }],
+  );
+  return matches.length === 0 ? [] : [{ where: { kind: 'host' }, matches }];
+}

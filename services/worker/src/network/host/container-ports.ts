@@ -1,0 +1,117 @@
+import type { ContainerDevice, IprouteHost, ObservedLink } from '@skep/adapter-iproute';
+import { DUAL_GATEWAY_BRIDGE, GATEWAY_BRIDGE } from '../model/data-plane-names.ts';
+import type { HostPlan } from './host-plan.ts';
+import { inParallel } from '../model/in-parallel.ts';
+import type { DesiredBridge } from './link-plan.ts';
+import type { LocalContainer, LocalContainers } from '../model/local-containers.ts';
+
+/** Namespaces looked into at once; see FilterPlane. */
+const CONTAINERS_AT_ONCE = 16;
+
+/** Lines for `ip -batch` on the host and in a container's namespace. */
+export interface PortPlan {
+  readonly host: readonly string[];
+  readonly inside: readonly string[];
+}
+
+/** The bridges that containers are on, by the engine's name of the network. */
+export type BridgesByNetwork = ReadonlyMap<string, DesiredBridge>;
+
+function bridgesByNetwork({ links, engineNetworks }: Pick<HostPlan, 'links' | 'engineNetworks'>): BridgesByNetwork {
+  const bridges = new Map(links.bridges.map((bridge) => [bridge.name, bridge]));
+  return new Map(
+    engineNetworks.flatMap(({ name, bridge }) => {
+      const found = bridges.get(bridge);
+      return found === undefined ? [] : [[name, found] as const];
+    }),
+  );
+}
+
+/**
+ * Whether a look into containers is due, judged by the host's devices alone: a bridge has fewer ports than containers
+ * on its network, or a port takes frames of another size than its bridge.
+ */
+export function needsLook(
+  bridges: BridgesByNetwork,
+  links: readonly ObservedLink[],
+  containers: readonly LocalContainer[],
+): boolean {
+  return [...bridges].some(([network, { name, mtuBytes }]) => {
+    const ports = links.filter((link) => link.master === name && link.kind === 'veth');
+    const expected = containers.filter(({ addresses }) => (addresses[network] ?? '') !== '').length;
+    return ports.length < expected || ports.some((port) => port.mtuBytes !== mtuBytes);
+  });
+}
+
+/** What plugs a container's devices into their bridges and gives them their size. Says nothing when they are right. */
+export function planPorts(
+  bridges: BridgesByNetwork,
+  links: readonly ObservedLink[],
+  { addresses }: Pick<LocalContainer, 'addresses'>,
+  devices: readonly ContainerDevice[],
+): PortPlan {
+  const host: string[] = [];
+  const inside: string[] = [];
+  for (const [network, bridge] of bridges) {
+    const device = devices.find((one) => one.addresses.includes(addresses[network] ?? ''));
+    const port = links.find((link) => link.index === device?.peerIndex && link.kind === 'veth');
+    if (device === undefined || port === undefined) continue;
+    const mtu = `mtu ${bridge.mtuBytes}`;
+    if (port.mtuBytes !== bridge.mtuBytes) host.push(`link set ${port.name} ${mtu}`);
+    if (device.mtuBytes !== bridge.mtuBytes) inside.push(`link set ${device.name} ${mtu}`);
+    if (port.master !== bridge.name) host.push(`link set ${port.name} master ${bridge.name}`);
+    if (!port.isUp) host.push(`link set ${port.name} up`);
+  }
+  return { host, inside };
+}
+
+/**
+ * Lines for `bridge -batch` that set the flags of the gateway bridges' ports. Hairpin: a container that calls a port
+ * published by its own service may be its own replica. Isolated: without br_netfilter no frame has reason to cross the
+ * bridge, and the flag also stops those that GatewayIsolation cannot tell by their addresses, such as link-local ones.
+ */
+export function planGatewayPorts(links: readonly ObservedLink[], isIsolated: boolean): string[] {
+  return links
+    .filter(({ master, port }) => isGateway(master) && (port?.hairpin !== true || port.isolated !== isIsolated))
+    .map(({ name }) => `link set dev ${name} hairpin on isolated ${isIsolated ? 'on' : 'off'}`);
+}
+
+/** The ports by which containers are on the bridges. The engine makes them, once, and never looks at them again. */
+export class ContainerPorts {
+  private readonly host: IprouteHost;
+  private readonly containers: LocalContainers;
+
+  constructor(parts: { readonly host: IprouteHost; readonly containers: LocalContainers }) {
+    this.host = parts.host;
+    this.containers = parts.containers;
+  }
+
+  /**
+   * Plugs running containers into their bridges again where they have come loose, as when a bridge was deleted, and
+   * sets the flags of the gateways' ports. True when a container was not plugged in as it should be; that packets may
+   * be smaller or larger than before is nobody's fault.
+   */
+  async reconcile(plan: HostPlan, lacksBridgeNetfilter: boolean, signal: AbortSignal): Promise<boolean> {
+    const bridges = bridgesByNetwork(plan);
+    const running = this.containers.running();
+    let links = await this.host.links(signal);
+    const lines: string[] = [];
+    if (needsLook(bridges, links, running)) {
+      const failures = await inParallel(running, CONTAINERS_AT_ONCE, async (container) => {
+        const devices = await this.host.containerDevices(container.pid, signal);
+        const { host, inside } = planPorts(bridges, links, container, devices);
+        await this.host.runIpBatchIn(container.pid, inside, signal);
+        lines.push(...host);
+      });
+      await this.host.runIpBatch(lines, signal);
+      if (failures.length > 0) throw failures[0];
+      if (lines.length > 0) links = await this.host.links(signal);
+    }
+    await this.host.runBridgeBatch(planGatewayPorts(links, lacksBridgeNetfilter), signal);
+    return lines.some((line) => !/ mtu \d+$/.test(line));
+  }
+}
+
+function isGateway(name: string | undefined): boolean {
+  return name === GATEWAY_BRIDGE || name === DUAL_GATEWAY_BRIDGE;
+}

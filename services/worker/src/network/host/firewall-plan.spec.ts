@@ -1,0 +1,107 @@
+import { describe, expect, it } from 'vitest';
+import { type FirewallNeeds, NO_NEEDS, planFirewall } from './firewall-plan.ts';
+import { DUAL_GATEWAY, plainGateway } from '../model/gateways.ts';
+
+const needs: FirewallNeeds = {
+  gateways: [plainGateway('10.199.0.0/20')],
+  overlayBridges: ['skb-a'],
+  hasMesh: true,
+  vxlanPort: 7789,
+};
+const POLICIES = ['-P INPUT ACCEPT', '-P FORWARD DROP', '-P OUTPUT ACCEPT'];
+const ENGINE = ['-N DOCKER-USER', '-A FORWARD -j DOCKER-USER', '-A DOCKER-USER -j RETURN'];
+
+/** What `iptables -S` prints once the commands have been run on `listing`. Knows -I and -D only. */
+function carryOut(listing: readonly string[], commands: readonly string[][]): string[] {
+  const lines = [...listing];
+  for (const [verb, chain, ...rule] of commands) {
+    const line = `-A ${chain} ${rule.join(' ')}`;
+    if (verb === '-I') {
+      const first = lines.findIndex((one) => one.startsWith(`-A ${chain} `));
+      lines.splice(first === -1 ? lines.length : first, 0, line);
+    } else {
+      const index = lines.indexOf(line);
+      expect(index).toBeGreaterThanOrEqual(0);
+      lines.splice(index, 1);
+    }
+  }
+  return lines;
+}
+
+function commentsOf(listing: readonly string[], chain: string): string[] {
+  return listing.flatMap((line) => {
+    const comment = /--comment (\S+)/.exec(line)?.[1];
+    return line.startsWith(`-A ${chain} `) && comment !== undefined ? [comment] : [];
+  });
+}
+
+describe('planFirewall', () => {
+  it("puts forwarding into the engine's chain, and what the node itself takes at the head of INPUT", () => {
+    const ufw = ['-N ufw-user-input', '-A INPUT -j ufw-user-input'];
+    const after = carryOut(
+      [...POLICIES, ...ENGINE, ...ufw],
+      planFirewall([...POLICIES, ...ENGINE, ...ufw].join('\n'), needs),
+    );
+    expect(commentsOf(after, 'DOCKER-USER')).toEqual([
+      'skep-gateway-isolation',
+      'skep-published',
+      'skep-mesh-out',
+      'skep-mesh-in',
+    ]);
+    expect(commentsOf(after, 'FORWARD')).toEqual([]);
+    expect(commentsOf(after, 'INPUT')[0]).toBe('skep-node-tunnels');
+    expect(after.at(-1)).toBe('-A INPUT -j ufw-user-input');
+    expect(planFirewall(after.join('\n'), needs)).toEqual([]);
+  });
+
+  it('stands in for the engine while its jump is missing, and steps back when it has come back', () => {
+    const flushed = [...POLICIES, '-N DOCKER-USER'];
+    const after = carryOut(flushed, planFirewall(flushed.join('\n'), needs));
+    expect(commentsOf(after, 'FORWARD')).toEqual([
+      'skep-node-overlay-skb-a',
+      'skep-node-overlays-i',
+      'skep-node-overlays-o',
+      'skep-node-gateway-isolation',
+      'skep-node-published',
+      'skep-node-mesh-out',
+      'skep-node-mesh-in',
+      'skep-node-out-skep-gw0',
+      'skep-node-back-skep-gw0',
+    ]);
+    const back = [...after, '-A FORWARD -j DOCKER-USER'];
+    const restored = carryOut(back, planFirewall(back.join('\n'), needs));
+    expect(commentsOf(restored, 'FORWARD')).toEqual([]);
+    expect(planFirewall(restored.join('\n'), needs)).toEqual([]);
+  });
+
+  it('lets the tunnels of encrypted networks in, and no longer when there are none', () => {
+    const encrypting = { ...needs, wireguardPorts: [7790, 7791] };
+    const allowing = carryOut(POLICIES, planFirewall(POLICIES.join('\n'), encrypting));
+    const ports = (lines: readonly string[]): string[] =>
+      commentsOf(lines, 'INPUT').filter((comment) => comment.includes('wireguard'));
+    expect(ports(allowing).sort()).toEqual(['skep-node-wireguard-7790', 'skep-node-wireguard-7791']);
+    expect(ports(carryOut(allowing, planFirewall(allowing.join('\n'), needs)))).toEqual([]);
+  });
+
+  it('puts rules whose order counts in anew when one of them is missing', () => {
+    const flushed = [...POLICIES, '-N DOCKER-USER'];
+    const after = carryOut(flushed, planFirewall(flushed.join('\n'), needs));
+    const torn = after.filter((line) => !line.includes('skep-node-overlay-skb-a'));
+    const mended = carryOut(torn, planFirewall(torn.join('\n'), needs));
+    expect(commentsOf(mended, 'FORWARD')).toEqual(commentsOf(after, 'FORWARD'));
+  });
+
+  it('removes all of ours and nothing else for a node that leaves', () => {
+    const others = [...POLICIES, ...ENGINE, '-A INPUT -p tcp --dport 22 -j ACCEPT'];
+    const probe = '-A INPUT -m comment --comment skep-probe-udp -j ACCEPT';
+    const after = carryOut([...others, probe], planFirewall([...others, probe].join('\n'), needs));
+    expect(carryOut(after, planFirewall(after.join('\n'), NO_NEEDS))).toEqual([...others, probe]);
+  });
+
+  it('lets in for IPv6 what goes to relays, and nothing else', () => {
+    const ipv6Needs = { ...needs, gateways: [DUAL_GATEWAY], isIpv6: true } as const;
+    const after = carryOut(POLICIES, planFirewall(POLICIES.join('\n'), ipv6Needs));
+    expect(commentsOf(after, 'INPUT')).toEqual(['skep-node-relays-skep-gw6']);
+    expect(after.join('\n')).toContain('-d fd7c:51a4:c09e:c7::1/128 -p tcp -m conntrack --ctstate DNAT -j ACCEPT');
+  });
+});

@@ -1,0 +1,84 @@
+import { HostNetworkError, type IprouteHost, isProgramMissing } from '@skep/adapter-iproute';
+import type { Logger, PacketFilter } from '@skep/ports';
+import { type FirewallNeeds, hasEngineChain, NO_NEEDS, planFirewall } from './firewall-plan.ts';
+import { GATEWAY_BRIDGE } from '../model/data-plane-names.ts';
+import type { HostPlan } from './host-plan.ts';
+import { MadeChains } from './made-chains.ts';
+
+/** Our rules among those of others, in iptables' filter tables. */
+export class FirewallRules {
+  private readonly host: IprouteHost;
+  private readonly logger: Logger;
+  private readonly madeChains: MadeChains;
+  private isChainMissed = false;
+  /** Whether rules for IPv6 may be there: also those of an agent before this one. */
+  private mayHaveIpv6 = true;
+
+  /** `directory` is where it is written down what was there before. */
+  constructor(
+    parts: { readonly host: IprouteHost; readonly filter: PacketFilter; readonly logger: Logger },
+    directory: string,
+  ) {
+    this.host = parts.host;
+    this.logger = parts.logger;
+    this.madeChains = new MadeChains(parts, directory);
+  }
+
+  /** Makes other people's rules let through what the plan needs. True when anything had to be done for it. */
+  async reconcile(plan: HostPlan, signal: AbortSignal): Promise<boolean> {
+    const gatewayBridges = new Set(plan.gateways.map(({ bridge }) => bridge));
+    const overlayBridges = plan.links.bridges.map(({ name }) => name).filter((name) => !gatewayBridges.has(name));
+    const vxlanPort = plan.links.tunnels[0]?.port ?? 0;
+    const wireguard = plan.wireguard === undefined ? {} : { wireguardPorts: plan.wireguard.ports };
+    const needs = { gateways: plan.gateways, overlayBridges, hasMesh: plan.hasMesh, vxlanPort, ...wireguard };
+    const listing = await this.host.filterRules(signal);
+    // An engine that uses nftables, or no firewall, has no such chain; one that is starting makes it soon.
+    if (!hasEngineChain(listing) && !this.isChainMissed) this.logger.info('network.engine-chain-missing', {});
+    this.isChainMissed = !hasEngineChain(listing);
+    const isChanged = await this.apply('iptables', listing, needs, signal);
+    return (await this.reconcileIpv6(plan, needs, signal)) || isChanged;
+  }
+
+  async removeAll(signal: AbortSignal): Promise<void> {
+    await this.apply('iptables', await this.host.filterRules(signal), NO_NEEDS, signal);
+    const listing = this.host.hasIpv6 ? await this.ipv6Rules(signal) : undefined;
+    if (listing !== undefined) await this.apply('ip6tables', listing, NO_NEEDS, signal);
+    await this.madeChains.removeAll(signal);
+  }
+
+  private async reconcileIpv6(plan: HostPlan, needs: FirewallNeeds, signal: AbortSignal): Promise<boolean> {
+    if (!this.host.hasIpv6 || !(plan.hasIpv6Mesh || this.mayHaveIpv6)) return false;
+    const gateways = plan.gateways.filter(({ bridge }) => bridge !== GATEWAY_BRIDGE);
+    const wanted: FirewallNeeds = plan.hasIpv6Mesh ? { ...needs, gateways, isIpv6: true } : NO_NEEDS;
+    const listing = await this.ipv6Rules(signal);
+    if (listing === undefined) return false;
+    this.mayHaveIpv6 = plan.hasIpv6Mesh;
+    return await this.apply('ip6tables', listing, wanted, signal);
+  }
+
+  /**
+   * Undefined for who has no ip6tables, or none that works with what nft has loaded: there is no firewall made of it
+   * either.
+   */
+  private async ipv6Rules(signal: AbortSignal): Promise<string | undefined> {
+    try {
+      return await this.host.filterRules(signal, 'ip6tables');
+    } catch (error) {
+      if (isProgramMissing(error) || (error instanceof HostNetworkError && error.code === 'refused')) return undefined;
+      throw error;
+    }
+  }
+
+  private async apply(
+    program: 'iptables' | 'ip6tables',
+    listing: string,
+    needs: FirewallNeeds,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const commands = planFirewall(listing, needs);
+    const filled = commands.flatMap(([verb, chain = '']) => (verb === '-I' ? [chain] : []));
+    await this.madeChains.note(program, new Set(filled), signal);
+    await this.host.changeFilterRules(program, commands, signal);
+    return commands.length > 0;
+  }
+}

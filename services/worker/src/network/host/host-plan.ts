@@ -1,0 +1,331 @@
+import { mustExist } from '@skep/base';
+import type { NetworkPeer, NetworkState, NodeNetwork } from '@skep/contracts';
+import { formatIpv6Range, parseIpv6Range } from '@skep/objects';
+import type { EngineNetwork } from '@skep/ports';
+import {
+  bridgeName,
+  endpointMac,
+  engineNetworkOf,
+  KEY_SLOTS,
+  MESH_DEVICE,
+  MESH_IPV6_PREFIX_LENGTH,
+  MESH_PREFIX_LENGTH,
+  MESH_VNI,
+  meshAddress,
+  meshIpv6Address,
+  meshMac,
+  NETWORK_LABEL,
+  tunnelName,
+  VXLAN_OVERHEAD_BYTES,
+  WIREGUARD_OVERHEAD_BYTES,
+  wireguardDevice,
+  wireguardPort,
+} from '../model/data-plane-names.ts';
+import type { FarEnd } from './forwarding-plan.ts';
+import { type Gateway, gatewaysFor, wantsIpv6Mesh } from '../model/gateways.ts';
+import { formatIpv4, mustParseSubnet, parseIpv4 } from '../ipv4.ts';
+import type { DesiredBridge, DesiredLinks, DesiredTunnel, DeviceAddress } from './link-plan.ts';
+
+/** What IPv6 wants of any link (RFC 8200, 5). */
+const IPV6_MTU_MIN_BYTES = 1_280;
+
+/** What is particular to this node. */
+export interface HostFacts {
+  /** Underlay IPv4 address that the node advertises. */
+  readonly nodeAddress: string;
+  /** IPv6 address of the same device, as peers are told it; undefined when there is none. */
+  readonly nodeIpv6Address?: string | undefined;
+  readonly underlayMtuBytes: number;
+  /** CIDR of the gateway bridge. */
+  readonly gatewaySubnet: string;
+  /** This node's id; empty or absent where it does not matter: without attachable networks. */
+  readonly nodeId?: string;
+  /** The kernel module br_netfilter is not loaded: no bridged frame passes iptables. */
+  readonly lacksBridgeNetfilter?: boolean;
+}
+
+/** The devices, engine networks and forwarding entries that a state asks for. */
+export interface HostPlan {
+  readonly links: DesiredLinks;
+  readonly gateways: readonly Gateway[];
+  readonly engineNetworks: readonly EngineNetwork[];
+  readonly farEnds: readonly FarEnd[];
+  /** Mesh indexes of the peers; empty while this node has none itself. */
+  readonly meshPeers: readonly number[];
+  readonly hasMesh: boolean;
+  readonly hasIpv6Mesh: boolean;
+  /** The tunnels of encrypted networks; absent without any. */
+  readonly wireguard?: { readonly devices: readonly string[]; readonly ports: readonly number[] };
+}
+
+/** Peers that can be reached: with an index and an IPv4 address. */
+export function reachablePeers(state: NetworkState): NetworkPeer[] {
+  return state.peers.filter((peer) => peer.meshIndex > 0 && parseIpv4(peer.address) !== undefined);
+}
+
+/**
+ * Without a state there is the gateway only, so that what runs keeps its way out; without the tunnels' destinations
+ * (node id -> address) there are no encrypted networks.
+ */
+export function planHost(
+  state: NetworkState | undefined,
+  facts: HostFacts,
+  destinations?: ReadonlyMap<string, string>,
+): HostPlan {
+  const isPossible = (network: NodeNetwork): boolean => network.encrypted !== true || destinations !== undefined;
+  const networks = (state?.networks ?? []).filter(isPossible);
+  const peers = state === undefined ? [] : reachablePeers(state);
+  const hasMesh = state !== undefined && state.meshIndex > 0;
+  const hasIpv6Mesh = state !== undefined && wantsIpv6Mesh(state);
+  const gateways = gatewaysFor(state, facts.gatewaySubnet);
+  const port = state?.vxlanPort ?? 0;
+  const sizes = new Map(networks.map((network) => [network, mtuOf(network, peers, facts)]));
+  const sizeOf = (network: NodeNetwork): number => mustExist(sizes.get(network), 'the size of packets');
+  const tunnels = networks.map((network) => overlayTunnel(network, port, sizeOf(network), facts));
+  const underlay = new Map(peers.map((peer) => [peer.nodeId, peer.address]));
+  const nodesOf = (network: NodeNetwork): ReadonlyMap<string, string> =>
+    network.encrypted === true && destinations !== undefined ? destinations : underlay;
+  return {
+    links: {
+      bridges: [
+        ...gateways.map((one) => gatewayBridge(one, facts)),
+        ...networks.map((network) => overlayBridge(network, sizeOf(network))),
+      ],
+      tunnels: hasMesh ? [...tunnels, meshTunnel(state, facts)] : tunnels,
+    },
+    gateways,
+    engineNetworks: [
+      ...gateways.map((one) => gatewayNetwork(one, facts)),
+      ...networks.map((network) => overlayNetwork(network, sizeOf(network), facts)),
+    ],
+    farEnds: [
+      ...networks.flatMap((network) => [
+        ...farEndpoints(network, nodesOf(network)),
+        ...farBlocks(network, nodesOf(network)),
+        ...farContainers(network, nodesOf(network)),
+      ]),
+      ...(hasMesh ? peers.map((peer) => farNode(peer, meshAddress(peer.meshIndex))) : []),
+      ...(hasIpv6Mesh ? peers.map((peer) => farNode(peer, meshIpv6Address(peer.meshIndex))) : []),
+    ],
+    meshPeers: hasMesh ? peers.map((peer) => peer.meshIndex) : [],
+    hasMesh,
+    hasIpv6Mesh,
+    ...wireguardOf(networks, port, facts),
+  };
+}
+
+/** The plan without the devices of these networks, their engine networks and their forwarding entries. */
+export function withoutNetworks(plan: HostPlan, networkIds: ReadonlySet<string>): HostPlan {
+  const devices = new Set([...networkIds].flatMap((id) => [bridgeName(id), tunnelName(id)]));
+  return {
+    ...plan,
+    links: {
+      bridges: plan.links.bridges.filter(({ name }) => !devices.has(name)),
+      tunnels: plan.links.tunnels.filter(({ name }) => !devices.has(name)),
+    },
+    engineNetworks: plan.engineNetworks.filter(({ bridge }) => !devices.has(bridge)),
+    farEnds: plan.farEnds.filter(({ device }) => !devices.has(device)),
+  };
+}
+
+function wireguardOf(
+  networks: readonly NodeNetwork[],
+  vxlanPort: number,
+  { nodeId = '' }: HostFacts,
+): Pick<HostPlan, 'wireguard'> {
+  if (!networks.some((network) => network.encrypted === true)) return {};
+  const devices = KEY_SLOTS.map((slot) => wireguardDevice(nodeId, slot));
+  return { wireguard: { devices, ports: KEY_SLOTS.map((slot) => wireguardPort(vxlanPort, slot)) } };
+}
+
+function gatewayBridge(gateway: Gateway, facts: HostFacts): DesiredBridge {
+  return {
+    name: gateway.bridge,
+    mac: endpointMac(gateway.address),
+    mtuBytes: facts.underlayMtuBytes,
+    address: gateway.address,
+    prefixLength: mustParseSubnet(gateway.subnet).prefixLength,
+    ...ipv6Of(gateway.ipv6),
+    // So that a container keeps its address towards a replica on the same node: replies must pass address translation.
+    callsIptables: facts.lacksBridgeNetfilter !== true,
+  };
+}
+
+/**
+ * Largest packet of the mesh. A node with a device for smaller ones loses what is larger without a word, so all keep to
+ * the smallest.
+ */
+export function meshMtuOf(state: NetworkState | undefined, facts: HostFacts): number {
+  if (state === undefined) return facts.underlayMtuBytes - VXLAN_OVERHEAD_BYTES;
+  return largestPacket(reachablePeers(state), facts, { overhead: VXLAN_OVERHEAD_BYTES, hasIpv6: wantsIpv6Mesh(state) });
+}
+
+/** No more than the tunnels to the network's nodes take, whatever the user asks for. */
+function mtuOf(network: NodeNetwork, peers: readonly NetworkPeer[], facts: HostFacts): number {
+  const { underlayMtuBytes: own } = facts;
+  const smaller = peers.filter(({ underlayMtuBytes = own }) => underlayMtuBytes < own);
+  const nodeIds = new Set(
+    smaller.length === 0 ? [] : [...network.endpoints, ...network.addressBlocks].map(({ nodeId }) => nodeId),
+  );
+  const concerned = smaller.filter(({ nodeId }) => nodeIds.has(nodeId));
+  const overhead = VXLAN_OVERHEAD_BYTES + (network.encrypted === true ? WIREGUARD_OVERHEAD_BYTES : 0);
+  const mtuBytes = largestPacket(concerned, facts, { overhead, hasIpv6: network.ipv6 !== undefined });
+  return network.mtuBytes === 0 ? mtuBytes : Math.min(network.mtuBytes, mtuBytes);
+}
+
+/**
+ * What fits into tunnels to these peers. One that has not said what it takes is as good as this node, and none makes
+ * this node's packets so small that its devices lose their IPv6.
+ */
+function largestPacket(
+  peers: readonly NetworkPeer[],
+  { underlayMtuBytes: own }: HostFacts,
+  { overhead, hasIpv6 }: { readonly overhead: number; readonly hasIpv6: boolean },
+): number {
+  const smallest = peers.reduce((least, { underlayMtuBytes = own }) => Math.min(least, underlayMtuBytes), own);
+  const bound = hasIpv6 ? IPV6_MTU_MIN_BYTES + overhead : IPV6_MTU_MIN_BYTES;
+  return Math.min(own, Math.max(smallest, bound)) - overhead;
+}
+
+function ipv6Of(ipv6: { readonly subnet: string; readonly gateway: string } | undefined): { ipv6?: DeviceAddress } {
+  if (ipv6 === undefined) return {};
+  return { ipv6: { address: ipv6.gateway, prefixLength: Number(ipv6.subnet.split('/')[1]) } };
+}
+
+function overlayBridge(network: NodeNetwork, mtuBytes: number): DesiredBridge {
+  const { gateway } = network;
+  return {
+    name: bridgeName(network.networkId),
+    // The gateway has the same address on every node, so it may have the same hardware address too.
+    mac: endpointMac(gateway),
+    mtuBytes,
+    address: gateway,
+    prefixLength: mustParseSubnet(network.subnet).prefixLength,
+    ...ipv6Of(network.ipv6),
+    callsIptables: false,
+  };
+}
+
+function overlayTunnel(network: NodeNetwork, port: number, mtuBytes: number, facts: HostFacts): DesiredTunnel {
+  return {
+    name: tunnelName(network.networkId),
+    vni: network.vni,
+    // Encrypted: that of the route, which changes with the key.
+    local: network.encrypted === true ? '' : facts.nodeAddress,
+    port,
+    mtuBytes,
+    use: { kind: 'bridged', bridge: bridgeName(network.networkId), hasIpv6: network.ipv6 !== undefined },
+  };
+}
+
+function meshTunnel(state: NetworkState, facts: HostFacts): DesiredTunnel {
+  const { meshIndex } = state;
+  const ipv6 = { address: meshIpv6Address(meshIndex), prefixLength: MESH_IPV6_PREFIX_LENGTH };
+  return {
+    name: MESH_DEVICE,
+    vni: MESH_VNI,
+    local: facts.nodeAddress,
+    port: state.vxlanPort,
+    mtuBytes: meshMtuOf(state, facts),
+    use: {
+      kind: 'routed',
+      mac: meshMac(meshIndex),
+      address: meshAddress(meshIndex),
+      prefixLength: MESH_PREFIX_LENGTH,
+      ...(wantsIpv6Mesh(state) ? { ipv6 } : {}),
+    },
+  };
+}
+
+function gatewayNetwork(gateway: Gateway, facts: HostFacts): EngineNetwork {
+  return {
+    name: gateway.network,
+    bridge: gateway.bridge,
+    subnet: gateway.subnet,
+    gateway: gateway.address,
+    ...(gateway.ipv6 === undefined ? {} : { ipv6: gateway.ipv6 }),
+    internal: false,
+    // Published ports are translated by our rules, of which the engine knows nothing. GatewayIsolation filters.
+    isUnfiltered: true,
+    mtuBytes: facts.underlayMtuBytes,
+    labels: { [NETWORK_LABEL]: gateway.label },
+    options: {},
+  };
+}
+
+/** Internal for the engine whatever it is for the user: the way out is the gateway bridge. */
+function overlayNetwork(network: NodeNetwork, mtuBytes: number, facts: HostFacts): EngineNetwork {
+  const block = network.addressBlocks.find(({ nodeId }) => nodeId === facts.nodeId);
+  // Without a block of its own this node gives out nothing: the range has the gateway's address alone, which is taken.
+  const ipRange = network.attachable ? (block?.subnet ?? `${network.gateway}/32`) : undefined;
+  return {
+    name: engineNetworkOf(network),
+    ...(ipRange === undefined ? {} : { ipRange }),
+    bridge: bridgeName(network.networkId),
+    subnet: network.subnet,
+    gateway: network.gateway,
+    ...(network.ipv6 === undefined ? {} : { ipv6: { ...network.ipv6, ...ipv6RangeBeside(network, ipRange) } }),
+    internal: true,
+    mtuBytes,
+    labels: { [NETWORK_LABEL]: network.networkId },
+    options: {},
+  };
+}
+
+/** The IPv6 addresses beside a range of IPv4 ones, so that the engine's choice is nobody else's there either. */
+function ipv6RangeBeside(network: NodeNetwork, ipRange: string | undefined): { ipRange?: string } {
+  const range = parseIpv6Range(network.ipv6?.subnet ?? '');
+  if (ipRange === undefined || range === undefined) return {};
+  const { base, prefixLength } = mustParseSubnet(ipRange);
+  const offset = BigInt(base - mustParseSubnet(network.subnet).base);
+  // As many addresses: of 128 bits instead of 32.
+  return { ipRange: formatIpv6Range({ base: range.base + offset, prefixLength: prefixLength + 96 }) };
+}
+
+function farEndpoints(network: NodeNetwork, nodes: ReadonlyMap<string, string>): FarEnd[] {
+  return network.endpoints.flatMap((endpoint): FarEnd[] => {
+    const node = nodes.get(endpoint.nodeId);
+    if (node === undefined) return [];
+    const { address, ipv6Address } = endpoint;
+    const device = tunnelName(network.networkId);
+    // The MAC address follows from the IPv4 address in either case.
+    const farEnd = { device, mac: endpointMac(address), node, isBridged: true };
+    const hasIpv6 = network.ipv6 !== undefined && ipv6Address !== undefined;
+    return hasIpv6
+      ? [
+          { ...farEnd, address },
+          { ...farEnd, address: ipv6Address },
+        ]
+      : [{ ...farEnd, address }];
+  });
+}
+
+/**
+ * Every address of a node's block leads to the node, whether or not a container has it just now: the engine there gives
+ * it out without telling anybody before.
+ */
+function farBlocks(network: NodeNetwork, nodes: ReadonlyMap<string, string>): FarEnd[] {
+  return network.addressBlocks.flatMap((block): FarEnd[] => {
+    const node = nodes.get(block.nodeId);
+    if (node === undefined) return [];
+    const { base, prefixLength } = mustParseSubnet(block.subnet);
+    const device = tunnelName(network.networkId);
+    return Array.from({ length: 2 ** (32 - prefixLength) }, (_, offset) => {
+      const address = formatIpv4(base + offset);
+      return { device, address, mac: endpointMac(address), node, isBridged: true };
+    });
+  });
+}
+
+/** The IPv6 addresses of containers that are not tasks: the engine there chose them apart from those of the block. */
+function farContainers(network: NodeNetwork, nodes: ReadonlyMap<string, string>): FarEnd[] {
+  return network.containers.flatMap(({ nodeId, address: ipv4Address, ipv6Address: address }): FarEnd[] => {
+    const node = nodes.get(nodeId);
+    if (network.ipv6 === undefined || address === undefined || node === undefined) return [];
+    return [{ device: tunnelName(network.networkId), address, mac: endpointMac(ipv4Address), node, isBridged: true }];
+  });
+}
+
+function farNode(peer: NetworkPeer, address: string): FarEnd {
+  return { device: MESH_DEVICE, address, mac: meshMac(peer.meshIndex), node: peer.address, isBridged: false };
+}

@@ -1,0 +1,225 @@
+import type { ObservedAddress, ObservedLink } from '@skep/adapter-iproute';
+import { TUNNEL_PREFIX } from '../model/data-plane-names.ts';
+
+export interface DeviceAddress {
+  readonly address: string;
+  readonly prefixLength: number;
+}
+
+/** A bridge that the agent owns. The engine puts containers on it and never removes it. */
+export interface DesiredBridge {
+  readonly name: string;
+  /** Fixed: a bridge without one changes its address as ports come and go, and containers keep the old one. */
+  readonly mac: string;
+  readonly mtuBytes: number;
+  readonly address: string;
+  readonly prefixLength: number;
+  /** Absent: what the device has of IPv6 is left alone. */
+  readonly ipv6?: DeviceAddress;
+  /** Make bridged frames pass iptables, and with IPv6 ip6tables, whatever the global switches say. */
+  readonly callsIptables: boolean;
+}
+
+/** A VXLAN device that the agent owns. */
+export interface DesiredTunnel {
+  readonly name: string;
+  readonly vni: number;
+  /** Underlay address of this node; empty: the source address of the route to the far end. */
+  readonly local: string;
+  readonly port: number;
+  readonly mtuBytes: number;
+  readonly use:
+    | { readonly kind: 'bridged'; readonly bridge: string; readonly hasIpv6: boolean }
+    | {
+        readonly kind: 'routed';
+        readonly mac: string;
+        readonly address: string;
+        readonly prefixLength: number;
+        readonly ipv6?: DeviceAddress;
+      };
+}
+
+export interface DesiredLinks {
+  readonly bridges: readonly DesiredBridge[];
+  readonly tunnels: readonly DesiredTunnel[];
+}
+
+/** Lines for `ip -batch` and, after them, for `bridge -batch`. */
+export interface DevicePlan {
+  readonly ip: readonly string[];
+  readonly bridge: readonly string[];
+}
+
+export interface LinkPlan extends DevicePlan {
+  /** Lines for a second `ip -batch`, once IPv6 is switched on for the devices. */
+  readonly ipv6: readonly string[];
+}
+
+export interface ObservedDevices {
+  readonly links: readonly ObservedLink[];
+  readonly addresses: readonly ObservedAddress[];
+}
+
+/**
+ * What makes the devices as they should be. Says nothing when they are. Devices that nobody wants any more are not its
+ * business, unless they are in the way: they may go only once the engine has let go of them.
+ */
+export function planLinks(desired: DesiredLinks, before: ObservedDevices): LinkPlan {
+  // All deletions come first: two tunnels may each have the VNI that the other needs.
+  const obstacles = findObstacles(desired, before.links);
+  const observed = without(obstacles, before);
+  const links = new Map(observed.links.map((link) => [link.name, link]));
+  const ip = [...obstacles].map((name) => `link del ${name}`);
+  const bridge: string[] = [];
+  for (const want of desired.bridges) ip.push(...planBridge(want, links.get(want.name), observed.addresses));
+  for (const want of desired.tunnels) {
+    const plan = planTunnel(want, links.get(want.name), observed.addresses);
+    ip.push(...plan.ip);
+    bridge.push(...plan.bridge);
+  }
+  return { ip, bridge, ipv6: planIpv6Addresses(desired, observed) };
+}
+
+/**
+ * Devices that have a wanted name and cannot be changed into the wanted device, and our tunnels that hold the VNI of
+ * another: the kernel allows one device for each VNI and port, and the VNI of a removed network is given out again.
+ */
+function findObstacles({ bridges, tunnels }: DesiredLinks, links: readonly ObservedLink[]): ReadonlySet<string> {
+  const bridgeNames = new Set(bridges.map(({ name }) => name));
+  const tunnelsByName = new Map(tunnels.map((tunnel) => [tunnel.name, tunnel]));
+  const wantedVnis = new Set(tunnels.map(({ vni, port }) => `${vni} ${port}`));
+  const isObstacle = (link: ObservedLink): boolean => {
+    if (bridgeNames.has(link.name)) return link.kind !== 'bridge';
+    const want = tunnelsByName.get(link.name);
+    if (want !== undefined) return !hasSameTunnel(want, link);
+    return link.name.startsWith(TUNNEL_PREFIX) && wantedVnis.has(`${link.vxlan?.vni} ${link.vxlan?.port}`);
+  };
+  return new Set(links.filter(isObstacle).map(({ name }) => name));
+}
+
+/** What is left once these devices are deleted. */
+function without(names: ReadonlySet<string>, { links, addresses }: ObservedDevices): ObservedDevices {
+  const released = ({ master, ...link }: ObservedLink): ObservedLink =>
+    master === undefined || names.has(master) ? link : { ...link, master };
+  return {
+    links: links.filter(({ name }) => !names.has(name)).map(released),
+    addresses: addresses.filter(({ device }) => !names.has(device)),
+  };
+}
+
+/** Devices on which the kernel must speak IPv6, also as the proxy for far ends. */
+export function ipv6Devices({ bridges, tunnels }: DesiredLinks): string[] {
+  const isIpv6 = ({ use }: DesiredTunnel): boolean => (use.kind === 'bridged' ? use.hasIpv6 : use.ipv6 !== undefined);
+  return [...bridges.filter((one) => one.ipv6 !== undefined), ...tunnels.filter(isIpv6)].map((one) => one.name);
+}
+
+/** Without detection of duplicates: the addresses are ours to give, and would be of no use meanwhile. */
+function planIpv6Addresses({ bridges, tunnels }: DesiredLinks, observed: ObservedDevices): string[] {
+  const wanted = [
+    ...bridges,
+    ...tunnels.map(({ name, use }) => ({ name, ipv6: 'ipv6' in use ? use.ipv6 : undefined })),
+  ];
+  return wanted.flatMap(({ name, ipv6 }) => {
+    if (ipv6 === undefined) return [];
+    const own = observed.addresses.filter((one) => one.device === name && isIpv6(one.address));
+    const isRight = (one: DeviceAddress): boolean =>
+      one.address === ipv6.address && one.prefixLength === ipv6.prefixLength;
+    return [
+      ...own.filter((one) => !isRight(one)).map((one) => `address del ${one.address}/${one.prefixLength} dev ${name}`),
+      ...(own.some(isRight) ? [] : [`address replace ${ipv6.address}/${ipv6.prefixLength} dev ${name} nodad`]),
+    ];
+  });
+}
+
+function isIpv6(address: string): boolean {
+  return address.includes(':');
+}
+
+function planBridge(
+  want: DesiredBridge,
+  have: ObservedLink | undefined,
+  addresses: readonly ObservedAddress[],
+): string[] {
+  const lines: string[] = [];
+  if (have === undefined) {
+    // No spanning tree: a port would wait 30 s before it forwards. No snooping: there is nothing to flood anyway.
+    lines.push(
+      `link add name ${want.name} address ${want.mac} mtu ${want.mtuBytes} type bridge stp_state 0 mcast_snooping 0`,
+    );
+  } else {
+    if (have.mac !== want.mac) lines.push(`link set ${want.name} address ${want.mac}`);
+    if (have.mtuBytes !== want.mtuBytes) lines.push(`link set ${want.name} mtu ${want.mtuBytes}`);
+  }
+  if (want.callsIptables && have?.callsIptables !== true) {
+    lines.push(`link set ${want.name} type bridge nf_call_iptables 1`);
+  }
+  if (want.callsIptables && want.ipv6 !== undefined && have?.callsIp6tables !== true) {
+    lines.push(`link set ${want.name} type bridge nf_call_ip6tables 1`);
+  }
+  if (have?.isUp !== true) lines.push(`link set ${want.name} up`);
+  lines.push(...planAddress(want.name, want, addresses));
+  return lines;
+}
+
+function planTunnel(
+  want: DesiredTunnel,
+  present: ObservedLink | undefined,
+  addresses: readonly ObservedAddress[],
+): DevicePlan {
+  const { name, use } = want;
+  const ip: string[] = [];
+  const bridge: string[] = [];
+  if (present === undefined) ip.push(addTunnelLine(want));
+  else if (present.mtuBytes !== want.mtuBytes) ip.push(`link set ${name} mtu ${want.mtuBytes}`);
+  if (use.kind === 'bridged') {
+    if (present?.master !== use.bridge) ip.push(`link set ${name} master ${use.bridge}`);
+    if (present?.master !== use.bridge || present.port?.learns !== false)
+      bridge.push(`link set dev ${name} learning off`);
+  } else if (present !== undefined && present.mac !== use.mac) {
+    ip.push(`link set ${name} address ${use.mac}`);
+  }
+  if (present?.isUp !== true) ip.push(`link set ${name} up`);
+  if (use.kind === 'routed') ip.push(...planAddress(name, use, addresses));
+  return { ip, bridge };
+}
+
+/** Neither learning nor flooding: every far end is known from the cluster's state, and the proxy answers for them. */
+function addTunnelLine(want: DesiredTunnel): string {
+  const { name, use } = want;
+  const mac = use.kind === 'routed' ? ` address ${use.mac}` : '';
+  const proxy = use.kind === 'bridged' ? ' proxy' : '';
+  const local = want.local === '' ? '' : ` local ${want.local}`;
+  const vxlan = `type vxlan id ${want.vni}${local} dstport ${want.port} nolearning${proxy} ttl 64`;
+  return `link add name ${name}${mac} mtu ${want.mtuBytes} ${vxlan}`;
+}
+
+/** A VXLAN device's identity cannot be changed once it exists. */
+function hasSameTunnel(want: DesiredTunnel, have: ObservedLink): boolean {
+  const vxlan = have.vxlan;
+  return (
+    vxlan !== undefined &&
+    vxlan.vni === want.vni &&
+    vxlan.local === want.local &&
+    vxlan.port === want.port &&
+    !vxlan.learns &&
+    vxlan.proxies === (want.use.kind === 'bridged')
+  );
+}
+
+function planAddress(
+  device: string,
+  want: { readonly address: string; readonly prefixLength: number },
+  addresses: readonly ObservedAddress[],
+): string[] {
+  const own = addresses.filter((one) => one.device === device && !isIpv6(one.address));
+  const isRight = (one: ObservedAddress): boolean =>
+    one.address === want.address && one.prefixLength === want.prefixLength;
+  const lines = own
+    .filter((one) => !isRight(one))
+    // Deleting a primary address deletes the secondary ones of its subnet, which are listed after it.
+    .toReversed()
+    .map((one) => `address del ${one.address}/${one.prefixLength} dev ${device}`);
+  if (lines.length > 0 || !own.some(isRight))
+    lines.push(`address replace ${want.address}/${want.prefixLength} dev ${device}`);
+  return lines;
+}

@@ -1,0 +1,44 @@
+import type { ProxyProtocol } from '@skep/contracts';
+import { parseIpv6 } from '@skep/objects';
+import { parseIpv4 } from '../ipv4.ts';
+
+/** One end of a connection. */
+export interface SocketEnd {
+  /** IPv4 or IPv6. */
+  readonly address: string;
+  readonly port: number;
+}
+
+/** Starts every header of version 2. */
+const SIGNATURE = [0x0d, 0x0a, 0x0d, 0x0a, 0x00, 0x0d, 0x0a, 0x51, 0x55, 0x49, 0x54, 0x0a];
+const VERSION_2_PROXY = 0x21;
+const UNKNOWN = 0;
+
+/** What versions 1 and 2 call the connections that they can describe. */
+const KINDS = [
+  { word: 'TCP4', code: 0x11, bytesOf: (address: string) => bytesOf(parseIpv4(address), 4) },
+  { word: 'TCP6', code: 0x21, bytesOf: (address: string) => bytesOf(parseIpv6(address), 16) },
+] as const;
+
+/**
+ * What a replica is sent before the client's first byte (haproxy.org, proxy-protocol.txt, 2.1 and 2.2). Ends that are
+ * not both IPv4 or both IPv6 are called unknown, which tells the replica to use what it sees itself.
+ */
+export function renderProxyHeader(version: ProxyProtocol, client: SocketEnd, server: SocketEnd): Uint8Array {
+  const ends = [client, server];
+  const kind = KINDS.find((one) => ends.every(({ address }) => one.bytesOf(address).length > 0));
+  if (version === 'v1') {
+    const words = [kind?.word, client.address, server.address, client.port, server.port];
+    return new TextEncoder().encode(`PROXY ${kind === undefined ? 'UNKNOWN' : words.join(' ')}\r\n`);
+  }
+  const addresses = kind === undefined ? [] : ends.flatMap(({ address }) => kind.bytesOf(address));
+  const ports = kind === undefined ? [] : ends.flatMap(({ port }) => bytesOf(port, 2));
+  const length = bytesOf(addresses.length + ports.length, 2);
+  return Uint8Array.from([...SIGNATURE, VERSION_2_PROXY, kind?.code ?? UNKNOWN, ...length, ...addresses, ...ports]);
+}
+
+/** The highest byte first; none of what is no number. */
+function bytesOf(value: number | bigint | undefined, count: number): number[] {
+  if (value === undefined) return [];
+  return Array.from({ length: count }, (_, index) => Number((BigInt(value) >> BigInt(8 * (count - 1 - index))) & 255n));
+}

@@ -1,0 +1,20 @@
+import type { Logger } from '@skep/ports';
+import type { AddressFamily } from '../model/address-family.ts';
+import { DUAL_GATEWAY_IPV6_ADDRESS } from '../model/data-plane-names.ts';
+import { firstAddress, mustParseSubnet } from '../ipv4.ts';
+import { PortRelays } from './port-relays.ts';
+
+/** Relays for connections by IPv4 and by IPv6. */
+export type RelaysByFamily = Readonly<Record<AddressFamily['name'], PortRelays>>;
+
+/** They listen at the gateways' addresses, which only this node's packet filter leads to. */
+export function createRelays(
+  logger: Logger,
+  { gatewaySubnet, nodeAddress }: { readonly gatewaySubnet: string; readonly nodeAddress: string },
+): RelaysByFamily {
+  return {
+    ip: new PortRelays({ logger, nodeAddress, address: firstAddress(mustParseSubnet(gatewaySubnet)) }),
+    // The header names the address of the relay: a node need not have an IPv6 address of its own.
+    ip6: new PortRelays({ logger, nodeAddress: DUAL_GATEWAY_IPV6_ADDRESS, address: DUAL_GATEWAY_IPV6_ADDRESS }),
+  };
+}

@@ -1,0 +1,108 @@
+import type { AddressFamily } from '../model/address-family.ts';
+import { BRIDGE_PREFIX, DUAL_GATEWAY_BRIDGE, GATEWAY_BRIDGE, MESH_DEVICE } from '../model/data-plane-names.ts';
+import { hasAnyBackend, hasLocalBackend, type MeshPort } from './mesh-port.ts';
+import { elements } from '../model/nft-elements.ts';
+import { renderRepeats } from './render-mesh-repeats.ts';
+import { renderSpread } from '../model/spread.ts';
+
+/**
+ * Where connections to published ports come from. Not from the overlays' bridges: a container of an internal network
+ * must not get out that way.
+ */
+export const FROM_OUTSIDE = `iifname != { "${MESH_DEVICE}", "${BRIDGE_PREFIX}*" }`;
+
+/** Where connections come from that a node's containers begin. */
+export const GATEWAYS = `{ "${GATEWAY_BRIDGE}", "${DUAL_GATEWAY_BRIDGE}" }`;
+
+/** The chains that pick a place for each connection: `public` of all replicas, `local` of this node's own. */
+export function renderPortChains(port: MeshPort, family: AddressFamily): string[] {
+  const { relay, targetPort, publishedPort } = port;
+  const local = port.localBackends.map(({ taskId, weight, address }) => {
+    const to = relay === undefined ? `${address} . ${targetPort}` : `${relay.address} . ${relay.port}`;
+    return { key: taskId, weight, to };
+  });
+  const remote = port.remoteBackends.map(({ taskId, weight, meshIndex }) => {
+    return { key: taskId, weight, to: `${family.meshAddress(meshIndex)} . ${publishedPort}` };
+  });
+  const { staysWithClient } = port;
+  const options = { order: 'inc', staysWithClient, clientAddress: `${family.name} saddr` } as const;
+  const chain = (kind: 'public' | 'local', targets: typeof local): string[] => [
+    `  chain ${portChain(kind, port)} {`,
+    ...renderRepeats(kind, port),
+    // nft wants to know that there is a port before it takes one into the target.
+    `    meta l4proto { tcp, udp, sctp } dnat ${family.name} to ${renderSpread(targets, options)}`,
+    '  }',
+  ];
+  return [
+    ...(hasAnyBackend(port) ? chain('public', [...local, ...remote]) : []),
+    ...(hasLocalBackend(port) ? chain('local', local) : []),
+  ];
+}
+
+/**
+ * From what a connection is for to its chain. `pub`: by port on any address. `pub_at`: on one address; `pub_on`: on
+ * addresses of one device, for what comes in by it or from a container of this node; `pub_own`: both of these, for what
+ * this node itself sends. `loc`: from a peer, whatever address the client named there.
+ */
+export function renderPortMaps(ports: readonly MeshPort[], family: AddressFamily): string[] {
+  const live = ports.filter(hasAnyBackend);
+  const to = (port: MeshPort): string => `goto ${portChain('public', port)}`;
+  const bound = live.filter((port) => port.binding !== undefined);
+  const onAddress = bound.filter((port) => port.binding?.device === undefined);
+  const onDevice = bound.filter((port) => port.binding?.device !== undefined);
+  const map = (name: string, key: string, members: readonly string[]): string[] => [
+    `  map ${name} {`,
+    `    type ${key} : verdict`,
+    ...elements(members),
+    '  }',
+  ];
+  return [
+    ...map(
+      'pub',
+      'inet_proto . inet_service',
+      live.filter((port) => port.binding === undefined).map((port) => `${portKey(port)} : ${to(port)}`),
+    ),
+    ...map(
+      'pub_at',
+      addressKey(family),
+      onAddress.flatMap((port) => addressKeys(port).map((key) => `${key} : ${to(port)}`)),
+    ),
+    ...map(
+      'pub_on',
+      `ifname . ${addressKey(family)}`,
+      onDevice.flatMap((port) =>
+        [port.binding?.device, GATEWAY_BRIDGE, DUAL_GATEWAY_BRIDGE].flatMap((device) =>
+          addressKeys(port).map((key) => `"${device}" . ${key} : ${to(port)}`),
+        ),
+      ),
+    ),
+    ...map(
+      'pub_own',
+      addressKey(family),
+      bound.flatMap((port) => addressKeys(port).map((key) => `${key} : ${to(port)}`)),
+    ),
+    ...map(
+      'loc',
+      'inet_proto . inet_service',
+      ports.filter(hasLocalBackend).map((port) => `${portKey(port)} : goto ${portChain('local', port)}`),
+    ),
+  ];
+}
+
+/** The type of what is looked up by an address with a port. */
+export function addressKey({ addressType }: AddressFamily): string {
+  return `${addressType} . inet_proto . inet_service`;
+}
+
+export function portKey(port: MeshPort): string {
+  return `${port.protocol} . ${port.publishedPort}`;
+}
+
+/** A port on each of the addresses that it is bound to; none when it is bound to none. */
+export function addressKeys(port: MeshPort): string[] {
+  return (port.binding?.addresses ?? []).map((address) => `${address} . ${portKey(port)}`);
+}
+
+function portChain(kind: 'public' | 'local', port: MeshPort): string {
+  return `${kind}_${port.protocol}_${port.publishedPort}`;
+}

@@ -1,0 +1,90 @@
+import { type AddressFamily, IPV6 } from '../model/address-family.ts';
+import { BRIDGE_PREFIX, CONFINED_MAC_PREFIX, DETOUR_DEVICES, hex, MESH_DEVICE } from '../model/data-plane-names.ts';
+import { hasAnyBackend, hasLocalBackend, type MeshPort } from './mesh-port.ts';
+import { elements } from '../model/nft-elements.ts';
+import { addressKey, addressKeys, FROM_OUTSIDE, GATEWAYS, portKey } from './render-mesh-ports.ts';
+
+/**
+ * What a container of internal networks begins by the gateway, where it is for its published ports alone: it may answer
+ * and no more. The first 16 bits of the sender's hardware address, which follows 6 bytes of the receiver's, say so.
+ */
+const FROM_CONFINED = `meta iiftype ether @ll,48,16 ${hex(CONFINED_MAC_PREFIX)} iifname ${GATEWAYS}`;
+
+/**
+ * What is answered with a refusal rather than passed on. A connection whose tracking was forgotten, because its
+ * replica ended, must not be taken up in the middle and handed to another replica. A new one to a port without a
+ * healthy replica is refused at once, whatever the node's own filter would do with it; those that a last replica still
+ * serves go on.
+ */
+export function renderRefusals(ports: readonly MeshPort[], family: AddressFamily): string[] {
+  const isOpen = (port: MeshPort): boolean => port.binding === undefined;
+  const isTcp = (port: MeshPort): boolean => port.protocol === 'tcp';
+  const live = ports.filter(hasAnyBackend).filter(isTcp);
+  const dead = ports.filter((port) => !hasAnyBackend(port));
+  const isMidstream = 'tcp flags & (fin | syn | rst | ack) != syn';
+  const local = 'fib daddr type local';
+  const onPort = 'meta l4proto . th dport @dead_pub';
+  const addressed = `${family.name} daddr . meta l4proto . th dport`;
+  const onAddress = `${addressed} @dead_at`;
+  const refusals = (from: string): string[] =>
+    [onPort, onAddress].flatMap((what) => [
+      `    ${what} ${from}${local} meta l4proto tcp reject with tcp reset`,
+      `    ${what} ${from}${local} reject with ${family.portUnreachable}`,
+    ]);
+  return [
+    ...set('guarded_pub', 'inet_service', live.filter(isOpen).map(servicePort)),
+    ...set('guarded_at', addressKey(family), live.flatMap(addressKeys)),
+    ...set('guarded_loc', 'inet_service', live.filter(hasLocalBackend).map(servicePort)),
+    ...set('dead_pub', 'inet_proto . inet_service', dead.filter(isOpen).map(portKey)),
+    ...set('dead_at', addressKey(family), dead.flatMap(addressKeys)),
+    '  chain guard {',
+    '    type filter hook prerouting priority -145; policy accept;',
+    '    ct state != new accept',
+    `    ${FROM_CONFINED} reject with ${family.networkUnreachable}`,
+    `    ${addressed} @taken accept`,
+    `    ${isMidstream} tcp dport @guarded_loc iifname "${MESH_DEVICE}" reject with tcp reset`,
+    ...(family === IPV6 ? [`    ${isMidstream} iifname "${DETOUR_DEVICES.back}" reject with tcp reset`] : []),
+    `    ${isMidstream} tcp dport @guarded_pub ${FROM_OUTSIDE} ${local} reject with tcp reset`,
+    `    ${isMidstream} ${addressed} @guarded_at ${FROM_OUTSIDE} ${local} reject with tcp reset`,
+    ...refusals(`${FROM_OUTSIDE} `),
+    '  }',
+    '  chain guard_out {',
+    '    type filter hook output priority -145; policy accept;',
+    '    ct state != new accept',
+    `    ${addressed} @taken accept`,
+    // There `LoopbackPorts` may lead to replicas without IPv6; else the node refuses by itself.
+    ...(family === IPV6 ? ['    ip6 daddr ::1 accept'] : []),
+    ...refusals(''),
+    '  }',
+    ...renderAstray(family),
+  ];
+}
+
+/**
+ * What came for a replica and got to the node itself. While one table takes the place of another there is an instant in
+ * which a first packet finds neither: the rules are still the old ones, and what they look up has gone. Here it goes
+ * unanswered, since the node would refuse the connection; the client repeats it after a second.
+ */
+function renderAstray(family: AddressFamily): string[] {
+  return [
+    '  chain astray {',
+    '    type filter hook input priority -145; policy accept;',
+    '    meta l4proto != tcp accept',
+    '    ct state != new accept',
+    '    ct status dnat accept',
+    `    ${family.name} daddr . meta l4proto . th dport @taken accept`,
+    ...(family === IPV6 ? ['    ip6 daddr { fe80::/10, ::1 } accept'] : []),
+    `    iifname != "${BRIDGE_PREFIX}*" tcp dport @guarded_pub drop`,
+    `    iifname "${MESH_DEVICE}" tcp dport @guarded_loc drop`,
+    `    ${FROM_OUTSIDE} ${family.name} daddr . meta l4proto . th dport @guarded_at drop`,
+    '  }',
+  ];
+}
+
+function set(name: string, type: string, members: readonly string[]): string[] {
+  return [`  set ${name} {`, `    type ${type}`, ...elements(members), '  }'];
+}
+
+function servicePort(port: MeshPort): string {
+  return String(port.publishedPort);
+}

@@ -1,0 +1,261 @@
+import { describe, expect, it } from 'vitest';
+import { IPV6 } from '../model/address-family.ts';
+import type { MeshPort } from './mesh-port.ts';
+import { renderIpv6GatewayTable } from '../filter/render-ipv6-gateway-table.ts';
+import { type MeshTableInput, renderGuardTable, renderMeshTable } from './render-mesh-table.ts';
+
+const even = (taskId: string) => ({ taskId, weight: 1 });
+
+const input: MeshTableInput = {
+  nodeAddress: '10.1.0.3',
+  peers: [
+    { meshIndex: 1, address: '10.1.0.1' },
+    { meshIndex: 300, address: '10.1.0.2' },
+  ],
+  ports: [
+    {
+      protocol: 'tcp',
+      publishedPort: 8080,
+      targetPort: 80,
+      localBackends: [{ ...even('a'), address: '10.199.0.2' }],
+      remoteBackends: [
+        { ...even('b'), meshIndex: 1 },
+        { ...even('c'), meshIndex: 1 },
+        { ...even('d'), meshIndex: 300 },
+      ],
+      staysWithClient: false,
+    },
+    {
+      protocol: 'udp',
+      publishedPort: 53,
+      targetPort: 5353,
+      localBackends: [],
+      remoteBackends: [{ ...even('e'), meshIndex: 1 }],
+      staysWithClient: false,
+    },
+    {
+      protocol: 'tcp',
+      publishedPort: 9090,
+      targetPort: 90,
+      localBackends: [],
+      remoteBackends: [],
+      staysWithClient: false,
+    },
+  ],
+  gatewaySubnets: ['10.199.0.0/20'],
+  seesBridgedFrames: true,
+  meshMtuBytes: 1450,
+  specificListeners: [{ protocol: 'udp', address: '10.199.0.1', port: 53 }],
+};
+
+describe('renderMeshTable', () => {
+  const { body } = renderMeshTable(input);
+
+  it('spreads what comes from outside over local containers and other nodes, by replicas', () => {
+    expect(body).toContain(
+      '  chain public_tcp_8080 {\n' +
+        '    meta l4proto tcp dnat to tcp sport . tcp dport map @reset_here : 80\n' +
+        '    meta l4proto tcp dnat to tcp sport . tcp dport map @reset_at_peer\n' +
+        '    meta l4proto { tcp, udp, sctp } dnat ip to numgen inc mod 4 map ' +
+        '{ 0 : 10.199.0.2 . 80, 1 : 10.198.0.1 . 8080, 2 : 10.198.0.1 . 8080, 3 : 10.198.1.44 . 8080 }\n  }',
+    );
+    expect(body).toContain('tcp . 8080 : goto public_tcp_8080, udp . 53 : goto public_udp_53');
+  });
+
+  it('passes what comes from a peer to local containers only', () => {
+    expect(body).toContain('numgen inc mod 1 map { 0 : 10.199.0.2 . 80 }');
+    expect(body).toContain('  map loc {\n    type inet_proto . inet_service : verdict\n    elements = { tcp . 8080 :');
+    expect(body).not.toContain('local_udp_53');
+  });
+
+  it('refuses new connections to a port without a replica, and those alone', () => {
+    expect(body).toContain('priority -145; policy accept;\n    ct state != new accept\n');
+    expect(body).toContain('  set dead_pub {\n    type inet_proto . inet_service\n    elements = { tcp . 9090 }\n  }');
+    expect(body).not.toContain('public_tcp_9090');
+    expect(body).toContain(
+      'meta l4proto . th dport @dead_pub iifname != { "skep-ing0", "skb-*" } fib daddr type local reject with icmp',
+    );
+  });
+
+  it('lets a container of internal networks begin nothing by the gateway, whatever it is for', () => {
+    expect(body).toContain(
+      '    ct state != new accept\n    meta iiftype ether @ll,48,16 0x243 iifname { "skep-gw0", "skep-gw6" } reject with ' +
+        'icmp type net-unreachable\n    ip daddr',
+    );
+  });
+
+  it('lets nobody be refused whom a change of the table has kept from a replica', () => {
+    const astray = /chain astray \{\n([^}]*)\}/.exec(body)?.[1];
+    expect(astray).toContain('type filter hook input');
+    expect(astray).toContain('ct status dnat accept\n    ip daddr . meta l4proto . th dport @taken accept\n');
+    expect(astray).toContain('iifname != "skb-*" tcp dport @guarded_pub drop');
+    expect(body).toContain('  set guarded_pub {\n    type inet_service\n    elements = { 8080 }\n  }');
+  });
+
+  it('opens a port on one address or device there and nowhere else', () => {
+    const [port] = input.ports;
+    if (port === undefined) throw new Error('no port');
+    const at = { ...port, publishedPort: 81, binding: { addresses: ['10.1.0.3'] } };
+    const on = { ...port, publishedPort: 82, binding: { addresses: ['10.2.0.3'], device: 'eth1' } };
+    const none = { ...port, publishedPort: 83, binding: { addresses: [] } };
+    const text = renderMeshTable({ ...input, ports: [at, on, none] }).body;
+    const elementsOf = (name: string): string =>
+      new RegExp(` ${name} \\{[^}]*?elements = \\{ (.*) \\}`).exec(text)?.[1] ?? '';
+    expect(elementsOf('pub')).toBe('');
+    expect(elementsOf('pub_at')).toBe('10.1.0.3 . tcp . 81 : goto public_tcp_81');
+    expect(elementsOf('pub_on')).toBe(
+      ['eth1', 'skep-gw0', 'skep-gw6']
+        .map((device) => `"${device}" . 10.2.0.3 . tcp . 82 : goto public_tcp_82`)
+        .join(', '),
+    );
+    expect(elementsOf('pub_own')).toContain('10.1.0.3 . tcp . 81 : goto public_tcp_81, 10.2.0.3 . tcp . 82');
+    expect(elementsOf('loc')).toContain('tcp . 83 : goto local_tcp_83');
+    for (const name of ['guarded_pub', 'dead_pub']) expect(elementsOf(name), name).toBe('');
+  });
+
+  it('hands a port with a header to its relay, but not to those of other nodes', () => {
+    const [port] = input.ports;
+    if (port === undefined) throw new Error('no port');
+    const relayed = { ...port, relay: { address: '10.199.0.1', port: 40_000 } };
+    const text = renderMeshTable({ ...input, ports: [relayed] }).body;
+    expect(text).toContain('map { 0 : 10.199.0.1 . 40000 }');
+    expect(text).toContain('map { 0 : 10.199.0.1 . 40000, 1 : 10.198.0.1 . 8080,');
+  });
+
+  it('hides a container from a replica of its own node only where it must', () => {
+    expect(body).toContain('elements = { 10.199.0.2 . 10.199.0.2 }');
+    expect(body).toContain('ct status dnat ip saddr . ip daddr @itself snat to 10.1.0.3');
+    const blind = renderMeshTable({ ...input, seesBridgedFrames: false }).body;
+    expect(blind).toContain('ct status dnat ip saddr 10.199.0.0/20 ip daddr 10.199.0.0/20 snat to 10.1.0.3');
+  });
+
+  it('tells peers apart by the hardware address inside the tunnel', () => {
+    expect(body).toContain('elements = { 02:4d:00:00:00:01 : 0xd000001, 02:4d:00:00:01:2c : 0xd00012c }');
+    expect(body).toContain('ct original zone set ether saddr map { 02:4d:00:00:00:01 : 1, 02:4d:00:00:01:2c : 300 }');
+  });
+
+  it('resets what would be taken up in the middle of a connection', () => {
+    expect(body).toContain('  set guarded_pub {\n    type inet_service\n    elements = { 8080 }\n  }');
+    expect(body).toContain('tcp dport @guarded_loc iifname "skep-ing0" reject with tcp reset');
+  });
+
+  it('takes nothing from the bridges of overlay networks', () => {
+    expect(body).toContain(
+      '    fib daddr type != local accept\n' +
+        '    iifname != { "skep-ing0", "skb-*" } ip daddr . meta l4proto . th dport vmap @pub_at\n' +
+        '    iifname . ip daddr . meta l4proto . th dport vmap @pub_on\n' +
+        '    iifname != { "skep-ing0", "skb-*" } meta l4proto . th dport vmap @pub\n',
+    );
+  });
+
+  it('leaves sockets of this node alone', () => {
+    expect(body).toContain('elements = { 10.199.0.1 . udp . 53 }');
+  });
+
+  it('is a table without zones or elements on a node that is alone', () => {
+    const alone = renderMeshTable({
+      ...input,
+      peers: [],
+      ports: [],
+      specificListeners: [],
+    }).body;
+    expect(alone).toContain('elements = { 10.198.255.254 : 10.1.0.3 }');
+    expect(alone).not.toContain('zone');
+    expect(alone.match(/elements/g)).toHaveLength(1);
+  });
+});
+
+describe('renderMeshTable for IPv6', () => {
+  const ipv6Port: MeshPort = {
+    protocol: 'tcp',
+    publishedPort: 8080,
+    targetPort: 80,
+    localBackends: [{ ...even('a'), address: 'fd00::2' }],
+    remoteBackends: [{ ...even('b'), meshIndex: 300 }],
+    staysWithClient: false,
+  };
+  const ipv6Input: MeshTableInput = {
+    ...input,
+    nodeAddress: undefined,
+    peers: [
+      { meshIndex: 1, address: '2001:db8::1' },
+      { meshIndex: 300, address: undefined },
+    ],
+    ports: [ipv6Port],
+    gatewaySubnets: ['fd00::/64'],
+    specificListeners: [{ protocol: 'tcp', address: '2001:db8::3', port: 8080 }],
+  };
+  const { family, body } = renderMeshTable(ipv6Input, IPV6);
+
+  it('leads to replicas here and to the mesh addresses of other nodes', () => {
+    expect(family).toBe('ip6');
+    expect(body).toContain('dnat ip6 to numgen inc mod 2 map { 0 : fd00::2 . 80, 1 : fd7c:51a4:c09e:c6::12c . 8080 }');
+    expect(body).toContain('elements = { 2001:db8::3 . tcp . 8080 }');
+    expect(body).not.toMatch(/ipv4_addr|ip daddr|ip saddr/);
+  });
+
+  it('leaves nodes without an IPv6 address the addresses that they have in the mesh and on the bridge', () => {
+    expect(body).toContain('elements = { fd7c:51a4:c09e:c6::1 : 2001:db8::1 }');
+    expect(body).toContain('@itself masquerade');
+    expect(body).toContain('ct status dnat oifname "skep-ing0" fib saddr type local masquerade');
+  });
+
+  it('leaves link-local addresses alone', () => {
+    expect(body.match(/ip6 daddr \{ fe80::\/10, ::1 \} accept\n {4}fib daddr type != local accept/g)).toHaveLength(2);
+  });
+
+  it('leads from the loopback address out of the node and in again, unless the port is on one address alone', () => {
+    expect(body).toContain('set on_loopback {\n    type inet_proto . inet_service\n    elements = { tcp . 8080 }');
+    expect(body).toContain('ip6 daddr ::1 meta l4proto . th dport @on_loopback dnat to fd7c:51a4:c09e:c8::2');
+    expect(body).toContain('iifname "skep-lo1" meta l4proto . th dport vmap @pub');
+    const bound = { ...ipv6Port, binding: { addresses: ['2001:db8::1'] } };
+    expect(renderMeshTable({ ...ipv6Input, ports: [bound] }, IPV6).body).toContain(
+      'set on_loopback {\n    type inet_proto . inet_service\n  }',
+    );
+  });
+
+  it('leaves room for its longer header', () => {
+    expect(body).toContain('maxseg size set 1390');
+  });
+});
+
+describe('renderIpv6GatewayTable', () => {
+  const { body } = renderIpv6GatewayTable(['skb-a']);
+
+  it('lets frames within an overlay pass, and nothing else in or out of one', () => {
+    const lines = body.split('\n').map((line) => line.trim());
+    const [pass, into, out] = [
+      'iifname "skb-a" oifname "skb-a" accept',
+      'oifname "skb-*" drop',
+      'iifname "skb-*" drop',
+    ];
+    expect(lines.indexOf(pass)).toBeGreaterThan(0);
+    expect(lines.indexOf(into)).toBeGreaterThan(lines.indexOf(pass));
+    expect(lines.indexOf(out)).toBeGreaterThan(lines.indexOf(pass));
+  });
+
+  it('gives containers a way out behind the node', () => {
+    expect(body).toContain('ip6 saddr fd7c:51a4:c09e:c7::/64 oifname != "skep-gw6" masquerade');
+  });
+});
+
+describe('renderGuardTable', () => {
+  const guard = {
+    nodeAddress: '10.1.0.3',
+    vxlanPort: 7789,
+    peerAddresses: ['10.1.0.1', '10.1.0.2'],
+    nameAddresses: ['10.199.0.1'],
+  };
+
+  it("tracks none of the tunnels' own packets, and everything else", () => {
+    const rules = renderGuardTable(guard).body.match(/^.*notrack$/gm);
+    expect(rules).toEqual(['    ip daddr 10.1.0.3 udp dport 7789 notrack', '    udp dport 7789 notrack']);
+  });
+
+  it('lets only peers send into the tunnels', () => {
+    const { body } = renderGuardTable(guard);
+    expect(body).toContain('elements = { 10.1.0.1, 10.1.0.2 }');
+    expect(body).toContain('udp dport 7789 ip saddr != @peers counter drop');
+    expect(body).toContain('  set names {\n    type ipv4_addr\n    elements = { 10.199.0.1 }');
+  });
+});

@@ -1,0 +1,67 @@
+import { mkdir, open, readFile, rename, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { NetworkState } from '@skep/contracts';
+import type { LocalContainer } from './local-containers.ts';
+import type { SavedPrecedence } from '../mesh/port-precedence.ts';
+import type { TaskNaming } from './task-networking.ts';
+
+/** What the agent must know to keep the data plane alive when it starts again and no manager can be reached. */
+export interface SavedNetworkState {
+  readonly format: 1;
+  readonly state: NetworkState;
+  readonly tasks: readonly TaskNaming[];
+  /** Those whose virtual addresses worked. Absent in files of older workers. */
+  readonly containers?: readonly LocalContainer[];
+  /** Who was first on published ports. Absent in files of older workers. */
+  readonly precedence?: SavedPrecedence;
+}
+
+/** What the agent needs again after a restart, such as the last state that the kernel carried: replaced whole. */
+export class StateFile<Saved extends { readonly format: 1 } = SavedNetworkState> {
+  /** As it was last read or written. */
+  latest: Saved | undefined;
+  private readonly path: string;
+
+  constructor(path: string) {
+    this.path = path;
+  }
+
+  /** Undefined when there is none, or what is there is not one. */
+  async load(): Promise<Saved | undefined> {
+    try {
+      const saved = JSON.parse(await readFile(this.path, 'utf8')) as Saved;
+      this.latest = saved.format === 1 ? saved : undefined;
+      return this.latest;
+    } catch (error) {
+      if (error instanceof SyntaxError || (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+      throw error;
+    }
+  }
+
+  async remove(): Promise<void> {
+    await rm(this.path, { force: true });
+  }
+
+  async save(saved: Saved): Promise<void> {
+    await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
+    const draft = `${this.path}.new`;
+    const file = await open(draft, 'w', 0o600);
+    try {
+      await file.writeFile(JSON.stringify(saved));
+      await file.datasync();
+    } finally {
+      await file.close();
+    }
+    await rename(draft, this.path);
+    this.latest = saved;
+  }
+}
+
+/** Whether a file that says `saved` need not be written again. */
+export function isUpToDate(saved: SavedNetworkState | undefined, present: SavedNetworkState): boolean {
+  return (
+    saved?.state === present.state &&
+    saved.precedence === present.precedence &&
+    (present.containers ?? []).every((one) => saved.containers?.includes(one))
+  );
+}
