@@ -1,5 +1,5 @@
 import type { Node } from '@skep/contracts';
-import { containsIp, parseIpRange } from './ip-range.ts';
+import { containsIp, parseIpRange } from './ip/ip-range.ts';
 
 /** What of a node a constraint looks at. */
 export type ConstraintKey =

@@ -2,7 +2,7 @@ import type { FileReference, Mount } from '@skep/contracts';
 import { describe, expect, it } from 'vitest';
 import { containerFilesOf, containerPath } from './container-files.ts';
 import { emptyContainerSpec } from './empty-specs.ts';
-import { validateServiceSpec } from './service-spec-check.ts';
+import { validateServiceSpec } from './validation/service-spec-check.ts';
 import { aService } from './testing/builders.ts';
 
 function aReference(overrides: Partial<FileReference> = {}): FileReference {

@@ -4,7 +4,7 @@ export {
   REPLICAS_MAX,
   type ResolvedAutoscale,
   resolveAutoscale,
-} from './autoscale-check.ts';
+} from './validation/autoscale-check.ts';
 export {
   CONSTRAINT_VALUES_MAX,
   type Constraint,
@@ -33,7 +33,7 @@ export {
   validateConfigSpec,
   validateFileAnnotations,
   validateSecretSpec,
-} from './file-spec-check.ts';
+} from './validation/file-spec-check.ts';
 export {
   DEFAULT_ADDRESS_POOLS,
   DEFAULT_CLUSTER_NAME,
@@ -85,13 +85,13 @@ export {
   resolveStopGracePeriodMs,
   resolveUpdateConfig,
 } from './defaults.ts';
-export { DEPENDENCIES_MAX } from './dependencies-check.ts';
+export { DEPENDENCIES_MAX } from './validation/dependencies-check.ts';
 export { dueRole } from './due-role.ts';
 export { emptyContainerSpec, emptyNetworkSpec, emptyPlacement, emptyServiceSpec } from './empty-specs.ts';
-export { PORT_MAX, PORTS_MAX } from './endpoint-check.ts';
+export { PORT_MAX, PORTS_MAX } from './validation/endpoint-check.ts';
 export { type ImageReference, parseImageReference, registryOf, withDefaultTag } from './image-reference.ts';
-export { checkIpv6Config } from './ipv6-config-check.ts';
-export { containsIp, type IpRange, parseIpRange } from './ip-range.ts';
+export { checkIpv6Config } from './validation/ipv6-config-check.ts';
+export { containsIp, type IpRange, parseIpRange } from './ip/ip-range.ts';
 export {
   containsIpv6,
   formatIpv6,
@@ -102,15 +102,15 @@ export {
   ipv6RangesOverlap,
   parseIpv6,
   parseIpv6Range,
-} from './ipv6.ts';
+} from './ip/ipv6.ts';
 export {
   DEFAULT_NODE_ADDRESSES,
   MTU_BOUNDS,
   NODE_ADDRESSES_BOUNDS,
   resolveNetworkOptions,
   validateNetworkSpec,
-} from './network-spec-check.ts';
-export { COMPLETIONS_MAX } from './job-check.ts';
+} from './validation/network-spec-check.ts';
+export { COMPLETIONS_MAX } from './validation/job-check.ts';
 export {
   CRON_LENGTH_MAX,
   DEFAULT_JOB_CONCURRENCY,
@@ -123,21 +123,21 @@ export {
   resolveJobSchedule,
   type ScheduleTimes,
 } from './job-schedule.ts';
-export { isIpAddress, isIpv4, isIpv6 } from './network-address.ts';
+export { isIpAddress, isIpv4, isIpv6 } from './ip/network-address.ts';
 export {
   HEARTBEAT_PERIOD_MS_BOUNDS,
   NODE_CERTIFICATE_VALIDITY_MS_MIN,
   VXLAN_PORT_BOUNDS,
   validateClusterSpec,
   validateNodeSpec,
-} from './node-spec-check.ts';
+} from './validation/node-spec-check.ts';
 export { resolveNodeDownPolicy } from './node-loss.ts';
 export { type ResolvedRebalanceConfig, resolveRebalance } from './rebalance.ts';
 export { normaliseServiceSpec, normaliseTaskSpec } from './normalise.ts';
 export { isObjectId, OBJECT_ID_LENGTH } from './object-id.ts';
-export { AFFINITY_WEIGHT_MAX, PRIORITY_MAX } from './placement-check.ts';
-export { MEMORY_BYTES_MIN, NANO_CPUS_MIN } from './resources-check.ts';
-export { validateServiceSpec } from './service-spec-check.ts';
+export { AFFINITY_WEIGHT_MAX, PRIORITY_MAX } from './validation/placement-check.ts';
+export { MEMORY_BYTES_MIN, NANO_CPUS_MIN } from './validation/resources-check.ts';
+export { validateServiceSpec } from './validation/service-spec-check.ts';
 export {
   applyChanges,
   applyDifference,
@@ -156,7 +156,7 @@ export {
 export { asPlacedNow, PresentSpec, presentPriorityOf, type Surroundings } from './present-spec.ts';
 export { deepEqual, hasHostPorts, sameApartFromPlacement, sameTaskSpec, sameTasksServe } from './spec-equality.ts';
 export { STACK_LABEL } from './stack.ts';
-export { describeProblem, describeProblems, type SpecProblem } from './spec-problem.ts';
+export { describeProblem, describeProblems, type SpecProblem } from './validation/spec-problem.ts';
 export {
   agentMayWrite,
   canAdvance,
@@ -181,6 +181,6 @@ export {
   TemplateError,
   templateContextOf,
 } from './template.ts';
-export { isHostname, NAME_LENGTH_MAX } from './text-check.ts';
+export { isHostname, NAME_LENGTH_MAX } from './validation/text-check.ts';
 export { watchOf } from './watch-request.ts';
-export { groupOfMount, usesSecret, validateVolumeSpec } from './volume-spec-check.ts';
+export { groupOfMount, usesSecret, validateVolumeSpec } from './validation/volume-spec-check.ts';

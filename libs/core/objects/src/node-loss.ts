@@ -1,5 +1,5 @@
 import type { NodeDownAction, ServiceSpec } from '@skep/contracts';
-import type { ProblemList } from './spec-problem.ts';
+import type { ProblemList } from './validation/spec-problem.ts';
 
 const DEFAULT_NODE_DOWN_ACTION: NodeDownAction = 'replace';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { defaultClusterSpec, resolveReplicas, resolveReplicatedJob } from './defaults.ts';
-import { validateClusterSpec, validateNodeSpec } from './node-spec-check.ts';
+import { validateClusterSpec, validateNodeSpec } from './validation/node-spec-check.ts';
 import { normaliseServiceSpec } from './normalise.ts';
 import { isObjectId } from './object-id.ts';
 import { deepEqual, sameTaskSpec, sameTasksServe } from './spec-equality.ts';

@@ -1,5 +1,5 @@
 import type { ServiceMode, ServiceSpec, TaskSpec } from '@skep/contracts';
-import { resolveAutoscale } from './autoscale-check.ts';
+import { resolveAutoscale } from './validation/autoscale-check.ts';
 import {
   DEFAULT_JOB_RESTART_CONDITION,
   DEFAULT_REPLICAS,

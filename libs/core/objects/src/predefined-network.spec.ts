@@ -1,8 +1,8 @@
 import type { PortConfig } from '@skep/contracts';
 import { describe, expect, it } from 'vitest';
 import { predefinedNetworkOf } from './predefined-network.ts';
-import { validateServiceSpec } from './service-spec-check.ts';
-import { describeProblems } from './spec-problem.ts';
+import { validateServiceSpec } from './validation/service-spec-check.ts';
+import { describeProblems } from './validation/spec-problem.ts';
 import { aService } from './testing/builders.ts';
 
 const hostPort: PortConfig = { name: '', targetPort: 80, publishedPort: 80, publishMode: 'host' };

@@ -1,6 +1,6 @@
 import type { ServiceSpec, TaskSpec } from '@skep/contracts';
 import { resolvePort } from './defaults.ts';
-import type { ProblemList } from './spec-problem.ts';
+import type { ProblemList } from './validation/spec-problem.ts';
 
 /**
  * Networks that every engine has by itself, under the names that Docker gives them: that of the node, the engine's own

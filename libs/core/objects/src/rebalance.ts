@@ -1,5 +1,5 @@
 import type { ClusterSpec, RebalanceMode, ServiceSpec } from '@skep/contracts';
-import type { ProblemList } from './spec-problem.ts';
+import type { ProblemList } from './validation/spec-problem.ts';
 
 const DEFAULT_REBALANCE_MODE: RebalanceMode = 'off';
 const DEFAULT_MAX_MOVES = 2;

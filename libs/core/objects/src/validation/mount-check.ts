@@ -1,6 +1,6 @@
 import type { Mount, VolumeOptions } from '@skep/contracts';
 import type { ProblemList } from './spec-problem.ts';
-import { expandTemplate, findTemplateProblem, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_WANTED } from './template.ts';
+import { expandTemplate, findTemplateProblem, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_WANTED } from '../template.ts';
 import { checkLabels, checkName } from './text-check.ts';
 import { groupOfMount } from './volume-spec-check.ts';
 

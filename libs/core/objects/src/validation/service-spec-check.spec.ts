@@ -2,7 +2,7 @@ import type { ServiceSpec } from '@skep/contracts';
 import { describe, expect, it } from 'vitest';
 import { validateServiceSpec } from './service-spec-check.ts';
 import { describeProblems } from './spec-problem.ts';
-import { aService, type DeepPartial } from './testing/builders.ts';
+import { aService, type DeepPartial } from '../testing/builders.ts';
 
 const port = { name: '', targetPort: 80, publishedPort: 8080 };
 const mount = { type: 'bind', source: '/srv', target: '/data', readOnly: false, tmpfsSizeBytes: 0 } as const;

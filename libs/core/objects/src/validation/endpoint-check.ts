@@ -1,6 +1,6 @@
 import type { EndpointSpec, ServiceSpec } from '@skep/contracts';
-import { type ResolvedPort, resolveEndpointMode, resolvePort } from './defaults.ts';
-import { isIpv4, isIpv6 } from './network-address.ts';
+import { type ResolvedPort, resolveEndpointMode, resolvePort } from '../defaults.ts';
+import { isIpv4, isIpv6 } from '../ip/network-address.ts';
 import type { ProblemList } from './spec-problem.ts';
 
 export const PORT_MAX = 65_535;

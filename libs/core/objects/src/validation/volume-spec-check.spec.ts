@@ -1,6 +1,6 @@
 import type { VolumeSpec } from '@skep/contracts';
 import { describe, expect, it } from 'vitest';
-import { aVolume } from './testing/builders.ts';
+import { aVolume } from '../testing/builders.ts';
 import { groupOfMount, validateVolumeSpec } from './volume-spec-check.ts';
 
 const { spec } = aVolume();

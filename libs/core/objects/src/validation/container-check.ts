@@ -1,11 +1,11 @@
 import type { ContainerSpec, HealthConfig } from '@skep/contracts';
 import { checkContainerFiles } from './container-files-check.ts';
-import { parseImageReference } from './image-reference.ts';
+import { parseImageReference } from '../image-reference.ts';
 import { checkMounts } from './mount-check.ts';
-import { isIpAddress } from './network-address.ts';
+import { isIpAddress } from '../ip/network-address.ts';
 import { checkPrivileges } from './security-check.ts';
 import type { ProblemList } from './spec-problem.ts';
-import { expandTemplate, findTemplateProblem, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_WANTED } from './template.ts';
+import { expandTemplate, findTemplateProblem, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_WANTED } from '../template.ts';
 import { checkLabels, isHostname } from './text-check.ts';
 
 const PATH = 'task.container';

@@ -1,10 +1,10 @@
 import type { AutoscaleConfig, ServiceSpec } from '@skep/contracts';
 import { describe, expect, it } from 'vitest';
 import { autoscaleBase } from './autoscale-check.ts';
-import { normaliseServiceSpec } from './normalise.ts';
+import { normaliseServiceSpec } from '../normalise.ts';
 import { validateServiceSpec } from './service-spec-check.ts';
 import { describeProblem } from './spec-problem.ts';
-import { aService, type DeepPartial } from './testing/builders.ts';
+import { aService, type DeepPartial } from '../testing/builders.ts';
 
 const query = { query: 'sum(up)', targetPerReplica: 10 };
 const reserved = { nanoCpus: 500_000_000, memoryBytes: 0, pids: 0 };

@@ -1,5 +1,5 @@
 import type { Ipv6Config } from '@skep/contracts';
-import { containsIpv6, type Ipv6Range, parseIpv6Range } from './ipv6.ts';
+import { containsIpv6, type Ipv6Range, parseIpv6Range } from '../ip/ipv6.ts';
 import type { ProblemList } from './spec-problem.ts';
 
 /**
