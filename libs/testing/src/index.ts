@@ -26,6 +26,7 @@ export type { ContainerInspection, ContainerSummary, EngineResponse, RunOptions 
 export { EngineClient } from './lab/engine-client.ts';
 export type { EventuallyOptions } from './lab/eventually.ts';
 export { eventually, pause } from './lab/eventually.ts';
+export { withFileLock } from './lab/file-lock.ts';
 export type { LabHostOptions, LabOptions } from './lab/lab.ts';
 export { Lab } from './lab/lab.ts';
 export type { LabErrorCode } from './lab/lab-error.ts';
@@ -43,7 +44,7 @@ export type { TestImage, TestImageOptions, WebAnswer } from './lab/test-image.ts
 export { buildTestImage } from './lab/test-image.ts';
 export { restartAccelerating } from './cluster/accelerating-worker.ts';
 export type { ProcessKind } from './cluster/cluster-node.ts';
-export { ClusterNode, releasedProgram } from './cluster/cluster-node.ts';
+export { ClusterNode, CURRENT_RELEASE, releasedProgram } from './cluster/cluster-node.ts';
 export type { LabClusterOptions, LocalApi } from './cluster/lab-cluster.ts';
 export { LabCluster } from './cluster/lab-cluster.ts';
 export { VirtualClock } from './virtual-clock.ts';

@@ -15,11 +15,15 @@ const METRICS_PORT = 9323;
 /** Of a manager that a worker has started beside itself. */
 const PROMOTED_METRICS_PORT = 9325;
 
-const workspaceRoot = fileURLToPath(new URL('../../../../', import.meta.url));
+/** Where `npm run build` puts the programs of this checkout. */
+export const CURRENT_RELEASE = fileURLToPath(new URL('../../../../deploy/dist/release', import.meta.url));
 
 /** A program of the release, as its users start it: it is up in half the time that the compiled sources take. */
-export function releasedProgram(name: 'skep-manager' | 'skep-worker' | 'swarmctl' | 'skep-inspect'): string {
-  const program = `${workspaceRoot}deploy/dist/release/bin/${name}`;
+export function releasedProgram(
+  name: 'skep-manager' | 'skep-worker' | 'swarmctl' | 'skep-inspect',
+  release = CURRENT_RELEASE,
+): string {
+  const program = `${release}/bin/${name}`;
   if (!existsSync(program)) {
     throw new LabError('unavailable', `Cannot start ${name}: ${program} is missing; run "npm run build" first.`);
   }
@@ -40,6 +44,8 @@ export class ClusterNode {
    * listens there otherwise.
    */
   readonly promoted: { readonly socketPath: string };
+  /** The directory of the release that the next `start` runs. Change it to upgrade the node. */
+  release = CURRENT_RELEASE;
   #process: LabProcess | undefined;
 
   constructor(host: LabHost, kind: ProcessKind, runDirectory: string) {
@@ -83,7 +89,7 @@ export class ClusterNode {
       options.push('--csi-dir', this.csiDirectory);
       options.push('--manager-process', `command:${this.#writeManagerKeeper()}`);
     }
-    const program = releasedProgram(`skep-${this.kind}`);
+    const program = releasedProgram(`skep-${this.kind}`, this.release);
     const started = await this.host.spawn([...wrapper, program, ...options], { what: this.kind, env });
     this.#process = started;
     await eventually(
@@ -109,7 +115,7 @@ export class ClusterNode {
     const { directory, logDirectory } = this.host;
     const options = ['--state-dir', this.stateDirectory, '--socket', this.promoted.socketPath, '--hostname', this.name];
     options.push('--metrics-address', `0.0.0.0:${PROMOTED_METRICS_PORT}`, '--log-level', 'debug');
-    const command = [releasedProgram('skep-manager'), ...options].map((word) => `'${word}'`).join(' ');
+    const command = [releasedProgram('skep-manager', this.release), ...options].map((word) => `'${word}'`).join(' ');
     const program = `${directory}/manager-keeper.sh`;
     writeFileSync(program, managerKeeper(command, `${directory}/manager.pid`, `${logDirectory}/manager.log`), {
       mode: 0o755,

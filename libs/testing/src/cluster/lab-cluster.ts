@@ -7,7 +7,7 @@ import { Lab } from '../lab/lab.ts';
 import { LabError } from '../lab/lab-error.ts';
 import type { LabHost } from '../lab/lab-host.ts';
 import type { TestImage } from '../lab/test-image.ts';
-import { ClusterNode, releasedProgram } from './cluster-node.ts';
+import { ClusterNode, CURRENT_RELEASE, releasedProgram } from './cluster-node.ts';
 import { withUnresolvedImages } from './unresolved-images.ts';
 
 export interface LabClusterOptions {
@@ -21,6 +21,10 @@ export interface LabClusterOptions {
   /** Containers outlive their engine's daemon, as with Docker's `live-restore`. Default false, as Docker's. */
   readonly liveRestore?: boolean;
   readonly images?: readonly TestImage[];
+  /** The directory of the release that the nodes and swarmctl start with. Default: the build of this checkout. */
+  readonly release?: string;
+  /** Added to the environment of every node's first process. */
+  readonly environment?: Readonly<Record<string, string>>;
   readonly log?: (line: string) => void;
   readonly logDirectory?: string;
 }
@@ -43,6 +47,8 @@ export class LabCluster {
   readonly managers: readonly ClusterNode[];
   readonly workers: readonly ClusterNode[];
   readonly spareWorkers: readonly ClusterNode[];
+  /** The directory of the release whose swarmctl runs. */
+  swarmctlRelease: string;
   readonly #log: (line: string) => void;
 
   private constructor(lab: Lab, options: LabClusterOptions) {
@@ -57,6 +63,8 @@ export class LabCluster {
     const workers = workerNames(options).map((name) => new ClusterNode(lab.host(name), 'worker', runDirectory));
     this.workers = workers.slice(0, options.workerCount);
     this.spareWorkers = workers.slice(options.workerCount);
+    this.swarmctlRelease = options.release ?? CURRENT_RELEASE;
+    for (const node of [...this.managers, ...workers]) node.release = this.swarmctlRelease;
   }
 
   /** Makes the lab, starts every process, and joins them; nothing is left behind when that fails. */
@@ -75,7 +83,7 @@ export class LabCluster {
     });
     try {
       const cluster = new LabCluster(lab, options);
-      await cluster.#start();
+      await cluster.#start(options.environment);
       return cluster;
     } catch (error) {
       await lab.destroy();
@@ -102,7 +110,7 @@ export class LabCluster {
   ): Promise<CommandResult> {
     const node = on ?? this.managers.find((manager) => manager.isRunning);
     if (node === undefined) throw new LabError('bad-request', 'No manager runs.');
-    return await runCommand([releasedProgram('swarmctl'), ...withUnresolvedImages(args)], {
+    return await runCommand([releasedProgram('swarmctl', this.swarmctlRelease), ...withUnresolvedImages(args)], {
       env: { SKEP_HOST: `unix://${node.socketPath}`, ...environment },
       timeoutMs: COMMAND_TIMEOUT_MS,
     });
@@ -133,10 +141,10 @@ export class LabCluster {
     await this.lab.destroy();
   }
 
-  async #start(): Promise<void> {
+  async #start(environment: LabClusterOptions['environment']): Promise<void> {
     const [first, ...others] = this.managers;
     if (first === undefined) throw new LabError('bad-request', 'A cluster needs a manager.');
-    await Promise.all([...this.managers, ...this.workers, ...this.spareWorkers].map((node) => node.start()));
+    await Promise.all([...this.managers, ...this.workers, ...this.spareWorkers].map((node) => node.start(environment)));
     await this.mustSwarmctl(['init', '--advertise-addr', first.host.address], first);
     const managerToken = (await this.mustSwarmctl(['join-token', 'manager', '--quiet'], first)).trim();
     const workerToken = (await this.mustSwarmctl(['join-token', 'worker', '--quiet'], first)).trim();
