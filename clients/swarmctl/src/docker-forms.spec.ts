@@ -1,10 +1,9 @@
 import { aCluster, aNode, anId } from '@skep/objects/testing';
 import { rm } from 'node:fs/promises';
+import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runCommandLine } from '../testing/captured-terminal.ts';
 import { FakeManager } from '../testing/fake-manager.ts';
-
-const { RpcError } = await import('@skep/adapter-grpc');
 
 let manager: FakeManager;
 const run = (line: string, input = '') =>

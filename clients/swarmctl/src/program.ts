@@ -115,18 +115,13 @@ function describeFailure(error: unknown): Failure {
   if (error instanceof CliError) return { exitCode: EXIT_CODES[error.code], message: error.message };
   if (error instanceof CommanderError) return describeUsage(error);
   if (isFailedCall(error)) {
-    const exitCode = isUnanswered(error.message) ? EXIT_CODES.unreachable : EXIT_CODES.failed;
+    const exitCode = error.isUnanswered ? EXIT_CODES.unreachable : EXIT_CODES.failed;
     return { exitCode, message: escapeLine(error.message) };
   }
   return {
     exitCode: EXIT_CODES.failed,
     message: error instanceof Error ? (error.stack ?? error.message) : String(error),
   };
-}
-
-/** The adapter's own sentences: nobody answered, as opposed to a manager that says it can't. */
-function isUnanswered(message: string): boolean {
-  return /^Cannot reach |^The connection to .* was lost|did not answer before the deadline\.$/.test(message);
 }
 
 function describeUsage(error: CommanderError): Failure {

@@ -1,7 +1,6 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import type { RpcHandlers } from '@skep/adapter-grpc';
 import type {
   ControlMethods,
   ImagesMethods,
@@ -20,10 +19,10 @@ import type {
 } from '@skep/contracts';
 import { deepEqual, normaliseServiceSpec, resolveReplicas, sameTasksServe } from '@skep/objects';
 import { anId, aNetwork, aNode, aTask, type DeepPartial } from '@skep/objects/testing';
-import type { Logger } from '@skep/ports';
+import { type Logger, RpcError, type RpcHandlers } from '@skep/ports';
 
 // As the program itself does, which loads it only for commands that need it.
-const { RpcError, RpcServer } = await import('@skep/adapter-grpc');
+const { RpcServer } = await import('@skep/adapter-grpc');
 
 const silent: Logger = {
   debug: () => undefined,

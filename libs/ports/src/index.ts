@@ -27,5 +27,19 @@ export type { FilterNamespace, FilterTable, FilterTableChange, PacketFilter } fr
 export { PacketFilterError } from './packet-filter.ts';
 export type { RaftTransport, RaftTransportEvents, SnapshotContent } from './raft-transport.ts';
 export type { Random } from './random.ts';
+export { RpcError, type RpcErrorCode } from './rpc-error.ts';
+export type {
+  CallContext,
+  Caller,
+  DuplexStream,
+  RequestStream,
+  RpcCall,
+  RpcClient,
+  RpcHandler,
+  RpcHandlers,
+  StreamCallOptions,
+  StreamOutput,
+  UnaryCallOptions,
+} from './rpc.ts';
 export type { Runnable } from './runnable.ts';
 export type { CertificateSubject, KeyAndCertificate, Signer } from './signer.ts';

@@ -1,7 +1,6 @@
-import { type CallContext, RpcError, type RpcHandlers, type StreamOutput } from '@skep/adapter-grpc';
 import type { ControlMethods } from '@skep/contracts';
 import { aCluster, aNetwork, aNode, anId } from '@skep/objects/testing';
-import type { Clock } from '@skep/ports';
+import { type CallContext, type Clock, RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
 import type { ControlDependencies } from '../src/api/base/control-dependencies.ts';
 import { createControlHandlers } from '../src/api/control-handlers.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';

@@ -1,8 +1,9 @@
 import { hostname } from 'node:os';
-import { RpcError, RpcServer } from '@skep/adapter-grpc';
+import { RpcServer } from '@skep/adapter-grpc';
 import { ProcessCommandRunner } from '@skep/adapter-iproute';
 import type { FormerNode, NodeState } from '@skep/adapter-state-dir';
 import type { LocalNodeMethods } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
 import { Membership } from './identity/membership.ts';
 import { clearMachine } from './leaving/clear-machine.ts';
 import { createLocalNodeHandlers } from './local-node/local-node-handlers.ts';

@@ -1,5 +1,6 @@
-import { RpcChannel, type RpcClient } from '@skep/adapter-grpc';
+import { RpcChannel } from '@skep/adapter-grpc';
 import type { ControlMethods, GetManagerStatusResponse, Node, Task } from '@skep/contracts';
+import type { RpcClient } from '@skep/ports';
 import { buildTestImage, type ClusterNode, eventually, LabCluster, type LocalApi } from '@skep/testing';
 import { afterAll, beforeAll } from 'vitest';
 

@@ -1,5 +1,6 @@
-import { RpcChannel, type RpcClient } from '@skep/adapter-grpc';
+import { RpcChannel } from '@skep/adapter-grpc';
 import type { ControlMethods, Task } from '@skep/contracts';
+import type { RpcClient } from '@skep/ports';
 import { type ClusterNode, eventually, LabCluster, type LabClusterOptions } from '@skep/testing';
 
 const CALL_DEADLINE_MS = 10_000;

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { RpcChannel, type RpcClient } from '@skep/adapter-grpc';
+import { RpcChannel } from '@skep/adapter-grpc';
 import type { ControlMethods, GetManagerStatusResponse } from '@skep/contracts';
+import type { RpcClient } from '@skep/ports';
 import { type ClusterNode, eventually, LabCluster } from '@skep/testing';
 import { median } from './latency.ts';
 

@@ -1,6 +1,7 @@
-import { encode, type RpcClient } from '@skep/adapter-grpc';
+import { encode } from '@skep/adapter-grpc';
 import type { ControlMethods, Service, ServiceSpec } from '@skep/contracts';
 import { emptyServiceSpec } from '@skep/objects';
+import type { RpcClient } from '@skep/ports';
 import { eventually } from '@skep/testing';
 
 const DEADLINE_MS = 10_000;

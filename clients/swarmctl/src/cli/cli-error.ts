@@ -38,6 +38,7 @@ export class ContainerExited extends Error {
 interface FailedCall extends Error {
   readonly name: 'RpcError';
   readonly code: string;
+  readonly isUnanswered: boolean;
 }
 
 export function isFailedCall(error: unknown): error is FailedCall {

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { connect as connectSocket } from 'node:net';
 import path from 'node:path';
-import type { RpcClient } from '@skep/adapter-grpc';
 import type {
   ControlMethods,
   ImagesMethods,
@@ -10,6 +9,7 @@ import type {
   RecoveryMethods,
   StaleRead,
 } from '@skep/contracts';
+import type { RpcClient } from '@skep/ports';
 import { CliError, failedWith } from '../cli/cli-error.ts';
 import { withStaleReads } from './stale-reads.ts';
 

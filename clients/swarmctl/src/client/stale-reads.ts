@@ -1,5 +1,5 @@
-import type { RpcClient, UnaryCallOptions } from '@skep/adapter-grpc';
 import type { ControlMethods, StaleRead } from '@skep/contracts';
+import type { RpcClient, UnaryCallOptions } from '@skep/ports';
 
 type Control = RpcClient<ControlMethods>;
 

@@ -1,6 +1,6 @@
-import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import type { ControlMethods, WatchRequest, WatchResponse } from '@skep/contracts';
 import { aNode, anId, aService, aTask } from '@skep/objects/testing';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type CommandOptions, type Outcome, runCommandLine } from '../../testing/captured-terminal.ts';
 import { FakeManager } from '../../testing/fake-manager.ts';

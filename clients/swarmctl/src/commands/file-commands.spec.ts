@@ -1,9 +1,9 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { RpcError } from '@skep/adapter-grpc';
 import type { Config, Secret, SecretSpec } from '@skep/contracts';
 import { aConfig, anId, aSecret } from '@skep/objects/testing';
+import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Outcome, runCommandLine } from '../../testing/captured-terminal.ts';
 import { FakeManager } from '../../testing/fake-manager.ts';

@@ -1,5 +1,5 @@
-import { RpcError } from '@skep/adapter-grpc';
 import { aCluster, anId, aTask } from '@skep/objects/testing';
+import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type CommandOptions, type Outcome, runCommandLine } from '../../testing/captured-terminal.ts';
 import { FakeManager } from '../../testing/fake-manager.ts';

@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { RpcError } from '@skep/adapter-grpc';
 import type { ResolveImageRequest } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { runCommandLine } from '../../testing/captured-terminal.ts';
 import { FakeManager } from '../../testing/fake-manager.ts';

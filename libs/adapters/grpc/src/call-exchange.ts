@@ -1,13 +1,13 @@
 import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
 import type { Answer, Call, ExchangeRequest, ExchangeResponse } from '@skep/contracts';
+import { type CallContext, type Caller, RpcError } from '@skep/ports';
 import { takeUpTo } from './bounded-batch.ts';
-import { type Caller, resolveForwardedCaller } from './caller.ts';
+import { resolveForwardedCaller } from './caller.ts';
 import { decode, encode } from './codec.ts';
 import type { Method } from './contract.ts';
 import { CALLS_RUNNING_MAX, EXCHANGE_BYTES_MAX, MESSAGE_SIZE_BYTES_MAX } from './limits.ts';
 import { MessageReader, MessageWriter } from './message-stream.ts';
-import { RpcError, statusNumber } from './rpc-error.ts';
-import type { CallContext } from './rpc-types.ts';
+import { statusNumber } from './rpc-error.ts';
 import {
   type AnyHandler,
   type Authorise,
@@ -190,7 +190,12 @@ class CallExchange {
   }
 }
 
-function failed(id: number, { code, message, notLeader }: RpcError): Answer {
-  const failure = { code: statusNumber(code), message, ...(notLeader && { notLeader }) };
+function failed(id: number, { code, message, notLeader, isUnanswered }: RpcError): Answer {
+  const failure = {
+    code: statusNumber(code),
+    message,
+    ...(notLeader && { notLeader }),
+    ...(isUnanswered && { unanswered: true }),
+  };
   return { id, response: new Uint8Array(0), failure };
 }

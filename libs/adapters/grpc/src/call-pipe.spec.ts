@@ -1,16 +1,14 @@
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import type { CaMethods } from '@skep/contracts';
+import { type CallContext, type Caller, RpcError, type RpcHandlers } from '@skep/ports';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createPki } from '../testing/pki.ts';
 import { allowAll, askCaller, DEADLINE, RpcFixture, tellCaller } from '../testing/rpc-fixture.ts';
-import type { Caller } from './caller.ts';
 import { RpcChannel } from './channel.ts';
 import { encode } from './codec.ts';
 import { methodsOf } from './contract.ts';
 import { NodeCredentials } from './credentials.ts';
 import { CALLS_OUTSTANDING_MAX } from './limits.ts';
-import { RpcError } from './rpc-error.ts';
-import type { CallContext, RpcHandlers } from './rpc-types.ts';
 
 const pki = await createPki();
 const fixture = new RpcFixture(pki);

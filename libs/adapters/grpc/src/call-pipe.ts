@@ -1,6 +1,7 @@
 import { type ClientDuplexStream, Metadata, type StatusObject, status as GrpcStatus } from '@grpc/grpc-js';
 import type { Answer, Call, ExchangeRequest, ExchangeResponse } from '@skep/contracts';
 import { mustExist } from '@skep/base';
+import { RpcError, type UnaryCallOptions } from '@skep/ports';
 import { takeUpTo } from './bounded-batch.ts';
 import type { CallTarget } from './call-target.ts';
 import { forwardedCallerOf } from './caller.ts';
@@ -8,8 +9,7 @@ import { decode, encode } from './codec.ts';
 import { type Method, methodsOf } from './contract.ts';
 import { CALLS_OUTSTANDING_MAX, EXCHANGE_BYTES_MAX } from './limits.ts';
 import { MessageReader, MessageWriter } from './message-stream.ts';
-import { fromReportedFailure, RpcError, trailersOf } from './rpc-error.ts';
-import type { UnaryCallOptions } from './rpc-types.ts';
+import { fromReportedFailure, trailersOf } from './rpc-error.ts';
 
 const EXCHANGE = mustExist(methodsOf('Calls')[0], 'method Exchange');
 
@@ -103,7 +103,7 @@ class Exchange {
       this.scheduleFlush();
     };
     const late = `${this.target.address} did not answer before the deadline.`;
-    const timer = setTimeout(() => giveUp(new RpcError('deadline-exceeded', late)), deadlineMs);
+    const timer = setTimeout(() => giveUp(new RpcError('deadline-exceeded', late, { isUnanswered: true })), deadlineMs);
     const onAbort = (): void => giveUp(new RpcError('cancelled', 'The call was cancelled.'));
     signal?.addEventListener('abort', onAbort, { once: true });
     const release = (): void => {
@@ -171,8 +171,8 @@ class Exchange {
       waiting?.resolve(Buffer.from(response.buffer, response.byteOffset, response.byteLength));
       return;
     }
-    const { code, message: details, notLeader = false } = failure;
-    const metadata = trailersOf({ notLeader });
+    const { code, message: details, notLeader = false, unanswered = false } = failure;
+    const metadata = trailersOf({ notLeader, isUnanswered: unanswered });
     waiting?.reject(fromReportedFailure({ code, details, metadata }, this.target.address));
   }
 

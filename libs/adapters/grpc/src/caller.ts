@@ -1,24 +1,6 @@
 import { Metadata } from '@grpc/grpc-js';
 import { assertNever } from '@skep/base';
-import type { CertificateSubject } from '@skep/ports';
-import { RpcError } from './rpc-error.ts';
-import type { CallContext } from './rpc-types.ts';
-
-/**
- * Who calls.
- * - certificate: a node of this cluster; its certificate was checked against the cluster's root.
- * - local: someone on this machine who may open the unix socket, which is root alone.
- * - anonymous: anyone else, also with an expired or foreign certificate.
- */
-export type Caller =
-  | {
-      readonly kind: 'certificate';
-      readonly nodeId: string;
-      readonly role: 'worker' | 'manager';
-      readonly clusterId: string;
-    }
-  | { readonly kind: 'local' }
-  | { readonly kind: 'anonymous' };
+import { type CallContext, type Caller, type CertificateSubject, RpcError } from '@skep/ports';
 
 /** The OU of a node's certificate, as Swarm has it. */
 export const ORGANISATIONAL_UNITS = { worker: 'swarm-worker', manager: 'swarm-manager' } as const;

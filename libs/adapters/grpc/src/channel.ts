@@ -6,6 +6,7 @@ import {
   type ChannelCredentials as GrpcChannelCredentials,
 } from '@grpc/grpc-js';
 import { assert } from '@skep/base';
+import { type RpcClient, RpcError } from '@skep/ports';
 import { CallPipe } from './call-pipe.ts';
 import type { CallTarget } from './call-target.ts';
 import { buildClient } from './client.ts';
@@ -18,8 +19,6 @@ import {
   RECONNECT_BACKOFF_MS_MAX,
   RECONNECT_BACKOFF_MS_MIN,
 } from './limits.ts';
-import { RpcError } from './rpc-error.ts';
-import type { RpcClient } from './rpc-types.ts';
 
 /**
  * How it stands with a channel's connection.

@@ -1,12 +1,18 @@
 import { type CallOptions, Metadata, type StatusObject, status as GrpcStatus } from '@grpc/grpc-js';
+import {
+  type DuplexStream,
+  type RequestStream,
+  RpcError,
+  type StreamCallOptions,
+  type UnaryCallOptions,
+} from '@skep/ports';
 import { type CallPipe, PIPED_REQUEST_BYTES_MAX } from './call-pipe.ts';
 import type { CallTarget } from './call-target.ts';
 import { forwardingMetadata } from './caller.ts';
 import { decode, encode } from './codec.ts';
 import { type Method, methodsOf } from './contract.ts';
 import { MessageReader, MessageWriter } from './message-stream.ts';
-import { fromReportedFailure, RpcError } from './rpc-error.ts';
-import type { DuplexStream, RequestStream, StreamCallOptions, UnaryCallOptions } from './rpc-types.ts';
+import { fromReportedFailure } from './rpc-error.ts';
 
 /** Makes the methods of a service; RpcChannel gives them their types. With a pipe, calls of one answer go there. */
 export function buildClient(serviceName: string, target: CallTarget, pipe: CallPipe | undefined): unknown {

@@ -1,5 +1,5 @@
+import { RpcError } from '@skep/ports';
 import type { PbfReader, PbfWriter } from 'pbf';
-import { RpcError } from './rpc-error.ts';
 
 /** Below this many characters a loop is faster than the call into Buffer. */
 const SHORT_TEXT_BYTES = 16;

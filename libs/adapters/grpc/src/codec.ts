@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { assert, mustExist } from '@skep/base';
 import { descriptor, enums, type FieldShape, messages } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
 import { PbfReader, PbfWriter } from 'pbf';
 import { codecRuntime, type EnumTables } from './codec-runtime.ts';
 import { type FieldPlan, generateFields, generateUnion, scalarTypes } from './codec-source.ts';
-import { RpcError } from './rpc-error.ts';
 import { SharedRuns } from './shared-runs.ts';
 
 /**

@@ -6,9 +6,8 @@ import {
   experimental,
   type ServerCredentials as GrpcServerCredentials,
 } from '@grpc/grpc-js';
-import type { CertificateSubject } from '@skep/ports';
+import { type CertificateSubject, RpcError } from '@skep/ports';
 import { ORGANISATIONAL_UNITS, parseSubject, type SubjectNames } from './caller.ts';
-import { RpcError } from './rpc-error.ts';
 
 /** A node's certificate, its key, and the root it hangs on; all PEM. The root may be a bundle during its rotation. */
 export interface NodeIdentity {

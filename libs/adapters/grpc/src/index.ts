@@ -1,4 +1,3 @@
-export type { Caller } from './caller.ts';
 export { type ChannelState, RpcChannel, type RpcChannelOptions } from './channel.ts';
 export { decode, digestOf, encode } from './codec.ts';
 export { type ChannelCredentials, NodeCredentials, type NodeIdentity, subjectOfCertificate } from './credentials.ts';
@@ -19,18 +18,5 @@ export {
   MESSAGE_SIZE_BYTES_MAX,
   RECONNECT_BACKOFF_MS_MAX,
 } from './limits.ts';
-export { RpcError, type RpcErrorCode } from './rpc-error.ts';
-export type {
-  CallContext,
-  DuplexStream,
-  RequestStream,
-  RpcCall,
-  RpcClient,
-  RpcHandler,
-  RpcHandlers,
-  StreamCallOptions,
-  StreamOutput,
-  UnaryCallOptions,
-} from './rpc-types.ts';
 export { type RpcListener, RpcServer, type RpcServerOptions } from './server.ts';
 export type { Authorise } from './server-call.ts';

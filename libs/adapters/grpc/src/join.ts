@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CaMethods, IssueNodeCertificateResponse } from '@skep/contracts';
-import type { Signer } from '@skep/ports';
+import { RpcError, type Signer } from '@skep/ports';
 import { RpcChannel } from './channel.ts';
 import {
   type ChannelCredentials,
@@ -8,7 +8,6 @@ import {
   type NodeIdentity,
   subjectOfCertificate,
 } from './credentials.ts';
-import { RpcError } from './rpc-error.ts';
 
 /** Time for one manager, so that a silent one does not use up what is left for the others. */
 const ATTEMPT_MS_MAX = 5_000;

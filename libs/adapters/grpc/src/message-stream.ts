@@ -1,6 +1,5 @@
 import type { Readable, Writable } from 'node:stream';
-import { RpcError } from './rpc-error.ts';
-import type { StreamOutput } from './rpc-types.ts';
+import { RpcError, type StreamOutput } from '@skep/ports';
 
 /**
  * The receiving half of a stream, to be iterated once. Messages are taken from the stream only when they are asked for,

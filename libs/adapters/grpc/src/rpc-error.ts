@@ -1,4 +1,5 @@
 import { Metadata, status as GrpcStatus } from '@grpc/grpc-js';
+import { RpcError, type RpcErrorCode } from '@skep/ports';
 
 const STATUS_BY_CODE = {
   'invalid-argument': GrpcStatus.INVALID_ARGUMENT,
@@ -16,46 +17,21 @@ const STATUS_BY_CODE = {
   unimplemented: GrpcStatus.UNIMPLEMENTED,
   internal: GrpcStatus.INTERNAL,
   unknown: GrpcStatus.UNKNOWN,
-} as const;
-
-/** How a call failed, in words; each stands for the gRPC status of that name. */
-export type RpcErrorCode = keyof typeof STATUS_BY_CODE;
+} as const satisfies Record<RpcErrorCode, GrpcStatus>;
 
 const CODE_BY_STATUS: ReadonlyMap<number, RpcErrorCode> = new Map(
   Object.entries(STATUS_BY_CODE).map(([code, status]) => [status, code as RpcErrorCode]),
 );
 
-/**
- * The one error of calls, on both sides: what a handler throws reaches the caller with the same code and message. The
- * message is for people and must hold no secret.
- */
-export class RpcError extends Error {
-  override readonly name = 'RpcError';
-  readonly code: RpcErrorCode;
-  /** Nothing was done because whoever was asked does not lead: the leader may be asked the same. */
-  readonly notLeader: boolean;
-  /** The connection was lost under the call: what it asks for may have been done, or may yet be. Never sent. */
-  readonly isInterrupted: boolean;
-
-  constructor(
-    code: RpcErrorCode,
-    message: string,
-    options?: ErrorOptions & { readonly notLeader?: boolean; readonly isInterrupted?: boolean },
-  ) {
-    super(message, options);
-    this.code = code;
-    this.notLeader = options?.notLeader ?? false;
-    this.isInterrupted = options?.isInterrupted ?? false;
-  }
-}
-
-/** Stands for `notLeader` in the trailers of a call that has a stream of its own. */
+/** Trailers that carry the flags of an RpcError. */
 const NOT_LEADER = 'skep-not-leader';
+const UNANSWERED = 'skep-unanswered';
 
-/** What goes with the status of a failed call. */
-export function trailersOf({ notLeader }: Pick<RpcError, 'notLeader'>): Metadata {
+/** The trailers of a failed call. */
+export function trailersOf({ notLeader, isUnanswered }: Pick<RpcError, 'notLeader' | 'isUnanswered'>): Metadata {
   const trailers = new Metadata();
   if (notLeader) trailers.set(NOT_LEADER, '1');
+  if (isUnanswered) trailers.set(UNANSWERED, '1');
   return trailers;
 }
 
@@ -84,16 +60,24 @@ export function fromReportedFailure(failure: unknown, where: string): RpcError {
   const code = typeof reported.code === 'number' ? codeOfStatus(reported.code) : 'unknown';
   const details = typeof reported.details === 'string' ? reported.details : String(reported.message ?? failure);
   const { metadata } = reported;
-  const notLeader = metadata instanceof Metadata && metadata.get(NOT_LEADER).length > 0;
+  const hasTrailer = (name: string): boolean => metadata instanceof Metadata && metadata.get(name).length > 0;
   const isInterrupted = code === 'unavailable' && INTERRUPTION.test(details);
-  const message = connectionMessage(code, details, where) ?? details;
-  return new RpcError(code, message, { cause: failure, notLeader, isInterrupted });
+  const unanswered = connectionMessage(code, details, where);
+  return new RpcError(code, unanswered ?? details, {
+    cause: failure,
+    notLeader: hasTrailer(NOT_LEADER),
+    isUnanswered: unanswered !== undefined || hasTrailer(UNANSWERED),
+    isInterrupted,
+  });
 }
 
 /** How grpc-js says that a connection was lost which a call had been sent on. */
 const INTERRUPTION = /^(Connection dropped|read (ECONNRESET|ETIMEDOUT))/;
 
-/** grpc-js' own sentences about connections, put in words that name the other end. */
+/**
+ * Rewords grpc-js' connection errors to name the peer; grpc-js reports them only as text. Released clients match on
+ * "Cannot reach", "The connection to … was lost" and "did not answer before the deadline", so keep those phrases.
+ */
 function connectionMessage(code: RpcErrorCode, details: string, where: string): string | undefined {
   if (code === 'deadline-exceeded' && details.startsWith('Deadline exceeded')) {
     return `${where} did not answer before the deadline.`;

@@ -1,12 +1,10 @@
 import type { CaMethods, ControlMethods } from '@skep/contracts';
+import { type CallContext, type Caller, RpcError } from '@skep/ports';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createPki } from '../testing/pki.ts';
 import { allowAll, askCaller, DEADLINE, RpcFixture, tellCaller } from '../testing/rpc-fixture.ts';
-import type { Caller } from './caller.ts';
 import { NodeCredentials } from './credentials.ts';
 import { CALLS_RUNNING_MAX } from './limits.ts';
-import { RpcError } from './rpc-error.ts';
-import type { CallContext } from './rpc-types.ts';
 
 const pki = await createPki();
 const foreignPki = await createPki();

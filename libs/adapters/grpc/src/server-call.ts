@@ -8,14 +8,13 @@ import {
   type sendUnaryData,
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
-import type { Logger } from '@skep/ports';
-import { type Caller, parseSubject, resolveCaller } from './caller.ts';
+import { type CallContext, type Caller, type Logger, RpcError, type StreamOutput } from '@skep/ports';
+import { parseSubject, resolveCaller } from './caller.ts';
 import { decode, encode } from './codec.ts';
 import type { Method } from './contract.ts';
 import { ERROR_LENGTH_MAX } from './limits.ts';
 import { MessageReader, MessageWriter } from './message-stream.ts';
-import { RpcError, statusNumber, trailersOf } from './rpc-error.ts';
-import type { CallContext, StreamOutput } from './rpc-types.ts';
+import { statusNumber, trailersOf } from './rpc-error.ts';
 
 /**
  * Throws, or rejects, with RpcError when the caller may not use the method. Called before the request is looked at, and
@@ -216,12 +215,12 @@ export function failureOf(error: unknown, method: Method, environment: CallEnvir
 
 /** Errors quote the request, and one that is too long for the trailers would never reach the caller. */
 function shortened(error: RpcError): RpcError {
-  const { code, message, notLeader } = error;
+  const { code, message, notLeader, isUnanswered } = error;
   if (message.length <= ERROR_LENGTH_MAX) return error;
   const half = ERROR_LENGTH_MAX / 2;
   // grpc-js percent-encodes the text, which fails on half of a surrogate pair.
   const text = `${message.slice(0, half)}…${message.slice(-half)}`.toWellFormed();
-  return new RpcError(code, text, { cause: error, notLeader });
+  return new RpcError(code, text, { cause: error, notLeader, isUnanswered });
 }
 
 /** The RpcError a signal was aborted with. */

@@ -5,13 +5,11 @@ import {
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
 import { assert } from '@skep/base';
-import type { Logger } from '@skep/ports';
+import { type CallContext, type Logger, RpcError, type RpcHandlers } from '@skep/ports';
 import { type ExchangedMethod, exchangeHandler } from './call-exchange.ts';
 import { type Method, methodsOf } from './contract.ts';
 import { type NodeCredentials, serverCredentials } from './credentials.ts';
 import { CALLS_RUNNING_MAX, KEEPALIVE_PERIOD_MS, KEEPALIVE_TIMEOUT_MS, MESSAGE_SIZE_BYTES_MAX } from './limits.ts';
-import { RpcError } from './rpc-error.ts';
-import type { CallContext, RpcHandlers } from './rpc-types.ts';
 import {
   type AnyHandler,
   type Authorise,

@@ -1,11 +1,10 @@
 import type { CaMethods, ControlMethods, DispatcherMethods, RaftMethods, SessionRequest } from '@skep/contracts';
+import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createPki } from '../testing/pki.ts';
 import { allowAll, askCaller, countMessages, DEADLINE, RpcFixture, tellCaller } from '../testing/rpc-fixture.ts';
 import type { ChannelState } from './channel.ts';
 import { NodeCredentials } from './credentials.ts';
-import { RpcError } from './rpc-error.ts';
-import type { CallContext, RpcHandlers } from './rpc-types.ts';
 
 const pki = await createPki();
 const foreignPki = await createPki();

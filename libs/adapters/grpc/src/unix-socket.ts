@@ -1,7 +1,7 @@
 import { chmod, lstat, mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { connect } from 'node:net';
+import { RpcError } from '@skep/ports';
 import path from 'node:path';
-import { RpcError } from './rpc-error.ts';
 
 /** Longest path that fits sockaddr_un on Linux, without its final zero. */
 const SOCKET_PATH_LENGTH_MAX = 107;

@@ -1,9 +1,7 @@
 import type { CaMethods } from '@skep/contracts';
-import type { Caller } from '../src/caller.ts';
+import { type CallContext, type Caller, RpcError, type RpcHandlers } from '@skep/ports';
 import { RpcChannel } from '../src/channel.ts';
 import { type ChannelCredentials, NodeCredentials } from '../src/credentials.ts';
-import { RpcError } from '../src/rpc-error.ts';
-import type { CallContext, RpcHandlers } from '../src/rpc-types.ts';
 import { RpcServer, type RpcServerOptions } from '../src/server.ts';
 import { MemoryLogger } from './memory-logger.ts';
 import type { TestPki } from './pki.ts';

@@ -47,4 +47,6 @@ export interface CallFailure {
   readonly message: string;
   /** Present when nothing was done because whoever was asked does not lead: the leader may be asked the same. */
   readonly notLeader?: boolean;
+  /** Present when the call was forwarded and the leader did not answer. */
+  readonly unanswered?: boolean;
 }

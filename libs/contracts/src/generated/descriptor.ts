@@ -2011,6 +2011,11 @@ export const descriptor = {
          "oneof": [
           "notLeader"
          ]
+        },
+        "_unanswered": {
+         "oneof": [
+          "unanswered"
+         ]
         }
        },
        "fields": {
@@ -2025,6 +2030,13 @@ export const descriptor = {
         "notLeader": {
          "type": "bool",
          "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "unanswered": {
+         "type": "bool",
+         "id": 4,
          "options": {
           "proto3_optional": true
          }

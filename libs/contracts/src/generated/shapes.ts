@@ -117,7 +117,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   Call: {"fields":[{"field":"forwardedCaller","holder":"one","optional":true}]},
   ExchangeResponse: {"fields":[{"field":"answers","holder":"list","message":"Answer","required":false}]},
   Answer: {"fields":[{"field":"failure","holder":"one","message":"CallFailure","required":false}]},
-  CallFailure: {"fields":[{"field":"notLeader","holder":"one","optional":true}]},
+  CallFailure: {"fields":[{"field":"notLeader","holder":"one","optional":true},{"field":"unanswered","holder":"one","optional":true}]},
   StaleRead: {"fields":[]},
   CreateServiceRequest: {"fields":[{"field":"spec","holder":"one","message":"ServiceSpec","required":true},{"field":"registryCredentials","holder":"one","message":"RegistryCredentials","required":false},{"field":"checkIndex","holder":"one","optional":true}]},
   CreateServiceResponse: {"fields":[{"field":"service","holder":"one","message":"Service","required":true}]},

@@ -1,6 +1,6 @@
-import { type CallContext, RpcError } from '@skep/adapter-grpc';
 import { assertNever } from '@skep/base';
 import type { NodeRole } from '@skep/contracts';
+import { type CallContext, RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ManagerMember } from '../replicated-store.ts';
 import { ACCESS_RULES, type AccessRule } from './access-rules.ts';

@@ -1,11 +1,12 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { NodeCredentials, RpcChannel, RpcError, RpcServer } from '@skep/adapter-grpc';
+import { NodeCredentials, RpcChannel, RpcServer } from '@skep/adapter-grpc';
 import { X509Signer } from '@skep/adapter-x509';
 import { SystemClock, SystemRandom } from '@skep/adapter-system';
 import { mustExist } from '@skep/base';
 import { enums, messages, services } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
 import { aNode, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createClusterObjects } from '../ca/bootstrap.ts';

@@ -1,5 +1,5 @@
-import { type Authorise, type CallContext, RpcError, type RpcServer } from '@skep/adapter-grpc';
-import type { Clock } from '@skep/ports';
+import type { Authorise, RpcServer } from '@skep/adapter-grpc';
+import { type CallContext, type Clock, RpcError } from '@skep/ports';
 import type { CommitEvent } from '@skep/store';
 import { type ReplicatedStore, ReplicationError } from '../replicated-store.ts';
 import { type Claim, claimsOf, refusalOf, removalMessage, ruleOf } from './access-decision.ts';

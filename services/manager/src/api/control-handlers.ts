@@ -1,5 +1,5 @@
-import type { RpcHandlers } from '@skep/adapter-grpc';
 import type { ControlMethods } from '@skep/contracts';
+import type { RpcHandlers } from '@skep/ports';
 import { backupHandlers } from './cluster/backup.ts';
 import { clusterHandlers } from './cluster/cluster.ts';
 import { configHandlers } from './files/configs.ts';

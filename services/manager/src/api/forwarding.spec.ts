@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
-import { type CallContext, type RpcClient, RpcError } from '@skep/adapter-grpc';
 import type { ControlMethods } from '@skep/contracts';
 import { anId, aService } from '@skep/objects/testing';
+import { type CallContext, type RpcClient, RpcError } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
 import { HAND_OVER_TIMEOUT_MS } from '../raft-node/limits.ts';
 import { ReplicationError } from '../replicated-store.ts';

@@ -1,6 +1,5 @@
-import { type CallContext, RpcError, type RpcClient, type RpcHandlers } from '@skep/adapter-grpc';
 import type { ControlMethods } from '@skep/contracts';
-import type { Clock } from '@skep/ports';
+import { type CallContext, type Clock, type RpcClient, RpcError, type RpcHandlers } from '@skep/ports';
 import { type ReplicatedStore, ReplicationError } from '../replicated-store.ts';
 import { fromReplicationError, isNotLeader } from './base/errors.ts';
 import { LeaderWait } from './leader-wait.ts';

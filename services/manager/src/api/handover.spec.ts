@@ -1,7 +1,7 @@
-import type { CallContext, RpcClient, RpcHandlers } from '@skep/adapter-grpc';
 import { SystemRandom } from '@skep/adapter-system';
 import type { ControlMethods } from '@skep/contracts';
 import { aCluster } from '@skep/objects/testing';
+import type { CallContext, RpcClient, RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_FILES } from '@skep/store';
 import { afterEach, describe, expect, it } from 'vitest';
 import { leaderOf, TestCluster, type TestMember, until } from '../../testing/test-cluster.ts';

@@ -1,5 +1,4 @@
-import { type CallContext, RpcError } from '@skep/adapter-grpc';
-import type { Clock } from '@skep/ports';
+import { type CallContext, type Clock, RpcError } from '@skep/ports';
 import { HAND_OVER_TIMEOUT_MS, PROPOSALS_MAX } from '../raft-node/limits.ts';
 import type { Leadership, ReplicatedStore } from '../replicated-store.ts';
 import { withMissing } from './base/errors.ts';

@@ -1,4 +1,3 @@
-import { RpcError } from '@skep/adapter-grpc';
 import { createJoinToken, SECRET_BYTES } from '@skep/adapter-x509';
 import type {
   Cluster,
@@ -18,7 +17,7 @@ import {
   emptyNetworkSpec,
   validateClusterSpec,
 } from '@skep/objects';
-import type { Clock, Random, Signer } from '@skep/ports';
+import { type Clock, type Random, RpcError, type Signer } from '@skep/ports';
 import { type Change, FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 
 /** The network that services join when they name none. */

@@ -1,4 +1,3 @@
-import { type CallContext, RpcError, type RpcClient, type RpcHandlers } from '@skep/adapter-grpc';
 import { CertificateError, isSameSecret } from '@skep/adapter-x509';
 import type {
   CaMethods,
@@ -9,7 +8,16 @@ import type {
   NodeRole,
 } from '@skep/contracts';
 import { dueRole } from '@skep/objects';
-import type { CertificateSubject, Clock, Random, Signer } from '@skep/ports';
+import {
+  type CallContext,
+  type CertificateSubject,
+  type Clock,
+  type Random,
+  type RpcClient,
+  RpcError,
+  type RpcHandlers,
+  type Signer,
+} from '@skep/ports';
 import type { Change } from '@skep/store';
 import { Admission } from '../dispatcher/admission.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';

@@ -1,16 +1,16 @@
 import {
-  JoinError,
   joinCluster,
+  JoinError,
   NodeCredentials,
   type NodeIdentity,
-  RpcChannel,
-  RpcError,
-  RpcServer,
   renewCertificate,
+  RpcChannel,
+  RpcServer,
 } from '@skep/adapter-grpc';
 import { PinoLogger, SystemClock, SystemRandom } from '@skep/adapter-system';
 import { createJoinToken, parseJoinToken, rootDigest, SECRET_BYTES, X509Signer } from '@skep/adapter-x509';
 import type { CaMethods, ControlMethods, Node } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
 import { afterEach, describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { createClusterObjects } from './bootstrap.ts';

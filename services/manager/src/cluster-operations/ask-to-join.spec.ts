@@ -1,8 +1,9 @@
-import { NodeCredentials, RpcError, RpcServer } from '@skep/adapter-grpc';
+import { NodeCredentials, RpcServer } from '@skep/adapter-grpc';
 import { SystemRandom } from '@skep/adapter-system';
 import { X509Signer } from '@skep/adapter-x509';
 import type { RaftMembershipMethods } from '@skep/contracts';
 import { mustExist } from '@skep/base';
+import { RpcError } from '@skep/ports';
 import { afterEach, expect, it } from 'vitest';
 import { authoriseWithoutStore } from '../access/access-guard.ts';
 import { createClusterObjects } from '../ca/bootstrap.ts';

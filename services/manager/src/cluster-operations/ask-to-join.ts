@@ -1,5 +1,6 @@
-import { type ChannelCredentials, RpcChannel, RpcError } from '@skep/adapter-grpc';
+import { type ChannelCredentials, RpcChannel } from '@skep/adapter-grpc';
 import type { JoinRaftResponse, RaftMembershipMethods } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { JOIN_DEADLINE_MS } from '../raft-node/membership.ts';
 

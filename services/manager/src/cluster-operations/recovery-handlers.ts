@@ -1,4 +1,4 @@
-import { NodeCredentials, renewCertificate, RpcError, type RpcHandlers } from '@skep/adapter-grpc';
+import { NodeCredentials, renewCertificate } from '@skep/adapter-grpc';
 import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
 import type {
   ForceNewClusterResponse,
@@ -9,7 +9,7 @@ import type {
   RejoinClusterResponse,
   RotateDataKeyResponse,
 } from '@skep/contracts';
-import type { Clock, Logger, Random, Signer } from '@skep/ports';
+import { type Clock, type Logger, type Random, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
 import { quorumSize } from '@skep/raft';
 import { type LocalAddress, resolveManagerAddress } from '../local-node/addresses.ts';
 import { RaftNode } from '../raft-node/raft-node.ts';

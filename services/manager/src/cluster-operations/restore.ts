@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { RpcError } from '@skep/adapter-grpc';
 import { StateReader } from '@skep/adapter-manager-state';
 import type { NodeState } from '@skep/adapter-state-dir';
 import type { RestoreClusterRequest, RestoreClusterResponse } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
 import type { Store } from '@skep/store';
 import { newNode } from '../ca/bootstrap.ts';
 import { certify } from '../ca/certify.ts';

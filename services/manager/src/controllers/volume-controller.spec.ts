@@ -1,5 +1,5 @@
-import { RpcError } from '@skep/adapter-grpc';
 import type { NodeInquiry, Volume, VolumeDeed } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
 import { aNode, anId, aTask, aVolume, VirtualClock } from '@skep/testing';
 import { afterEach, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';

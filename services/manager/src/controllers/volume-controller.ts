@@ -1,9 +1,8 @@
-import { RpcError } from '@skep/adapter-grpc';
 import { volumeSecrets } from '@skep/assignments';
 import type { NodeAnswer, NodeInquiry, Volume } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import { computeVolumePlan, type VolumePlan, type VolumeStep, withStepDone } from '@skep/orchestration';
-import type { Clock, Logger, Runnable } from '@skep/ports';
+import { type Clock, type Logger, RpcError, type Runnable } from '@skep/ports';
 import { VolumeUses } from '@skep/scheduling';
 import type { Change, ChangeEvent } from '@skep/store';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';

@@ -1,5 +1,5 @@
-import type { RpcHandlers } from '@skep/adapter-grpc';
 import type { DispatcherMethods } from '@skep/contracts';
+import type { RpcHandlers } from '@skep/ports';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { Dispatcher } from './dispatcher.ts';
 

@@ -1,4 +1,3 @@
-import { RpcError, type CallContext } from '@skep/adapter-grpc';
 import { mustExist } from '@skep/base';
 import type {
   NodeAnswer,
@@ -8,7 +7,7 @@ import type {
   SessionResponse,
   VolumeAttachment,
 } from '@skep/contracts';
-import type { Clock, Logger, Random, Runnable } from '@skep/ports';
+import { type CallContext, type Clock, type Logger, type Random, RpcError, type Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent } from '@skep/store';
 import type { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
 import { inTurns } from '../reconcile/time-slice.ts';

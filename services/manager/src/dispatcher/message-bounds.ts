@@ -1,4 +1,4 @@
-import { RpcError } from '@skep/adapter-grpc';
+import { RpcError } from '@skep/ports';
 
 /** Containers that are not tasks, in networks of the cluster, of one node: more than an engine sensibly runs. */
 export const CONTAINER_ATTACHMENTS_MAX = 1_000;

@@ -1,6 +1,5 @@
-import { RpcError } from '@skep/adapter-grpc';
 import type { NodeAnswer, NodeInquiry } from '@skep/contracts';
-import type { Clock, Random } from '@skep/ports';
+import { type Clock, type Random, RpcError } from '@skep/ports';
 import type { NodeSession } from './node-session.ts';
 
 /** Questions under way at one node. An operator asks one or two; more are somebody's mistake. */

@@ -1,6 +1,6 @@
-import { RpcError } from '@skep/adapter-grpc';
 import type { ContainerAttachmentReport, DescriptionChanged, Node, Register } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
+import { RpcError } from '@skep/ports';
 import type { Change, StoreView } from '@skep/store';
 import type { NodeReport } from './node-reports.ts';
 

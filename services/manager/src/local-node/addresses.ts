@@ -1,6 +1,6 @@
-import { RpcError } from '@skep/adapter-grpc';
 import { formatSubnet, parseSubnet } from '@skep/allocation';
 import type { NodeRoute } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
 
 const DEFAULT_PORT = 2377;
 const DEFAULT_LISTEN_HOST = '0.0.0.0';

@@ -1,4 +1,4 @@
-import { type JoinError, joinCluster, RpcError, type RpcHandlers } from '@skep/adapter-grpc';
+import { joinCluster, type JoinError } from '@skep/adapter-grpc';
 import type { NodeSettings, NodeState, StateDirectory } from '@skep/adapter-state-dir';
 import { parseJoinToken, rootDigest } from '@skep/adapter-x509';
 import type {
@@ -10,7 +10,7 @@ import type {
   LeaveResponse,
   LocalNodeMethods,
 } from '@skep/contracts';
-import type { Clock, Logger, Random, Signer } from '@skep/ports';
+import { type Clock, type Logger, type Random, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
 import type { Change } from '@skep/store';
 import { createClusterObjects } from '../ca/bootstrap.ts';
 import { type LocalAddress, localNetworks, resolveAddresses, resolveManagerAddress } from './addresses.ts';

@@ -1,11 +1,12 @@
 import { mkdtempSync, rmSync, writeFileSync, existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { type CallContext, NodeCredentials, RpcServer } from '@skep/adapter-grpc';
+import { NodeCredentials, RpcServer } from '@skep/adapter-grpc';
 import { type NodeState, StateDirectory } from '@skep/adapter-state-dir';
 import { PinoLogger, SystemClock, SystemRandom } from '@skep/adapter-system';
 import { X509Signer } from '@skep/adapter-x509';
 import type { CaMethods } from '@skep/contracts';
+import type { CallContext } from '@skep/ports';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createCaHandlers } from '../ca/ca-handlers.ts';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';

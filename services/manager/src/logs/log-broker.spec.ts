@@ -1,5 +1,4 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type CallContext, RpcError } from '@skep/adapter-grpc';
 import type {
   ListenSubscriptionsResponse,
   LogBatch,
@@ -10,6 +9,7 @@ import type {
   Task,
 } from '@skep/contracts';
 import { aNode, anId, aService, aTask, type DeepPartial } from '@skep/objects/testing';
+import { type CallContext, RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
   aCall,

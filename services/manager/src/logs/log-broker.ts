@@ -1,11 +1,18 @@
-import { type CallContext, RpcError, type StreamOutput } from '@skep/adapter-grpc';
 import type {
   ListenSubscriptionsResponse,
   PublishLogsRequest,
   SubscribeLogsRequest,
   SubscribeLogsResponse,
 } from '@skep/contracts';
-import type { Clock, Logger, Random, Runnable } from '@skep/ports';
+import {
+  type CallContext,
+  type Clock,
+  type Logger,
+  type Random,
+  RpcError,
+  type Runnable,
+  type StreamOutput,
+} from '@skep/ports';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { concernsSelection, resolveSelection } from './log-selection.ts';

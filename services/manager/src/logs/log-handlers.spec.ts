@@ -1,5 +1,5 @@
-import { RpcError, type RpcClient } from '@skep/adapter-grpc';
 import type { LogsMethods, SubscribeLogsResponse } from '@skep/contracts';
+import { type RpcClient, RpcError } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
 import { aCall, failureOf, RecordedOutput } from '../../testing/control-fixture.ts';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';

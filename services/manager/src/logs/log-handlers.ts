@@ -1,5 +1,5 @@
-import { type CallContext, RpcError, type RpcClient, type RpcHandlers } from '@skep/adapter-grpc';
 import type { LogBrokerMethods, LogsMethods } from '@skep/contracts';
+import { type CallContext, type RpcClient, RpcError, type RpcHandlers } from '@skep/ports';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { LogBroker } from './log-broker.ts';
 
@@ -28,7 +28,9 @@ export function createLogsHandlers(options: LogHandlersOptions): RpcHandlers<Log
           await out.write(response);
         }
       } catch (error) {
-        throw isConnectionLoss(error) ? leaderLost(error) : error;
+        throw error instanceof RpcError && error.isUnanswered && error.code === 'unavailable'
+          ? leaderLost(error)
+          : error;
       }
     },
   };
@@ -57,15 +59,6 @@ function clientFor({ leaderClient }: LogHandlersOptions, context: CallContext): 
   const client = leaderClient();
   if (client !== undefined) return client;
   throw new RpcError('unavailable', 'The cluster has no leader just now; a majority of its managers is wanted.');
-}
-
-/** The adapter's own sentences for a leader that has gone, as opposed to one that says so itself. */
-function isConnectionLoss(error: unknown): error is RpcError {
-  return (
-    error instanceof RpcError &&
-    error.code === 'unavailable' &&
-    /^(Cannot reach|The connection to) /.test(error.message)
-  );
 }
 
 function leaderLost(cause: RpcError): RpcError {

@@ -1,7 +1,7 @@
-import { RpcError } from '@skep/adapter-grpc';
 import { assertNever } from '@skep/base';
 import type { SubscribeLogsRequest, Task } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
+import { RpcError } from '@skep/ports';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import { resolveService, resolveTask } from '../api/base/references.ts';
 

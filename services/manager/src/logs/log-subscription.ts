@@ -1,4 +1,3 @@
-import { type CallContext, RpcError, type StreamOutput } from '@skep/adapter-grpc';
 import { assert } from '@skep/base';
 import type {
   LogBatch,
@@ -7,7 +6,7 @@ import type {
   SubscribeLogsRequest,
   SubscribeLogsResponse,
 } from '@skep/contracts';
-import type { Clock } from '@skep/ports';
+import { type CallContext, type Clock, RpcError, type StreamOutput } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { LogSelection } from './log-selection.ts';
 import { WantedTasks } from './wanted-tasks.ts';

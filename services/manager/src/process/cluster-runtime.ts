@@ -1,4 +1,4 @@
-import { type NodeCredentials, RpcChannel, RpcError, type RpcHandlers, RpcServer } from '@skep/adapter-grpc';
+import { type NodeCredentials, RpcChannel, RpcServer } from '@skep/adapter-grpc';
 import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
 import { RunnableGroup } from '@skep/adapter-system';
 import { createJoinToken, SECRET_BYTES } from '@skep/adapter-x509';
@@ -14,7 +14,16 @@ import type {
   RaftMembershipMethods,
   RaftMethods,
 } from '@skep/contracts';
-import type { Clock, Logger, Random, RaftTransportEvents, Runnable, Signer } from '@skep/ports';
+import {
+  type Clock,
+  type Logger,
+  type RaftTransportEvents,
+  type Random,
+  RpcError,
+  type RpcHandlers,
+  type Runnable,
+  type Signer,
+} from '@skep/ports';
 import { type Change, FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { AccessGuard } from '../access/access-guard.ts';
 import { Autoscaler } from '../controllers/autoscaling/autoscaler.ts';

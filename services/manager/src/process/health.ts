@@ -1,5 +1,5 @@
-import type { RpcHandlers } from '@skep/adapter-grpc';
 import type { HealthMethods } from '@skep/contracts';
+import type { RpcHandlers } from '@skep/ports';
 import type { ReplicatedStore } from '../replicated-store.ts';
 
 /** Why a manager can't do its work, or empty when it can: it must know a leader to serve anything but stale reads. */

@@ -1,5 +1,5 @@
-import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import { services } from '@skep/contracts';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 
 /**
  * Handlers that stand in for those of a cluster the node is not part of yet, so that a process that has just been

@@ -1,4 +1,5 @@
-import { type NodeCredentials, RpcChannel, type RpcClient } from '@skep/adapter-grpc';
+import { type NodeCredentials, RpcChannel } from '@skep/adapter-grpc';
+import type { RpcClient } from '@skep/ports';
 import type { ReplicatedStore } from '../replicated-store.ts';
 
 /**

@@ -1,13 +1,16 @@
 import { createHash } from 'node:crypto';
+import type { ChannelCredentials } from '@skep/adapter-grpc';
+import type { DeliverRequest, RaftMembershipMethods, RaftMethods, SendSnapshotRequest } from '@skep/contracts';
 import {
   type CallContext,
-  type ChannelCredentials,
+  type Logger,
+  type RaftTransport,
+  type RaftTransportEvents,
   type RpcClient,
   RpcError,
   type RpcHandlers,
-} from '@skep/adapter-grpc';
-import type { DeliverRequest, RaftMembershipMethods, RaftMethods, SendSnapshotRequest } from '@skep/contracts';
-import type { Logger, RaftTransport, RaftTransportEvents, SnapshotContent } from '@skep/ports';
+  type SnapshotContent,
+} from '@skep/ports';
 import type { InstallSnapshot, Message, RaftId } from '@skep/raft';
 import { FEATURE_LEVEL_UNSAID } from '@skep/store';
 import { ReplicationError } from '../replicated-store.ts';

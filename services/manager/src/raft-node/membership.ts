@@ -1,7 +1,6 @@
-import { type CallContext, type RpcClient, RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import { encodeMember, fromRecorded, type MemberAddress } from '@skep/adapter-manager-state';
 import type { JoinRaftRequest, JoinRaftResponse, RaftMembershipMethods } from '@skep/contracts';
-import type { Random } from '@skep/ports';
+import { type CallContext, type Random, type RpcClient, RpcError, type RpcHandlers } from '@skep/ports';
 import type { ConfChange, RaftId } from '@skep/raft';
 import { FEATURE_LEVEL_UNSAID } from '@skep/store';
 import { type Leadership, type ManagerMember, ReplicationError } from '../replicated-store.ts';

@@ -1,6 +1,6 @@
-import { RpcChannel, type RpcClient, type ChannelCredentials, type RequestStream } from '@skep/adapter-grpc';
+import { type ChannelCredentials, RpcChannel } from '@skep/adapter-grpc';
 import type { DeliverRequest, DeliverResponse, RaftMethods } from '@skep/contracts';
-import type { Logger } from '@skep/ports';
+import type { Logger, RequestStream, RpcClient } from '@skep/ports';
 import { type Message, type RaftId, totalEntryBytes } from '@skep/raft';
 
 /** What waits for one peer. More means that it takes nothing in, and raft repeats what it finds missing. */

@@ -1,8 +1,8 @@
 import { isIPv4 } from 'node:net';
-import { findCluster, joinCluster, NodeCredentials, RpcError, type TokenReader } from '@skep/adapter-grpc';
+import { findCluster, joinCluster, NodeCredentials, type TokenReader } from '@skep/adapter-grpc';
 import type { FormerNode, NodeState, StateDirectory } from '@skep/adapter-state-dir';
 import type { JoinRequest, NodeRole } from '@skep/contracts';
-import type { Signer } from '@skep/ports';
+import { RpcError, type Signer } from '@skep/ports';
 import { hostOf, portOf, sourceAddressTowards, withPort } from './advertise-address.ts';
 
 export interface MembershipParts {

@@ -1,6 +1,7 @@
-import { type CallContext, JoinError, RpcError, type RpcErrorCode, type RpcHandlers } from '@skep/adapter-grpc';
+import { JoinError } from '@skep/adapter-grpc';
 import type { NodeState } from '@skep/adapter-state-dir';
 import type { JoinRequest, LocalNodeMethods } from '@skep/contracts';
+import { type CallContext, RpcError, type RpcErrorCode, type RpcHandlers } from '@skep/ports';
 import { portOf, withPort } from '../identity/advertise-address.ts';
 import type { Membership } from '../identity/membership.ts';
 import { VERSION } from '../version.ts';

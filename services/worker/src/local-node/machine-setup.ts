@@ -1,6 +1,5 @@
-import { RpcError } from '@skep/adapter-grpc';
 import type { NodeRole } from '@skep/contracts';
-import type { Clock, ContainerEngine } from '@skep/ports';
+import { type Clock, type ContainerEngine, RpcError } from '@skep/ports';
 import { LISTEN_TIMEOUT_MS, type LocalManager, untilListening } from '../manager-process/local-manager.ts';
 import type { ManagerControl } from '../manager-process/manager-control.ts';
 

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { RpcChannel, RpcError, RpcServer } from '@skep/adapter-grpc';
+import { RpcChannel, RpcServer } from '@skep/adapter-grpc';
 import { SystemClock, SystemRandom } from '@skep/adapter-system';
 import type {
   ListenSubscriptionsResponse,
@@ -10,7 +10,7 @@ import type {
   LogTask,
   PublishLogsRequest,
 } from '@skep/contracts';
-import { type ContainerEngine, type ContainerInspection, EngineError, type Logger } from '@skep/ports';
+import { type ContainerEngine, type ContainerInspection, EngineError, type Logger, RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { LogAgent } from './log-agent.ts';
 

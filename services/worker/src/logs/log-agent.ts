@@ -1,7 +1,6 @@
-import type { RpcClient } from '@skep/adapter-grpc';
 import { assertNever } from '@skep/base';
 import type { ListenSubscriptionsResponse, LogBrokerMethods } from '@skep/contracts';
-import type { Clock, Logger, Random, Runnable } from '@skep/ports';
+import type { Clock, Logger, Random, RpcClient, Runnable } from '@skep/ports';
 import { Permits } from '../permits.ts';
 import { BackOff } from '../session/back-off.ts';
 import { WakeSignal } from '../wake-signal.ts';

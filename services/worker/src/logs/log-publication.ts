@@ -1,5 +1,5 @@
-import type { RpcClient } from '@skep/adapter-grpc';
 import type { LogBrokerMethods, LogTask } from '@skep/contracts';
+import type { RpcClient } from '@skep/ports';
 import type { Permits } from '../permits.ts';
 import { LogOutbox } from './log-outbox.ts';
 import type { RateLimit } from './rate-limit.ts';

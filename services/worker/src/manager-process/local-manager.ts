@@ -1,6 +1,6 @@
-import { RpcChannel, type RpcClient } from '@skep/adapter-grpc';
+import { RpcChannel } from '@skep/adapter-grpc';
 import type { LocalNodeMethods } from '@skep/contracts';
-import type { Clock } from '@skep/ports';
+import type { Clock, RpcClient } from '@skep/ports';
 
 /** One that listens answers this at once. */
 const STATUS_DEADLINE_MS = 2_000;

@@ -1,4 +1,4 @@
-import { RpcChannel, type RpcClient } from '@skep/adapter-grpc';
+import { RpcChannel } from '@skep/adapter-grpc';
 import type {
   CsiControllerMethods,
   CsiIdentityMethods,
@@ -10,6 +10,7 @@ import type {
   VolumePlugin,
   VolumeSpec,
 } from '@skep/contracts';
+import type { RpcClient } from '@skep/ports';
 
 /** Asked of every plugin each time the node describes itself. */
 const IDENTIFY_DEADLINE_MS = 2_000;

@@ -1,5 +1,6 @@
 import type { Service, UpdateState } from '@skep/contracts';
 import { differenceOf, emptyServiceSpec } from '@skep/objects';
+import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runCommandLine } from '../../../testing/captured-terminal.ts';
 import { FakeManager } from '../../../testing/fake-manager.ts';
@@ -87,7 +88,6 @@ describe('service update of an update', () => {
   });
 
   it('shows what the manager refuses', async () => {
-    const { RpcError } = await import('@skep/adapter-grpc');
     manager.operations = {
       steerUpdate: async () => {
         throw new RpcError('failed-precondition', 'The update of service web is done.');

@@ -1,10 +1,9 @@
 import { STACK_LABEL } from '@skep/objects';
 import { aNetwork, anId } from '@skep/objects/testing';
+import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runCommandLine } from '../../../testing/captured-terminal.ts';
 import { FakeManager } from '../../../testing/fake-manager.ts';
-
-const { RpcError } = await import('@skep/adapter-grpc');
 
 const COMPOSE =
   'services:\n  web: { image: "nginx:1", depends_on: [db] }\n  db: { image: "db:1", deploy: { replicas: 2 } }\n';

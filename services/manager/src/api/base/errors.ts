@@ -1,6 +1,5 @@
-import { RpcError } from '@skep/adapter-grpc';
 import { assertNever } from '@skep/base';
-import { LogStoreError } from '@skep/ports';
+import { LogStoreError, RpcError } from '@skep/ports';
 import { describeProblems, type SpecProblem } from '@skep/objects';
 import type { ApplyOutcome } from '@skep/store';
 import { type ManagerMember, ReplicationError } from '../../replicated-store.ts';

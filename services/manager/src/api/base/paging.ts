@@ -1,6 +1,6 @@
-import { RpcError } from '@skep/adapter-grpc';
 import { compareText } from '@skep/base';
 import { isObjectId } from '@skep/objects';
+import { RpcError } from '@skep/ports';
 import { PastView, type StoreView, utf8Length } from '@skep/store';
 
 /** Objects in one answer at most. */

@@ -1,6 +1,6 @@
-import { RpcError } from '@skep/adapter-grpc';
 import { compareText } from '@skep/base';
 import type { Config, Network, Node, Secret, Service, Task, Volume } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
 import type { ObjectKind, StoredObjects, StoreView } from '@skep/store';
 
 /** In an error about several candidates, more would not help anyone to choose. */

@@ -1,7 +1,6 @@
-import { type CallContext, RpcError } from '@skep/adapter-grpc';
 import { mustExist } from '@skep/base';
 import type { StaleRead } from '@skep/contracts';
-import type { Clock } from '@skep/ports';
+import { type CallContext, type Clock, RpcError } from '@skep/ports';
 import type { Change, CommitEvent, ObjectKind, StoredObjects, StoreView } from '@skep/store';
 import { type ReplicatedStore, ReplicationError } from '../../replicated-store.ts';
 import { fromRefusal, fromReplicationError } from './errors.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import type { RpcHandlers } from '@skep/adapter-grpc';
 import { writeState } from '@skep/adapter-manager-state';
 import type { ControlMethods } from '@skep/contracts';
+import type { RpcHandlers } from '@skep/ports';
 import { mustHaveCluster } from './cluster.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { StoreAccess } from '../base/store-access.ts';

@@ -1,8 +1,8 @@
-import { type CallContext, RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import { computeIpv6PoolFill, computePoolFill } from '@skep/allocation';
 import { compareText } from '@skep/base';
 import type { Cluster, ControlMethods, JoinTokens, NodeRole, UpdateClusterRequest } from '@skep/contracts';
 import { deepEqual, validateClusterSpec } from '@skep/objects';
+import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { FEATURE_LEVEL_SUPPORTED, type StoreView } from '@skep/store';
 import { memberOfNode } from '../../raft-node/member-choice.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';

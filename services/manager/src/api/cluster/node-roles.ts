@@ -1,5 +1,5 @@
-import { type CallContext, RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import type { ControlMethods, Node, NodeRole } from '@skep/contracts';
+import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { memberOfNode, missingWithout } from '../../raft-node/member-choice.ts';
 import { ReplicationError } from '../../replicated-store.ts';

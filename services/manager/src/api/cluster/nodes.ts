@@ -1,7 +1,7 @@
-import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import { computeRouteConflicts, describeConflict } from '@skep/allocation';
 import type { ControlMethods, Node, NodeSpec, UpdateNodeRequest } from '@skep/contracts';
 import { deepEqual, validateNodeSpec } from '@skep/objects';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseProblems, versionMismatch } from '../base/errors.ts';

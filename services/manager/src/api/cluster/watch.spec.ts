@@ -1,8 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
-import { RpcError } from '@skep/adapter-grpc';
 import type { Cluster, WatchRequest, WatchResponse } from '@skep/contracts';
 import { watchOf } from '@skep/objects';
 import { aCluster, aNode, anId, aService, aTask } from '@skep/objects/testing';
+import { RpcError } from '@skep/ports';
 import { HISTORY_EVENTS_MAX } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf, RecordedOutput } from '../../../testing/control-fixture.ts';

@@ -1,5 +1,5 @@
-import { type CallContext, RpcError, type RpcHandlers, type StreamOutput } from '@skep/adapter-grpc';
 import type { ControlMethods, WatchEvent, WatchRequest, WatchResponse } from '@skep/contracts';
+import { type CallContext, RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
 import { type CommitEvent, selectWatch } from '@skep/store';
 import type { ReplicatedStore } from '../../replicated-store.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';

@@ -1,6 +1,6 @@
-import type { RpcHandlers } from '@skep/adapter-grpc';
 import type { ControlMethods } from '@skep/contracts';
 import { validateConfigSpec } from '@skep/objects';
+import type { RpcHandlers } from '@skep/ports';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { servicesWithFile } from './container-files.ts';
 import { refuseProblems } from '../base/errors.ts';

@@ -1,7 +1,7 @@
-import { RpcError } from '@skep/adapter-grpc';
 import type { FileReference, Service, ServiceSpec } from '@skep/contracts';
 import { containerFilesOf, type FileKind } from '@skep/objects';
 import { rollbackTarget } from '@skep/orchestration';
+import { RpcError } from '@skep/ports';
 import type { Precondition, StoreView } from '@skep/store';
 import { resolveConfig, resolveSecret } from '../base/references.ts';
 

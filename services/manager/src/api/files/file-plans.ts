@@ -1,4 +1,3 @@
-import { RpcError } from '@skep/adapter-grpc';
 import {
   deepEqual,
   type FileKind,
@@ -7,6 +6,7 @@ import {
   usesSecret,
   validateFileAnnotations,
 } from '@skep/objects';
+import { RpcError } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_FILES, type StoredObjects, type StoreView } from '@skep/store';
 import { servicesReturningToFile, servicesWithFile } from './container-files.ts';
 import { refuseProblems, versionMismatch } from '../base/errors.ts';

@@ -1,6 +1,6 @@
-import { RpcError } from '@skep/adapter-grpc';
 import type { Node, NodeAnswer } from '@skep/contracts';
 import { aNode, anId, aService } from '@skep/objects/testing';
+import { RpcError } from '@skep/ports';
 import { VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../testing/control-fixture.ts';

@@ -1,7 +1,6 @@
-import { type CallContext, type RpcClient, RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import type { ImagesMethods, Node, ResolveImageRequest, ResolveImageResponse } from '@skep/contracts';
 import { parseImageReference, registryOf } from '@skep/objects';
-import type { Clock } from '@skep/ports';
+import { type CallContext, type Clock, type RpcClient, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { LeaderWait } from '../leader-wait.ts';

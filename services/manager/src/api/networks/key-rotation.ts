@@ -1,5 +1,5 @@
-import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import type { ControlMethods, NodeKeyRotation } from '@skep/contracts';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { resolveNodes } from '../base/references.ts';
 import type { StoreAccess } from '../base/store-access.ts';

@@ -1,5 +1,5 @@
-import { type CallContext, RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import type { ControlMethods, NetworkAttachmentConfig, NodeInquiry, Service } from '@skep/contracts';
+import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { resolveNetwork, resolveNode, resolveService } from '../base/references.ts';

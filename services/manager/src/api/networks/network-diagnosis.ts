@@ -1,7 +1,7 @@
-import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import { computeRouteConflicts } from '@skep/allocation';
 import type { ControlMethods, NetworkPeer } from '@skep/contracts';
 import { DEFAULT_VXLAN_PORT } from '@skep/objects';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { computeFindings, type NodeAnswered } from './network-findings.ts';

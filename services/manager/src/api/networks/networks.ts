@@ -1,4 +1,3 @@
-import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import {
   computeNetworkFills,
   computeRouteConflicts,
@@ -9,6 +8,7 @@ import {
 import { atOnce } from '@skep/base';
 import type { ControlMethods, Network, NetworkSpec, NetworkUse, UpdateNetworkRequest } from '@skep/contracts';
 import { deepEqual, isTerminal, validateNetworkSpec } from '@skep/objects';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseProblems, versionMismatch } from '../base/errors.ts';

@@ -1,4 +1,3 @@
-import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import { assertNever } from '@skep/base';
 import type {
   Annotations,
@@ -10,6 +9,7 @@ import type {
   VolumeSpec,
 } from '@skep/contracts';
 import { type FileKind, validateFileAnnotations } from '@skep/objects';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import { explainTask, PlacementIndex } from '@skep/scheduling';
 import type { Change } from '@skep/store';
 import { plannedFiles, plannedNetworks, plannedNodes, plannedServices, plannedVolumes } from './planned-changes.ts';

@@ -1,7 +1,7 @@
-import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import type { ControlMethods, Service } from '@skep/contracts';
 import { isJob } from '@skep/objects';
 import { startRun } from '@skep/orchestration';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { redactService } from '../base/presentation.ts';

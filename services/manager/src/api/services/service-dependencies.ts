@@ -1,6 +1,6 @@
-import { RpcError } from '@skep/adapter-grpc';
 import type { Dependencies, ServiceSpec } from '@skep/contracts';
 import { resolveDependencies } from '@skep/objects';
+import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { resolveService } from '../base/references.ts';
 

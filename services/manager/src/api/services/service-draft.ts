@@ -1,4 +1,3 @@
-import { RpcError } from '@skep/adapter-grpc';
 import type { NetworkAttachmentConfig, PortConfig, Service, ServiceSpec } from '@skep/contracts';
 import {
   deepEqual,
@@ -9,6 +8,7 @@ import {
   resolvePort,
   validateServiceSpec,
 } from '@skep/objects';
+import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseProblems } from '../base/errors.ts';

@@ -1,7 +1,7 @@
-import { RpcError } from '@skep/adapter-grpc';
 import { assertNever } from '@skep/base';
 import type { ServiceSpec } from '@skep/contracts';
 import { mayAskForLabels, resolveAutoscale } from '@skep/objects';
+import { RpcError } from '@skep/ports';
 import { sharedBytesOf, type StoreView } from '@skep/store';
 
 const KIB = 1024;

@@ -1,7 +1,7 @@
-import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import type { ControlMethods, Service } from '@skep/contracts';
 import { formerVersions } from '@skep/objects';
 import { historyOf, rollbackTarget, steerUpdate, withRollback } from '@skep/orchestration';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { filesPresent } from '../files/container-files.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';

@@ -1,7 +1,7 @@
-import { type CallContext, RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import type { ControlMethods, RegistryCredentials, Service, ServiceSpec } from '@skep/contracts';
 import { applyChanges, changesOf, deepEqual, registryOf } from '@skep/objects';
 import { isRolledOut, withSpec } from '@skep/orchestration';
+import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { filesPresent } from '../files/container-files.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';

@@ -1,5 +1,5 @@
-import type { RpcHandlers } from '@skep/adapter-grpc';
 import type { ControlMethods, ListTasksRequest, Task } from '@skep/contracts';
+import type { RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { mergeById } from '../base/paging.ts';

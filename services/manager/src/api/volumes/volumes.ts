@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
-import { RpcError, type RpcHandlers } from '@skep/adapter-grpc';
 import type { ControlMethods, UpdateVolumeRequest, Volume, VolumeSpec } from '@skep/contracts';
 import { deepEqual, isTerminal, validateVolumeSpec } from '@skep/objects';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_VOLUMES, type Precondition, type StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseProblems, versionMismatch } from '../base/errors.ts';

@@ -1,15 +1,30 @@
 import type { Rpc, RpcShape } from '@skep/contracts';
-import type { Caller } from './caller.ts';
 
-/** What a handler knows of the call besides its request. */
+/**
+ * The identity of a caller.
+ * - certificate: a node of this cluster; its certificate was checked against the cluster's root.
+ * - local: someone on this machine who may open the unix socket, which is root alone.
+ * - anonymous: anyone else, also with an expired or foreign certificate.
+ */
+export type Caller =
+  | {
+      readonly kind: 'certificate';
+      readonly nodeId: string;
+      readonly role: 'worker' | 'manager';
+      readonly clusterId: string;
+    }
+  | { readonly kind: 'local' }
+  | { readonly kind: 'anonymous' };
+
+/** The context of a call, passed to its handler. */
 export interface CallContext {
-  /** Whose wish it is: of a forwarded call, the one who called the forwarding manager. */
+  /** For a forwarded call, the original caller. */
   readonly caller: Caller;
   /** Aborts when the caller gives up, its deadline passes, its connection is lost, or the server stops. */
   readonly signal: AbortSignal;
   /** Wall time, ms since the epoch; absent when the caller set no deadline. */
   readonly deadlineAtMs?: number;
-  /** The manager that passed the call on; absent when the caller called here. */
+  /** The manager that forwarded the call; absent for a direct call. */
   readonly forwardedBy?: string;
   /** address:port of the other end; `local` for the unix socket. */
   readonly remoteAddress: string;
@@ -47,7 +62,7 @@ export type RpcHandlers<Methods> = {
 export interface StreamCallOptions {
   /** Aborting it cancels the call, here and there. */
   readonly signal?: AbortSignal;
-  /** The call being passed on to the leader: its caller's identity goes along. Only a manager may, and only once. */
+  /** The call being forwarded, whose caller's identity is sent. Only a manager may forward, and only once. */
   readonly forward?: CallContext;
 }
 
@@ -68,7 +83,7 @@ export interface RequestStream<Request, Response> extends StreamOutput<Request> 
 export interface DuplexStream<Request, Response> extends StreamOutput<Request> {
   /** Says that no more requests come; responses may go on. */
   end(): void;
-  /** To be iterated once; what is not read holds the sender up. Rejects with RpcError when the call fails. */
+  /** To be iterated once; unread messages apply back-pressure. Rejects with RpcError when the call fails. */
   readonly responses: AsyncIterable<Response>;
   cancel(): void;
 }

@@ -1,0 +1,46 @@
+/** Why a call failed. The names and meanings are those of the gRPC status codes. */
+export type RpcErrorCode =
+  | 'invalid-argument'
+  | 'not-found'
+  | 'already-exists'
+  | 'aborted'
+  | 'out-of-range'
+  | 'failed-precondition'
+  | 'unavailable'
+  | 'permission-denied'
+  | 'unauthenticated'
+  | 'deadline-exceeded'
+  | 'cancelled'
+  | 'resource-exhausted'
+  | 'unimplemented'
+  | 'internal'
+  | 'unknown';
+
+export interface RpcErrorOptions extends ErrorOptions {
+  readonly notLeader?: boolean;
+  readonly isUnanswered?: boolean;
+  readonly isInterrupted?: boolean;
+}
+
+/**
+ * The error of a call, on both sides: what a handler throws reaches the caller with the same code and message. The
+ * message is for people and must contain no secret. Programs branch on the code and the flags, never on the message.
+ */
+export class RpcError extends Error {
+  override readonly name = 'RpcError';
+  readonly code: RpcErrorCode;
+  /** Nothing was done because the server is not the leader. The call may be repeated on the leader. */
+  readonly notLeader: boolean;
+  /** The server, or the leader it forwarded to, was unreachable, lost its connection or missed the deadline. */
+  readonly isUnanswered: boolean;
+  /** The connection was lost after the request was sent, so it may still take effect. Never sent to a caller. */
+  readonly isInterrupted: boolean;
+
+  constructor(code: RpcErrorCode, message: string, options?: RpcErrorOptions) {
+    super(message, options);
+    this.code = code;
+    this.notLeader = options?.notLeader ?? false;
+    this.isUnanswered = options?.isUnanswered ?? false;
+    this.isInterrupted = options?.isInterrupted ?? false;
+  }
+}
