@@ -1,3 +1,5 @@
+const NETWORK_LAYERS = ['model', 'host', 'mesh', 'dns', 'encryption', 'filter', 'doctor'];
+
 /** @type {import('dependency-cruiser').IConfiguration} */
 module.exports = {
   forbidden: [
@@ -8,6 +10,23 @@ module.exports = {
       from: {},
       to: { circular: true, viaOnly: { dependencyTypesNot: ['type-only'] } },
     },
+    {
+      name: 'no-type-cycles',
+      comment: 'Types count too. The Raft core is one state machine, and the simulated engine is one with its client.',
+      severity: 'error',
+      from: { pathNot: '^libs/core/raft/|^libs/testing/src/simulation/sim-engine|/generated/' },
+      to: { circular: true },
+    },
+    ...NETWORK_LAYERS.map((layer, index) => ({
+      name: `network-${layer}-imports-only-earlier-folders`,
+      comment: `The worker's network folders are layered: ${NETWORK_LAYERS.join(', ')}.`,
+      severity: 'error',
+      from: { path: `^services/worker/src/network/${layer}/`, pathNot: '\\.spec\\.ts$' },
+      to: {
+        path: '^services/worker/src/network/',
+        pathNot: `^services/worker/src/network/(${NETWORK_LAYERS.slice(0, index + 1).join('|')})/`,
+      },
+    })),
     {
       name: 'core-is-pure',
       comment: 'The core decides; it does no I/O and knows no framework (docs/internals/architecture.md).',

@@ -3,8 +3,9 @@ import type { StoreView } from '@skep/store';
 import { rankerFor } from './explain-task.ts';
 import { type Filter, filterContextOf, type Filters, filtersFor } from './filters.ts';
 import { improvementOf, type Measures, SpreadCounts } from './improvement.ts';
+import type { Candidate } from './node-usage.ts';
 import { PlacementGroup } from './placement-group.ts';
-import type { Candidate, PlacementIndex } from './placement-index.ts';
+import type { PlacementIndex } from './placement-index.ts';
 import { wishesOf } from './wishes.ts';
 
 /** A node that is better for a task than its own, and why. */

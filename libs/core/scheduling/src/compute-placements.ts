@@ -2,9 +2,9 @@ import type { Node, PlacementExplanation, Task, TaskVolume, Volume } from '@skep
 import type { Change, Precondition, StoreView } from '@skep/store';
 import { explainGoneNode, explainRefusal } from './explanation.ts';
 import { type Filters, filterContextOf, filtersFor, nodeDemandsKey, passesAll, type RefusalCode } from './filters.ts';
-import { chooseGeneric } from './node-usage.ts';
+import { type Candidate, chooseGeneric } from './node-usage.ts';
 import { PlacementGroup } from './placement-group.ts';
-import { type Candidate, PlacementIndex } from './placement-index.ts';
+import { PlacementIndex } from './placement-index.ts';
 import { type Displacement, Preemption } from './preemption.ts';
 import { VolumeChooser } from './volume-choice.ts';
 import { priorityOf } from './waiting-tasks.ts';

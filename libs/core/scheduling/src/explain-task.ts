@@ -3,9 +3,9 @@ import { asPlacedNow, isTerminal, TASK_STATE_RANK } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { countReasons, explainGoneNode, explainRefusal } from './explanation.ts';
 import { type Filter, filterContextOf, filtersFor, passesAll } from './filters.ts';
-import { reservedPermille } from './node-usage.ts';
+import { type Candidate, reservedPermille } from './node-usage.ts';
 import { PlacementGroup } from './placement-group.ts';
-import { type Candidate, isWanted, PlacementIndex } from './placement-index.ts';
+import { isWanted, PlacementIndex } from './placement-index.ts';
 import { compareRanks, type Rank } from './ranking.ts';
 import { domainOf, nodeAffinity, type Wishes, wishesOf } from './wishes.ts';
 

@@ -1,7 +1,7 @@
 import { compareText } from '@skep/base';
 import type { PlacementExplanation, PlacementReason } from '@skep/contracts';
 import type { Filter } from './filters.ts';
-import type { Candidate } from './placement-index.ts';
+import type { Candidate } from './node-usage.ts';
 
 /** Nodes named for each reason; the count says how many there are. */
 export const NODES_NAMED_MAX = 5;

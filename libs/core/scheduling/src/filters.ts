@@ -3,9 +3,9 @@ import type { Node, Task } from '@skep/contracts';
 import { canonicalArchitecture, meetsConstraint, parseConstraint } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { formatBytes, formatCores } from './amounts.ts';
-import { freeGeneric, hostPortKeys } from './node-usage.ts';
-import type { Candidate, PlacementIndex } from './placement-index.ts';
+import { type Candidate, freeGeneric, hostPortKeys } from './node-usage.ts';
 import { VolumeChooser } from './volume-choice.ts';
+import type { VolumeUses } from './volume-uses.ts';
 
 /** Why a node is refused, for programs; the words of PlacementReason. */
 export type RefusalCode =
@@ -55,8 +55,15 @@ export interface FilterContext {
   readonly volumes: VolumeChooser | undefined;
 }
 
-/** For a task, and all of the same service. */
-export function filterContextOf(index: PlacementIndex, task: Task, view: StoreView): FilterContext {
+/** The lookups that filters need from the placement index. */
+export interface FilterIndex {
+  readonly volumeUses: VolumeUses;
+  copiesOf(serviceId: string): ReadonlyMap<string, number>;
+  nodesInside(subnet: string): ReadonlySet<string>;
+}
+
+/** The filter context of a task; it is the same for all tasks of its service. */
+export function filterContextOf(index: FilterIndex, task: Task, view: StoreView): FilterContext {
   return {
     // Asked anew each time: the first copy makes the map.
     copiesOn: (nodeId) => index.copiesOf(task.serviceId).get(nodeId) ?? 0,

@@ -1,7 +1,8 @@
 import { raise } from '@skep/base';
 import { type SpreadDescriptor, spreadValueOf } from '@skep/objects';
 import { emptinessPermille } from './node-classes.ts';
-import type { Candidate, PlacementIndex } from './placement-index.ts';
+import type { Candidate } from './node-usage.ts';
+import type { PlacementIndex } from './placement-index.ts';
 import { notedFailures, type Rank } from './ranking.ts';
 import type { Wishes } from './wishes.ts';
 

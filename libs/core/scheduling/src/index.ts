@@ -9,9 +9,9 @@ export { explainTask, type TaskExplanation, VERDICTS_MAX } from './explain-task.
 export { explainRefusal, NODES_NAMED_MAX } from './explanation.ts';
 export { type Filter, type FilterContext, type Filters, filtersFor, passesAll, type RefusalCode } from './filters.ts';
 export { placeAllocated } from './place-allocated.ts';
-export { nodeFullnessPermille, type NodeUsage, reservedPermille } from './node-usage.ts';
+export { type Candidate, nodeFullnessPermille, type NodeUsage, reservedPermille } from './node-usage.ts';
 export { PlacementGroup } from './placement-group.ts';
-export { type Candidate, FAILURE_MEMORY_MS, FAILURE_WEIGHTS, PlacementIndex } from './placement-index.ts';
+export { FAILURE_MEMORY_MS, FAILURE_WEIGHTS, PlacementIndex } from './placement-index.ts';
 export { PREEMPTIONS_MAX } from './preemption.ts';
 export { compareRanks, FAILURES_NOTED_MIN, type Rank } from './ranking.ts';
 export { priorityOf } from './waiting-tasks.ts';

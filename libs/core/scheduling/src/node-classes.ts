@@ -2,8 +2,7 @@ import { compareText, mustExist } from '@skep/base';
 import { spreadValueOf } from '@skep/objects';
 import { BucketOrder } from './bucket-order.ts';
 import { type Filter, passesAll } from './filters.ts';
-import { reservedPermille } from './node-usage.ts';
-import type { Candidate } from './placement-index.ts';
+import { type Candidate, reservedPermille } from './node-usage.ts';
 import { nodeAffinity, type Wishes } from './wishes.ts';
 
 /** Classes kept ready. Services of one cluster ask for few different kinds of nodes; the one asked for least goes. */

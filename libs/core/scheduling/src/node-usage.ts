@@ -24,6 +24,14 @@ interface GenericUsage {
   readonly values: Map<string, number>;
 }
 
+/** A node as filters and ranking see it. */
+export interface Candidate {
+  readonly node: Node;
+  readonly usage: NodeUsage;
+  /** Its place among all nodes in order of their ids. */
+  readonly ordinal: number;
+}
+
 export function emptyUsage(): NodeUsage {
   return {
     nanoCpus: 0,

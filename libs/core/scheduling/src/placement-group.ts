@@ -4,7 +4,8 @@ import type { BucketCursor } from './bucket-order.ts';
 import { CandidateHeap } from './candidate-heap.ts';
 import { type Filters, nodeDemandsKey, passesAll } from './filters.ts';
 import type { NodeClass } from './node-classes.ts';
-import type { Candidate, PlacementIndex } from './placement-index.ts';
+import type { Candidate } from './node-usage.ts';
+import type { PlacementIndex } from './placement-index.ts';
 import { compareRanks, FAILURES_NOTED_MIN, type Rank } from './ranking.ts';
 import { domainOf, type Wishes } from './wishes.ts';
 

@@ -4,20 +4,12 @@ import { isTerminal, TASK_STATE_RANK } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import { NodeAddresses } from './node-addresses.ts';
 import { NodeClasses } from './node-classes.ts';
-import { countTask, emptyUsage, type NodeUsage } from './node-usage.ts';
+import { type Candidate, countTask, emptyUsage, type NodeUsage } from './node-usage.ts';
 import { WaitingTasks } from './waiting-tasks.ts';
 import { VolumeUses } from './volume-uses.ts';
 
 /** Failures of a service on a node older than this no longer speak against the node. */
 export const FAILURE_MEMORY_MS = 5 * 60_000;
-
-/** A node as filters and ranking see it. */
-export interface Candidate {
-  readonly node: Node;
-  readonly usage: NodeUsage;
-  /** Its place among all nodes in order of their ids. */
-  readonly ordinal: number;
-}
 
 interface Failure {
   readonly nodeId: string;

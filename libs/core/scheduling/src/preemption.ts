@@ -3,8 +3,8 @@ import type { Node, Task } from '@skep/contracts';
 import { isTerminal, presentPriorityOf, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { type Filters, passesAll } from './filters.ts';
-import { countTask, emptyUsage, holdsNode, type NodeUsage, reservedPermille } from './node-usage.ts';
-import { type Candidate, isWanted, type PlacementIndex } from './placement-index.ts';
+import { type Candidate, countTask, emptyUsage, holdsNode, type NodeUsage, reservedPermille } from './node-usage.ts';
+import { isWanted, type PlacementIndex } from './placement-index.ts';
 import { priorityOf } from './waiting-tasks.ts';
 
 /** Looks for room on all nodes in one run; each costs a walk over the tasks of every node. */

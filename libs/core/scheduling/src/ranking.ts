@@ -1,6 +1,6 @@
 import type { PlacementStrategy } from '@skep/contracts';
-import type { Candidate } from './placement-index.ts';
 import { emptinessPermille } from './node-classes.ts';
+import type { Candidate } from './node-usage.ts';
 
 /** A smaller weight of failures within the memory is bad luck and does not count against a node. */
 export const FAILURES_NOTED_MIN = 5;

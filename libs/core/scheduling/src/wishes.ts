@@ -8,7 +8,7 @@ import {
   spreadValueOf,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import type { Candidate } from './placement-index.ts';
+import type { Candidate } from './node-usage.ts';
 
 /** For services and clusters that say nothing: as Swarm does. */
 export const DEFAULT_STRATEGY: PlacementStrategy = 'spread';

@@ -1,5 +1,5 @@
 import { assert, mustExist } from '@skep/base';
-import type { CommitEvent } from './types.ts';
+import type { CommitEvent, RecentChanges } from './types.ts';
 
 /** Events held: about those of a large rollout. A watcher further behind does better to list again. */
 export const HISTORY_EVENTS_MAX = 16_384;
@@ -10,16 +10,6 @@ export const HISTORY_BYTES_MAX = 16 * 1024 * 1024;
 export interface HeldCommit {
   readonly commit: CommitEvent;
   readonly sizeBytes: number;
-}
-
-/** The newest changes, as others may read them. */
-export interface RecentChanges {
-  /** Every change after this version is held. */
-  readonly floor: number;
-  /** What came after it fills at most half of what can be held: a place before it will soon be no longer held. */
-  readonly middle: number;
-  /** At most `limit` of the commits after a version, oldest first; undefined when some of them are no longer held. */
-  after(versionIndex: number, limit: number): readonly CommitEvent[] | undefined;
 }
 
 /**

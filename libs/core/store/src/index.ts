@@ -1,4 +1,4 @@
-export { HISTORY_BYTES_MAX, HISTORY_EVENTS_MAX, type RecentChanges } from './change-history.ts';
+export { HISTORY_BYTES_MAX, HISTORY_EVENTS_MAX } from './change-history.ts';
 export {
   computeFeatureLevel,
   FEATURE_LEVEL_SUPPORTED,
@@ -35,6 +35,7 @@ export type {
   ObjectKind,
   PatchAction,
   Precondition,
+  RecentChanges,
   StoreAction,
   StoredObject,
   StoredObjects,

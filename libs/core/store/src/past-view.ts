@@ -1,6 +1,5 @@
 import { compareText } from '@skep/base';
 import type { Cluster, Node, Task } from '@skep/contracts';
-import type { RecentChanges } from './change-history.ts';
 import { OBJECT_KINDS } from './kinds.ts';
 import { hasVolumes, hostnameOf, isStopping, isWaiting, nameOf } from './object-facts.ts';
 import type {
@@ -8,6 +7,7 @@ import type {
   CommitEvent,
   NamedKind,
   ObjectKind,
+  RecentChanges,
   StoredObject,
   StoredObjects,
   StoreView,

@@ -1,6 +1,6 @@
 import { assert, atOnce, inSteps, mustExist, type Steps } from '@skep/base';
 import type { Cluster, Meta, Node, Task } from '@skep/contracts';
-import { ChangeHistory, type RecentChanges } from './change-history.ts';
+import { ChangeHistory } from './change-history.ts';
 import { emptyContents, replaceNode, replaceTask, type Tables } from './contents.ts';
 import { featureLevelOf, LEVEL_OF_HISTORY_IN_SNAPSHOTS, LEVEL_OF_PATCHES } from './feature-level.ts';
 import { StoreFormatError } from './format-error.ts';
@@ -17,6 +17,7 @@ import type {
   NamedKind,
   ObjectKind,
   Precondition,
+  RecentChanges,
   StoredObject,
   StoredObjects,
   StoreView,

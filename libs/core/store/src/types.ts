@@ -1,6 +1,5 @@
 import type { Cluster, Config, Network, Node, Secret, Service, Task, Volume } from '@skep/contracts';
 import type { PartChange } from '@skep/objects';
-import type { RecentChanges } from './change-history.ts';
 
 /** Every kind of object the store holds, by its name. Kinds are only ever added. */
 export interface StoredObjects {
@@ -152,4 +151,14 @@ export interface StoreView {
   tasksWithVolumes(): readonly Task[];
   /** The one cluster object; absent before init. */
   cluster(): Cluster | undefined;
+}
+
+/** The newest changes, as others may read them. */
+export interface RecentChanges {
+  /** Every change after this version is held. */
+  readonly floor: number;
+  /** What came after it fills at most half of what can be held: a place before it will soon be no longer held. */
+  readonly middle: number;
+  /** At most `limit` of the commits after a version, oldest first; undefined when some of them are no longer held. */
+  after(versionIndex: number, limit: number): readonly CommitEvent[] | undefined;
 }

@@ -1,5 +1,5 @@
 import { NodeCredentials, renewCertificate } from '@skep/adapter-grpc';
-import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
+import type { NodeState } from '@skep/adapter-state-dir';
 import type {
   ForceNewClusterResponse,
   GetRecoveryStatusResponse,
@@ -9,40 +9,17 @@ import type {
   RejoinClusterResponse,
   RotateDataKeyResponse,
 } from '@skep/contracts';
-import { type Clock, type Logger, type Random, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import { quorumSize } from '@skep/raft';
-import { type LocalAddress, resolveManagerAddress } from '../local-node/addresses.ts';
+import { resolveManagerAddress } from '../local-node/addresses.ts';
 import { RaftNode } from '../raft-node/raft-node.ts';
-import type { Joined } from '../raft-node/membership.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { askToJoinOnce } from './ask-to-join.ts';
 import { nextIndex } from './lone-cluster.ts';
 import { prepareReplacement, readWholeLog, setAside, writeLoneMember } from './raft-directory.ts';
-import { restoreCluster } from './restore.ts';
+import { type RecoveryDependencies, restoreCluster } from './restore.ts';
 
 const RENEWAL_DEADLINE_MS = 10_000;
-
-/** What recovery needs of the process it works on. */
-export interface RecoveryDependencies {
-  readonly stateDirectory: StateDirectory;
-  readonly signer: Signer;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  /** This machine's name, for people. */
-  readonly hostname: string;
-  readonly localAddresses: () => readonly LocalAddress[];
-  /** The store while this process takes part in a cluster. */
-  readonly store: () => (ReplicatedStore & Pick<RaftNode, 'rotateDataKey'>) | undefined;
-  /** Why it takes no part although it has an identity; empty when it does. */
-  readonly refusal: () => string;
-  /** Stops taking part; resolves once nothing of the raft directory is in use. */
-  readonly halt: (why: string) => Promise<void>;
-  /** Takes part as the member that the raft directory says. */
-  readonly resume: (state: NodeState) => Promise<void>;
-  /** Takes part for the first time as the member that a leader has added. */
-  readonly startJoined: (state: NodeState, joined: Joined) => Promise<void>;
-}
 
 /** Handlers of the recovery service; see proto/skep/v1/control.proto. One at a time. */
 export function createRecoveryHandlers(dependencies: RecoveryDependencies): RpcHandlers<RecoveryMethods> {

@@ -18,7 +18,8 @@ import { aCall, controlFixture, failureOf, RecordedOutput } from '../../testing/
 import { silentLogger } from '../../testing/silent-logger.ts';
 import { nextIndex, SKIPPED_INDEXES } from './lone-cluster.ts';
 import { prepareReplacement, readWholeLog, writeLoneMember } from './raft-directory.ts';
-import { createRecoveryHandlers, type RecoveryDependencies } from './recovery-handlers.ts';
+import { createRecoveryHandlers } from './recovery-handlers.ts';
+import type { RecoveryDependencies } from './restore.ts';
 
 let parent = '';
 let stateDirectory: StateDirectory;

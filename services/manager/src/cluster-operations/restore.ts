@@ -1,16 +1,18 @@
 import { createHash } from 'node:crypto';
 import { StateReader } from '@skep/adapter-manager-state';
-import type { NodeState } from '@skep/adapter-state-dir';
+import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
 import type { RestoreClusterRequest, RestoreClusterResponse } from '@skep/contracts';
-import { RpcError } from '@skep/ports';
+import { type Clock, type Logger, type Random, RpcError, type Signer } from '@skep/ports';
 import type { Store } from '@skep/store';
 import { newNode } from '../ca/bootstrap.ts';
 import { certify } from '../ca/certify.ts';
-import { resolveAddresses } from '../local-node/addresses.ts';
+import { type LocalAddress, resolveAddresses } from '../local-node/addresses.ts';
 import { RECEIVED_SNAPSHOT_BYTES_MAX } from '../raft-node/limits.ts';
+import type { Joined } from '../raft-node/membership.ts';
+import type { RaftNode } from '../raft-node/raft-node.ts';
+import type { ReplicatedStore } from '../replicated-store.ts';
 import { adoptBackup, clusterOf, nextIndex } from './lone-cluster.ts';
 import { writeLoneMember } from './raft-directory.ts';
-import type { RecoveryDependencies } from './recovery-handlers.ts';
 
 /** As for a snapshot that a leader sends. */
 const BACKUP_BYTES_MAX = RECEIVED_SNAPSHOT_BYTES_MAX;
@@ -104,6 +106,28 @@ async function readable<T>(read: () => T | Promise<T>): Promise<T> {
   } catch (error) {
     throw invalid(error instanceof Error ? error.message : String(error));
   }
+}
+
+/** What recovery needs of the process it works on. */
+export interface RecoveryDependencies {
+  readonly stateDirectory: StateDirectory;
+  readonly signer: Signer;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** This machine's name, for people. */
+  readonly hostname: string;
+  readonly localAddresses: () => readonly LocalAddress[];
+  /** The store while this process takes part in a cluster. */
+  readonly store: () => (ReplicatedStore & Pick<RaftNode, 'rotateDataKey'>) | undefined;
+  /** Why it takes no part although it has an identity; empty when it does. */
+  readonly refusal: () => string;
+  /** Stops taking part; resolves once nothing of the raft directory is in use. */
+  readonly halt: (why: string) => Promise<void>;
+  /** Takes part as the member that the raft directory says. */
+  readonly resume: (state: NodeState) => Promise<void>;
+  /** Takes part for the first time as the member that a leader has added. */
+  readonly startJoined: (state: NodeState, joined: Joined) => Promise<void>;
 }
 
 function invalid(why: string): RpcError {

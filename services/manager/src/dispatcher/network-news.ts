@@ -7,7 +7,6 @@ import {
   NetworkDifferences,
   NetworkDigests,
   NetworkModelKeeper,
-  type NetworkStateParts,
   selectNetworkParts,
 } from '@skep/assignments';
 import { atOnce, type Steps } from '@skep/base';
@@ -17,7 +16,7 @@ import type { ChangeEvent } from '@skep/store';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { inTurns } from '../reconcile/time-slice.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
-import type { NodeSession, SessionTopic } from './node-session.ts';
+import type { NetworkPartsAsOf, NodeSession, SessionTopic } from './node-session.ts';
 
 /**
  * Between two rounds of news, for each node that was told in the first: about what it costs to tell it, so that a
@@ -30,15 +29,6 @@ const PAUSE_MS_MAX = 1_000;
 const TOLD_AT_ONCE = 100;
 /** Has the loop look at the model, which says who has to be told. */
 const MODEL = 'model';
-
-/** What a node's network state is made of, and since when. */
-export interface NetworkPartsAsOf {
-  readonly parts: NetworkStateParts;
-  /** Of the exposures. */
-  readonly generation: number;
-  /** Version of the store. */
-  readonly asOfIndex: number;
-}
 
 export interface NetworkNewsOptions {
   readonly store: ReplicatedStore;

@@ -21,7 +21,6 @@ import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { type AssignmentMessage, changeMessages, setMessages } from './assignment-messages.ts';
 import { CarriedGeneration } from './carried-generation.ts';
 import { nextHeartbeatMs } from './heartbeat-period.ts';
-import type { NetworkPartsAsOf } from './network-news.ts';
 import { NodeReports } from './node-reports.ts';
 
 /** What may have to be told to the node. */
@@ -56,6 +55,15 @@ export interface NodeSessionOptions {
   readonly networkDifferences: NetworkDifferences | undefined;
   readonly random: Random;
   readonly managerAddresses: () => readonly string[];
+}
+
+/** What a node's network state is made of, and since when. */
+export interface NetworkPartsAsOf {
+  readonly parts: NetworkStateParts;
+  /** Of the exposures. */
+  readonly generation: number;
+  /** Version of the store. */
+  readonly asOfIndex: number;
 }
 
 /**

@@ -358,7 +358,12 @@ export class RaftLoop {
     const mustGoOn = (): void => {
       if (this.isEnding) throw this.errors.stopped();
     };
-    const intake = new SnapshotIntake({ logStore, view: this.state.store, inbox: this.inbox, mustGoOn });
+    const intake = new SnapshotIntake({
+      logStore,
+      view: this.state.store,
+      pushEvent: (event) => this.inbox.pushEvent(event),
+      mustGoOn,
+    });
     return {
       onMessages: (_from, messages) => !this.isEnding && this.inbox.pushMessages(messages),
       onSnapshot: (message, sizeBytes, data) => intake.take(message, sizeBytes, data),

@@ -4,7 +4,6 @@ import { type LogStore, LogStoreError, type StagedSnapshot } from '@skep/ports';
 import type { InstallSnapshot } from '@skep/raft';
 import type { Store, StoreView } from '@skep/store';
 import { ReplicationError } from '../replicated-store.ts';
-import type { Inbox } from './inbox.ts';
 import { RECEIVED_SNAPSHOT_BYTES_MAX } from './limits.ts';
 
 /** A snapshot that has wholly arrived: on the disk, and as state for this manager. */
@@ -21,7 +20,11 @@ export interface SnapshotIntakeOptions {
   readonly logStore: LogStore;
   /** What this manager holds until a snapshot is installed. */
   readonly view: StoreView;
-  readonly inbox: Inbox;
+  readonly pushEvent: (
+    event:
+      | { readonly kind: 'snapshot-received'; readonly snapshot: ReceivedSnapshot }
+      | { readonly kind: 'failed'; readonly error: LogStoreError },
+  ) => void;
   /** Throws when nothing can be installed any more. */
   readonly mustGoOn: () => void;
 }
@@ -39,16 +42,16 @@ export class SnapshotIntake {
   async take(message: InstallSnapshot, sizeBytes: number, data: AsyncIterable<Uint8Array>): Promise<void> {
     if (this.isBusy) throw new ReplicationError('overloaded', 'Another snapshot is being received.');
     this.isBusy = true;
-    const { inbox, mustGoOn } = this.options;
+    const { pushEvent, mustGoOn } = this.options;
     let snapshot: ReceivedSnapshot | undefined;
     try {
       snapshot = await whileFillingHeap(sizeBytes, () => receiveSnapshot(message, data, this.options));
       mustGoOn();
-      inbox.pushEvent({ kind: 'snapshot-received', snapshot });
+      pushEvent({ kind: 'snapshot-received', snapshot });
       await snapshot.settle.promise;
     } catch (error) {
       // A disk that has failed ends this manager, which may have nothing else to write and notice it by.
-      if (error instanceof LogStoreError) inbox.pushEvent({ kind: 'failed', error });
+      if (error instanceof LogStoreError) pushEvent({ kind: 'failed', error });
       throw error;
     } finally {
       // Nothing is left to discard of one that was installed.

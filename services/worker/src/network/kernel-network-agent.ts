@@ -8,6 +8,7 @@ import { ContainerDoctor } from './doctor/container-doctor.ts';
 import { type ContainerNames, readHostResolvConf } from './dns/container-names.ts';
 import { engineNetworkOf } from './model/data-plane-names.ts';
 import { EndedTasks, leadsTo, withoutDeparted } from './departures.ts';
+import { NETWORK_AGENT_DEFAULTS } from './model/defaults.ts';
 import type { DriftKind } from './model/drift.ts';
 import { type FilterPass, FilterPlane } from './filter/filter-plane.ts';
 import { EncryptionPlane } from './encryption/encryption-plane.ts';
@@ -17,11 +18,7 @@ import { HostPlane } from './host/host-plane.ts';
 import { bindHostPorts, describeHeldHostPort } from './mesh/host-port-holders.ts';
 import type { HostPortPlan } from './model/host-ports.ts';
 import { interruptible } from './interruptible.ts';
-import {
-  type KernelNetworkAgentOptions,
-  type KernelNetworkAgentParts,
-  NETWORK_AGENT_DEFAULTS,
-} from './kernel-network-agent-parts.ts';
+import type { KernelNetworkAgentOptions, KernelNetworkAgentParts } from './kernel-network-agent-parts.ts';
 import { findRunningTasks, type LocalContainers, toLocalContainer } from './model/local-containers.ts';
 import type { NetworkAgent, TaskNetworking } from './model/network-agent.ts';
 import { NetworkAgentError } from './model/network-agent-error.ts';

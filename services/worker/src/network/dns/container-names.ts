@@ -3,11 +3,11 @@ import { type DnsAnswer, type DnsQuestion, DnsServer, parseResolvConf, type Reso
 import { compareText } from '@skep/base';
 import type { NetworkState, NodeNetwork } from '@skep/contracts';
 import type { Clock, Logger } from '@skep/ports';
+import type { HostListener } from '../mesh/mesh-port.ts';
 import { engineNetworkOf } from '../model/data-plane-names.ts';
 import { DUAL_GATEWAY } from '../model/gateways.ts';
 import { contains, mustParseSubnet, parseIpv4 } from '../ipv4.ts';
 import { gatewayAddressOf, type LocalContainer, type LocalContainers, networksOf } from '../model/local-containers.ts';
-import type { HostListener } from '../mesh/published-ports.ts';
 import { hasInternalOnly, type TaskNaming } from '../model/task-networking.ts';
 import { answerName } from './zone.ts';
 

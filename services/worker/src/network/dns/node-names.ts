@@ -1,9 +1,9 @@
 import { networkInterfaces } from 'node:os';
 import type { IprouteHost } from '@skep/adapter-iproute';
 import type { Clock, Logger } from '@skep/ports';
+import { NETWORK_AGENT_DEFAULTS } from '../model/defaults.ts';
 import { ContainerNames } from './container-names.ts';
 import { nameAddressesOf } from '../model/gateways.ts';
-import { NETWORK_AGENT_DEFAULTS } from '../kernel-network-agent-parts.ts';
 import { LocalContainers } from '../model/local-containers.ts';
 import { findStateProblems } from '../model/network-state-check.ts';
 import { type SavedNetworkState, StateFile } from '../model/state-file.ts';

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { type BpfHost, type IprouteHost, isProgramMissing } from '@skep/adapter-iproute';
 import type { NetworkState, PublishedPort, PublishFinding } from '@skep/contracts';
 import { type Clock, type FilterTable, type Logger, type PacketFilter, PacketFilterError } from '@skep/ports';
+import type { HostListener } from '../mesh/mesh-port.ts';
 import { Accelerator, type AcceleratorOptions } from './accelerator/accelerator.ts';
 import { type AddressFamily, IPV4, IPV6 } from '../model/address-family.ts';
 import { AttemptTimeout } from './attempt-timeout.ts';
@@ -37,7 +38,6 @@ import { PUBLISH_FINDINGS_MAX, toPublishFinding } from '../mesh/publish-findings
 import {
   conflictsAmong,
   mergeObstacles,
-  type HostListener,
   type PortConflict,
   type PortObstacle,
   type PublishedPortsPlan,

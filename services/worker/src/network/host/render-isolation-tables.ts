@@ -1,5 +1,5 @@
 import { DUAL_GATEWAY_IPV6_SUBNET, hex } from '../model/data-plane-names.ts';
-import { GATEWAYS } from '../mesh/render-mesh-ports.ts';
+import { GATEWAYS } from '../model/nft-elements.ts';
 
 /**
  * Marks a packet between two containers that belongs to a connection to a published port. It is set after routing and

@@ -3,9 +3,8 @@ import { type FilterTable, type Logger, type PacketFilter, PacketFilterError } f
 import { LOOPBACK_TABLE } from '../model/data-plane-names.ts';
 import { DatagramRelays } from './datagram-relays.ts';
 import type { DriftKind } from '../model/drift.ts';
-import { hasAnyBackend, type MeshPort } from './mesh-port.ts';
-import { PortRelays, type RelayedPort } from './port-relays.ts';
-import type { HostListener } from './published-ports.ts';
+import { hasAnyBackend, type HostListener, type MeshPort, type RelayedPort } from './mesh-port.ts';
+import { PortRelays } from './port-relays.ts';
 
 const HOST = { kind: 'host' } as const;
 

@@ -1,4 +1,5 @@
-import type { HostListener } from './published-ports.ts';
+import type { Listener } from '@skep/adapter-iproute';
+import type { ProxyProtocol } from '@skep/contracts';
 
 /** A replica behind a published port. */
 interface MeshBackend {
@@ -40,6 +41,19 @@ export interface MeshPort {
 
 /** A listener that keeps one address to itself; the port stays published on the node's other addresses. */
 export type SpecificListener = HostListener;
+
+/** A socket that takes connections or datagrams on this node; "0.0.0.0" or "::" stands for every address. */
+export type HostListener = Pick<Listener, 'protocol' | 'address' | 'port'>;
+
+/** A published port whose connections a process passes on. */
+export interface RelayedPort {
+  readonly publishedPort: number;
+  readonly targetPort: number;
+  /** Of the header that connections start with; absent: they start with what the client says. */
+  readonly version?: ProxyProtocol;
+  readonly backends: readonly LocalBackend[];
+  readonly staysWithClient: boolean;
+}
 
 export function hasAnyBackend(port: MeshPort): boolean {
   return port.localBackends.length + port.remoteBackends.length > 0;

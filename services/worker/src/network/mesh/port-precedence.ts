@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { PublishedPort } from '@skep/contracts';
 import type { Clock } from '@skep/ports';
 import { type AddressFamily, IPV4 } from '../model/address-family.ts';
+import type { SavedPrecedence } from '../model/state-file.ts';
 import { type PublishedPortsInput, type PublishedPortsPlan, planPublishedPorts } from './published-ports.ts';
 
 /**
@@ -9,9 +10,6 @@ import { type PublishedPortsInput, type PublishedPortsPlan, planPublishedPorts }
  * minutes to listen, when the worker has long begun.
  */
 const RETURN_MS = 10 * 60_000;
-
-/** Published port, as the node has it -> whether it stays open when a process begins to listen on it. */
-export type SavedPrecedence = Readonly<Record<string, boolean>>;
 
 /**
  * Remembers who was first on published ports. One that is open here stays so, whoever begins to listen on it: else any

@@ -2,7 +2,8 @@ import { createServer, connect, type Socket } from 'node:net';
 import { once } from 'node:events';
 import type { Logger } from '@skep/ports';
 import { afterEach, describe, expect, it } from 'vitest';
-import { PortRelays, type RelayedPort } from './port-relays.ts';
+import type { RelayedPort } from './mesh-port.ts';
+import { PortRelays } from './port-relays.ts';
 
 const logger: Logger = {
   debug: () => undefined,

@@ -1,21 +1,9 @@
 import { randomInt } from 'node:crypto';
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
-import type { ProxyProtocol } from '@skep/contracts';
 import type { Logger } from '@skep/ports';
-import type { LocalBackend } from './mesh-port.ts';
+import type { HostListener, RelayedPort } from './mesh-port.ts';
 import { renderProxyHeader, type SocketEnd } from './proxy-header.ts';
-import type { HostListener } from './published-ports.ts';
 import { chooseTarget } from '../model/spread.ts';
-
-/** A published port whose connections a process passes on. */
-export interface RelayedPort {
-  readonly publishedPort: number;
-  readonly targetPort: number;
-  /** Of the header that connections start with; absent: they start with what the client says. */
-  readonly version?: ProxyProtocol;
-  readonly backends: readonly LocalBackend[];
-  readonly staysWithClient: boolean;
-}
 
 /** Relayed at once on a node; more are reset. Each has two sockets and up to 128 KiB under way. */
 const CONNECTIONS_MAX = 4_096;

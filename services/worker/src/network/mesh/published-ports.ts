@@ -1,12 +1,16 @@
 import type { Listener } from '@skep/adapter-iproute';
 import type { PublishedPort } from '@skep/contracts';
 import { type AddressFamily, canonicalAddress, IPV4, IPV6 } from '../model/address-family.ts';
-import type { LocalBackend, MeshPort, PortBinding, RemoteBackend, SpecificListener } from './mesh-port.ts';
-import type { RelayedPort } from './port-relays.ts';
+import type {
+  HostListener,
+  LocalBackend,
+  MeshPort,
+  PortBinding,
+  RelayedPort,
+  RemoteBackend,
+  SpecificListener,
+} from './mesh-port.ts';
 import { weightAt } from '../model/spread.ts';
-
-/** A socket that takes connections or datagrams on this node; "0.0.0.0" or "::" stands for every address. */
-export type HostListener = Pick<Listener, 'protocol' | 'address' | 'port'>;
 
 /**
  * Why a published port is not open here as its service asks. `port-held`: a process of the node serves it, on every

@@ -11,9 +11,6 @@ import { renderSpread } from '../model/spread.ts';
  */
 export const FROM_OUTSIDE = `iifname != { "${MESH_DEVICE}", "${BRIDGE_PREFIX}*" }`;
 
-/** Where connections come from that a node's containers begin. */
-export const GATEWAYS = `{ "${GATEWAY_BRIDGE}", "${DUAL_GATEWAY_BRIDGE}" }`;
-
 /** The chains that pick a place for each connection: `public` of all replicas, `local` of this node's own. */
 export function renderPortChains(port: MeshPort, family: AddressFamily): string[] {
   const { relay, targetPort, publishedPort } = port;

@@ -1,8 +1,8 @@
 import { type AddressFamily, IPV6 } from '../model/address-family.ts';
 import { BRIDGE_PREFIX, CONFINED_MAC_PREFIX, DETOUR_DEVICES, hex, MESH_DEVICE } from '../model/data-plane-names.ts';
 import { hasAnyBackend, hasLocalBackend, type MeshPort } from './mesh-port.ts';
-import { elements } from '../model/nft-elements.ts';
-import { addressKey, addressKeys, FROM_OUTSIDE, GATEWAYS, portKey } from './render-mesh-ports.ts';
+import { elements, GATEWAYS } from '../model/nft-elements.ts';
+import { addressKey, addressKeys, FROM_OUTSIDE, portKey } from './render-mesh-ports.ts';
 
 /**
  * What a container of internal networks begins by the gateway, where it is for its published ports alone: it may answer

@@ -9,8 +9,7 @@ import {
   STAND_IN_MESH_INDEX,
 } from '../model/data-plane-names.ts';
 import type { MeshPort } from './mesh-port.ts';
-import { elements } from '../model/nft-elements.ts';
-import { GATEWAYS } from './render-mesh-ports.ts';
+import { elements, GATEWAYS } from '../model/nft-elements.ts';
 
 /** Matches connections that a peer has passed on to this node. */
 export const FROM_PEER = `ct mark and ${hex(MARK_FAMILY_MASK)} == ${hex(MARK_BASE)}`;

@@ -2,7 +2,6 @@ import { mkdir, open, readFile, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { NetworkState } from '@skep/contracts';
 import type { LocalContainer } from './local-containers.ts';
-import type { SavedPrecedence } from '../mesh/port-precedence.ts';
 import type { TaskNaming } from './task-networking.ts';
 
 /** What the agent must know to keep the data plane alive when it starts again and no manager can be reached. */
@@ -15,6 +14,9 @@ export interface SavedNetworkState {
   /** Who was first on published ports. Absent in files of older workers. */
   readonly precedence?: SavedPrecedence;
 }
+
+/** Published port, as the node has it -> whether it stays open when a process begins to listen on it. */
+export type SavedPrecedence = Readonly<Record<string, boolean>>;
 
 /** What the agent needs again after a restart, such as the last state that the kernel carried: replaced whole. */
 export class StateFile<Saved extends { readonly format: 1 } = SavedNetworkState> {
