@@ -1,11 +1,20 @@
-import type { IprouteHost } from '@skep/adapter-iproute';
+import type { BpfHost, IprouteHost, WireguardHost } from '@skep/adapter-iproute';
 import { AssertionError } from '@skep/base';
 import type { NetworkState, PublishFinding, Task } from '@skep/contracts';
-import { type Clock, type ContainerEngine, type ContainerInspection, EngineError, type Logger } from '@skep/ports';
+import {
+  type Clock,
+  type CommandRunner,
+  type ContainerEngine,
+  type ContainerInspection,
+  EngineError,
+  type Logger,
+  type PacketFilter,
+} from '@skep/ports';
 import { WakeSignal } from '../wake-signal.ts';
 import { AttachedContainers } from './attached-containers.ts';
 import { ContainerDoctor } from './doctor/container-doctor.ts';
 import { type ContainerNames, readHostResolvConf } from './dns/container-names.ts';
+import { encryptedNetworks } from './encryption/tunnel-plan.ts';
 import { engineNetworkOf } from './model/data-plane-names.ts';
 import { EndedTasks, leadsTo, withoutDeparted } from './departures.ts';
 import { NETWORK_AGENT_DEFAULTS } from './model/defaults.ts';
@@ -18,7 +27,6 @@ import { HostPlane } from './host/host-plane.ts';
 import { bindHostPorts, describeHeldHostPort } from './mesh/host-port-holders.ts';
 import type { HostPortPlan } from './model/host-ports.ts';
 import { interruptible } from './interruptible.ts';
-import type { KernelNetworkAgentOptions, KernelNetworkAgentParts } from './kernel-network-agent-parts.ts';
 import { findRunningTasks, type LocalContainers, toLocalContainer } from './model/local-containers.ts';
 import type { NetworkAgent, TaskNetworking } from './model/network-agent.ts';
 import { NetworkAgentError } from './model/network-agent-error.ts';
@@ -33,9 +41,41 @@ import { ResolvConfFiles } from './dns/resolv-conf-files.ts';
 import { type StaleConnections, staleOfEnded } from './filter/stale-connections.ts';
 import { isUpToDate, type SavedNetworkState, type StateFile } from './model/state-file.ts';
 import { structureOf } from './model/structure.ts';
-import { refuseImpossible } from './task-refusals.ts';
 import { containerNetworks, nameserverFor, namingOf, placeTask, taskResolvConf } from './model/task-networking.ts';
 import { whenListening, whenNoneWaits } from './filter/waiting-connections.ts';
+
+/** What the network agent works with. */
+export interface KernelNetworkAgentParts {
+  readonly engine: ContainerEngine;
+  readonly filter: PacketFilter;
+  readonly host: IprouteHost;
+  readonly wireguard: WireguardHost;
+  /** For the probes of a diagnosis. */
+  readonly commands: CommandRunner;
+  /** Absent: there never was an accelerator here. */
+  readonly bpf?: BpfHost;
+  /** What was begun with before the agent could be; absent when there was no such need. */
+  readonly names?: NodeNames | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Told of everything that was found not to be as it was left, and is put back. */
+  readonly onDrift?: (what: DriftKind) => void;
+}
+
+export interface KernelNetworkAgentOptions {
+  /** Underlay IPv4 address that this node advertises. */
+  readonly nodeAddress: string;
+  /** Where the worker keeps its state, for example /var/lib/skep/worker. */
+  readonly directory: string;
+  /** CIDR of the bridge behind every task's default route. The same on all nodes is fine: it is never seen outside. */
+  readonly gatewaySubnet?: string;
+  /** This node's id, by which it knows its own block of addresses in attachable networks. */
+  readonly nodeId?: string;
+  /** Directory of the accelerator's program; absent when none is wanted. */
+  readonly accelerator?: string | undefined;
+  /** Between two looks at whether the kernel still is as it was left. */
+  readonly lookPeriodMs?: number;
+}
 
 /**
  * The network agent over nftables, VXLAN and the container engine's bridge networks.
@@ -507,4 +547,31 @@ export class KernelNetworkAgent implements NetworkAgent {
 
 function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
+}
+
+/** What this node can't do for networks. */
+interface NodeLimits {
+  readonly hasIpv6: boolean;
+  /** Why it can't encrypt, in one sentence; undefined when it can. */
+  readonly encryptionProblem: string | undefined;
+  /** Why it can't isolate networks from each other, with the remedy; undefined when it can. */
+  readonly isolationProblem: string | undefined;
+}
+
+/** Throws when a task's networks ask for what this node can't do; nothing is done by halves, or in plain. */
+function refuseImpossible(task: Task, state: NetworkState | undefined, limits: NodeLimits): void {
+  const cannot = `Task ${task.id} cannot be created`;
+  if (limits.isolationProblem !== undefined) {
+    throw new NetworkAgentError('no-isolation', `${cannot}. ${limits.isolationProblem}`);
+  }
+  if (!limits.hasIpv6 && task.networks.some(({ ipv6Address }) => ipv6Address !== undefined)) {
+    const message = `${cannot}: it is on a network with IPv6, and the kernel of this node has none.`;
+    throw new NetworkAgentError('no-ipv6', message);
+  }
+  if (limits.encryptionProblem === undefined) return;
+  const ids = new Set(task.networks.map(({ networkId }) => networkId));
+  const network = encryptedNetworks(state).find(({ networkId }) => ids.has(networkId));
+  if (network === undefined) return;
+  const message = `${cannot}: its network "${network.name}" is encrypted. ${limits.encryptionProblem}`;
+  throw new NetworkAgentError('no-encryption', message);
 }

@@ -1,7 +1,7 @@
 import { BpfHost, IprouteHost, ProcessCommandRunner, ShellCommandRunner, WireguardHost } from '@skep/adapter-iproute';
 import { NftPacketFilter } from '@skep/adapter-nftables';
 import type { Logger } from '@skep/ports';
-import type { KernelNetworkAgentParts } from './kernel-network-agent-parts.ts';
+import type { KernelNetworkAgentParts } from './kernel-network-agent.ts';
 
 /** The programs by which the network agent works on the kernel of this machine. */
 export function kernelTools(
