@@ -1,8 +1,7 @@
 import type { AddressBlock, Network, Node } from '@skep/contracts';
-import { deepEqual, resolveNetworkOptions } from '@skep/objects';
+import { deepEqual, formatSubnet, resolveNetworkOptions } from '@skep/objects';
 import type { Change, StoreView } from '@skep/store';
 import type { AddressBooks } from './address-books.ts';
-import { formatSubnet } from './ipv4.ts';
 import { updateOf } from './networks.ts';
 import type { AllocationOutcome } from './outcome.ts';
 

@@ -1,5 +1,5 @@
 import { assert } from '@skep/base';
-import { addressCount, containsAddress, type Subnet, subnetEnd } from './ipv4.ts';
+import { addressCount, containsAddress, type Subnet, subnetEnd } from '@skep/objects';
 
 /**
  * How long an address rests after its task has ended. Peers may still hold connections, neighbour entries or DNS

@@ -1,8 +1,7 @@
 import type { Network, Task } from '@skep/contracts';
-import { isTerminal } from '@skep/objects';
+import { isTerminal, parseIpv4, parseSubnet } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { AddressBook } from './address-book.ts';
-import { parseAddress, parseSubnet } from './ipv4.ts';
 import { NetworkUsers } from './network-users.ts';
 
 /**
@@ -39,7 +38,7 @@ export class AddressBooks {
     for (const service of this.users.servicesIn(networkId)) {
       const use = { createdAtMs: service.meta.createdAtMs, id: service.id };
       for (const virtualIp of service.endpoint.virtualIps) {
-        const parsed = virtualIp.networkId === networkId ? parseAddress(virtualIp.address) : undefined;
+        const parsed = virtualIp.networkId === networkId ? parseIpv4(virtualIp.address) : undefined;
         if (parsed !== undefined) book.hold(parsed, use);
       }
     }
@@ -50,7 +49,7 @@ export class AddressBooks {
 /** A network's addresses when no task and no service has any; undefined before it has a subnet. */
 export function emptyBook(network: Network): AddressBook | undefined {
   const subnet = parseSubnet(network.subnet);
-  const gateway = parseAddress(network.gateway);
+  const gateway = parseIpv4(network.gateway);
   if (subnet === undefined || gateway === undefined) return undefined;
   const book = new AddressBook(subnet, gateway, parseSubnet(network.spec.ipRange ?? '') ?? subnet);
   for (const block of network.addressBlocks) {
@@ -63,7 +62,7 @@ export function emptyBook(network: Network): AddressBook | undefined {
 function enterTask(book: AddressBook, networkId: string, task: Task): void {
   const use = { createdAtMs: task.meta.createdAtMs, id: task.id };
   for (const attachment of task.networks) {
-    const parsed = attachment.networkId === networkId ? parseAddress(attachment.address) : undefined;
+    const parsed = attachment.networkId === networkId ? parseIpv4(attachment.address) : undefined;
     if (parsed === undefined) continue;
     if (isTerminal(task.status.state)) book.rest(parsed, use, task.status.appliedAtMs ?? task.status.timestampMs);
     else book.hold(parsed, use);

@@ -1,10 +1,17 @@
 import { compareText } from '@skep/base';
 import type { Endpoint, Service, VirtualIp } from '@skep/contracts';
-import { deepEqual, isTerminal, resolveEndpointMode } from '@skep/objects';
+import {
+  containsAddress,
+  deepEqual,
+  formatIpv4,
+  isTerminal,
+  parseIpv4,
+  parseSubnet,
+  resolveEndpointMode,
+} from '@skep/objects';
 import type { Change, Precondition, StoreView } from '@skep/store';
 import type { AddressBooks } from './address-books.ts';
 import { wantedAttachments } from './attachments.ts';
-import { containsAddress, formatAddress, parseAddress, parseSubnet } from './ipv4.ts';
 import { ipv6Beside } from './ipv6-subnets.ts';
 import type { NetworkUsers } from './network-users.ts';
 import type { AllocationOutcome } from './outcome.ts';
@@ -88,7 +95,7 @@ function computeVirtualIps(view: StoreView, service: Service, context: VirtualIp
     const subnet = parseSubnet(network?.subnet ?? '');
     if (network === undefined || subnet === undefined) continue;
     const kept = service.endpoint.virtualIps.find((virtualIp) => virtualIp.networkId === networkId);
-    if (kept !== undefined && containsAddress(subnet, parseAddress(kept.address) ?? -1)) {
+    if (kept !== undefined && containsAddress(subnet, parseIpv4(kept.address) ?? -1)) {
       virtualIps.push(kept);
       continue;
     }
@@ -99,7 +106,7 @@ function computeVirtualIps(view: StoreView, service: Service, context: VirtualIp
       blockedBy = `network "${network.spec.annotations.name}" has no free address for the service`;
       continue;
     }
-    const text = formatAddress(address);
+    const text = formatIpv4(address);
     const ipv6Address = ipv6Beside(network, text);
     virtualIps.push({ networkId, address: text, ...(ipv6Address === undefined ? {} : { ipv6Address }) });
     preconditions.push({ kind: 'network', id: networkId, versionIndex: network.meta.versionIndex });

@@ -1,9 +1,8 @@
 import { inSteps, raise, type Steps } from '@skep/base';
 import type { Cluster, Network } from '@skep/contracts';
-import { isTerminal } from '@skep/objects';
+import { addressCount, isTerminal, parseSubnet, subnetEnd } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { emptyBook } from './address-books.ts';
-import { addressCount, parseSubnet, subnetEnd } from './ipv4.ts';
 import { countIpv6Subnets } from './ipv6-subnets.ts';
 import { routesInPools } from './networks.ts';
 import { foreignObstacles } from './obstacles.ts';

@@ -1,17 +1,6 @@
 export { ADDRESS_REST_MS } from './address-book.ts';
 export { wantedAttachments } from './attachments.ts';
 export { computeAllocations } from './compute-allocations.ts';
-export {
-  addressCount,
-  containsAddress,
-  formatAddress,
-  formatSubnet,
-  parseAddress,
-  parseSubnet,
-  type Subnet,
-  subnetEnd,
-  subnetsOverlap,
-} from './ipv4.ts';
 export { MESH_INDEX_MAX } from './mesh-index.ts';
 export {
   computeIpv6PoolFill,

@@ -3,14 +3,15 @@ import {
   containsIpv6,
   formatIpv6,
   formatIpv6Range,
-  type Ipv6Range,
   ipv6AddressCount,
+  type Ipv6Range,
   ipv6RangeEnd,
   ipv6RangesOverlap,
+  parseIpv4,
   parseIpv6Range,
+  parseSubnet,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { parseAddress, parseSubnet } from './ipv4.ts';
 import { foreignIpv6Obstacles, type Ipv6Obstacle, ipv6ObstacleOf } from './obstacles.ts';
 
 /** What a network gets when it names no subnet: the size that hosts and tools expect of any IPv6 network. */
@@ -105,7 +106,7 @@ export function ipv6SubnetProblem(view: StoreView, subnet: string): string | und
 export function ipv6Beside(network: Network, address: string): string | undefined {
   const range = parseIpv6Range(network.ipv6?.subnet ?? '');
   const subnet = parseSubnet(network.subnet);
-  const value = parseAddress(address);
+  const value = parseIpv4(address);
   if (range === undefined || subnet === undefined || value === undefined || value < subnet.base) return undefined;
   const beside = range.base + BigInt(value - subnet.base);
   return containsIpv6(range, beside) ? formatIpv6(beside) : undefined;

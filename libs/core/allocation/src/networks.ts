@@ -1,15 +1,15 @@
 import { compareText } from '@skep/base';
 import type { Cluster, Network } from '@skep/contracts';
-import type { Change, StoreView } from '@skep/store';
 import {
   addressCount,
-  formatAddress,
+  formatIpv4,
   formatSubnet,
   parseSubnet,
   type Subnet,
   subnetEnd,
   subnetsOverlap,
-} from './ipv4.ts';
+} from '@skep/objects';
+import type { Change, StoreView } from '@skep/store';
 import { Ipv6Subnets } from './ipv6-subnets.ts';
 import { foreignObstacles, type Obstacle, toObstacle } from './obstacles.ts';
 import type { AllocationOutcome } from './outcome.ts';
@@ -69,7 +69,7 @@ export function computeNetworks(view: StoreView): NetworkAllocations {
       ...network,
       vni,
       subnet: formatSubnet(found),
-      gateway: network.spec.gateway ?? formatAddress(found.base + GATEWAY_OFFSET),
+      gateway: network.spec.gateway ?? formatIpv4(found.base + GATEWAY_OFFSET),
       ...(ipv6 === undefined ? {} : { ipv6 }),
       allocationError: '',
     };

@@ -1,7 +1,6 @@
 import type { Network, Node, NodeRoute } from '@skep/contracts';
-import { type Ipv6Range, formatIpv6Range, parseIpv6Range } from '@skep/objects';
+import { formatIpv6Range, type Ipv6Range, parseIpv6Range, parseSubnet, type Subnet } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { parseSubnet, type Subnet } from './ipv4.ts';
 
 /** Addresses that no network may have, and whose they are, for people. */
 export interface Obstacle extends Subnet {

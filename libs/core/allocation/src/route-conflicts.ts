@@ -1,7 +1,13 @@
 import type { Network, Node, NodeRoute } from '@skep/contracts';
-import { type Ipv6Range, ipv6RangesOverlap, parseIpv6Range } from '@skep/objects';
+import {
+  type Ipv6Range,
+  ipv6RangesOverlap,
+  parseIpv6Range,
+  parseSubnet,
+  type Subnet,
+  subnetsOverlap,
+} from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { parseSubnet, type Subnet, subnetsOverlap } from './ipv4.ts';
 import { routeName, routesOf } from './obstacles.ts';
 
 /** A network whose subnet overlaps a route that a node has of its own: one of the two is not reached from there. */

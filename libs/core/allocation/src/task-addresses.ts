@@ -1,11 +1,10 @@
 import { compareText } from '@skep/base';
 import type { NetworkAttachment, Task } from '@skep/contracts';
-import { predefinedNetworkOf } from '@skep/objects';
+import { formatIpv4, predefinedNetworkOf } from '@skep/objects';
 import type { Change, Precondition, StoreView } from '@skep/store';
 import type { AddressBook } from './address-book.ts';
 import type { AddressBooks } from './address-books.ts';
 import { wantedAttachments } from './attachments.ts';
-import { formatAddress } from './ipv4.ts';
 import { ipv6Beside } from './ipv6-subnets.ts';
 import { type NetworkUsers, waitsForAddresses } from './network-users.ts';
 import type { AllocationOutcome } from './outcome.ts';
@@ -107,7 +106,7 @@ function attach(context: TaskContext, task: Task): Attachments {
       break;
     }
     taken.push({ book, address });
-    const text = formatAddress(address);
+    const text = formatIpv4(address);
     const ipv6Address = ipv6Beside(network, text);
     networks.push({ networkId: target, address: text, aliases, ...(ipv6Address === undefined ? {} : { ipv6Address }) });
     preconditions.push({ kind: 'network', id: target, versionIndex: network.meta.versionIndex });

@@ -1,4 +1,17 @@
 export {
+  addressCount,
+  containsAddress,
+  firstAddress,
+  formatIpv4,
+  formatSubnet,
+  mustParseSubnet,
+  parseIpv4,
+  parseSubnet,
+  type Subnet,
+  subnetEnd,
+  subnetsOverlap,
+} from './ip/ipv4.ts';
+export {
   AUTOSCALE_COOLDOWN_MS_MAX,
   autoscaleBase,
   REPLICAS_MAX,

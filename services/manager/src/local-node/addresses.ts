@@ -1,5 +1,5 @@
-import { formatSubnet, parseSubnet } from '@skep/allocation';
 import type { NodeRoute } from '@skep/contracts';
+import { formatSubnet, parseSubnet } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 
 const DEFAULT_PORT = 2377;

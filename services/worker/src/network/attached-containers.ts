@@ -1,6 +1,7 @@
 import { renderResolvConf, type ResolvConf } from '@skep/adapter-dns';
 import type { IprouteHost } from '@skep/adapter-iproute';
 import type { ContainerAttachment, DnsConfig, NetworkState, NodeNetwork } from '@skep/contracts';
+import { firstAddress, mustParseSubnet } from '@skep/objects';
 import {
   EngineError,
   type ContainerEngine,
@@ -19,7 +20,6 @@ import {
   VIRTUAL_ADDRESS_TABLE,
 } from './model/data-plane-names.ts';
 import { replaceEngineResolvConf } from './dns/engine-resolv-conf.ts';
-import { firstAddress, mustParseSubnet } from './ipv4.ts';
 import { type LocalContainer, type LocalContainers, networksOf, toLocalContainer } from './model/local-containers.ts';
 import { type StaleConnections, staleOfEnded } from './filter/stale-connections.ts';
 import { namingOf, taskResolvConf } from './model/task-networking.ts';

@@ -2,11 +2,11 @@ import { readFile } from 'node:fs/promises';
 import { type DnsAnswer, type DnsQuestion, DnsServer, parseResolvConf, type ResolvConf } from '@skep/adapter-dns';
 import { compareText } from '@skep/base';
 import type { NetworkState, NodeNetwork } from '@skep/contracts';
+import { containsAddress, mustParseSubnet, parseIpv4 } from '@skep/objects';
 import type { Clock, Logger } from '@skep/ports';
 import type { HostListener } from '../mesh/mesh-port.ts';
 import { engineNetworkOf } from '../model/data-plane-names.ts';
 import { DUAL_GATEWAY } from '../model/gateways.ts';
-import { contains, mustParseSubnet, parseIpv4 } from '../ipv4.ts';
 import { gatewayAddressOf, type LocalContainer, type LocalContainers, networksOf } from '../model/local-containers.ts';
 import { hasInternalOnly, type TaskNaming } from '../model/task-networking.ts';
 import { answerName } from './zone.ts';
@@ -122,7 +122,7 @@ export class ContainerNames {
       DUAL_GATEWAY.subnet,
       ...(this.state?.networks ?? []).map((network) => network.subnet),
     ];
-    return subnets.some((subnet) => contains(mustParseSubnet(subnet), address));
+    return subnets.some((subnet) => containsAddress(mustParseSubnet(subnet), address));
   }
 
   private async serversOfHost(): Promise<readonly string[]> {

@@ -1,6 +1,13 @@
 import type { NetworkContainer, NetworkEndpoint, NetworkService, NodeNetwork, ServicePort } from '@skep/contracts';
-import { containsIpv6, formatIpv6, parseIpv6, parseIpv6Range } from '@skep/objects';
-import { contains, mustParseSubnet, parseIpv4 } from '../ipv4.ts';
+import {
+  containsAddress,
+  containsIpv6,
+  formatIpv6,
+  mustParseSubnet,
+  parseIpv4,
+  parseIpv6,
+  parseIpv6Range,
+} from '@skep/objects';
 
 /** Who asks: a container, as far as names matter. */
 export interface Asker {
@@ -134,7 +141,7 @@ function reversedAddress(name: string): string | undefined {
 
 function isAddressOf(network: NodeNetwork, address: string): boolean {
   const ipv4 = parseIpv4(address);
-  if (ipv4 !== undefined) return contains(mustParseSubnet(network.subnet), ipv4);
+  if (ipv4 !== undefined) return containsAddress(mustParseSubnet(network.subnet), ipv4);
   const range = parseIpv6Range(network.ipv6?.subnet ?? '');
   return range !== undefined && containsIpv6(range, parseIpv6(address) ?? -1n);
 }

@@ -1,6 +1,6 @@
 import { mustExist } from '@skep/base';
 import type { NetworkPeer, NetworkState, NodeNetwork } from '@skep/contracts';
-import { formatIpv6Range, parseIpv6Range } from '@skep/objects';
+import { formatIpv4, formatIpv6Range, mustParseSubnet, parseIpv4, parseIpv6Range } from '@skep/objects';
 import type { EngineNetwork } from '@skep/ports';
 import {
   bridgeName,
@@ -23,7 +23,6 @@ import {
 } from '../model/data-plane-names.ts';
 import type { FarEnd } from './forwarding-plan.ts';
 import { type Gateway, gatewaysFor, wantsIpv6Mesh } from '../model/gateways.ts';
-import { formatIpv4, mustParseSubnet, parseIpv4 } from '../ipv4.ts';
 import type { DesiredBridge, DesiredLinks, DesiredTunnel, DeviceAddress } from './link-plan.ts';
 
 /** What IPv6 wants of any link (RFC 8200, 5). */

@@ -1,6 +1,5 @@
 import type { ProxyProtocol } from '@skep/contracts';
-import { parseIpv6 } from '@skep/objects';
-import { parseIpv4 } from '../ipv4.ts';
+import { parseIpv4, parseIpv6 } from '@skep/objects';
 
 /** One end of a connection. */
 export interface SocketEnd {

@@ -1,7 +1,7 @@
+import { firstAddress, mustParseSubnet } from '@skep/objects';
 import type { Logger } from '@skep/ports';
 import type { AddressFamily } from '../model/address-family.ts';
 import { DUAL_GATEWAY_IPV6_ADDRESS } from '../model/data-plane-names.ts';
-import { firstAddress, mustParseSubnet } from '../ipv4.ts';
 import { PortRelays } from './port-relays.ts';
 
 /** Relays for connections by IPv4 and by IPv6. */

@@ -1,6 +1,6 @@
 import { assert } from '@skep/base';
 import type { NodeNetwork } from '@skep/contracts';
-import { parseIpv4 } from '../ipv4.ts';
+import { parseIpv4 } from '@skep/objects';
 
 // What the data plane calls the things it makes on a node. All of it starts with a prefix of ours, so that the agent
 // can tell its own from other people's after a restart, and removes nothing else.

@@ -1,4 +1,5 @@
 import type { NetworkState } from '@skep/contracts';
+import { firstAddress, mustParseSubnet } from '@skep/objects';
 import {
   DUAL_GATEWAY_BRIDGE,
   DUAL_GATEWAY_IPV6_ADDRESS,
@@ -7,7 +8,6 @@ import {
   GATEWAY_BRIDGE,
   GATEWAY_NETWORK,
 } from './data-plane-names.ts';
-import { firstAddress, mustParseSubnet } from '../ipv4.ts';
 
 /**
  * A bridge behind the default route of tasks, with the engine's network on it. There are two on nodes that have tasks

@@ -1,7 +1,14 @@
 import type { NetworkState, NodeNetwork, PublishedPort } from '@skep/contracts';
 import { MESH_VNI, STAND_IN_MESH_INDEX } from './data-plane-names.ts';
-import { contains, parseIpv4, parseSubnet } from '../ipv4.ts';
-import { containsIpv6, isIpv6, parseIpv6, parseIpv6Range } from '@skep/objects';
+import {
+  containsAddress,
+  containsIpv6,
+  isIpv6,
+  parseIpv4,
+  parseIpv6,
+  parseIpv6Range,
+  parseSubnet,
+} from '@skep/objects';
 
 const VNI_MAX = 2 ** 24 - 1;
 
@@ -51,12 +58,12 @@ function findNetworkProblems(network: NodeNetwork): string[] {
   if (!ID.test(networkId)) return [`network id "${networkId}"`];
   if (subnet === undefined) return [`subnet "${network.subnet}" of network ${networkId}`];
   const problems: string[] = [];
-  if (gateway === undefined || !contains(subnet, gateway)) {
+  if (gateway === undefined || !containsAddress(subnet, gateway)) {
     problems.push(`gateway "${network.gateway}" of network ${networkId}`);
   }
   for (const block of network.addressBlocks) {
     const range = parseSubnet(block.subnet);
-    const isOk = range !== undefined && range.prefixLength >= BLOCK_PREFIX_MIN && contains(subnet, range.base);
+    const isOk = range !== undefined && range.prefixLength >= BLOCK_PREFIX_MIN && containsAddress(subnet, range.base);
     if (!isOk) problems.push(`address block "${block.subnet}" of network ${networkId}`);
   }
   if (network.attachable && !NAME.test(network.name)) problems.push(`name "${network.name}" of network ${networkId}`);
@@ -69,7 +76,7 @@ function findNetworkProblems(network: NodeNetwork): string[] {
     ...network.containers.map((container) => container.address),
     ...network.services.flatMap((service) => [...service.backends, ...(service.virtualIp ? [service.virtualIp] : [])]),
   ];
-  const wrong = addresses.find((address) => !contains(subnet, parseIpv4(address) ?? Number.NaN));
+  const wrong = addresses.find((address) => !containsAddress(subnet, parseIpv4(address) ?? Number.NaN));
   if (wrong !== undefined) problems.push(`address "${wrong}" in network ${networkId} (${network.subnet})`);
   problems.push(...findIpv6Problems(network));
   return problems;

@@ -1,3 +1,5 @@
+import { assert } from '@skep/base';
+
 /**
  * IPv4 arithmetic. An address is an unsigned 32-bit number; plain arithmetic is used instead of bit operators, whose
  * results are signed in JavaScript.
@@ -13,8 +15,8 @@ export interface Subnet {
 const ADDRESS_PATTERN = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/;
 const PREFIX_PATTERN = /^\d{1,2}$/;
 
-/** Reads "10.0.0.7". Undefined when the text is not an address. */
-export function parseAddress(text: string): number | undefined {
+/** Reads "10.0.0.7". Undefined when the text is not an address. Unlike isIpv4, accepts leading zeros. */
+export function parseIpv4(text: string): number | undefined {
   const match = ADDRESS_PATTERN.exec(text);
   if (match === null) return undefined;
   let address = 0;
@@ -27,7 +29,7 @@ export function parseAddress(text: string): number | undefined {
 }
 
 /** Writes an address as "10.0.0.7". */
-export function formatAddress(address: number): string {
+export function formatIpv4(address: number): string {
   const octets = [address / 0x100_0000, address / 0x1_0000, address / 0x100, address];
   return octets.map((octet) => Math.floor(octet) % 256).join('.');
 }
@@ -40,7 +42,7 @@ export function addressCount(prefixLength: number): number {
 /** Reads "10.0.0.0/24"; bits beyond the prefix are dropped. Undefined when the text is not a subnet. */
 export function parseSubnet(text: string): Subnet | undefined {
   const [addressText = '', prefixText = '', ...rest] = text.split('/');
-  const address = parseAddress(addressText);
+  const address = parseIpv4(addressText);
   if (address === undefined || rest.length > 0 || !PREFIX_PATTERN.test(prefixText)) return undefined;
   const prefixLength = Number(prefixText);
   if (prefixLength > 32) return undefined;
@@ -49,7 +51,7 @@ export function parseSubnet(text: string): Subnet | undefined {
 
 /** Writes a subnet as "10.0.0.0/24". */
 export function formatSubnet(subnet: Subnet): string {
-  return `${formatAddress(subnet.base)}/${subnet.prefixLength}`;
+  return `${formatIpv4(subnet.base)}/${subnet.prefixLength}`;
 }
 
 /** The first address after the subnet; may be 2^32. */
@@ -65,4 +67,16 @@ export function containsAddress(subnet: Subnet, address: number): boolean {
 /** Whether the two subnets share an address. */
 export function subnetsOverlap(a: Subnet, b: Subnet): boolean {
   return a.base < subnetEnd(b) && b.base < subnetEnd(a);
+}
+
+/** Parses a subnet that has already been validated. */
+export function mustParseSubnet(text: string): Subnet {
+  const subnet = parseSubnet(text);
+  assert(subnet !== undefined, `"${text}" must be an IPv4 subnet such as 10.0.0.0/24`);
+  return subnet;
+}
+
+/** The first address that a host may have. */
+export function firstAddress(subnet: Subnet): string {
+  return formatIpv4(subnet.base + 1);
 }
