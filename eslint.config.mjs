@@ -14,12 +14,15 @@ const clockAndChance = [
   },
 ];
 
+const pureCode = ['libs/core/*/src/**/*.ts', 'services/worker/src/network/**/{*-plan,render-*}.ts'];
+const tests = ['**/*.spec.ts', '**/testing/**', '**/testing.ts', 'test/**'];
+
 export default tseslint.config(
   {
-    ignores: ['**/dist', '**/node_modules', '.nx', '**/generated', '**/*.mjs', '**/*.config.ts', 'tools/tidy/fixtures'],
+    ignores: ['**/dist', '**/node_modules', '.nx'],
   },
   {
-    files: ['**/*.ts'],
+    files: ['**/*.{ts,mjs,cjs}'],
     extends: [...tseslint.configs.recommendedTypeChecked],
     plugins: { '@nx': nx },
     languageOptions: { parserOptions: { project: 'tsconfig.eslint.json', tsconfigRootDir: import.meta.dirname } },
@@ -50,7 +53,8 @@ export default tseslint.config(
         'error',
         {
           enforceBuildableLibDependency: true,
-          allow: [],
+          // The npm launcher is no project, and the "prepare" script shares its choice of Node.js.
+          allow: ['../../../deploy/npm/node-runtime.mjs'],
           depConstraints: [
             {
               sourceTag: 'type:core',
@@ -117,7 +121,8 @@ export default tseslint.config(
   },
   {
     // The second fence around the core; the first is Nx tags above, the third each library's tsconfig with types: [].
-    files: ['libs/core/*/src/**/*.ts'],
+    // The data plane's plans and renderers are pure too, and have only this fence.
+    files: pureCode,
     ignores: ['**/*.spec.ts'],
     rules: {
       'no-restricted-imports': [
@@ -158,7 +163,20 @@ export default tseslint.config(
     },
   },
   {
-    files: ['**/*.spec.ts'],
-    rules: { '@typescript-eslint/explicit-module-boundary-types': 'off' },
+    // Tests and JavaScript need no type annotations, and what has none is `any`.
+    files: [...tests, '**/*.{mjs,cjs}'],
+    rules: {
+      '@typescript-eslint/explicit-module-boundary-types': 'off',
+      '@typescript-eslint/no-unsafe-argument': 'off',
+      '@typescript-eslint/no-unsafe-assignment': 'off',
+      '@typescript-eslint/no-unsafe-call': 'off',
+      '@typescript-eslint/no-unsafe-member-access': 'off',
+      '@typescript-eslint/no-unsafe-return': 'off',
+    },
+  },
+  {
+    // Tools read their configuration from the default export.
+    files: ['**/*.config.{ts,mjs}'],
+    rules: { 'no-restricted-syntax': 'off' },
   },
 );

@@ -7,7 +7,7 @@ pre-commit:
       run: npx biome format --no-errors-on-unmatched {staged_files}
     # The fences around libs/core are rules of it.
     eslint:
-      glob: '*.ts'
+      glob: '*.{ts,mjs,cjs}'
       run: npx eslint --no-warn-ignored {staged_files}
     contracts:
       glob: 'proto/**/*.proto'

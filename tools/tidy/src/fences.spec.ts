@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ESLint } from 'eslint';
@@ -92,7 +92,38 @@ describe('third fence: lint rules for what types cannot see', () => {
     expect(await complaints('libs/core/base/src/text-order.ts', text)).toContain(rule);
   });
 
+  it.each(['host/host-plan.ts', 'filter/render-vip-table.ts'])('refuses the clock in network/%s', async (file) => {
+    const found = await complaints(`services/worker/src/network/${file}`, 'export const probe = Date.now();\n');
+    expect(found).toContain('no-restricted-properties');
+  });
+
   it('lets pure code pass', async () => {
     expect(await complaints('libs/core/base/src/text-order.ts', 'export const probe = 1;\n')).toEqual([]);
+  });
+});
+
+describe('the checks', () => {
+  const code = globSync(['**/*.{ts,mjs,cjs}', '.*.cjs'], { cwd: root, exclude: ['**/node_modules', '**/dist'] });
+  const isTest = (file: string) => /\.spec\.ts$|(^|\/)testing(\/|\.ts$)|^test\//.test(file);
+
+  it('lint every file of code', async () => {
+    const eslint = new ESLint({ cwd: root });
+    const unlinted: string[] = [];
+    for (const file of code) {
+      const config = await eslint.calculateConfigForFile(file);
+      if (config?.rules['@typescript-eslint/no-floating-promises']?.[0] !== 2) unlinted.push(file);
+    }
+    expect(code).toContain('eslint.config.mjs');
+    expect(unlinted).toEqual([]);
+  });
+
+  it('type-check every source file and no test', () => {
+    const checked = ['tsconfig.source.json', 'tools/tsconfig.json'].flatMap((config) => {
+      const args = [path.join(root, 'node_modules/typescript7/bin/tsc'), '--showConfig', '-p', config];
+      const shown = execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' });
+      return (JSON.parse(shown) as { files: string[] }).files.map((file) => path.join(path.dirname(config), file));
+    });
+    const sources = code.filter((file) => file.endsWith('.ts') && !file.endsWith('.config.ts') && !isTest(file));
+    expect(checked.toSorted()).toEqual(sources.toSorted());
   });
 });

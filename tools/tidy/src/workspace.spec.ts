@@ -1,10 +1,13 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, globSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { globSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 const COLUMNS_MAX = 120;
+const scratch = mkdtempSync(path.join(tmpdir(), 'skep-workspace-'));
+afterAll(() => rmSync(scratch, { recursive: true }));
 
 interface PackageJson {
   readonly name: string;
@@ -88,8 +91,16 @@ describe('every source file', () => {
 
 describe('recorded scenarios', () => {
   it('are all read by a spec', () => {
-    const folder = path.join(root, 'libs/core/raft/testdata');
-    const recorded = existsSync(folder) ? readdirSync(folder) : [];
-    expect(recorded.every((name) => name.endsWith('.txt'))).toBe(true);
+    const project = path.join(root, 'libs/core/raft');
+    const vitest = path.join(root, 'node_modules/vitest/vitest.mjs');
+    const run = ['run', 'scenarios.spec', '--config', path.join(root, 'vitest.config.ts'), '--reporter=json'];
+    const report = path.join(scratch, 'scenarios.json');
+    execFileSync(process.execPath, [vitest, ...run, '--root', project, `--outputFile=${report}`]);
+    type Report = { testResults: { assertionResults: { title: string; status: string }[] }[] };
+    const played = (JSON.parse(readFileSync(report, 'utf8')) as Report).testResults
+      .flatMap(({ assertionResults }) => assertionResults)
+      .filter(({ status }) => status === 'passed')
+      .map(({ title }) => title.split(' ')[0]);
+    expect(played.toSorted()).toEqual(readdirSync(path.join(project, 'testdata')).toSorted());
   });
 });

@@ -1,3 +1,4 @@
+import { compareText } from '@skep/base';
 import type { NodeNetwork } from '@skep/contracts';
 import { endpointMac, engineNetworkOf, TUNNEL_PREFIX } from '../model/data-plane-names.ts';
 import type { LocalContainer } from '../model/local-containers.ts';
@@ -19,7 +20,7 @@ export function renderMacTable(containers: readonly LocalContainer[], networks: 
     }
   }
   if (translations.size === 0) return '';
-  const elements = [...translations].map(([derived, actual]) => `${derived} : ${actual}`).sort();
+  const elements = [...translations].map(([derived, actual]) => `${derived} : ${actual}`).sort(compareText);
   return [
     '  chain prerouting {',
     '    type filter hook prerouting priority -300; policy accept;',

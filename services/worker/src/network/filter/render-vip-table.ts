@@ -1,3 +1,4 @@
+import { compareText } from '@skep/base';
 import type { Balancing } from '@skep/contracts';
 import { type AddressFamily, IPV4 } from '../model/address-family.ts';
 import { VIRTUAL_ADDRESS_TABLE } from '../model/data-plane-names.ts';
@@ -112,7 +113,7 @@ export function expectContents(
     expected.set(`chain ${serviceChain(virtual.address)}`, renderRule(virtual, asker, family) ?? '');
   }
   for (const [block, members] of Object.entries(membersOf(virtualAddresses))) {
-    const listed = members.length === 0 ? [] : [`elements = { ${members.toSorted().join(', ')} }`];
+    const listed = members.length === 0 ? [] : [`elements = { ${members.toSorted(compareText).join(', ')} }`];
     expected.set(block, [typeOf(block, family), ...listed].join(' '));
   }
   return expected;
