@@ -133,7 +133,7 @@ export class DocumentTrace {
   /** Notes what is wrong with the spec as a whole, at the places that it came from. */
   addSpecProblem(problem: SpecProblem): void {
     const given = problem.given === '' ? 'nothing given' : `"${problem.given}" given`;
-    this.add(this.originOf(problem.path), `${given}, wanted ${problem.wanted}`);
+    this.add(this.originOf(problem.path), `${given}, wanted ${problem.expected}`);
   }
 
   private originOf(specPath: string): DocumentPath {

@@ -55,7 +55,7 @@ export function toDesiredFile(
     name,
     labels: Object.fromEntries(Object.entries(labels).map(([label, given]) => [label, String(given)])),
   };
-  const problems: PathProblem[] = validateFileAnnotations(annotations).map(({ path, given, wanted }) => ({
+  const problems: PathProblem[] = validateFileAnnotations(annotations).map(({ path, given, expected: wanted }) => ({
     path: [path === 'annotations.name' ? 'name' : 'labels'],
     text: `"${given}" given, wanted ${wanted}`,
   }));

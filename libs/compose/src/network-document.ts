@@ -119,6 +119,6 @@ function toTexts(given: Readonly<Record<string, string | number | boolean>> | un
   return Object.fromEntries(Object.entries(given ?? {}).map(([name, value]) => [name, String(value)]));
 }
 
-function toProblem({ path, given, wanted }: SpecProblem): NetworkProblem {
+function toProblem({ path, given, expected: wanted }: SpecProblem): NetworkProblem {
   return { path: DOCUMENT_PATHS[path] ?? [], text: `"${given}" given, wanted ${wanted}` };
 }

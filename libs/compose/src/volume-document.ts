@@ -108,7 +108,7 @@ function toTexts(given: Readonly<Record<string, Scalar>> = {}): Record<string, s
   return Object.fromEntries(Object.entries(given).map(([name, value]) => [name, String(value)]));
 }
 
-function toProblem({ path, given, wanted }: SpecProblem): PathProblem {
+function toProblem({ path, given, expected: wanted }: SpecProblem): PathProblem {
   const [, list = path, index] = /^(.*)\[(\d+)\]$/.exec(path) ?? [];
   const place = DOCUMENT_PATHS[list] ?? [];
   return {

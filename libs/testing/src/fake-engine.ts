@@ -82,7 +82,7 @@ export class FakeEngine implements ContainerEngine {
   }
 
   /** The engine stops answering; its containers live on. */
-  goAway(): void {
+  becomeUnavailable(): void {
     this.away = true;
     for (const listener of this.listeners) listener.push({ action: 'interrupted' });
   }

@@ -18,44 +18,44 @@ export interface ManagerSettings {
 }
 
 const OPTIONS = {
-  'state-dir': { variable: 'SKEP_STATE_DIR', fallback: '/var/lib/skep', pattern: /./, wanted: 'a directory' },
+  'state-dir': { variable: 'SKEP_STATE_DIR', fallback: '/var/lib/skep', pattern: /./, expected: 'a directory' },
   socket: {
     variable: 'SKEP_MANAGER_SOCKET',
     fallback: '/run/skep/manager.sock',
     pattern: /^\//,
-    wanted: 'an absolute path',
+    expected: 'an absolute path',
   },
   'metrics-address': {
     variable: 'SKEP_METRICS_ADDRESS',
     fallback: '0.0.0.0:9323',
     pattern: /^.+:\d{1,5}$/,
-    wanted: 'host:port',
+    expected: 'host:port',
   },
   hostname: {
     variable: 'SKEP_HOSTNAME',
     fallback: hostname(),
     pattern: /^[A-Za-z0-9.-]+$/,
-    wanted: 'letters, digits, dots and hyphens',
+    expected: 'letters, digits, dots and hyphens',
   },
   'log-level': LOG_LEVEL_OPTION,
   'snapshot-entries': {
     variable: 'SKEP_SNAPSHOT_ENTRIES',
     fallback: String(SNAPSHOT_ENTRIES),
     pattern: /^[1-9]\d{2,6}$/,
-    wanted: 'a number of log entries, 100 to 9999999',
+    expected: 'a number of log entries, 100 to 9999999',
   },
   // What is not in a snapshot yet is in memory: LOG_BYTES_MAX counts on this bound.
   'snapshot-bytes': {
     variable: 'SKEP_SNAPSHOT_BYTES',
     fallback: String(SNAPSHOT_BYTES),
     pattern: /^([1-9]\d{5,7}|1\d{8})$/,
-    wanted: 'a number of bytes, 100000 to 199999999',
+    expected: 'a number of bytes, 100000 to 199999999',
   },
   'keep-old-snapshots': {
     variable: 'SKEP_KEEP_OLD_SNAPSHOTS',
     fallback: String(KEEP_OLD_SNAPSHOTS),
     pattern: /^\d{1,2}$/,
-    wanted: 'a number from 0 to 99',
+    expected: 'a number from 0 to 99',
   },
 } satisfies Readonly<Record<string, ProcessOption>>;
 

@@ -28,7 +28,7 @@ describe('a node', () => {
     const engine = new FakeEngine();
     const describer = new NodeDescriber({ engine, hostname: '', ...machine });
     const before = await describer.describe(signal);
-    engine.goAway();
+    engine.becomeUnavailable();
     expect(await describer.describe(signal)).toEqual({
       ...before,
       engine: { ...before.engine, problem: 'cannot reach the container engine' },
@@ -40,12 +40,12 @@ describe('a node', () => {
   it('has no name for templates before its engine has answered, and then the right one', async () => {
     const engine = new FakeEngine();
     const describer = new NodeDescriber({ engine, hostname: '', ...machine });
-    engine.goAway();
+    engine.becomeUnavailable();
     await describer.describe(signal);
     await expect(describer.ensure(signal)).rejects.toMatchObject({ code: 'unavailable', retry: 'temporary' });
     engine.comeBack();
     expect((await describer.ensure(signal)).hostname).toBe('fake');
-    engine.goAway();
+    engine.becomeUnavailable();
     expect((await describer.ensure(signal)).hostname).toBe('fake');
   });
 

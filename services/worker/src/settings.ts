@@ -31,64 +31,64 @@ export interface WorkerSettings {
 }
 
 const OPTIONS = {
-  'state-dir': { variable: 'SKEP_STATE_DIR', fallback: '/var/lib/skep', pattern: /./, wanted: 'a directory' },
+  'state-dir': { variable: 'SKEP_STATE_DIR', fallback: '/var/lib/skep', pattern: /./, expected: 'a directory' },
   socket: {
     variable: 'SKEP_WORKER_SOCKET',
     fallback: '/run/skep/worker.sock',
     pattern: /^\//,
-    wanted: 'an absolute path',
+    expected: 'an absolute path',
   },
   'docker-socket': {
     variable: 'SKEP_DOCKER_SOCKET',
     fallback: '/var/run/docker.sock',
     pattern: /^\//,
-    wanted: 'an absolute path',
+    expected: 'an absolute path',
   },
-  'csi-dir': { variable: 'SKEP_CSI_DIR', fallback: '/run/skep/csi', pattern: /^\//, wanted: 'an absolute path' },
+  'csi-dir': { variable: 'SKEP_CSI_DIR', fallback: '/run/skep/csi', pattern: /^\//, expected: 'an absolute path' },
   'manager-socket': {
     variable: 'SKEP_MANAGER_SOCKET',
     fallback: '/run/skep/manager.sock',
     pattern: /^\//,
-    wanted: 'an absolute path',
+    expected: 'an absolute path',
   },
   'secrets-dir': {
     variable: 'SKEP_SECRETS_DIR',
     fallback: '/run/skep/secrets',
     pattern: /^\//,
-    wanted: 'an absolute path',
+    expected: 'an absolute path',
   },
   'manager-process': {
     variable: 'SKEP_MANAGER_PROCESS',
     fallback: '',
     pattern: MANAGER_CONTROL_PATTERN,
-    wanted: 'systemd:UNIT or command:/path of a program',
+    expected: 'systemd:UNIT or command:/path of a program',
   },
   'advertise-address': {
     variable: 'SKEP_ADVERTISE_ADDRESS',
     fallback: '',
     pattern: /^(\d{1,3}(\.\d{1,3}){3})?$/,
-    wanted: 'an IPv4 address',
+    expected: 'an IPv4 address',
   },
   // Not the manager's: both may run on one machine.
   'metrics-address': {
     variable: 'SKEP_METRICS_ADDRESS',
     fallback: '0.0.0.0:9324',
     pattern: /^.+:\d{1,5}$/,
-    wanted: 'host:port',
+    expected: 'host:port',
   },
   hostname: {
     variable: 'SKEP_HOSTNAME',
     fallback: '',
     pattern: /^[A-Za-z0-9.-]*$/,
-    wanted: 'letters, digits, dots and hyphens',
+    expected: 'letters, digits, dots and hyphens',
   },
   'generic-resources': {
     variable: 'SKEP_GENERIC_RESOURCES',
     fallback: '',
     pattern: /^([A-Za-z0-9][\w-]*=[^,=\s]+(,(?=.)|$))*$/,
-    wanted: 'KIND=COUNT or KIND=NAME, with commas between them',
+    expected: 'KIND=COUNT or KIND=NAME, with commas between them',
   },
-  accelerator: { variable: 'SKEP_ACCELERATOR', fallback: 'off', pattern: /^(on|off)$/, wanted: 'on or off' },
+  accelerator: { variable: 'SKEP_ACCELERATOR', fallback: 'off', pattern: /^(on|off)$/, expected: 'on or off' },
   'log-level': LOG_LEVEL_OPTION,
 } satisfies Readonly<Record<string, ProcessOption>>;
 

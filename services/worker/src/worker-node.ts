@@ -8,7 +8,7 @@ import { RunnableGroup, SystemBootClock } from '@skep/adapter-system';
 import { type Validity, validityOf } from '@skep/adapter-x509';
 import type { LogBrokerMethods, NetworkState } from '@skep/contracts';
 import type { Clock, ContainerEngine, EngineDiagnostics, Logger, Random, Runnable, Signer } from '@skep/ports';
-import { createNodeAgent, type NodeAgent, type NodeAgentParts } from './agent/node-agent.ts';
+import { createNodeAgent, type NodeAgent, type NodeAgentDependencies } from './agent/node-agent.ts';
 import { diagnoseNode } from './doctor/node-doctor.ts';
 import { ContactFile } from './fencing/contact-file.ts';
 import { tryWriting, watchSpace } from './health/disk-faults.ts';
@@ -21,17 +21,17 @@ import { ImageCollector } from './images/image-collector.ts';
 import { ImageRecord } from './images/image-record.ts';
 import { LocalManager } from './manager-process/local-manager.ts';
 import { ManagerControl } from './manager-process/manager-control.ts';
-import { RoleKeeper } from './manager-process/role-keeper.ts';
+import { RoleController } from './manager-process/role-controller.ts';
 import { KernelNetworkAgent } from './network/kernel-network-agent.ts';
 import { kernelTools } from './network/kernel-tools.ts';
 import type { NetworkAgent } from './network/model/network-agent.ts';
 import type { NodeNames } from './network/dns/node-names.ts';
 import { ownRoutes } from './network/host/own-routes.ts';
 import { describeUnderlay } from './network/host/underlay.ts';
-import { QuestionDesk } from './agent/node-requests.ts';
+import { NodeRequestHandler } from './agent/node-requests.ts';
 import { GrpcDispatcherConnector } from './session/grpc-connector.ts';
 import { ManagerList } from './session/manager-list.ts';
-import type { NetworkSink } from './session/session-parts.ts';
+import type { NetworkSink } from './session/session-ports.ts';
 import type { WorkerSettings } from './settings.ts';
 import { AssignmentFile } from './task-manager/assignment-file.ts';
 import { MemoryDirectory } from './task-files/memory-directory.ts';
@@ -51,8 +51,8 @@ const ADDRESS_RETRY_MS = 2_000;
 /** Below the worker's part of the state directory. */
 export const ASSIGNMENT_FILE = 'assignments.json';
 
-/** What a worker needs besides its membership. */
-export interface WorkerNodeParts {
+/** A worker's dependencies besides its membership. */
+export interface WorkerNodeDependencies {
   readonly settings: WorkerSettings;
   readonly state: StateDirectory;
   readonly engine: ContainerEngine;
@@ -70,13 +70,13 @@ export interface WorkerNodeParts {
  */
 export class WorkerNode implements Runnable {
   readonly name = 'worker-node';
-  private readonly parts: WorkerNodeParts;
+  private readonly parts: WorkerNodeDependencies;
   private readonly member: NodeState;
   private readonly managers: ManagerList;
   private readonly names: NodeNames | undefined;
   private findProblems: () => readonly string[] = () => [];
 
-  constructor(parts: WorkerNodeParts, member: NodeState, names?: NodeNames) {
+  constructor(parts: WorkerNodeDependencies, member: NodeState, names?: NodeNames) {
     const { nodeId } = member.settings;
     this.parts = { ...parts, logger: parts.logger.child({ nodeId }) };
     this.member = member;
@@ -89,8 +89,8 @@ export class WorkerNode implements Runnable {
     return this.findProblems();
   }
 
-  /** From the next attempt at a session on, these are asked. */
-  lookForManagers(addresses: readonly string[]): void {
+  /** Sets the managers to contact from the next session attempt on. */
+  setManagers(addresses: readonly string[]): void {
     this.managers.replace(addresses);
   }
 
@@ -107,14 +107,14 @@ export class WorkerNode implements Runnable {
     const advertiseAddress = await this.waitForAddress(signal);
     if (advertiseAddress === undefined) return;
     const network = createNetworkAgent(this.parts, { nodeAddress: advertiseAddress, nodeId }, this.names);
-    const descriptionNews = new WakeSignal(clock);
-    network.encryption.onDescription(() => descriptionNews.raise());
+    const descriptionChanged = new WakeSignal(clock);
+    network.encryption.onDescription(() => descriptionChanged.raise());
     const images = new ImageRecord(`${state.workerPath}/images.json`);
     await images.load();
     const { plugins, volumes } = createVolumeMounts(this.parts);
     const logs = this.createLogAgent(credentials);
     const renewal = new CertificateRenewal({ credentials, state, managers, signer, clock, random, logger });
-    const role = this.createRoleKeeper(renewal);
+    const role = this.createRoleController(renewal);
     const commands = new ShellCommandRunner();
     const host = new IprouteHost(commands);
     const doctor = { ...this.parts, commands, network: network.doctor, certificates: () => credentials.identity };
@@ -137,7 +137,7 @@ export class WorkerNode implements Runnable {
       sysctl: (path) => host.sysctl(path),
       connector: noticingLeader(new GrpcDispatcherConnector(credentials), (leader) => logs.followLeader(leader)),
       managers,
-      questions: new QuestionDesk({
+      nodeRequests: new NodeRequestHandler({
         engine,
         networkName: (networkId) => network.engineNetwork(networkId),
         rotateKeys: () => network.askForRotation(),
@@ -152,7 +152,7 @@ export class WorkerNode implements Runnable {
         ...(health.faults.length === 0 ? {} : { faults: { items: health.faults } }),
         certificateExpiresAtMs: certificate().untilMs,
       }),
-      descriptionNews,
+      descriptionChanged,
       onDirectives: (directives) => {
         role.follow(directives.role);
         // Other marks, or fewer images to keep.
@@ -168,7 +168,7 @@ export class WorkerNode implements Runnable {
       logger,
     });
     const { tasks, runnables } = agent;
-    const health = this.watchHealth({ agent, network, certificate, descriptionNews });
+    const health = this.watchHealth({ agent, network, certificate, descriptionChanged });
     const collector = new ImageCollector({
       engine,
       record: images,
@@ -188,7 +188,7 @@ export class WorkerNode implements Runnable {
     readonly agent: NodeAgent;
     readonly network: KernelNetworkAgent;
     readonly certificate: () => Validity;
-    readonly descriptionNews: WakeSignal;
+    readonly descriptionChanged: WakeSignal;
   }): NodeHealth {
     const { state, diagnostics, clock, logger } = this.parts;
     const stateSpace = watchSpace("the worker's state directory", () => state.space());
@@ -200,7 +200,7 @@ export class WorkerNode implements Runnable {
       ],
       certificate: node.certificate,
       networkFaults: () => node.network.faults,
-      onChange: () => node.descriptionNews.raise(),
+      onChange: () => node.descriptionChanged.raise(),
       clock,
       logger,
     });
@@ -237,11 +237,11 @@ export class WorkerNode implements Runnable {
     return await sourceAddressTowards(managerAddresses[0] ?? '');
   }
 
-  private createRoleKeeper(certificates: CertificateRenewal): RoleKeeper {
+  private createRoleController(certificates: CertificateRenewal): RoleController {
     const { settings, state, clock, logger } = this.parts;
     const control = new ManagerControl(settings.managerProcess, new ProcessCommandRunner());
     const manager = new LocalManager(settings.managerSocketPath);
-    return new RoleKeeper({ state, certificates, control, manager, clock, logger });
+    return new RoleController({ state, certificates, control, manager, clock, logger });
   }
 
   private createLogAgent(credentials: NodeCredentials): LogAgent {
@@ -283,7 +283,7 @@ export class WorkerNode implements Runnable {
 
 /** Secrets and configs of the node's tasks. */
 export function createTaskFiles(
-  { settings, state }: Pick<WorkerNodeParts, 'settings' | 'state'>,
+  { settings, state }: Pick<WorkerNodeDependencies, 'settings' | 'state'>,
   nodeId: string,
 ): TaskFiles {
   const memory = new MemoryDirectory(settings.secretsDirectory, new ProcessCommandRunner());
@@ -296,7 +296,7 @@ export function createVolumeMounts({
   settings,
   clock,
   logger,
-}: Pick<WorkerNodeParts, 'state' | 'settings' | 'clock' | 'logger'>): {
+}: Pick<WorkerNodeDependencies, 'state' | 'settings' | 'clock' | 'logger'>): {
   readonly plugins: VolumePlugins;
   readonly volumes: VolumeMounts;
 } {
@@ -310,7 +310,7 @@ function machineDescriber(parts: {
   readonly network: KernelNetworkAgent;
   readonly plugins: VolumePlugins;
   readonly advertiseAddress: string;
-}): NodeAgentParts['describeMachine'] {
+}): NodeAgentDependencies['describeMachine'] {
   const { host, network, plugins, advertiseAddress } = parts;
   return async (signal) => {
     const routes = await ownRoutes(host, signal);
@@ -331,7 +331,7 @@ function machineDescriber(parts: {
 
 /** The node's share of the data plane. */
 export function createNetworkAgent(
-  parts: Omit<WorkerNodeParts, 'signer' | 'random' | 'diagnostics'>,
+  parts: Omit<WorkerNodeDependencies, 'signer' | 'random' | 'diagnostics'>,
   node: { readonly nodeAddress: string; readonly nodeId: string },
   names?: NodeNames,
 ): KernelNetworkAgent {

@@ -18,7 +18,7 @@ import {
   createTaskFiles,
   createVolumeMounts,
   WorkerNode,
-  type WorkerNodeParts,
+  type WorkerNodeDependencies,
 } from './worker-node.ts';
 
 /** Time for local calls to finish when the process ends. */
@@ -26,7 +26,7 @@ const STOP_GRACE_MS = 1_000;
 /** Between attempts to remove what is left of a former node; mostly the engine is still starting. */
 const CLEAR_RETRY_MS = 5_000;
 
-export interface WorkerProcessParts extends WorkerNodeParts {
+export interface WorkerProcessDependencies extends WorkerNodeDependencies {
   readonly tokens: ConstructorParameters<typeof Membership>[0]['tokens'];
   /** Answers already, if the machine was a node when the process started. */
   readonly names: NodeNames;
@@ -46,7 +46,7 @@ interface RunningNode {
  */
 export class WorkerProcess {
   private readonly membership: Membership;
-  private readonly parts: WorkerProcessParts;
+  private readonly parts: WorkerProcessDependencies;
   /** For the first network agent of the process; a later one begins anew. */
   private names: NodeNames | undefined;
   private readonly server: RpcServer;
@@ -54,7 +54,7 @@ export class WorkerProcess {
   private readonly ended = Promise.withResolvers<void>();
   private node: RunningNode = { end: new AbortController(), running: Promise.resolve() };
 
-  constructor(parts: WorkerProcessParts) {
+  constructor(parts: WorkerProcessDependencies) {
     this.parts = parts;
     this.names = parts.names;
     const { state, signer, tokens, settings, logger } = parts;
@@ -65,7 +65,7 @@ export class WorkerProcess {
       hostname: settings.hostname || hostname(),
       advertiseAddress: settings.advertiseAddress,
       onMember: (member) => this.runNode(member),
-      onManagers: (addresses) => this.node.worker?.lookForManagers(addresses),
+      onManagers: (addresses) => this.node.worker?.setManagers(addresses),
       leaveAsManager: (force) => this.leaveAsManager(force),
       clearMachine: (former) => this.clearMachine(former),
     });

@@ -3,7 +3,7 @@ import type { Logger } from '@skep/ports';
 import { aTask, FakeEngine, VirtualClock } from '@skep/testing';
 import type { NetworkAgent } from '../src/network/model/network-agent.ts';
 import { Reporter } from '../src/reporter/reporter.ts';
-import type { VolumePlace } from '../src/volumes/volume-mounts.ts';
+import type { VolumeLocation } from '../src/volumes/volume-mounts.ts';
 import { TaskExecutor } from '../src/task-manager/task-executor.ts';
 
 const silent: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}, child: () => silent };
@@ -49,7 +49,7 @@ class FakeNetworkAgent implements NetworkAgent {
   async planHostPorts(): ReturnType<NetworkAgent['planHostPorts']> {
     return { kind: 'bound', ports: [] } as const;
   }
-  async findHeldHostPort(): ReturnType<NetworkAgent['findHeldHostPort']> {
+  async findHostPortConflict(): ReturnType<NetworkAgent['findHostPortConflict']> {
     return undefined;
   }
   async settle(_taskId: string, container: { readonly name: string }): ReturnType<NetworkAgent['settle']> {
@@ -135,7 +135,7 @@ export class World {
       file,
       identity,
       describeNode,
-      cutOffMs: () => 0,
+      partitionedMs: () => 0,
       hasProcess: async () => this.haveProcesses,
       signalProcess: async () => undefined,
       bootedAtMs: () => this.bootedAtMs,
@@ -145,7 +145,7 @@ export class World {
       volumes: {
         prepare: async (task: Task) => {
           if (task.volumes !== undefined) this.engine.journal.push(`mount volumes of ${task.id}`);
-          return new Map<string, VolumePlace>();
+          return new Map<string, VolumeLocation>();
         },
       },
       reporter: this.reporter,

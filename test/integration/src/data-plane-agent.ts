@@ -72,7 +72,7 @@ const { values } = parseArgs({
 const stopping = new AbortController();
 const engine = new DockerEngine({ socketPath: values.engine, clock });
 const drift: Record<string, number> = {};
-const lookPeriodMs = values['look-period-ms'];
+const resyncPeriodMs = values['look-period-ms'];
 const agent = new KernelNetworkAgent(
   {
     ...kernelTools(logger),
@@ -86,7 +86,7 @@ const agent = new KernelNetworkAgent(
   {
     nodeAddress: values.address,
     directory: values.directory,
-    ...(lookPeriodMs === undefined ? {} : { lookPeriodMs: Number(lookPeriodMs) }),
+    ...(resyncPeriodMs === undefined ? {} : { resyncPeriodMs: Number(resyncPeriodMs) }),
   },
 );
 const acknowledged = new Map<number, () => void>();
@@ -135,7 +135,7 @@ async function startTask(task: Task, signal: AbortSignal): Promise<unknown> {
   const { networks, resolvConf } = await agent.prepareTask(task, signal);
   const hostPorts = await agent.planHostPorts(task, signal);
   if (hostPorts.kind === 'refused') throw new Error(hostPorts.reason);
-  const held = await agent.findHeldHostPort(task, signal);
+  const held = await agent.findHostPortConflict(task, signal);
   if (held !== undefined) throw new Error(held);
   const id = await engine.createContainer(
     {

@@ -4,7 +4,7 @@ import type { Mutation } from './mutation-tools.ts';
 import { MUTATIONS } from './mutations.ts';
 
 /** What `npm run simulate` is asked for. */
-export interface Wish {
+export interface SimulationRequest {
   /** The first seed. */
   readonly first: number;
   /** How many seeds; undefined: one, told of at length. */
@@ -22,7 +22,7 @@ export function mutationsOf(isControlPlane: boolean): readonly Mutation[] {
 }
 
 /** Reads the arguments. Throws an Error of one sentence for what cannot be meant. */
-export function parseCommandLine(args: readonly string[]): Wish {
+export function parseCommandLine(args: readonly string[]): SimulationRequest {
   const { values } = parseArgs({
     args: [...args],
     options: {

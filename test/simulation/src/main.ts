@@ -1,4 +1,4 @@
-import { mutationsOf, parseCommandLine, type Wish } from './command-line.ts';
+import { mutationsOf, parseCommandLine, type SimulationRequest } from './command-line.ts';
 import { type PlaneResult, simulateControlPlane } from './control-plane/plane-run.ts';
 import type { Mutation } from './mutation-tools.ts';
 import { simulateSeeds } from './seed-pool.ts';
@@ -71,7 +71,7 @@ function report(
   say(`to see it again: npm run simulate --${kind} --seed ${seed}${spoiled} --trace`);
 }
 
-async function runOne({ first: seed, mutation, isTraced }: Wish): Promise<number> {
+async function runOne({ first: seed, mutation, isTraced }: SimulationRequest): Promise<number> {
   const result = await simulate(seed, { ...(isTraced && { write: say }), ...(mutation && { mutation }) });
   const { finding, traceHash, virtualMs, callCount, entryCount } = result;
   report(result, mutation);
@@ -82,7 +82,7 @@ async function runOne({ first: seed, mutation, isTraced }: Wish): Promise<number
 }
 
 /** How soon each deliberate bug is found, and by what. Returns how many were not. */
-async function runMutations({ first, mutation: only, isControlPlane }: Wish): Promise<number> {
+async function runMutations({ first, mutation: only, isControlPlane }: SimulationRequest): Promise<number> {
   const mutations = only === undefined ? mutationsOf(isControlPlane) : [only];
   const run = isControlPlane ? simulateControlPlane : simulate;
   let missed = 0;
@@ -118,7 +118,7 @@ async function runPlanes(first: number, count: number, mutation: Mutation | unde
   return tally.failures;
 }
 
-async function runPlane({ first: seed, isTraced, mutation }: Wish): Promise<number> {
+async function runPlane({ first: seed, isTraced, mutation }: SimulationRequest): Promise<number> {
   const result = await simulateControlPlane(seed, { ...(isTraced && { write: say }), ...(mutation && { mutation }) });
   report(result, mutation, ' --control-plane');
   if (result.finding !== undefined) return 1;
@@ -127,7 +127,7 @@ async function runPlane({ first: seed, isTraced, mutation }: Wish): Promise<numb
   return 0;
 }
 
-async function run(wish: Wish): Promise<number> {
+async function run(wish: SimulationRequest): Promise<number> {
   const { first, count, isControlPlane, isHunt, mutation } = wish;
   if (isHunt) return runMutations(wish);
   if (isControlPlane) return count === undefined ? runPlane(wish) : runPlanes(first, count, mutation);
@@ -137,7 +137,7 @@ async function run(wish: Wish): Promise<number> {
 // Whoever reads a trace through `head` has seen enough.
 process.stdout.on('error', () => process.exit(1));
 
-let wish: Wish | undefined;
+let wish: SimulationRequest | undefined;
 try {
   wish = parseCommandLine(process.argv.slice(2));
 } catch (error) {

@@ -1,10 +1,10 @@
 import { encode } from '@skep/adapter-grpc';
 import {
   NetworkDifferences,
-  NetworkModelKeeper,
+  NetworkModelCache,
   NO_EXPOSURES,
-  sameNetworkParts,
-  selectNetworkParts,
+  isSameSelection,
+  selectForNode,
   toNetworkState,
 } from '@skep/assignments';
 import { atOnce } from '@skep/base';
@@ -49,10 +49,10 @@ export function benchNetworkGrowth(): void {
 
 function measure(size: Size): void {
   const store = storeOf(size);
-  const keeper = new NetworkModelKeeper();
-  atOnce(keeper.survey(store, NO_EXPOSURES));
+  const keeper = new NetworkModelCache();
+  atOnce(keeper.initialSync(store, NO_EXPOSURES));
   keeper.update(store, NO_EXPOSURES);
-  const told = new Map(store.list('node').map(({ id }) => [id, selectNetworkParts(keeper.model, id)]));
+  const told = new Map(store.list('node').map(({ id }) => [id, selectForNode(keeper.model, id)]));
   const modelMs: number[] = [];
   const statesMs: number[] = [];
   let changed: string[] = [];
@@ -67,8 +67,8 @@ function measure(size: Size): void {
     changed = [];
     for (const nodeId of everyone ? told.keys() : nodeIds) {
       const before = told.get(nodeId);
-      const parts = selectNetworkParts(keeper.model, nodeId);
-      if (before !== undefined && sameNetworkParts(before, parts)) continue;
+      const parts = selectForNode(keeper.model, nodeId);
+      if (before !== undefined && isSameSelection(before, parts)) continue;
       changed.push(nodeId);
       told.set(nodeId, parts);
       if (before === undefined) continue;
@@ -82,7 +82,7 @@ function measure(size: Size): void {
   }
   const [first = ''] = changed;
   const { length } = encode('NetworkState', {
-    ...toNetworkState(selectNetworkParts(keeper.model, first)),
+    ...toNetworkState(selectForNode(keeper.model, first)),
     version: 1,
   });
   console.log(

@@ -3,7 +3,7 @@ import { BenchCluster, enterTask } from './bench-cluster.ts';
 import { buildBenchImages } from './bench-image.ts';
 import type { BenchOptions } from './bench-options.ts';
 import { startHaproxyBefore } from './proxies.ts';
-import { type LoadPlace, underLoads } from './steady-load.ts';
+import { type LoadOrigin, underLoads } from './steady-load.ts';
 import { SwarmPeer } from './swarm.ts';
 import { errorCount, parseWrkReport, wrkCommand } from './wrk.ts';
 
@@ -42,7 +42,7 @@ async function benchOurs({ updates, drains }: BenchOptions, images: readonly Tes
     const outside = (node: string) => {
       return { host: cluster.lab.client, enter: [], url: `http://${cluster.lab.node(node).host.address}:${PORT}` };
     };
-    const places: LoadPlace[] = [
+    const places: LoadOrigin[] = [
       { name: 'virtual address, keep-alive', ...inside, mode: 'keep-alive' },
       { name: 'virtual address, connection per request', ...inside, mode: 'connection-per-request' },
       { name: 'published port of w1, keep-alive', ...outside('w1'), mode: 'keep-alive' },
@@ -108,7 +108,7 @@ async function benchSwarmPeer({ updates, drains }: BenchOptions, images: readonl
       lab.hosts.map((host) => ({ address: host.address, port: PORT })),
     );
     const outside = { ...site, url: `http://${front.address}:${front.port}` };
-    const places: LoadPlace[] = [
+    const places: LoadOrigin[] = [
       { name: 'haproxy before host ports, keep-alive', ...outside, mode: 'keep-alive' },
       { name: 'haproxy before host ports, connection per request', ...outside, mode: 'connection-per-request' },
     ];
@@ -131,7 +131,7 @@ async function benchSwarmPeer({ updates, drains }: BenchOptions, images: readonl
   }
 }
 
-async function everyWayAnswers(places: readonly LoadPlace[]): Promise<void> {
+async function everyWayAnswers(places: readonly LoadOrigin[]): Promise<void> {
   for (const { name, host, enter, url } of places) {
     const words = wrkCommand({ url, mode: 'connection-per-request', seconds: 1, connections: 1 });
     await eventually(

@@ -1,7 +1,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { Task } from '@skep/contracts';
 import type { CommitEvent } from '@skep/store';
-import type { LoopDelay } from './scale-situation.ts';
+import type { LoopDelay } from './scale-scenario.ts';
 
 const NS_PER_MS = 1e6;
 

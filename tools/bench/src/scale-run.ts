@@ -9,7 +9,7 @@ import { quantile } from './latency.ts';
 import { LONE_MEMBER, loneNode } from './lone-member.ts';
 import { SERVICES_PER_NETWORK, seedActions, serviceOf } from './scale-objects.ts';
 import { ScaleObserver } from './scale-observer.ts';
-import type { ScaleResult, ScaleSituation } from './scale-situation.ts';
+import type { ScaleResult, ScaleScenario } from './scale-scenario.ts';
 import { WorkerLink } from './worker-link.ts';
 
 const MIB = 1024 ** 2;
@@ -26,7 +26,7 @@ const SETTLE_MS = 3_000;
 const SEEDED_AT_ONCE = 200;
 
 const [given = '{}', limit = '600000', directory = ''] = process.argv.slice(2);
-const situation = JSON.parse(given) as ScaleSituation;
+const situation = JSON.parse(given) as ScaleScenario;
 /** Since the start of the process. */
 const endsAtMs = Number(limit);
 

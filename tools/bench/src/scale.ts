@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { MANAGER_NODE_OPTIONS } from './manager-node-options.ts';
-import type { LoopDelay, PhaseCost, ScaleResult, ScaleSituation, ScaleTotals } from './scale-situation.ts';
+import type { LoopDelay, PhaseCost, ScaleResult, ScaleScenario, ScaleTotals } from './scale-scenario.ts';
 
 /** A run ends after this long, done or not. */
 const RUN_MINUTES = 15;
@@ -14,7 +14,7 @@ const RUN_MINUTES = 15;
 const HEAP_MIB_MAX = 8_192;
 
 /** Nodes and tasks double from line to line; then large ones, with constraints and without. */
-const SITUATIONS: readonly ScaleSituation[] = [
+const SITUATIONS: readonly ScaleScenario[] = [
   { nodes: 1_000, tasks: 15_000, constrained: false },
   { nodes: 1_000, tasks: 30_000, constrained: false },
   { nodes: 2_000, tasks: 30_000, constrained: false },
@@ -36,7 +36,7 @@ export async function benchScale(args: readonly string[] = []): Promise<void> {
   for (const situation of situations) report(situation, await runApart(situation, minutes));
 }
 
-function readOptions(args: readonly string[]): { situations: readonly ScaleSituation[]; minutes: number } {
+function readOptions(args: readonly string[]): { situations: readonly ScaleScenario[]; minutes: number } {
   const { values } = parseArgs({
     args: [...args],
     options: {
@@ -61,7 +61,7 @@ function toCount(text: string, name: string): number {
   throw new Error(`Cannot use "${text}" for --${name}: a positive number is wanted.`);
 }
 
-async function runApart(situation: ScaleSituation, minutes: number): Promise<Outcome> {
+async function runApart(situation: ScaleScenario, minutes: number): Promise<Outcome> {
   const program = createRequire(import.meta.url).resolve('./scale-run.ts');
   await using directory = await mkdtempDisposable(join(tmpdir(), 'skep-scale-'));
   const child = spawn(
@@ -89,7 +89,7 @@ async function runApart(situation: ScaleSituation, minutes: number): Promise<Out
 type Outcome = Partial<ScaleResult> & ScaleTotals;
 
 /** Lines of phases that were not reached are left out. */
-function report({ nodes, tasks, constrained }: ScaleSituation, result: Outcome): void {
+function report({ nodes, tasks, constrained }: ScaleScenario, result: Outcome): void {
   const { placed = 0, place, lost = 0, idleShare = 0, rssMiB, rssMaxMiB, heapMiB } = result;
   const perSecond = (durationMs = 1): string => ((placed / durationMs) * 1000).toFixed(0);
   const lines: readonly (readonly [name: string, isReached: unknown, text: string])[] = [

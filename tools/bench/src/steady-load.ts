@@ -8,7 +8,7 @@ const SECONDS_MAX = 7_200;
 const PAUSE_MS = 20;
 const CONNECTIONS = 4;
 
-export interface LoadPlace {
+export interface LoadOrigin {
   readonly name: string;
   readonly host: LabHost;
   /** Words that enter a container's network; none for the host's own. */
@@ -27,7 +27,7 @@ class SteadyLoad {
     this.#wrk = wrk;
   }
 
-  static async start({ name, host, enter, url, mode }: LoadPlace): Promise<SteadyLoad> {
+  static async start({ name, host, enter, url, mode }: LoadOrigin): Promise<SteadyLoad> {
     // One for each load: a wrk that reads the file while it is written for the next would run without pauses.
     const script = `${host.directory}/pace-${mode}.lua`;
     writeFileSync(script, `function delay() return ${PAUSE_MS} end\n`);
@@ -46,7 +46,7 @@ class SteadyLoad {
 /** Runs `work` under all of these loads and prints what each of them lost. */
 export async function underLoads(
   title: string,
-  places: readonly LoadPlace[],
+  places: readonly LoadOrigin[],
   work: () => Promise<void>,
 ): Promise<void> {
   const loads: SteadyLoad[] = [];

@@ -14,7 +14,7 @@ const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 /** Creating waits for disks and for volume drivers. */
 const CREATE_DEADLINE_MS = 120_000;
 
-export interface CreationParts {
+export interface CreationDependencies {
   readonly api: EngineApi;
   readonly findImage: (image: string, signal: AbortSignal) => Promise<string | undefined>;
   readonly warn: (warning: string) => void;
@@ -27,7 +27,7 @@ export interface CreationParts {
  * Returns its id.
  */
 export async function createContainer(
-  parts: CreationParts,
+  parts: CreationDependencies,
   creation: ContainerCreation,
   signal: AbortSignal,
 ): Promise<string> {
@@ -69,7 +69,7 @@ export async function createContainer(
 
 /** The container that holds the name, if it is the same task's. Throws `conflict` if not. */
 async function findOwn(
-  parts: CreationParts,
+  parts: CreationDependencies,
   creation: ContainerCreation,
   conflict: EngineError,
   signal: AbortSignal,

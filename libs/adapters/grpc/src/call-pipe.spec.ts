@@ -3,7 +3,7 @@ import type { CaMethods } from '@skep/contracts';
 import { type CallContext, type Caller, RpcError, type RpcHandlers } from '@skep/ports';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createPki } from '../testing/pki.ts';
-import { allowAll, askCaller, DEADLINE, RpcFixture, tellCaller } from '../testing/rpc-fixture.ts';
+import { allowAll, askCaller, DEADLINE, RpcFixture, echoCaller } from '../testing/rpc-fixture.ts';
 import { RpcChannel } from './channel.ts';
 import { encode } from './codec.ts';
 import { methodsOf } from './contract.ts';
@@ -31,7 +31,7 @@ async function echo(handle: (hostname: string, context: CallContext) => Promise<
     };
   };
   const started = await fixture.startServer((server) =>
-    server.addService<CaMethods>('Ca', { ...tellCaller(), issueNodeCertificate }, allowAll),
+    server.addService<CaMethods>('Ca', { ...echoCaller(), issueNodeCertificate }, allowAll),
   );
   const channel = await fixture.connectAsManager(started.address);
   const ca = channel.client<CaMethods>('Ca');
@@ -71,7 +71,7 @@ describe('calls on a shared stream', () => {
 
   it('are those of whoever holds the certificate, or of the one a manager passes them on for', async () => {
     const { address } = await fixture.startServer((server) =>
-      server.addService<CaMethods>('Ca', tellCaller(), allowAll),
+      server.addService<CaMethods>('Ca', echoCaller(), allowAll),
     );
     const worker = fixture.connect(address, new NodeCredentials(await pki.issue({ nodeId: 'w1', role: 'worker' })));
     const caller: Caller = { kind: 'certificate', nodeId: 'w1', role: 'worker', clusterId: 'cluster1' };
@@ -86,7 +86,7 @@ describe('calls on a shared stream', () => {
 
   it('are asked one by one whether they are let in', async () => {
     const { address } = await fixture.startServer((server) =>
-      server.addService<CaMethods>('Ca', tellCaller(), (_caller, method) => {
+      server.addService<CaMethods>('Ca', echoCaller(), (_caller, method) => {
         if (method === 'issueNodeCertificate') throw new RpcError('permission-denied', 'Not you.');
       }),
     );
@@ -189,7 +189,7 @@ describe('calls on a shared stream', () => {
     expect(await ask(large)).toBe(large);
     const getRootCertificate: GetRootCertificate = async () => ({ certificate: 'x'.repeat(3_000_000) });
     const { address } = await fixture.startServer((server) =>
-      server.addService<CaMethods>('Ca', { ...tellCaller(), getRootCertificate }, allowAll),
+      server.addService<CaMethods>('Ca', { ...echoCaller(), getRootCertificate }, allowAll),
     );
     const ca = (await fixture.connectAsManager(address)).client<CaMethods>('Ca');
     await expect(ca.getRootCertificate({}, DEADLINE)).rejects.toMatchObject({ code: 'resource-exhausted' });
@@ -203,7 +203,7 @@ describe('calls on a shared stream', () => {
       server.addService<CaMethods>(
         'Ca',
         {
-          ...tellCaller(),
+          ...echoCaller(),
           async getRootCertificate(_request, { caller }) {
             callers.push(caller.kind === 'certificate' ? caller.nodeId : caller.kind);
             if (callers.length > 1) return { certificate: 'second' };

@@ -10,8 +10,8 @@ export interface FieldPlan {
   readonly type: string;
   /** Of a field that holds one: whether it may be absent, must be there, or has its default when it is not sent. */
   readonly presence: 'implicit' | 'optional' | 'required';
-  /** What it holds, for errors. */
-  readonly wanted: string;
+  /** The field's type, for error messages. */
+  readonly expected: string;
   /** Of a list of messages that is written with SharedRuns. */
   readonly isInRuns?: boolean;
 }
@@ -169,7 +169,7 @@ function writeField(field: FieldPlan, i: number): string {
     return `${access} if (${there}) { ${refuse} ${each} }`;
   }
   const otherwise =
-    field.presence === 'required' ? ` else throw runtime.missing(${where}, ${JSON.stringify(field.wanted)});` : '';
+    field.presence === 'required' ? ` else throw runtime.missing(${where}, ${JSON.stringify(field.expected)});` : '';
   return `${access} if (${there}) { ${writeSingle(field, i, field.presence === 'implicit')} }${otherwise}`;
 }
 
@@ -186,7 +186,7 @@ function writeSingle(field: FieldPlan, i: number, sparing = false): string {
 /** Writes `v`, an enum's member or a message, without a tag. */
 function writeBody(field: FieldPlan, i: number): string {
   if (field.form === 'message') return `w.writeRawMessage(nested[${i}].write, v);`;
-  const refuse = `throw runtime.notMember(v, ${JSON.stringify(field.where)}, ${JSON.stringify(field.wanted)})`;
+  const refuse = `throw runtime.notMember(v, ${JSON.stringify(field.where)}, ${JSON.stringify(field.expected)})`;
   return `{ const number = tables[${i}].numbers.get(v); if (number === undefined) ${refuse}; w.writeVarint(number); }`;
 }
 
@@ -222,7 +222,7 @@ function readOne(message: string, field: FieldPlan, i: number, limit: string): s
   const name = JSON.stringify(message);
   if (field.form === 'message') return `nested[${i}].read(r, runtime.endOf(r, ${limit}, ${name}))`;
   if (field.form === 'enum') {
-    return `runtime.member(tables[${i}], r.readVarint(), ${JSON.stringify(field.where)}, ${JSON.stringify(field.wanted)})`;
+    return `runtime.member(tables[${i}], r.readVarint(), ${JSON.stringify(field.where)}, ${JSON.stringify(field.expected)})`;
   }
   const scalar = SCALARS[field.type as ScalarType];
   const value = scalar.read(name, limit);
@@ -247,7 +247,7 @@ function readEntry(message: string, field: FieldPlan, i: number): string {
 
 function refuseMissing(field: FieldPlan, i: number): string {
   if (field.holder !== 'one' || field.presence !== 'required') return '';
-  const refuse = `throw runtime.missing(${JSON.stringify(field.where)}, ${JSON.stringify(field.wanted)})`;
+  const refuse = `throw runtime.missing(${JSON.stringify(field.where)}, ${JSON.stringify(field.expected)})`;
   return `if (f${i} === undefined) ${refuse};\n    `;
 }
 

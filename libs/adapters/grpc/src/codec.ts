@@ -143,16 +143,16 @@ function planField(where: string, name: string, described: DescribedField, shape
   const base = { id, name, where, holder } as const;
   if (DESCRIBED[type]?.values !== undefined) {
     const required = shape !== undefined && 'required' in shape && shape.required;
-    return { ...base, form: 'enum', type, presence: required ? 'required' : 'optional', wanted: membersOf(type) };
+    return { ...base, form: 'enum', type, presence: required ? 'required' : 'optional', expected: membersOf(type) };
   }
   if (messages[type] !== undefined) {
     const required = shape !== undefined && 'required' in shape && shape.required;
     const isInRuns = holder === 'list' && SHARED_IN_RUNS.has(type);
-    return { ...base, form: 'message', type, presence: required ? 'required' : 'optional', wanted: type, isInRuns };
+    return { ...base, form: 'message', type, presence: required ? 'required' : 'optional', expected: type, isInRuns };
   }
   assert(scalarTypes.has(type), `${where}: type ${type} is not used in this contract`);
   const presence = shape === undefined ? 'implicit' : 'optional';
-  return { ...base, form: 'scalar', type: type, presence, wanted: type };
+  return { ...base, form: 'scalar', type: type, presence, expected: type };
 }
 
 function membersOf(enumName: string): string {

@@ -2,7 +2,7 @@ import type { CaMethods, ControlMethods } from '@skep/contracts';
 import { type CallContext, type Caller, RpcError } from '@skep/ports';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createPki } from '../testing/pki.ts';
-import { allowAll, askCaller, DEADLINE, RpcFixture, tellCaller } from '../testing/rpc-fixture.ts';
+import { allowAll, askCaller, DEADLINE, RpcFixture, echoCaller } from '../testing/rpc-fixture.ts';
 import { NodeCredentials } from './credentials.ts';
 import { CALLS_RUNNING_MAX } from './limits.ts';
 
@@ -30,7 +30,7 @@ describe.each([
       return { certificate: '{}' };
     };
     const { address } = await fixture.startServer((server) =>
-      server.addService<CaMethods>('Ca', { ...tellCaller(), getRootCertificate }, allowAll),
+      server.addService<CaMethods>('Ca', { ...echoCaller(), getRootCertificate }, allowAll),
     );
     const channel = await fixture.connectAsManager(address);
     const answers = Promise.all(Array.from({ length: CALLS_RUNNING_MAX + 500 }, () => askCaller(channel)));
@@ -45,7 +45,7 @@ describe.each([
     const { address } = await fixture.startServer((server) =>
       server.addService<CaMethods>(
         'Ca',
-        { ...tellCaller(), getRootCertificate: () => Promise.reject(refusal) },
+        { ...echoCaller(), getRootCertificate: () => Promise.reject(refusal) },
         allowAll,
       ),
     );
@@ -59,7 +59,7 @@ describe.each([
   describe('identity', () => {
     it.each(['worker', 'manager'] as const)('of a %s is read from its certificate', async (role) => {
       const { address } = await fixture.startServer((server) =>
-        server.addService<CaMethods>('Ca', tellCaller(), allowAll),
+        server.addService<CaMethods>('Ca', echoCaller(), allowAll),
       );
       const channel = fixture.connect(address, new NodeCredentials(await pki.issue({ nodeId: 'n7', role })));
       expect((await askCaller(channel)).caller).toEqual({
@@ -72,7 +72,7 @@ describe.each([
 
     it('is anonymous without a certificate, with an expired one, a foreign one, or one of another cluster', async () => {
       const { address } = await fixture.startServer((server) =>
-        server.addService<CaMethods>('Ca', tellCaller(), allowAll),
+        server.addService<CaMethods>('Ca', echoCaller(), allowAll),
       );
       const foreign = { ...(await foreignPki.issue()), rootCertificatePem: pki.rootCertificatePem };
       const callers = [
@@ -89,11 +89,11 @@ describe.each([
     it('of a server that is a worker, of another root, or of another cluster is refused by the caller', async () => {
       const worker = new NodeCredentials(await pki.issue({ role: 'worker' }));
       const { server } = await fixture.startServer((target) =>
-        target.addService<CaMethods>('Ca', tellCaller(), allowAll),
+        target.addService<CaMethods>('Ca', echoCaller(), allowAll),
       );
       const workerListener = await server.listenTls({ address: '127.0.0.1:0', credentials: worker });
       const { address } = await fixture.startServer((target) =>
-        target.addService<CaMethods>('Ca', tellCaller(), allowAll),
+        target.addService<CaMethods>('Ca', echoCaller(), allowAll),
       );
 
       const own = new NodeCredentials(await pki.issue());
@@ -109,7 +109,7 @@ describe.each([
 
     it('decides before the request is looked at whether the call is let in', async () => {
       const { address } = await fixture.startServer((server) =>
-        server.addService<CaMethods>('Ca', tellCaller(), (caller, method) => {
+        server.addService<CaMethods>('Ca', echoCaller(), (caller, method) => {
           if (caller.kind !== 'certificate' || caller.role !== 'manager') {
             throw new RpcError('permission-denied', `${method} is for managers.`);
           }
@@ -130,7 +130,7 @@ describe.each([
 
     it('counts as that of the original caller when a manager passes it on', async () => {
       const { address } = await fixture.startServer((server) =>
-        server.addService<CaMethods>('Ca', tellCaller(), allowAll),
+        server.addService<CaMethods>('Ca', echoCaller(), allowAll),
       );
       const manager = fixture.connect(address, new NodeCredentials(await pki.issue({ nodeId: 'm2' })));
       expect(await askCaller(manager, context)).toEqual({ caller: original, forwardedBy: 'm2' });
@@ -140,7 +140,7 @@ describe.each([
 
     it('is refused from a worker and from nobody', async () => {
       const { address } = await fixture.startServer((server) =>
-        server.addService<CaMethods>('Ca', tellCaller(), allowAll),
+        server.addService<CaMethods>('Ca', echoCaller(), allowAll),
       );
       for (const credentials of [
         new NodeCredentials(await pki.issue({ role: 'worker' })),
@@ -153,7 +153,7 @@ describe.each([
 
     it('is not passed on a second time', async () => {
       const { address } = await fixture.startServer((server) =>
-        server.addService<CaMethods>('Ca', tellCaller(), allowAll),
+        server.addService<CaMethods>('Ca', echoCaller(), allowAll),
       );
       const manager = await fixture.connectAsManager(address);
       const again = askCaller(manager, { ...context, forwardedBy: 'm3' });
@@ -162,7 +162,7 @@ describe.each([
 
     it('may not speak for a node of another cluster', async () => {
       const { address } = await fixture.startServer((server) =>
-        server.addService<CaMethods>('Ca', tellCaller(), allowAll),
+        server.addService<CaMethods>('Ca', echoCaller(), allowAll),
       );
       const manager = await fixture.connectAsManager(address);
       const other = askCaller(manager, { ...context, caller: { ...original, clusterId: 'cluster2' } });
@@ -182,7 +182,7 @@ describe.each([
           server.addService<CaMethods>(
             'Ca',
             {
-              ...tellCaller(),
+              ...echoCaller(),
               getRootCertificate: () => Promise.reject(failures.shift() ?? new Error('asked too often')),
             },
             allowAll,
@@ -207,7 +207,7 @@ describe.each([
       const failures = [true, false].map((notLeader) => new RpcError('unavailable', 'Not now.', { notLeader }));
       const getRootCertificate = () => Promise.reject(failures.shift() ?? new Error('asked too often'));
       const { address } = await fixture.startServer((server) =>
-        server.addService<CaMethods>('Ca', { ...tellCaller(), getRootCertificate }, allowAll),
+        server.addService<CaMethods>('Ca', { ...echoCaller(), getRootCertificate }, allowAll),
       );
       const channel = await fixture.connectAsManager(address);
       await expect(askCaller(channel)).rejects.toMatchObject({ code: 'unavailable', notLeader: true });
@@ -216,7 +216,7 @@ describe.each([
 
     it('are invalid-argument for a request that lacks what the contract promises', async () => {
       const { address } = await fixture.startServer((server) =>
-        server.addService<CaMethods>('Ca', tellCaller(), allowAll),
+        server.addService<CaMethods>('Ca', echoCaller(), allowAll),
       );
       const control = (await fixture.connectAsManager(address)).client<ControlMethods>('Control');
       const call = control.createService({} as Parameters<typeof control.createService>[0], DEADLINE);
@@ -225,7 +225,7 @@ describe.each([
 
     it('say unimplemented for a service that is not served', async () => {
       const { address } = await fixture.startServer((server) =>
-        server.addService<CaMethods>('Ca', tellCaller(), allowAll),
+        server.addService<CaMethods>('Ca', echoCaller(), allowAll),
       );
       const control = (await fixture.connectAsManager(address)).client<ControlMethods>('Control');
       await expect(control.getCluster({}, DEADLINE)).rejects.toMatchObject({ code: 'unimplemented' });
@@ -240,7 +240,7 @@ describe.each([
         server.addService<CaMethods>(
           'Ca',
           {
-            ...tellCaller(),
+            ...echoCaller(),
             async getRootCertificate(_request, context) {
               seen.push(context);
               context.signal.addEventListener('abort', () => aborted.resolve(context.signal.reason as RpcError));
@@ -267,7 +267,7 @@ describe.each([
         (server) =>
           server.addService<CaMethods>(
             'Ca',
-            { ...tellCaller(), issueNodeCertificate: async () => ({}) as never },
+            { ...echoCaller(), issueNodeCertificate: async () => ({}) as never },
             allowAll,
           ),
         { messageSizeBytesMax: 10_000 },

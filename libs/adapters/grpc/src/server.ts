@@ -17,7 +17,7 @@ import {
   type RunningCall,
   toGrpcHandler,
 } from './server-call.ts';
-import { placeSocket, type SocketPlacement } from './unix-socket.ts';
+import { prepareSocket, type SocketPlacement } from './unix-socket.ts';
 
 /** Options of an RpcServer. */
 export interface RpcServerOptions {
@@ -78,7 +78,7 @@ export class RpcServer {
 
   /** Listens on a unix socket, mode 0600; whoever can open it is `local`. A stale socket file is replaced. */
   async listenUnix(socketPath: string): Promise<RpcListener> {
-    const placement = await placeSocket(socketPath);
+    const placement = await prepareSocket(socketPath);
     const listener = new GrpcListener(
       this.environment(true, () => undefined),
       placement,

@@ -2,7 +2,7 @@ import type { CaMethods, ControlMethods, DispatcherMethods, RaftMethods, Session
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createPki } from '../testing/pki.ts';
-import { allowAll, askCaller, countMessages, DEADLINE, RpcFixture, tellCaller } from '../testing/rpc-fixture.ts';
+import { allowAll, askCaller, countMessages, DEADLINE, RpcFixture, echoCaller } from '../testing/rpc-fixture.ts';
 import type { ChannelState } from './channel.ts';
 import { NodeCredentials } from './credentials.ts';
 
@@ -22,7 +22,7 @@ describe('cancellation', () => {
       server.addService<CaMethods>(
         'Ca',
         {
-          ...tellCaller(),
+          ...echoCaller(),
           async getRootCertificate(_request, context) {
             started.resolve();
             context.signal.addEventListener('abort', () => reached.resolve());
@@ -213,7 +213,7 @@ describe('streams', () => {
       target.addService<CaMethods>(
         'Ca',
         {
-          ...tellCaller(),
+          ...echoCaller(),
           async getRootCertificate() {
             entered.resolve();
             await release.promise;
@@ -253,7 +253,7 @@ describe('a rotated certificate', () => {
     const { address, credentials } = await fixture.startServer((server) => {
       server.addService<CaMethods>(
         'Ca',
-        tellCaller((context) => contexts.push(context)),
+        echoCaller((context) => contexts.push(context)),
         allowAll,
       );
       server.addService<DispatcherMethods>(

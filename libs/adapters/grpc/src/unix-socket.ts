@@ -21,7 +21,7 @@ export interface SocketPlacement {
  * is no moment at which others could connect, and none without a socket. Throws RpcError `failed-precondition` when
  * another process serves there, or something that is no socket is in the way.
  */
-export async function placeSocket(socketPath: string): Promise<SocketPlacement> {
+export async function prepareSocket(socketPath: string): Promise<SocketPlacement> {
   const directory = path.dirname(socketPath);
   await mkdir(directory, { recursive: true, mode: 0o700 });
   await refuseLiveSocket(socketPath);

@@ -11,7 +11,7 @@ export const DEADLINE = { deadlineMs: 5_000 };
 export const allowAll = (): void => undefined;
 
 /** Answers with who asked, as far as the server knows. */
-export function tellCaller(record: (context: CallContext) => void = () => undefined): RpcHandlers<CaMethods> {
+export function echoCaller(record: (context: CallContext) => void = () => undefined): RpcHandlers<CaMethods> {
   return {
     async getRootCertificate(_request, context) {
       record(context);
@@ -23,7 +23,7 @@ export function tellCaller(record: (context: CallContext) => void = () => undefi
   };
 }
 
-/** What a handler of `tellCaller` knows of the caller behind this channel. */
+/** What a handler of `echoCaller` knows of the caller behind this channel. */
 export async function askCaller(
   channel: RpcChannel,
   forward?: CallContext,

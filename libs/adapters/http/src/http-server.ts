@@ -6,7 +6,7 @@ import { HealthController } from './health.controller.ts';
 import { MetricsController } from './metrics.controller.ts';
 import { HEALTH_REPORT, type HealthReport, METRICS_SOURCE, type MetricsSource } from './tokens.ts';
 
-export interface HttpServerParts {
+export interface HttpServerDependencies {
   readonly metrics: MetricsSource;
   readonly health: HealthReport;
 }
@@ -19,7 +19,7 @@ export interface HttpServer {
 class ProcessHttpModule {}
 
 /** Serves `/metrics` and `/healthz` of a process on host:port. Rejects when the address is taken. */
-export async function startHttpServer(address: string, parts: HttpServerParts): Promise<HttpServer> {
+export async function startHttpServer(address: string, parts: HttpServerDependencies): Promise<HttpServer> {
   const application = await NestFactory.create<NestFastifyApplication>(
     {
       module: ProcessHttpModule,

@@ -1,1 +1,1 @@
-export { type HttpServer, type HttpServerParts, startHttpServer } from './http-server.ts';
+export { type HttpServer, type HttpServerDependencies, startHttpServer } from './http-server.ts';

@@ -31,13 +31,13 @@ export interface RecordHeader {
   readonly sealedChecksum: number;
 }
 
-export interface RecordPlace {
+export interface RecordPosition {
   readonly number: number;
   readonly durableThrough: number;
 }
 
 /** The bytes of a record, padded; in `space` where that is given, which may hold anything and must be large enough. */
-export function encodeRecord(seal: FileSeal, place: RecordPlace, payload: Uint8Array, space?: Buffer): Buffer {
+export function encodeRecord(seal: FileSeal, place: RecordPosition, payload: Uint8Array, space?: Buffer): Buffer {
   assert(payload.length > 0 && payload.length <= RECORD_PAYLOAD_BYTES_MAX, () => `payload of ${payload.length} bytes`);
   const sealedBytes = payload.length + SEAL_OVERHEAD_BYTES;
   const totalBytes = recordBytes(sealedBytes);

@@ -6,8 +6,8 @@ export interface ProcessOption {
   readonly variable: string;
   readonly fallback: string;
   readonly pattern: RegExp;
-  /** What the pattern asks for, to follow the word "wanted". */
-  readonly wanted: string;
+  /** Describes the values that the pattern accepts, for error messages. */
+  readonly expected: string;
 }
 
 /** All problems at once, one sentence each: the operator mends them in one go. */
@@ -26,7 +26,7 @@ export const LOG_LEVEL_OPTION: ProcessOption = {
   variable: 'SKEP_LOG_LEVEL',
   fallback: 'info',
   pattern: /^(debug|info|warn|error)$/,
-  wanted: 'debug, info, warn or error',
+  expected: 'debug, info, warn or error',
 };
 
 /** A value by the name of each option; 'help' when `--help` or `-h` was given. Throws SettingsError. */
@@ -40,7 +40,7 @@ export function readProcessOptions<Name extends string>(
   if (given.help) return 'help';
   const problems: string[] = [];
   const values = names.map((name): [Name, string] => {
-    const { variable, fallback, pattern, wanted } = options[name];
+    const { variable, fallback, pattern, expected: wanted } = options[name];
     const value = given.values[name] ?? environment[variable] ?? fallback;
     if (!pattern.test(value)) problems.push(`Cannot use "${value}" as --${name}: wanted ${wanted}.`);
     return [name, value];

@@ -2,10 +2,10 @@ import type { Cluster, NetworkAttachmentConfig, TaskSpec } from '@skep/contracts
 import { predefinedNetworkOf } from '@skep/objects';
 
 /**
- * The cluster's networks that a task of this spec joins: the ones it names, each once, or the default network. None for
- * one on a network that the engine has by itself.
+ * The cluster networks that a task of this spec joins: those it names, each once, or else the default network. None for
+ * a task on one of the engine's predefined networks.
  */
-export function wantedAttachments(spec: TaskSpec, cluster: Cluster | undefined): readonly NetworkAttachmentConfig[] {
+export function desiredAttachments(spec: TaskSpec, cluster: Cluster | undefined): readonly NetworkAttachmentConfig[] {
   if (spec.networks.length === 0) {
     const target = cluster?.defaultNetworkId ?? '';
     return target === '' ? [] : [{ target, aliases: [] }];

@@ -11,7 +11,7 @@ import {
 } from '@skep/objects';
 import type { Change, Precondition, StoreView } from '@skep/store';
 import type { AddressBooks } from './address-books.ts';
-import { wantedAttachments } from './attachments.ts';
+import { desiredAttachments } from './attachments.ts';
 import { ipv6Beside } from './ipv6-subnets.ts';
 import type { NetworkUsers } from './network-users.ts';
 import type { AllocationOutcome } from './outcome.ts';
@@ -34,7 +34,7 @@ export function computeEndpoints(
   now: number,
   users?: NetworkUsers,
 ): EndpointAllocations {
-  const services = users?.servicesToLookAt(view) ?? view.list('service');
+  const services = users?.servicesToCheck(view) ?? view.list('service');
   const publishedPorts = new PublishedPorts(users?.publishingServices(view) ?? services);
   const outcomes = new Map<string, AllocationOutcome>();
   const changes: Change[] = [];
@@ -69,7 +69,7 @@ const READY: AllocationOutcome = { kind: 'ready' };
 /** Whether it has an address in each network it is to be in, and in no other. */
 function hasAll(view: StoreView, { spec, endpoint }: Service): boolean {
   if (resolveEndpointMode(spec) === 'dnsrr') return true;
-  return endpoint.virtualIps.length === wantedAttachments(spec.task, view.cluster()).length;
+  return endpoint.virtualIps.length === desiredAttachments(spec.task, view.cluster()).length;
 }
 
 interface VirtualIpContext {
@@ -86,7 +86,7 @@ interface VirtualIpAllocation {
 
 function computeVirtualIps(view: StoreView, service: Service, context: VirtualIpContext): VirtualIpAllocation {
   if (resolveEndpointMode(service.spec) === 'dnsrr') return { virtualIps: [], preconditions: [] };
-  const wanted = wantedAttachments(service.spec.task, view.cluster()).map((config) => config.target);
+  const wanted = desiredAttachments(service.spec.task, view.cluster()).map((config) => config.target);
   const virtualIps: VirtualIp[] = [];
   const preconditions: Precondition[] = [];
   let blockedBy: string | undefined;

@@ -1,5 +1,5 @@
 export { ADDRESS_REST_MS } from './address-book.ts';
-export { wantedAttachments } from './attachments.ts';
+export { desiredAttachments } from './attachments.ts';
 export { computeAllocations } from './compute-allocations.ts';
 export { MESH_INDEX_MAX } from './mesh-index.ts';
 export {

@@ -43,7 +43,7 @@ export class NetworkUsers {
   }
 
   /** Services that may lack an address or a port, in no order. */
-  servicesToLookAt(view: StoreView): readonly Service[] {
+  servicesToCheck(view: StoreView): readonly Service[] {
     return [...this.unsettled].flatMap((id) => view.get('service', id) ?? []);
   }
 

@@ -4,7 +4,7 @@ import { formatIpv4, predefinedNetworkOf } from '@skep/objects';
 import type { Change, Precondition, StoreView } from '@skep/store';
 import type { AddressBook } from './address-book.ts';
 import type { AddressBooks } from './address-books.ts';
-import { wantedAttachments } from './attachments.ts';
+import { desiredAttachments } from './attachments.ts';
 import { ipv6Beside } from './ipv6-subnets.ts';
 import { type NetworkUsers, waitsForAddresses } from './network-users.ts';
 import type { AllocationOutcome } from './outcome.ts';
@@ -80,7 +80,7 @@ type Attachments =
 
 /** An address in every network, or in none. */
 function attach(context: TaskContext, task: Task): Attachments {
-  const configs = wantedAttachments(task.spec, context.view.cluster());
+  const configs = desiredAttachments(task.spec, context.view.cluster());
   if (configs.length === 0 && predefinedNetworkOf(task.spec) === undefined) {
     return { kind: 'blocked', reason: 'the cluster has no default network' };
   }

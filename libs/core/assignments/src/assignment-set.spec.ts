@@ -3,7 +3,7 @@ import { anId, aTask, type DeepPartial } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { computeAssignments, diffAssignments, diffHeldAssignments, isEmptyDifference } from './assignment-set.ts';
+import { computeAssignments, diffAssignments, diffRetainedAssignments, isEmptyDifference } from './assignment-set.ts';
 
 function setOf(...tasks: DeepPartial<Task>[]): readonly Task[] {
   const store = new Store();
@@ -35,13 +35,13 @@ describe('what a node lacks that comes back', () => {
   it.each(cases)('$name', ({ heldVersion, version, desired = 'running', isSent }) => {
     const task = aTask({ desiredState: desired, meta: { versionIndex: version } });
     const held = { asOfIndex: 20, tasks: [{ taskId: task.id, versionIndex: heldVersion }] };
-    expect(diffHeldAssignments(held, [task])).toEqual({ updated: isSent ? [task] : [], removedTaskIds: [] });
+    expect(diffRetainedAssignments(held, [task])).toEqual({ updated: isSent ? [task] : [], removedTaskIds: [] });
   });
 
   it('is a task that it never had; and what it should not have leaves', () => {
     const task = aTask();
     const held = { asOfIndex: 20, tasks: [{ taskId: anId('other'), versionIndex: 1 }] };
-    expect(diffHeldAssignments(held, [task])).toEqual({ updated: [task], removedTaskIds: [anId('other')] });
+    expect(diffRetainedAssignments(held, [task])).toEqual({ updated: [task], removedTaskIds: [anId('other')] });
   });
 });
 

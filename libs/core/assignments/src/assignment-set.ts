@@ -31,10 +31,10 @@ export function computeAssignments(
 }
 
 /**
- * Whether a change of a task may change what its node must hold, or be told beside. Most reports of a node change
- * neither, and a set is not worked out for them.
+ * Whether a task change may alter its node's assignments or directives. Most status reports alter neither, so no
+ * assignment set is computed for them.
  */
-export function concernsAssignments(before: Task, after: Task): boolean {
+export function affectsAssignments(before: Task, after: Task): boolean {
   return (
     before.nodeId !== after.nodeId ||
     isHeld(before) !== isHeld(after) ||
@@ -78,14 +78,13 @@ export function diffAssignments(previous: readonly Task[], next: readonly Task[]
 }
 
 /**
- * What turns what a worker says it holds into the set. A task is left out when nothing in it has changed since the
- * worker was last known to hold all it should. An order to stop is always repeated: that one could have been withheld.
- *
- * Contract: it need not be a leader's own session that the worker speaks of. A log that has lost its end (a restored
- * backup) gives out later indexes than any that were lost, so a task that the worker has of a lost version is older
- * here.
+ * The changes that turn the assignments a worker has retained into the current set. A task is omitted when it has not
+ * changed since the worker was last known to be up to date. An order to stop is always repeated, because it may have
+ * been withheld.
+ * Contract: the worker's assignments may come from a session with another leader. A log that has lost its end (a
+ * restored backup) issues indexes above all lost ones, so a task at a lost version counts as older here.
  */
-export function diffHeldAssignments(held: HeldAssignments, next: readonly Task[]): AssignmentDifference {
+export function diffRetainedAssignments(held: HeldAssignments, next: readonly Task[]): AssignmentDifference {
   const versions = new Map(held.tasks.map(({ taskId, versionIndex }) => [taskId, versionIndex]));
   const updated: Task[] = [];
   for (const task of next) {

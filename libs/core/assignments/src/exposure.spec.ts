@@ -7,7 +7,7 @@ import {
   CLOSE_BOUND_MS,
   DRAIN_BOUND_MS,
   ENTER_BOUND_MS,
-  ExposureKeeper,
+  ExposureController,
   OVERDUE_NODES_MAX,
   PEERS_BOUND_MS,
   SETTLE_MAX_MS,
@@ -158,7 +158,7 @@ describe('a new leader', () => {
     world.change('b', { desired: 'shutdown' });
     world.nowMs = DRAIN_BOUND_MS - 1;
     world.change('c', { desired: 'shutdown' });
-    world.exposures = new ExposureKeeper();
+    world.exposures = new ExposureController();
     world.exposures.begin(world.store, DRAIN_BOUND_MS, 70_000);
     expect(['a', 'b', 'c'].map((name) => world.stage(name))).toEqual(['none', 'none', 'leaving']);
     expect([world.senders('a'), world.senders('b'), world.senders('c')]).toEqual([NODES, [], [N3]]);

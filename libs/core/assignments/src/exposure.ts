@@ -83,10 +83,10 @@ export interface OverdueAcknowledgement {
 }
 
 /**
- * Sees replicas in and out. A commit costs as much as it changes, however many are on their way: when a large service
- * starts, or nodes are lost, these are tens of thousands.
+ * Adds replicas to load balancing and removes them. The cost of a commit is proportional to what it changes, not to the
+ * replicas in transition, which number tens of thousands when a large service starts or nodes are lost.
  */
-export class ExposureKeeper implements Exposures {
+export class ExposureController implements Exposures {
   private newest = 0;
   private readonly onTheWay = new Map<string, Exposure>();
   private readonly withheld = new Set<string>();
@@ -210,7 +210,7 @@ function followOne(
     return before?.status.state === 'running' ? present : stageOf(after, 'entering', from);
   }
   const wasOpen = before?.status.state === 'running' && before.desiredState === 'running';
-  if (!wasOpen || !isToldToStop(after)) return present;
+  if (!wasOpen || !isOrderedToStop(after)) return present;
   // Its addresses and ports have gone with the service.
   if (view.get('service', after.serviceId) === undefined) return undefined;
   // They went when its node was lost, and nobody is there to keep the order from.
@@ -218,7 +218,7 @@ function followOne(
   return stageOf(after, present?.stage === 'entering' ? 'leaving' : 'held', from);
 }
 
-export function isToldToStop(task: Task): boolean {
+export function isOrderedToStop(task: Task): boolean {
   // A job's task is told to run to its end, which is no order to stop.
   return compareTaskStates(task.desiredState, 'shutdown') >= 0;
 }

@@ -1,16 +1,16 @@
 export {
   type AssignmentDifference,
   computeAssignments,
-  concernsAssignments,
+  affectsAssignments,
   diffAssignments,
-  diffHeldAssignments,
+  diffRetainedAssignments,
   isEmptyDifference,
 } from './assignment-set.ts';
 export {
   type Carriers,
   DRAIN_BOUND_MS,
   type Exposure,
-  ExposureKeeper,
+  ExposureController,
   type Exposures,
   type ExposureStage,
   type ExposureStep,
@@ -20,18 +20,18 @@ export {
   SETTLE_MAX_MS,
   type TaskChange,
 } from './exposure.ts';
-export { type DigestOf, NetworkDigests } from './held-network-state.ts';
+export { type DigestOf, NetworkDigests } from './retained-network-state.ts';
 export { computeNetworkModel, type NetworkModel } from './network-model.ts';
 export { applyNetworkChange, NetworkDifferences, type UnversionedNetworkChange } from './network-change.ts';
-export { type ConcernedNodes, NetworkModelKeeper } from './network-model-keeper.ts';
+export { type AffectedNodes, NetworkModelCache } from './network-model-cache.ts';
 export { computeDirectives, sameDirectives } from './node-directives.ts';
 export { computeNodeFiles, nodeFilesMessages } from './node-files.ts';
 export {
   computeNetworkState,
-  type NetworkStateParts,
-  sameNetworkParts,
+  type NetworkSelection,
+  isSameSelection,
   sameNetworkState,
-  selectNetworkParts,
+  selectForNode,
   toNetworkState,
   type UnversionedNetworkState,
 } from './network-state.ts';

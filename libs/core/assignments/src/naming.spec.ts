@@ -1,7 +1,7 @@
 import { aNode, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { namesOfTask } from './naming.ts';
-import { isSameHost, looksTheSame } from './network-concerns.ts';
+import { isSameHost, isEquivalentInModel } from './task-relevance.ts';
 
 const node = aNode({ description: { hostname: 'w1' } });
 const container = { containerId: '0123456789abcdef', pid: 0 };
@@ -25,7 +25,7 @@ describe('the names of a task', () => {
     const starting = task({ status: { state: 'starting', container } });
     expect(namesOfTask(ready, node)).toEqual({ serviceId: ready.serviceId, names: ['db.2'] });
     expect(namesOfTask(starting, node)).toMatchObject({ names: ['db.2', '0123456789ab'], started: true });
-    expect(looksTheSame(ready, starting)).toBe(false);
+    expect(isEquivalentInModel(ready, starting)).toBe(false);
   });
 
   it('do not count it as started when its node is down', () => {

@@ -10,7 +10,7 @@ import type {
 } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import { comparePorts } from './network-model.ts';
-import type { NetworkStateParts } from './network-state.ts';
+import type { NetworkSelection } from './network-state.ts';
 import { diffOrdered, type ListDifference, patchOrdered } from './ordered-lists.ts';
 
 /** A difference between two network states of a node, but for the versions, which the session counts. */
@@ -31,7 +31,7 @@ export class NetworkDifferences {
   private readonly ports = new PairMemo<readonly PublishedPort[], PortsDifference>();
 
   /** Both must be of the same node. */
-  between(before: NetworkStateParts, after: NetworkStateParts): UnversionedNetworkChange {
+  between(before: NetworkSelection, after: NetworkSelection): UnversionedNetworkChange {
     const { nodeId, vxlanPort, meshIndex } = after;
     const peers = this.peers.of(before.peers, after.peers, (a, b) => diffOrdered(a, b, peerKey));
     const inFull: NodeNetwork[] = [];

@@ -3,7 +3,7 @@ import type { Network, NetworkContainer, NetworkPeer, Node, NodeNetwork, Publish
 import { DEFAULT_VXLAN_PORT, deepEqual, STACK_LABEL } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import { type Exposures, NO_EXPOSURES } from './exposure.ts';
-import { buildNetwork, isPlaced, ownNodes, type PortReplica, portsOf, reachOf } from './network-parts.ts';
+import { buildNetwork, isPlaced, ownNodes, type PortReplica, portsOf, reachOf } from './network-builders.ts';
 import { isAttachedTo, peerOf } from './reported-addresses.ts';
 
 /** All that nodes are told of networks, worked out once for a version of the store and shared by all of them. */
@@ -99,10 +99,10 @@ export function containersIn(nodes: readonly Node[], network: Network): NetworkC
 }
 
 /**
- * Whether the model may look different after a change. False only for updates of a service that leave alone what
- * `serviceIn` and `portsOf` read: most are about its containers, and a model of thousands of tasks is dear.
+ * Whether a change may alter the model. False only for service updates that leave unchanged what `serviceIn` and
+ * `portsOf` read: most concern its containers, and rebuilding a model of thousands of tasks is expensive.
  */
-export function concernsNetworkModel(event: ChangeEvent): boolean {
+export function affectsNetworkModel(event: ChangeEvent): boolean {
   if (event.kind !== 'service' || event.action !== 'updated') return true;
   const { object: after, previous: before } = event;
   return !(

@@ -3,7 +3,7 @@ import type { Network, NetworkEndpoint, NetworkService, NodeNetwork } from '@ske
 import { deepEqual } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { Exposures } from './exposure.ts';
-import { buildNetwork, placedIn } from './network-parts.ts';
+import { buildNetwork, placedIn } from './network-builders.ts';
 import { diffOrdered, type KeyOf, patchOrdered } from './ordered-lists.ts';
 
 const endpointKey = (endpoint: NetworkEndpoint): string => endpoint.taskId;
@@ -30,8 +30,8 @@ export function patchedNetwork(
   return isSame ? before : { ...before, endpoints, services: patched };
 }
 
-/** A network that was built anew, with everything of the old one that looks no different. */
-export function carriedOver(before: NodeNetwork | undefined, built: NodeNetwork): NodeNetwork {
+/** A rebuilt network that shares every unchanged member with the previous one. */
+export function reuseUnchanged(before: NodeNetwork | undefined, built: NodeNetwork): NodeNetwork {
   if (before === undefined) return built;
   const isOld = (): boolean => true;
   const endpoints = replaced(before.endpoints, built.endpoints, { isOld, keyOf: endpointKey });

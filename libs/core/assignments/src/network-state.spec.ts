@@ -11,7 +11,7 @@ import {
 } from '@skep/objects/testing';
 import { Store, type StoreAction } from '@skep/store';
 import { describe, expect, it } from 'vitest';
-import { computeNetworkModel, concernsNetworkModel } from './network-model.ts';
+import { computeNetworkModel, affectsNetworkModel } from './network-model.ts';
 import { computeNetworkState, sameNetworkState, type UnversionedNetworkState } from './network-state.ts';
 
 const WEB = anId('web');
@@ -279,10 +279,10 @@ describe('the network state of a node', () => {
   });
 });
 
-describe('concernsNetworkModel', () => {
+describe('affectsNetworkModel', () => {
   const before = aService(theService);
   const updated = (change: DeepPartial<Service>): boolean =>
-    concernsNetworkModel({
+    affectsNetworkModel({
       action: 'updated',
       kind: 'service',
       previous: before,
@@ -303,8 +303,8 @@ describe('concernsNetworkModel', () => {
   });
 
   it('takes everything else for news', () => {
-    expect(concernsNetworkModel({ action: 'removed', kind: 'service', object: before })).toBe(true);
+    expect(affectsNetworkModel({ action: 'removed', kind: 'service', object: before })).toBe(true);
     const task = aTask({ id: anId('a') });
-    expect(concernsNetworkModel({ action: 'updated', kind: 'task', previous: task, object: task })).toBe(true);
+    expect(affectsNetworkModel({ action: 'updated', kind: 'task', previous: task, object: task })).toBe(true);
   });
 });

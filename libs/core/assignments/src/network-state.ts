@@ -7,8 +7,8 @@ import { withoutKey } from './ordered-lists.ts';
 /** Everything a node's kernel must know, but for the version, which the session counts. */
 export type UnversionedNetworkState = Omit<NetworkState, 'version'>;
 
-/** What a node's network state is made of. All lists but `networks` are those of the model. */
-export interface NetworkStateParts {
+/** The members of a node's network state. All lists except `networks` are shared with the model. */
+export interface NetworkSelection {
   readonly nodeId: string;
   readonly vxlanPort: number;
   readonly meshIndex: number;
@@ -20,10 +20,10 @@ export interface NetworkStateParts {
 }
 
 /**
- * The part of the model that concerns one node: the networks it has a task in, with all their endpoints and services;
- * every published port; every other node. Costs no more than the node has networks.
+ * The part of the model that affects one node: the networks it has a task in, with all their endpoints and services,
+ * every published port and every other node. Linear in the node's number of networks.
  */
-export function selectNetworkParts(model: NetworkModel, nodeId: string): NetworkStateParts {
+export function selectForNode(model: NetworkModel, nodeId: string): NetworkSelection {
   const joined = [...(model.networksOfNode.get(nodeId) ?? [])].sort(compareText);
   return {
     nodeId,
@@ -36,19 +36,19 @@ export function selectNetworkParts(model: NetworkModel, nodeId: string): Network
 }
 
 /** The state as the node is told it. Lists are shared with the model and must not be changed. */
-export function toNetworkState({ nodeId, ...parts }: NetworkStateParts): UnversionedNetworkState {
+export function toNetworkState({ nodeId, ...parts }: NetworkSelection): UnversionedNetworkState {
   return { ...parts, peers: withoutKey(parts.peers, nodeId, (peer) => peer.nodeId) };
 }
 
 export function computeNetworkState(model: NetworkModel, nodeId: string): UnversionedNetworkState {
-  return toNetworkState(selectNetworkParts(model, nodeId));
+  return toNetworkState(selectForNode(model, nodeId));
 }
 
 /**
- * Whether the node need not be told again. Compares by identity what the model keeps while it stays the same, so that a
- * look costs no more than the node has networks.
+ * Whether the node needs no update. Compares by identity, which the model preserves for unchanged members, so the cost
+ * is linear in the node's number of networks.
  */
-export function sameNetworkParts(a: NetworkStateParts, b: NetworkStateParts): boolean {
+export function isSameSelection(a: NetworkSelection, b: NetworkSelection): boolean {
   return (
     a.vxlanPort === b.vxlanPort &&
     a.meshIndex === b.meshIndex &&

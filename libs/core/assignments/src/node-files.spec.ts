@@ -2,7 +2,7 @@ import type { Task, TaskState } from '@skep/contracts';
 import { aConfig, anId, aSecret, aTask } from '@skep/objects/testing';
 import { Store, type StoreAction } from '@skep/store';
 import { describe, expect, it } from 'vitest';
-import { concernsAssignments } from './assignment-set.ts';
+import { affectsAssignments } from './assignment-set.ts';
 import { computeNodeFiles, nodeFilesMessages } from './node-files.ts';
 
 const [SECRET, CONFIG] = [anId('secret'), anId('config')];
@@ -40,9 +40,9 @@ describe('a node', () => {
   });
 
   it('is looked at again when its task has started', () => {
-    expect(concernsAssignments(taskIn('starting'), taskIn('running'))).toBe(true);
+    expect(affectsAssignments(taskIn('starting'), taskIn('running'))).toBe(true);
     const plain = (state: TaskState): Task => aTask({ nodeId: anId('n1'), status: { state } });
-    expect(concernsAssignments(plain('starting'), plain('running'))).toBe(false);
+    expect(affectsAssignments(plain('starting'), plain('running'))).toBe(false);
   });
 });
 

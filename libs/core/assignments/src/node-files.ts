@@ -37,13 +37,16 @@ export function awaitsFiles({ spec, status, desiredState }: Task): boolean {
 }
 
 /**
- * What to tell a node that holds the contents of `heldIds`, in messages of a bearable size; none when it holds what it
+ * What to tell a node that holds the contents of `retainedIds`, in messages of a bearable size; none when it holds what it
  * should. What a secret or config holds never changes, so its id says all.
  */
-export function nodeFilesMessages(heldIds: ReadonlySet<string>, wanted: readonly FileContent[]): readonly NodeFiles[] {
-  const lacking = wanted.filter(({ id }) => !heldIds.has(id));
+export function nodeFilesMessages(
+  retainedIds: ReadonlySet<string>,
+  wanted: readonly FileContent[],
+): readonly NodeFiles[] {
+  const lacking = wanted.filter(({ id }) => !retainedIds.has(id));
   const fileIds = wanted.map(({ id }) => id);
-  if (lacking.length === 0) return heldIds.size === fileIds.length ? [] : [{ fileIds, contents: [] }];
+  if (lacking.length === 0) return retainedIds.size === fileIds.length ? [] : [{ fileIds, contents: [] }];
   const messages: { readonly fileIds: readonly string[]; readonly contents: FileContent[] }[] = [];
   let length = Number.POSITIVE_INFINITY;
   for (const content of lacking) {

@@ -4,7 +4,7 @@
  */
 import type { ContainerAttachment, Network, NetworkPeer, Node, TunnelKey } from '@skep/contracts';
 import { containsIp, isIpv4, isIpv6, parseIpRange } from '@skep/objects';
-import { present } from './network-parts.ts';
+import { present } from './network-builders.ts';
 
 /** Base64 of a WireGuard key's 32 bytes. */
 const PUBLIC_KEY = /^[A-Za-z0-9+/]{43}=$/;

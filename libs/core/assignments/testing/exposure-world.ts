@@ -1,7 +1,7 @@
 import type { Task, TaskState } from '@skep/contracts';
 import { aCluster, aNetwork, aNode, anId, aService, aTask } from '@skep/objects/testing';
 import { Store, type StoreAction } from '@skep/store';
-import { type Carriers, ExposureKeeper } from '../src/exposure.ts';
+import { type Carriers, ExposureController } from '../src/exposure.ts';
 import { computeNetworkModel } from '../src/network-model.ts';
 import { computeNetworkState, type UnversionedNetworkState } from '../src/network-state.ts';
 
@@ -13,7 +13,7 @@ export const [N1 = '', N2 = '', N3 = ''] = NODES;
 /** A store, its exposures and what each node has acknowledged, moved by hand. */
 export class World {
   readonly store = new Store();
-  exposures = new ExposureKeeper();
+  exposures = new ExposureController();
   readonly carriers = new Map(NODES.map((id) => [id, 0]));
   nowMs = 0;
 

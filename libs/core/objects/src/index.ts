@@ -188,7 +188,7 @@ export {
   findTemplateProblem,
   isTemplate,
   mayAskForLabels,
-  TEMPLATE_WANTED,
+  TEMPLATE_EXPECTED,
   type TemplateContainer,
   type TemplateContext,
   TemplateError,

@@ -31,8 +31,8 @@ export interface TemplateContainer {
   readonly config: (target: string) => string | undefined;
 }
 
-/** Where a template stands: secrets and configs may ask for more than the rest of a service. */
-export type TemplatePlace = 'spec' | 'file';
+/** Where a template is used. Secrets and configs may use more functions than the rest of a service spec. */
+export type TemplateScope = 'spec' | 'file';
 
 /** A template asks for what is not there. Terminal: it will not be there the next time. */
 export class TemplateError extends Error {
@@ -84,10 +84,10 @@ const FILE_FUNCTIONS: ReadonlyMap<string, TemplateFunction> = new Map<string, Te
 const VOCABULARIES = {
   spec: { fields: FIELDS, functions: FUNCTIONS },
   file: { fields: FIELDS, functions: FILE_FUNCTIONS },
-} as const satisfies Record<TemplatePlace, unknown>;
+} as const satisfies Record<TemplateScope, unknown>;
 
-/** To follow the word "wanted" where a template is no good. */
-export const TEMPLATE_WANTED =
+/** Describes a valid template, for error messages. */
+export const TEMPLATE_EXPECTED =
   `placeholders of ${[...FIELDS.keys()].map((field) => `{{${field}}}`).join(', ')}, ` +
   `{{index .Service.Labels "NAME"}}, the functions ${[...FUNCTIONS.keys()].join(', ')} (in secrets and configs also ` +
   'env, secret and config), {{if}}, {{else}} and {{end}}, or {{"{{"}} for the braces themselves';
@@ -111,7 +111,7 @@ export function isTemplate(text: string): boolean {
 }
 
 /** The first placeholder that means nothing, as it was written; undefined when the whole text can be filled in. */
-export function findTemplateProblem(text: string, place: TemplatePlace = 'spec'): string | undefined {
+export function findTemplateProblem(text: string, place: TemplateScope = 'spec'): string | undefined {
   if (!isTemplate(text)) return undefined;
   const parsed = parseTemplate(text, VOCABULARIES[place]);
   return 'problem' in parsed ? parsed.problem : undefined;

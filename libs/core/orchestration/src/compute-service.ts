@@ -2,15 +2,15 @@ import { assert, assertNever } from '@skep/base';
 import { isJob, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { computeDependencyHold } from './dependency.ts';
-import { globalPlaces } from './global.ts';
+import { globalSlots } from './global.ts';
 import { computeJob } from './jobs/compute-job.ts';
 import { stepMoves } from './move.ts';
-import type { Place } from './place.ts';
-import { type PlaceCondition, stepPlace } from './place-step.ts';
+import type { Slot } from './slot.ts';
+import { type SlotCondition, stepSlot } from './slot-step.ts';
 import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, PlanBuilder, type ServicePlan } from './plan.ts';
 import { reap } from './reaper.ts';
-import { replicatedPlaces } from './replicated.ts';
-import { Situation } from './task-condition.ts';
+import { replicatedSlots } from './replicated.ts';
+import { ServiceContext } from './task-condition.ts';
 import { stepUpdate } from './update.ts';
 
 /**
@@ -26,20 +26,20 @@ import { stepUpdate } from './update.ts';
 export function computeService(view: StoreView, serviceId: string, now: number, newId: () => string): ServicePlan {
   const service = view.get('service', serviceId);
   if (service === undefined) return computeRemovedService(view, serviceId);
-  const situation = new Situation(view, service, now, newId, computeDependencyHold(view, service));
-  const plan = isJob(service.spec.mode) ? computeJob(situation) : computePlaces(situation);
-  const { wakeAtMs } = situation;
+  const context = new ServiceContext(view, service, now, newId, computeDependencyHold(view, service));
+  const plan = isJob(service.spec.mode) ? computeJob(context) : computePlaces(context);
+  const { wakeAtMs } = context;
   if (wakeAtMs === undefined) return plan;
   return { ...plan, requeueAtMs: Math.min(plan.requeueAtMs ?? wakeAtMs, wakeAtMs) };
 }
 
-function computePlaces(situation: Situation): ServicePlan {
+function computePlaces(context: ServiceContext): ServicePlan {
   const plan = new PlanBuilder();
-  const places = placesOf(situation);
-  const conditions = places.map((place) => stepPlace(situation, place));
-  const serviceDraft = stepUpdate(situation, conditions, plan);
+  const places = placesOf(context);
+  const conditions = places.map((place) => stepSlot(context, place));
+  const serviceDraft = stepUpdate(context, conditions, plan);
   if (serviceDraft !== undefined) plan.add(serviceDraft);
-  if (serviceDraft === undefined) stepMoves(situation, conditions, plan);
+  if (serviceDraft === undefined) stepMoves(context, conditions, plan);
   addPlaces(conditions, serviceDraft !== undefined, plan);
   // A task that a refused or postponed draft touches is left alone too: its turn comes in a later run.
   const touched = new Set(
@@ -47,17 +47,17 @@ function computePlaces(situation: Situation): ServicePlan {
       place.tasks.filter((task) => conditions[index]?.draft.touches(task.id)).map((task) => task.id),
     ),
   );
-  reap(situation, places, touched, plan);
+  reap(context, places, touched, plan);
   return plan.build();
 }
 
-function placesOf(situation: Situation): Place[] {
-  const { mode } = situation.service.spec;
+function placesOf(context: ServiceContext): Slot[] {
+  const { mode } = context.service.spec;
   switch (mode.kind) {
     case 'replicated':
-      return replicatedPlaces(situation);
+      return replicatedSlots(context);
     case 'global':
-      return globalPlaces(situation);
+      return globalSlots(context);
     case 'replicated-job':
     case 'global-job':
       assert(false, 'a job has runs rather than places');
@@ -68,7 +68,7 @@ function placesOf(situation: Situation): Place[] {
 }
 
 /** First tasks of empty places go many to a change; every other place has a change of its own. */
-function addPlaces(conditions: readonly PlaceCondition[], serviceChanges: boolean, plan: PlanBuilder): void {
+function addPlaces(conditions: readonly SlotCondition[], serviceChanges: boolean, plan: PlanBuilder): void {
   let fresh = new ChangeDraft();
   for (const { place, draft, requeueAtMs } of conditions) {
     if (requeueAtMs !== undefined) plan.requeueAt(requeueAtMs);

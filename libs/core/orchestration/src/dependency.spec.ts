@@ -45,14 +45,14 @@ function storeOf({ condition = 'healthy', db, dbTasks = [], web = {}, webTasks =
   return store;
 }
 
-function planOf(situation: Situation) {
+function planOf(context: Situation) {
   let count = 0;
-  return computeService(storeOf(situation), WEB, NOW, () => anId(`made${(count += 1)}`));
+  return computeService(storeOf(context), WEB, NOW, () => anId(`made${(count += 1)}`));
 }
 
 /** Why the first task of web is held back; undefined when it is not. */
-function holdOf(situation: Situation): string | undefined {
-  const [action] = planOf(situation).changes[0]?.actions ?? [];
+function holdOf(context: Situation): string | undefined {
+  const [action] = planOf(context).changes[0]?.actions ?? [];
   if (action?.action !== 'create' || action.kind !== 'task') throw new Error('a task must be made');
   expect(action.object.desiredState).toBe(action.object.holdReason === undefined ? 'running' : 'ready');
   return action.object.holdReason;
@@ -62,32 +62,32 @@ const running = { status: { state: 'running' } } as const;
 const updating = { updateStatus: { state: 'updating', startedAtMs: 1, message: '' } } as const;
 
 describe('the first task of a service that depends on another', () => {
-  it.each<{ name: string; situation: Situation; want?: string }>([
-    { name: 'waits for one that is not there', situation: {}, want: 'waits for service db, which is not there' },
-    { name: 'waits for one without tasks', situation: { db: {} }, want: 'waits for service db to be healthy' },
+  it.each<{ name: string; context: Situation; want?: string }>([
+    { name: 'waits for one that is not there', context: {}, want: 'waits for service db, which is not there' },
+    { name: 'waits for one without tasks', context: { db: {} }, want: 'waits for service db to be healthy' },
     {
       name: 'waits while it starts',
-      situation: { db: {}, dbTasks: [{ status: { state: 'starting' } }] },
+      context: { db: {}, dbTasks: [{ status: { state: 'starting' } }] },
       want: 'waits for service db to be healthy',
     },
-    { name: 'starts once it is healthy', situation: { db: {}, dbTasks: [running] } },
+    { name: 'starts once it is healthy', context: { db: {}, dbTasks: [running] } },
     {
       name: 'starts when it is to be no more than started',
-      situation: { condition: 'started', db: {}, dbTasks: [{ status: { state: 'starting' } }] },
+      context: { condition: 'started', db: {}, dbTasks: [{ status: { state: 'starting' } }] },
     },
     {
       name: 'waits while it is updated',
-      situation: { db: updating, dbTasks: [running] },
+      context: { db: updating, dbTasks: [running] },
       want: 'waits for service db to be healthy',
     },
     {
       name: 'waits while its update is paused, though a task of the new spec runs for a moment',
-      situation: { db: { updateStatus: { ...updating.updateStatus, state: 'paused' } }, dbTasks: [running] },
+      context: { db: { updateStatus: { ...updating.updateStatus, state: 'paused' } }, dbTasks: [running] },
       want: 'waits for service db to be healthy, whose update is paused',
     },
     {
       name: 'waits while no more than its canaries are changed',
-      situation: {
+      context: {
         condition: 'started',
         db: { updateStatus: { ...updating.updateStatus, state: 'canary' } },
         dbTasks: [running],
@@ -96,12 +96,12 @@ describe('the first task of a service that depends on another', () => {
     },
     {
       name: 'waits while only its former spec runs',
-      situation: { db: { specVersion: 2, spec: { task: { container: { image: 'db:2' } } } }, dbTasks: [running] },
+      context: { db: { specVersion: 2, spec: { task: { container: { image: 'db:2' } } } }, dbTasks: [running] },
       want: 'waits for service db to be healthy',
     },
     {
       name: 'waits for all of its tasks to complete',
-      situation: {
+      context: {
         condition: 'completed',
         db: { spec: { mode: { kind: 'replicated', replicas: 2 } } },
         dbTasks: [{ status: { state: 'complete' } }, running],
@@ -110,7 +110,7 @@ describe('the first task of a service that depends on another', () => {
     },
     {
       name: 'starts once all of its tasks have completed',
-      situation: {
+      context: {
         condition: 'completed',
         db: { spec: { mode: { kind: 'replicated', replicas: 2 } } },
         dbTasks: [{ status: { state: 'complete' } }, { status: { state: 'complete' } }],
@@ -118,7 +118,7 @@ describe('the first task of a service that depends on another', () => {
     },
     {
       name: 'waits when the last attempt has failed',
-      situation: {
+      context: {
         condition: 'completed',
         db: {},
         dbTasks: [{ status: { state: 'complete' } }, { slot: 1, status: { state: 'failed' } }],
@@ -127,7 +127,7 @@ describe('the first task of a service that depends on another', () => {
     },
     {
       name: 'starts once a job has succeeded',
-      situation: {
+      context: {
         condition: 'completed',
         db: {
           spec: { mode: { kind: 'replicated-job' } },
@@ -150,8 +150,8 @@ describe('the first task of a service that depends on another', () => {
         },
       },
     },
-  ])('$name', ({ situation, want }) => {
-    expect(holdOf(situation)).toBe(want === undefined ? undefined : `dependency: ${want}`);
+  ])('$name', ({ context, want }) => {
+    expect(holdOf(context)).toBe(want === undefined ? undefined : `dependency: ${want}`);
   });
 });
 
@@ -199,8 +199,8 @@ describe('an update of a service that depends on another', () => {
   const web = { specVersion: 2, spec: { task: { container: { image: 'web:2' } } } } as const;
   const stages = (message: string) =>
     ({ ...web, updateStatus: { state: 'updating', startedAtMs: NOW - 1_000, message } }) as const;
-  const messageOf = (situation: Situation): unknown => {
-    const [action] = planOf(situation).changes[0]?.actions ?? [];
+  const messageOf = (context: Situation): unknown => {
+    const [action] = planOf(context).changes[0]?.actions ?? [];
     return action?.action === 'update' && action.kind === 'service' ? action.object.updateStatus?.message : undefined;
   };
 

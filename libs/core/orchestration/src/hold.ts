@@ -9,6 +9,6 @@ export function holdReason(code: HoldCode, sentence: string): string {
   return `${code}: ${sentence}`;
 }
 
-export function isHeldFor(code: HoldCode, reason: string | undefined): boolean {
+export function hasHoldCode(code: HoldCode, reason: string | undefined): boolean {
   return reason?.startsWith(`${code}: `) === true;
 }

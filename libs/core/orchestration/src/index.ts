@@ -6,11 +6,11 @@ export { BACK_OFF_MS_MAX, RESTART_HISTORY_MAX, STABLE_RUN_MS } from './back-off.
 export { computeOrphans, findLostOwners, ORPHAN_AFTER_MS } from './compute-orphans.ts';
 export { computeService } from './compute-service.ts';
 export { isStepOfFirstStart } from './first-start.ts';
-export { type HoldCode, isHeldFor } from './hold.ts';
+export { type HoldCode, hasHoldCode } from './hold.ts';
 export { nextRunAtMs } from './jobs/due-run.ts';
 export { jobProgress } from './jobs/job-progress.ts';
 export { RUNS_AT_ONCE_MAX, type StartedRun, startRun } from './jobs/job-status.ts';
-export { PREDECESSOR_WAIT_MAX_MS } from './place-step.ts';
+export { PREDECESSOR_WAIT_MAX_MS } from './slot-step.ts';
 export { NEW_TASKS_PER_CHANGE_MAX, type OrchestrationFact, type ServicePlan } from './plan.ts';
 export { isRolledOut, updatedTasks } from './rolled-out.ts';
 export {

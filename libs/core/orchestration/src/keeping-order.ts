@@ -1,8 +1,8 @@
 import { compareText } from '@skep/base';
 import type { Node, Task } from '@skep/contracts';
 import { spreadValueOf } from '@skep/objects';
-import { nodeAffinity, nodeFullnessPermille, type Wishes, wishesOf } from '@skep/scheduling';
-import { isRunning, type Situation } from './task-condition.ts';
+import { nodeAffinity, nodeFullnessPermille, type PlacementPreferences, preferencesOf } from '@skep/scheduling';
+import { isRunning, type ServiceContext } from './task-condition.ts';
 
 /** A running copy of a service. */
 interface Copy {
@@ -21,7 +21,7 @@ interface Copy {
  * `slots` are in order of their numbers.
  */
 export function inKeepingOrder(
-  situation: Situation,
+  context: ServiceContext,
   slots: readonly { readonly slot: number; readonly tasks: readonly Task[] }[],
 ): readonly number[] {
   const copies: Copy[] = [];
@@ -29,21 +29,21 @@ export function inKeepingOrder(
   const idle: number[] = [];
   for (const { slot, tasks } of slots) {
     const running = tasks.find(isRunning);
-    const node = running === undefined ? undefined : situation.nodeOf(running);
+    const node = running === undefined ? undefined : context.nodeOf(running);
     if (running === undefined) idle.push(slot);
-    else if (node === undefined || node.status.state === 'down' || situation.departureOf(running) !== undefined) {
+    else if (node === undefined || node.status.state === 'down' || context.departureOf(running) !== undefined) {
       leaving.push(slot);
     } else copies.push({ slot, node });
   }
-  const wishes = wishesOf({ spec: situation.service.spec.task }, situation.view);
-  const kept = levelOver(copies, wishes, 0, (group) => onLikedNodes(situation, group, wishes));
+  const wishes = preferencesOf({ spec: context.service.spec.task }, context.view);
+  const kept = levelOver(copies, wishes, 0, (group) => onLikedNodes(context, group, wishes));
   return [...kept.map(({ slot }) => slot), ...leaving, ...idle];
 }
 
 /** Takes copies from each value of a label in turn; within a value from each of the next label, and so on. */
 function levelOver(
   copies: readonly Copy[],
-  wishes: Wishes,
+  wishes: PlacementPreferences,
   depth: number,
   withinLabels: (copies: readonly Copy[]) => readonly Copy[],
 ): readonly Copy[] {
@@ -53,14 +53,14 @@ function levelOver(
   return inTurns([...groups.values()].map((group) => levelOver(group, wishes, depth + 1, withinLabels)));
 }
 
-function onLikedNodes(situation: Situation, copies: readonly Copy[], wishes: Wishes): readonly Copy[] {
+function onLikedNodes(context: ServiceContext, copies: readonly Copy[], wishes: PlacementPreferences): readonly Copy[] {
   const byAffinity = Map.groupBy(copies, ({ node }) => nodeAffinity(wishes, { node }));
   return [...byAffinity]
     .sort(([a], [b]) => b - a)
     .flatMap(([, group]) => {
       const byNode = [...Map.groupBy(group, ({ node }) => node).entries()];
       if (wishes.strategy === 'spread') return inTurns(byNode.map(([, own]) => own));
-      const fullness = new Map(byNode.map(([node]) => [node, nodeFullnessPermille(situation.view, node)]));
+      const fullness = new Map(byNode.map(([node]) => [node, nodeFullnessPermille(context.view, node)]));
       return byNode
         .sort(([a], [b]) => (fullness.get(b) ?? 0) - (fullness.get(a) ?? 0) || compareText(a.id, b.id))
         .flatMap(([, own]) => own);

@@ -1,11 +1,11 @@
 import type { RestartRecord, Task } from '@skep/contracts';
 import { mayAskForLabels } from '@skep/objects';
-import type { Place } from './place.ts';
-import type { Situation, TaskVersion } from './task-condition.ts';
+import type { Slot } from './slot.ts';
+import type { ServiceContext, TaskVersion } from './task-condition.ts';
 
 /** What distinguishes a new task from the other tasks of its service. */
 export interface NewTaskOptions {
-  readonly place: Place;
+  readonly place: Slot;
   /** `ready`: prepare and wait for the order to start. */
   readonly desiredState: 'ready' | 'running';
   readonly startNotBeforeMs?: number;
@@ -17,13 +17,13 @@ export interface NewTaskOptions {
 }
 
 /** A task that nobody has touched yet. */
-export function makeTask(situation: Situation, options: NewTaskOptions): Task {
-  const { service, now } = situation;
+export function makeTask(context: ServiceContext, options: NewTaskOptions): Task {
+  const { service, now } = context;
   const { name, labels } = service.spec.annotations;
   const spec = options.spec?.task ?? service.spec.task;
   const asksForLabels = Object.keys(labels).length > 0 && mayAskForLabels(spec.container);
   const task: Task = {
-    id: situation.newId(),
+    id: context.newId(),
     // Written by apply.
     meta: { versionIndex: 0, createdAtMs: now, updatedAtMs: now },
     serviceId: service.id,

@@ -2,16 +2,16 @@ import type { Node, Task } from '@skep/contracts';
 import { hasHostPorts, isTerminal, resolvePort } from '@skep/objects';
 import { VolumeChooser, VolumeUses } from '@skep/scheduling';
 import { hasRoomFor } from './node-room.ts';
-import type { Place } from './place.ts';
-import type { PlaceCondition } from './place-step.ts';
-import { isOrderedToStop, isRunning, type Situation } from './task-condition.ts';
+import type { Slot } from './slot.ts';
+import type { SlotCondition } from './slot-step.ts';
+import { isOrderedToStop, isRunning, type ServiceContext } from './task-condition.ts';
 
 /**
  * Whether a new task of the service has room while the old one runs: ports of its node, a node below the limit of
  * replicas, cluster volumes. Without any, an update in the order start-first would wait for ever.
  */
 export class OverlapRoom {
-  private readonly situation: Situation;
+  private readonly context: ServiceContext;
   private readonly limit: number;
   private readonly copies = new Map<string, number>();
   private readonly volumeUses: VolumeUses | undefined;
@@ -19,10 +19,10 @@ export class OverlapRoom {
   private readonly volumes: VolumeChooser | undefined;
   private anywhere: boolean | undefined;
 
-  constructor(situation: Situation) {
-    const { service, view } = situation;
+  constructor(context: ServiceContext) {
+    const { service, view } = context;
     const { task: spec } = service.spec;
-    this.situation = situation;
+    this.context = context;
     this.limit = spec.placement?.maxReplicasPerNode ?? 0;
     if (spec.container.mounts.some(({ type }) => type === 'cluster')) {
       this.volumeUses = VolumeUses.fromView(view);
@@ -35,29 +35,29 @@ export class OverlapRoom {
     }
   }
 
-  isBeside({ place, outdated }: PlaceCondition): boolean {
+  isBeside({ place, outdated }: SlotCondition): boolean {
     // Where the old or the new task binds ports on its node, the new one might find no room while the old one runs.
-    if (hasHostPorts(this.situation.service.spec) || outdated.some(bindsPorts)) return false;
+    if (hasHostPorts(this.context.service.spec) || outdated.some(bindsPorts)) return false;
     if ((this.limit === 0 && this.volumes === undefined) || this.isIn(place)) return true;
     // When it would not get its volumes after the old one either, that one had better run on.
     return this.volumes !== undefined && !this.getsVolumesAfter(outdated.filter(isRunning), this.volumes);
   }
 
-  private isIn({ nodeId }: Place): boolean {
-    const { view } = this.situation;
+  private isIn({ nodeId }: Slot): boolean {
+    const { view } = this.context;
     if (nodeId === '') return (this.anywhere ??= view.list('node').some((node) => this.isOn(node)));
     const node = view.get('node', nodeId);
     return node !== undefined && this.isOn(node);
   }
 
   private isOn(node: Node): boolean {
-    const { service, view } = this.situation;
+    const { service, view } = this.context;
     const { task: spec } = service.spec;
     return (
       node.status.state === 'ready' &&
       node.spec.availability === 'active' &&
       (this.limit === 0 || (this.copies.get(node.id) ?? 0) < this.limit) &&
-      this.situation.meetsConstraints(spec.placement?.constraints ?? [], node) &&
+      this.context.meetsConstraints(spec.placement?.constraints ?? [], node) &&
       // A volume may leave it this node alone, where only the old one's end makes room.
       (this.volumes === undefined || (hasRoomFor(view, node, spec) && this.volumes.on(node).kind === 'chosen'))
     );
@@ -67,7 +67,7 @@ export class OverlapRoom {
   private getsVolumesAfter(old: readonly Task[], volumes: VolumeChooser): boolean {
     for (const task of old) this.volumeUses?.count(task.nodeId, task, -1);
     const isFreed = old.some((task) => {
-      const node = this.situation.nodeOf(task);
+      const node = this.context.nodeOf(task);
       return node !== undefined && volumes.on(node).kind === 'chosen';
     });
     for (const task of old) this.volumeUses?.count(task.nodeId, task, 1);

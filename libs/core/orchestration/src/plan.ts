@@ -111,8 +111,8 @@ export class ChangeDraft {
     return this.raiseDesired(task, 'shutdown', 'stop', reason);
   }
 
-  /** As `stop`, of an ended task that says why its successor is yet to come. */
-  stopHeld(task: Task, reason: string, hold: string): this {
+  /** Like `stop`, for an ended task that records why its successor has not started. */
+  stopWithHold(task: Task, reason: string, hold: string): this {
     return this.raiseDesired(withHold(task, hold), 'shutdown', 'stop', reason);
   }
 

@@ -1,9 +1,9 @@
 import type { Task } from '@skep/contracts';
 import { DEFAULT_TASK_HISTORY_LIMIT, isTerminal } from '@skep/objects';
-import type { Place } from './place.ts';
+import type { Slot } from './slot.ts';
 import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, type PlanBuilder } from './plan.ts';
 import { restartHistoryNeeded } from './restart.ts';
-import { isOrderedToStop, isUnassigned, type Situation } from './task-condition.ts';
+import { isOrderedToStop, isUnassigned, type ServiceContext } from './task-condition.ts';
 import { isFailure } from './rollout.ts';
 
 /**
@@ -15,14 +15,14 @@ import { isFailure } from './rollout.ts';
  * counts; and one failure of the update under way.
  */
 export function reap(
-  situation: Situation,
-  places: readonly Place[],
+  context: ServiceContext,
+  places: readonly Slot[],
   touched: ReadonlySet<string>,
   plan: PlanBuilder,
 ): void {
   let draft = new ChangeDraft();
   for (const place of places) {
-    for (const { task, reason } of reapable(situation, place)) {
+    for (const { task, reason } of reapable(context, place)) {
       if (touched.has(task.id)) continue;
       draft.delete(task, reason);
       if (draft.actionCount < NEW_TASKS_PER_CHANGE_MAX) continue;
@@ -33,7 +33,7 @@ export function reap(
   plan.add(draft);
 }
 
-function reapable(situation: Situation, place: Place): { readonly task: Task; readonly reason: string }[] {
+function reapable(context: ServiceContext, place: Slot): { readonly task: Task; readonly reason: string }[] {
   const found: { readonly task: Task; readonly reason: string }[] = [];
   const history: Task[] = [];
   for (const task of place.tasks) {
@@ -41,16 +41,16 @@ function reapable(situation: Situation, place: Place): { readonly task: Task; re
     if (isOrderedToStop(task) && isUnassigned(task)) {
       found.push({ task, reason: 'it was stopped before it had a node' });
     } else if (task.desiredState === 'remove') {
-      if (ended || situation.hasLostNode(task)) found.push({ task, reason: 'it was to be forgotten' });
+      if (ended || context.hasLostNode(task)) found.push({ task, reason: 'it was to be forgotten' });
     } else if (ended && isOrderedToStop(task)) {
       history.push(task);
     }
   }
-  const limit = situation.view.cluster()?.spec.taskHistoryLimit ?? DEFAULT_TASK_HISTORY_LIMIT;
+  const limit = context.view.cluster()?.spec.taskHistoryLimit ?? DEFAULT_TASK_HISTORY_LIMIT;
   const youngest = place.tasks.find((task) => task.desiredState !== 'remove');
   const isNeeded = youngest === history[0] || (youngest !== undefined && isUnassigned(youngest));
-  const kept = Math.max(limit, restartHistoryNeeded(situation), isNeeded ? 1 : 0);
-  const failure = history.find((task) => isFailure(situation, task));
+  const kept = Math.max(limit, restartHistoryNeeded(context), isNeeded ? 1 : 0);
+  const failure = history.find((task) => isFailure(context, task));
   for (const task of history.slice(kept)) {
     if (task !== failure) found.push({ task, reason: 'the history of its place is long enough' });
   }

@@ -1,17 +1,17 @@
 import type { Task } from '@skep/contracts';
 import { resolveReplicas } from '@skep/objects';
 import { inKeepingOrder } from './keeping-order.ts';
-import type { Place } from './place.ts';
-import { compareByYouth, type Situation } from './task-condition.ts';
+import type { Slot } from './slot.ts';
+import { compareByYouth, type ServiceContext } from './task-condition.ts';
 
 /**
- * The places of a replicated service: as many slots as it has replicas. A missing slot takes the lowest free number; of
- * too many those least worth keeping go.
+ * The slots of a replicated service, one per replica. A new slot takes the lowest free number; when there are too many,
+ * those least worth keeping are removed.
  */
-export function replicatedPlaces(situation: Situation): Place[] {
-  const replicas = resolveReplicas(situation.service.spec.mode) ?? 0;
+export function replicatedSlots(context: ServiceContext): Slot[] {
+  const replicas = resolveReplicas(context.service.spec.mode) ?? 0;
   const bySlot = new Map<number, Task[]>();
-  for (const task of situation.view.tasksOfService(situation.service.id)) {
+  for (const task of context.view.tasksOfService(context.service.id)) {
     const tasks = bySlot.get(task.slot);
     if (tasks === undefined) bySlot.set(task.slot, [task]);
     else tasks.push(task);
@@ -26,7 +26,7 @@ export function replicatedPlaces(situation: Situation): Place[] {
     present.length <= replicas
       ? present
       : inKeepingOrder(
-          situation,
+          context,
           present.map((slot) => ({ slot, tasks: bySlot.get(slot) ?? [] })),
         ).slice(0, replicas);
   const filledSlots = new Set([...wanted, ...lowestFreeSlots(new Set(present), replicas - present.length)]);
@@ -34,10 +34,10 @@ export function replicatedPlaces(situation: Situation): Place[] {
   const unwanted = [...bySlot.keys()].filter((slot) => !filledSlots.has(slot));
   const filled = [...filledSlots]
     .sort((a, b) => a - b)
-    .map((slot): Place => {
+    .map((slot): Slot => {
       return { slot, nodeId: '', tasks: bySlot.get(slot) ?? [], purpose: 'fill', reason: '', updatable: true };
     });
-  const vacated = unwanted.map((slot): Place => {
+  const vacated = unwanted.map((slot): Slot => {
     const reason = 'the service has fewer replicas';
     return { slot, nodeId: '', tasks: bySlot.get(slot) ?? [], purpose: 'forget', reason, updatable: false };
   });

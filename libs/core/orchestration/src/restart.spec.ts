@@ -4,7 +4,7 @@ import { Store } from '@skep/store';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { computeRestart } from './restart.ts';
-import { Situation } from './task-condition.ts';
+import { ServiceContext } from './task-condition.ts';
 
 type WindowPolicy = Required<Pick<RestartPolicy, 'delayMs' | 'windowMs' | 'maxAttempts'>>;
 
@@ -14,7 +14,11 @@ function attemptsOf(policy: WindowPolicy, lifetimesMs: readonly number[]): numbe
   const history: Task[] = [];
   let now = 1_000_000;
   for (const [at, lifetimeMs] of lifetimesMs.entries()) {
-    const verdict = computeRestart(new Situation(new Store(), service, now, () => ''), history, service.specVersion);
+    const verdict = computeRestart(
+      new ServiceContext(new Store(), service, now, () => ''),
+      history,
+      service.specVersion,
+    );
     if (verdict.kind === 'rest') return at;
     const { notBeforeMs, restarts } = verdict;
     const task = aTask({

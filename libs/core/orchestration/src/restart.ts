@@ -3,7 +3,7 @@ import { type ResolvedRestartPolicy, resolveRestartPolicy } from '@skep/objects'
 import { computeBackOff, inheritedRecord, RESTART_HISTORY_MAX } from './back-off.ts';
 import { durationText } from './duration-text.ts';
 import { holdReason } from './hold.ts';
-import { endedByItself, type Situation, stateSinceMs } from './task-condition.ts';
+import { endedByItself, type ServiceContext, stateSinceMs } from './task-condition.ts';
 
 /**
  * Whether an empty place gets a new task.
@@ -29,43 +29,43 @@ export type RestartVerdict =
  * `history` are the tasks of the place that are not to be forgotten, youngest first, none of them live. `specVersion`
  * is that of the task that would be made.
  */
-export function computeRestart(situation: Situation, history: readonly Task[], specVersion: number): RestartVerdict {
+export function computeRestart(context: ServiceContext, history: readonly Task[], specVersion: number): RestartVerdict {
   const [youngest] = history;
-  if (youngest === undefined) return { kind: 'start', notBeforeMs: situation.now, reason: 'the place is empty' };
+  if (youngest === undefined) return { kind: 'start', notBeforeMs: context.now, reason: 'the place is empty' };
   if (!endedByItself(youngest)) {
     // Stopped by order or lost with its node: no fault of the task, so no delay and no count.
-    const reason = situation.evictionReason(youngest) ?? 'the former task was stopped';
+    const reason = context.evictionReason(youngest) ?? 'the former task was stopped';
     const restarts = inheritedRecord(youngest, specVersion);
-    return { kind: 'start', notBeforeMs: situation.now, reason, ...(restarts === undefined ? {} : { restarts }) };
+    return { kind: 'start', notBeforeMs: context.now, reason, ...(restarts === undefined ? {} : { restarts }) };
   }
   const state = youngest.status.state;
-  const policy = resolveRestartPolicy(situation.service.spec.task);
+  const policy = resolveRestartPolicy(context.service.spec.task);
   if (policy.condition === 'none') return { kind: 'rest', reason: 'the restart condition is none' };
   if (policy.condition === 'on-failure' && state === 'complete') {
     return { kind: 'rest', reason: 'the task completed and the restart condition is on-failure' };
   }
-  if (policy.maxAttempts > 0 && isLimitReached(situation, history, policy)) {
+  if (policy.maxAttempts > 0 && isLimitReached(context, history, policy)) {
     return { kind: 'rest', reason: `the task was restarted ${policy.maxAttempts} times, which is the limit` };
   }
-  const sinceMs = stateSinceMs(youngest, situation.now);
+  const sinceMs = stateSinceMs(youngest, context.now);
   const reason = `the former task is ${state}`;
   // A new spec may well be the cure: it is not made to wait for the failures of the old one.
   if (youngest.specVersion !== specVersion) {
     return { kind: 'start', notBeforeMs: sinceMs + policy.delayMs, reason };
   }
-  const { waitMs, record, isCrashLoop } = computeBackOff(youngest, policy, situation.now);
+  const { waitMs, record, isCrashLoop } = computeBackOff(youngest, policy, context.now);
   const verdict = { kind: 'start', notBeforeMs: sinceMs + waitMs, reason, restarts: record } as const;
   if (!isCrashLoop) return verdict;
   const sentence = `ended ${record.inARow} times in a row; the next start waits for ${durationText(waitMs)}`;
   return { ...verdict, holdReason: holdReason('crash-loop', sentence) };
 }
 
-function isLimitReached(situation: Situation, history: readonly Task[], policy: ResolvedRestartPolicy): boolean {
+function isLimitReached(context: ServiceContext, history: readonly Task[], policy: ResolvedRestartPolicy): boolean {
   const { maxAttempts, windowMs } = policy;
   const [youngest] = history;
   if (windowMs === 0) return (youngest?.restarts?.count ?? 0) >= maxAttempts;
   const limit = Math.min(maxAttempts, RESTART_HISTORY_MAX);
-  return countWithin(situation, history, { ...policy, windowMs: (windowMs * limit) / maxAttempts }) >= limit;
+  return countWithin(context, history, { ...policy, windowMs: (windowMs * limit) / maxAttempts }) >= limit;
 }
 
 /**
@@ -73,7 +73,7 @@ function isLimitReached(situation: Situation, history: readonly Task[], policy: 
  * that end, not from now: otherwise a place that has used up its attempts would start again once the window passes.
  * What back-off has added to the policy's delay is thought away, or it would carry the attempts out of the window.
  */
-function countWithin({ now }: Situation, history: readonly Task[], policy: ResolvedRestartPolicy): number {
+function countWithin({ now }: ServiceContext, history: readonly Task[], policy: ResolvedRestartPolicy): number {
   const [youngest, ...older] = history;
   if (youngest === undefined) return 0;
   let sinceMs = stateSinceMs(youngest, now) - policy.windowMs;
@@ -95,7 +95,7 @@ function addedWaitMs(ended: Task, next: Task, policy: ResolvedRestartPolicy, now
 }
 
 /** How many ended tasks of a place the reaper must leave for restarts to be counted. */
-export function restartHistoryNeeded(situation: Situation): number {
-  const { maxAttempts, windowMs } = resolveRestartPolicy(situation.service.spec.task);
+export function restartHistoryNeeded(context: ServiceContext): number {
+  const { maxAttempts, windowMs } = resolveRestartPolicy(context.service.spec.task);
   return maxAttempts === 0 || windowMs === 0 ? 0 : Math.min(maxAttempts, RESTART_HISTORY_MAX) + 1;
 }

@@ -6,9 +6,9 @@ import {
   resolveUpdateConfig,
 } from '@skep/objects';
 import { durationText } from './duration-text.ts';
-import type { PlaceCondition } from './place-step.ts';
+import type { SlotCondition } from './slot-step.ts';
 import type { PlanBuilder } from './plan.ts';
-import { endedByItself, isRunning, isUnassigned, type Situation, stateSinceMs } from './task-condition.ts';
+import { endedByItself, isRunning, isUnassigned, type ServiceContext, stateSinceMs } from './task-condition.ts';
 
 /**
  * How far an update under way has come, read from the tasks in the store alone: which places hold a task of an older
@@ -18,20 +18,20 @@ export class Rollout {
   readonly isRollback: boolean;
   readonly config: ResolvedUpdateConfig;
   /** Places that should hold a task. */
-  readonly filled: readonly PlaceCondition[];
+  readonly filled: readonly SlotCondition[];
   /** Of these, those that have nothing made from the present spec yet. */
-  readonly due: readonly PlaceCondition[];
-  private readonly situation: Situation;
+  readonly due: readonly SlotCondition[];
+  private readonly context: ServiceContext;
   private readonly plan: PlanBuilder;
   private readonly startedAtMs: number;
   private readonly resumedAtMs: number;
 
-  constructor(situation: Situation, filled: readonly PlaceCondition[], plan: PlanBuilder) {
-    const { spec, updateStatus } = situation.service;
-    this.situation = situation;
+  constructor(context: ServiceContext, filled: readonly SlotCondition[], plan: PlanBuilder) {
+    const { spec, updateStatus } = context.service;
+    this.context = context;
     this.plan = plan;
     this.filled = filled;
-    this.due = filled.filter((condition) => isDue(situation, condition));
+    this.due = filled.filter((condition) => isDue(context, condition));
     this.isRollback = updateStatus?.state === 'rollback-started';
     this.config = resolveUpdateConfig(this.isRollback ? spec.rollback : spec.update);
     this.startedAtMs = updateStatus?.startedAtMs ?? 0;
@@ -40,7 +40,7 @@ export class Rollout {
 
   /** Whether only canaries are changed for now. */
   get isCanary(): boolean {
-    return !this.isRollback && this.config.canary > 0 && this.situation.service.updateStatus?.promoted !== true;
+    return !this.isRollback && this.config.canary > 0 && this.context.service.updateStatus?.promoted !== true;
   }
 
   /** Places that may be changed at this stage at most, beside those that have been. */
@@ -53,9 +53,7 @@ export class Rollout {
   /** Why the update has failed, to follow "update paused"; undefined while it has not. */
   failure(): string | undefined {
     if (this.config.failureAction === 'continue') return undefined;
-    const failed = this.filled.flatMap(
-      ({ place }) => place.tasks.find((task) => isFailure(this.situation, task)) ?? [],
-    );
+    const failed = this.filled.flatMap(({ place }) => place.tasks.find((task) => isFailure(this.context, task)) ?? []);
     const base = this.isCanary ? Math.min(this.config.canary, this.filled.length) : this.filled.length;
     const [first] = failed;
     if (first === undefined || failed.length <= this.config.maxFailureRatio * base) return undefined;
@@ -79,13 +77,13 @@ export class Rollout {
         }),
     );
     const deadlineMs = progressAtMs + progressDeadlineMs + this.stopGraceMs(stuck);
-    if (this.situation.now < deadlineMs) {
+    if (this.context.now < deadlineMs) {
       this.plan.requeueAt(deadlineMs);
       return undefined;
     }
     // A roll-back waits for no other service, and nor does a task that the update has made.
     const waitsForOthers = stuck.length === 0 && !this.isRollback;
-    const what = (waitsForOthers ? this.situation.dependencyHold : undefined) ?? describeStuck(stuck[0]);
+    const what = (waitsForOthers ? this.context.dependencyHold : undefined) ?? describeStuck(stuck[0]);
     return `since nothing moved for ${durationText(progressDeadlineMs)}${what === '' ? '' : `: ${what}`}`;
   }
 
@@ -104,34 +102,34 @@ export class Rollout {
         current !== undefined && isRunning(current) ? [this.sinceMs(current) + this.config.monitorMs] : [],
       ),
     );
-    if (this.situation.now >= endMs) return true;
+    if (this.context.now >= endMs) return true;
     this.plan.requeueAt(endMs);
     return false;
   }
 
   /** What the tasks that new ones wait for may yet take to stop: time that was asked for, and no standstill. */
-  private stopGraceMs(stuck: readonly PlaceCondition[]): number {
-    const stopping = stuck.flatMap(({ place }) => place.tasks.filter((task) => this.situation.isStopping(task)));
+  private stopGraceMs(stuck: readonly SlotCondition[]): number {
+    const stopping = stuck.flatMap(({ place }) => place.tasks.filter((task) => this.context.isStopping(task)));
     return Math.max(0, ...stopping.map((task) => resolveStopGracePeriodMs(task.spec)));
   }
 
   /** Places whose new task does not run yet. */
-  private underWay(): readonly PlaceCondition[] {
+  private underWay(): readonly SlotCondition[] {
     return this.changedByUs().filter((condition) => !runs(condition));
   }
 
-  private changedByUs(): readonly PlaceCondition[] {
+  private changedByUs(): readonly SlotCondition[] {
     return this.filled.filter(({ current }) => current !== undefined && current.meta.createdAtMs >= this.startedAtMs);
   }
 
   /** Not those whose task serves the new spec as it is. */
-  private isChanged({ place }: PlaceCondition): boolean {
-    const { specVersion } = this.situation.service;
+  private isChanged({ place }: SlotCondition): boolean {
+    const { specVersion } = this.context.service;
     return place.tasks.some((task) => task.specVersion === specVersion && task.meta.createdAtMs >= this.startedAtMs);
   }
 
   /** Whether the place lets the update go on: its new task runs for `delay`, or its failure is put up with. */
-  private isSettled(condition: PlaceCondition): boolean {
+  private isSettled(condition: SlotCondition): boolean {
     const { place, current, outdated, resting } = condition;
     // Without any live task it either rests or is given a new one in this very step, which counts as under way.
     if (current === undefined) return resting || outdated.length > 0;
@@ -141,13 +139,13 @@ export class Rollout {
     if (!isRunning(current)) return false;
     if (current.meta.createdAtMs < this.startedAtMs) return true;
     const settledAtMs = this.sinceMs(current) + this.config.delayMs;
-    if (settledAtMs <= this.situation.now) return true;
+    if (settledAtMs <= this.context.now) return true;
     this.plan.requeueAt(settledAtMs);
     return false;
   }
 
   /** With the failure action continue: a place that has failed, or has not run before the deadline. */
-  private isPassedOver(condition: PlaceCondition): boolean {
+  private isPassedOver(condition: SlotCondition): boolean {
     const { current } = condition;
     const { failureAction, progressDeadlineMs } = this.config;
     if (failureAction !== 'continue') return false;
@@ -155,29 +153,29 @@ export class Rollout {
     if (progressDeadlineMs === 0 || current === undefined || isRunning(current)) return false;
     const pulledAtMs = isPulling(current) ? this.sinceMs(current) : 0;
     const deadlineMs = Math.max(current.meta.createdAtMs, this.resumedAtMs, pulledAtMs) + progressDeadlineMs;
-    if (deadlineMs <= this.situation.now) return true;
+    if (deadlineMs <= this.context.now) return true;
     this.plan.requeueAt(deadlineMs);
     return false;
   }
 
-  private hasFailed({ place }: PlaceCondition): boolean {
-    return place.tasks.some((task) => isFailure(this.situation, task));
+  private hasFailed({ place }: SlotCondition): boolean {
+    return place.tasks.some((task) => isFailure(this.context, task));
   }
 
   private sinceMs(task: Task): number {
-    return stateSinceMs(task, this.situation.now);
+    return stateSinceMs(task, this.context.now);
   }
 }
 
 /** Whether the place still waits for the update: it has nothing made from the present spec, and should. */
-function isDue(situation: Situation, { place, current, outdated, resting }: PlaceCondition): boolean {
+function isDue(context: ServiceContext, { place, current, outdated, resting }: SlotCondition): boolean {
   if (!place.updatable || current !== undefined) return false;
   if (outdated.length > 0) return true;
   const [youngest] = place.tasks;
-  return resting && youngest !== undefined && situation.isOutdated(youngest);
+  return resting && youngest !== undefined && context.isOutdated(youngest);
 }
 
-function runs({ current }: PlaceCondition): boolean {
+function runs({ current }: SlotCondition): boolean {
   return current !== undefined && isRunning(current);
 }
 
@@ -188,7 +186,7 @@ function isPulling({ status }: Task): boolean {
   return status.state === 'preparing' && status.pulledBytes !== undefined;
 }
 
-function describeStuck(condition: PlaceCondition | undefined): string {
+function describeStuck(condition: SlotCondition | undefined): string {
   const task = condition?.current;
   if (task === undefined) return '';
   const why = task.status.error || task.holdReason || '';
@@ -200,11 +198,11 @@ function describeStuck(condition: PlaceCondition | undefined): string {
  * always run, to complete is to fail too. How long it had run does not matter: a task that dies before the update is
  * over speaks against the update (the reference implementation forgives a death after `monitor`).
  */
-export function isFailure(situation: Situation, task: Task): boolean {
-  const { service } = situation;
+export function isFailure(context: ServiceContext, task: Task): boolean {
+  const { service } = context;
   const status = service.updateStatus;
   if (status === undefined || task.specVersion !== service.specVersion) return false;
   if (task.meta.createdAtMs < status.startedAtMs || !endedByItself(task)) return false;
-  if (stateSinceMs(task, situation.now) < (status.resumedAtMs ?? 0)) return false;
+  if (stateSinceMs(task, context.now) < (status.resumedAtMs ?? 0)) return false;
   return task.status.state !== 'complete' || resolveRestartPolicy(service.spec.task).condition === 'any';
 }

@@ -10,7 +10,7 @@ import {
   resolveUpdateConfig,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { isHeldFor } from './hold.ts';
+import { hasHoldCode } from './hold.ts';
 import { fenceHorizonMs, replacementDueAtMs } from './lost-node.ts';
 import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
 import { rollbackTarget } from './service-versions.ts';
@@ -73,8 +73,8 @@ export function specOf(task: Task): TaskVersion {
   return { task: task.spec, version: task.specVersion };
 }
 
-/** One service, as a run of the orchestrator looks at it: the object, its tasks' nodes, the time. */
-export class Situation {
+/** The input of one orchestrator run for a service: the object, the nodes of its tasks, and the time. */
+export class ServiceContext {
   readonly view: StoreView;
   readonly service: Service;
   readonly now: number;
@@ -112,7 +112,7 @@ export class Situation {
     if (this.dependencyHold === undefined) return undefined;
     this.started ??= this.view
       .tasksOfService(this.service.id)
-      .some((task) => task.desiredState !== 'remove' && !isHeldFor('dependency', task.holdReason));
+      .some((task) => task.desiredState !== 'remove' && !hasHoldCode('dependency', task.holdReason));
     return this.started ? undefined : this.dependencyHold;
   }
 

@@ -1,10 +1,10 @@
-import { isHeldFor } from './hold.ts';
+import { hasHoldCode } from './hold.ts';
 import { makeTask } from './new-task.ts';
 import { OverlapRoom } from './overlap-room.ts';
-import type { PlaceCondition } from './place-step.ts';
+import type { SlotCondition } from './slot-step.ts';
 import type { ChangeDraft, PlanBuilder } from './plan.ts';
 import { Rollout } from './rollout.ts';
-import { isRunning, isUnassigned, type Situation } from './task-condition.ts';
+import { isRunning, isUnassigned, type ServiceContext } from './task-condition.ts';
 import { failUpdate, inProgressMessage, moveUpdate, startUpdate } from './update-status.ts';
 
 /**
@@ -26,18 +26,18 @@ import { failUpdate, inProgressMessage, moveUpdate, startUpdate } from './update
  * with it, and is due in the next run. Otherwise places are stepped in their own drafts.
  */
 export function stepUpdate(
-  situation: Situation,
-  conditions: readonly PlaceCondition[],
+  context: ServiceContext,
+  conditions: readonly SlotCondition[],
   plan: PlanBuilder,
 ): ChangeDraft | undefined {
-  const { service, now } = situation;
-  if (situation.isPaused) return undefined;
+  const { service, now } = context;
+  if (context.isPaused) return undefined;
   const filled = conditions.filter(({ place }) => place.purpose === 'fill');
-  const rollout = new Rollout(situation, filled, plan);
+  const rollout = new Rollout(context, filled, plan);
   const status = service.updateStatus;
   const state = status?.state;
   if (status === undefined || (state !== 'updating' && state !== 'rollback-started' && state !== 'canary')) {
-    return rollout.due.length === 0 ? undefined : startUpdate(service, now, updatingMessage(situation));
+    return rollout.due.length === 0 ? undefined : startUpdate(service, now, updatingMessage(context));
   }
   const { config, isRollback } = rollout;
   const failure = rollout.failure();
@@ -47,12 +47,12 @@ export function stepUpdate(
   if (stall !== undefined) return failUpdate(service, now, config.failureAction === 'rollback', stall);
   if (rollout.room > 0) {
     // A roll-back does not wait for other services: it goes to where the service has been before.
-    const hold = isRollback ? undefined : situation.dependencyHold;
-    if (hold === undefined ? isHeldFor('dependency', status.message) : status.message !== hold) {
-      return moveUpdate(service, now, state, updatingMessage(situation));
+    const hold = isRollback ? undefined : context.dependencyHold;
+    if (hold === undefined ? hasHoldCode('dependency', status.message) : status.message !== hold) {
+      return moveUpdate(service, now, state, updatingMessage(context));
     }
     if (hold !== undefined) return undefined;
-    replaceSome(situation, rollout);
+    replaceSome(context, rollout);
     return undefined;
   }
   if (!rollout.isWatchedToTheEnd()) return undefined;
@@ -64,33 +64,33 @@ export function stepUpdate(
     : moveUpdate(service, now, 'completed', 'update completed');
 }
 
-function updatingMessage(situation: Situation): string {
-  return situation.dependencyHold ?? inProgressMessage(situation.service);
+function updatingMessage(context: ServiceContext): string {
+  return context.dependencyHold ?? inProgressMessage(context.service);
 }
 
-function replaceSome(situation: Situation, rollout: Rollout): void {
+function replaceSome(context: ServiceContext, rollout: Rollout): void {
   const { config, due, room } = rollout;
   const free = config.parallelism === 0 ? room : Math.min(room, config.parallelism - rollout.unsettledCount());
-  const overlapRoom = config.order === 'start-first' ? new OverlapRoom(situation) : undefined;
-  for (const condition of inUpdateOrder(situation, due).slice(0, Math.max(0, free))) {
+  const overlapRoom = config.order === 'start-first' ? new OverlapRoom(context) : undefined;
+  for (const condition of inUpdateOrder(context, due).slice(0, Math.max(0, free))) {
     // A place that is busy with something else takes its turn in the next run.
     if (!condition.draft.isEmpty) continue;
-    replace(situation, condition, overlapRoom?.isBeside(condition) === true);
+    replace(context, condition, overlapRoom?.isBeside(condition) === true);
   }
 }
 
 /** Places that do not run come first: to replace them costs nothing. Then those whose task has to leave its node. */
-function inUpdateOrder(situation: Situation, due: readonly PlaceCondition[]): PlaceCondition[] {
-  const turnOf = ({ outdated }: PlaceCondition): number => {
+function inUpdateOrder(context: ServiceContext, due: readonly SlotCondition[]): SlotCondition[] {
+  const turnOf = ({ outdated }: SlotCondition): number => {
     if (!outdated.some(isRunning)) return 0;
-    return outdated.some((task) => situation.departureOf(task) !== undefined) ? 1 : 2;
+    return outdated.some((task) => context.departureOf(task) !== undefined) ? 1 : 2;
   };
   return [0, 1, 2].flatMap((turn) => due.filter((condition) => turnOf(condition) === turn));
 }
 
 /** `mayOverlap`: the new task may run before the old one stops. */
-function replace(situation: Situation, { place, outdated, draft }: PlaceCondition, mayOverlap: boolean): void {
-  const { service } = situation;
+function replace(context: ServiceContext, { place, outdated, draft }: SlotCondition, mayOverlap: boolean): void {
+  const { service } = context;
   const overlaps = mayOverlap && outdated.some(isRunning);
   for (const task of outdated) {
     if (overlaps && isRunning(task)) continue;
@@ -98,9 +98,8 @@ function replace(situation: Situation, { place, outdated, draft }: PlaceConditio
   }
   const [youngest] = place.tasks;
   const isBlocked =
-    (!overlaps && outdated.some((task) => !isUnassigned(task))) ||
-    place.tasks.some((task) => situation.isStopping(task));
-  const task = makeTask(situation, {
+    (!overlaps && outdated.some((task) => !isUnassigned(task))) || place.tasks.some((task) => context.isStopping(task));
+  const task = makeTask(context, {
     place,
     desiredState: isBlocked ? 'ready' : 'running',
     ...(youngest === undefined ? {} : { replaces: youngest }),

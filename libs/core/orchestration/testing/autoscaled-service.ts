@@ -52,11 +52,15 @@ export interface Given {
   readonly nowMs?: number;
 }
 
-export function look({ service, replicas, query, memory, nowMs = NOW }: Given): AutoscalePlan {
+export function evaluate({ service, replicas, query, memory, nowMs = NOW }: Given): AutoscalePlan {
   const usages = new Map(
     replicas.flatMap(({ cpu, memory: memoryPercent }, index) => {
       if (cpu === undefined && memoryPercent === undefined) return [];
-      const usage = { nanoCpus: (CORE * (cpu ?? 0)) / 100, memoryBytes: (memoryPercent ?? 0) * 10, heardAtMs: nowMs };
+      const usage = {
+        nanoCpus: (CORE * (cpu ?? 0)) / 100,
+        memoryBytes: (memoryPercent ?? 0) * 10,
+        receivedAtMs: nowMs,
+      };
       return [[anId(`t${index}`), usage] as const];
     }),
   );

@@ -44,9 +44,10 @@ export class Progress {
   /** The highest commit index the follower will know if nothing is lost; saves an empty append for each commit. */
   sentCommit: LogIndex = 0;
   /**
-   * Ask for one append even without entries: shows a follower what it has lost, when the window or the log gives none.
+   * Send one append even without entries, so that a follower detects lost entries when the window or the log offers
+   * none.
    */
-  emptyAppendWanted = false;
+  needsEmptyAppend = false;
   /** Snapshots sent since the follower last made progress. */
   snapshotTries = 0;
   /** Ticks until the next snapshot may be tried. */
@@ -126,7 +127,7 @@ export class Progress {
   private changeState(state: ProgressState): void {
     this.state = state;
     this.probeSent = false;
-    this.emptyAppendWanted = false;
+    this.needsEmptyAppend = false;
     this.pendingSnapshot = 0;
     this.inflight.clear();
   }

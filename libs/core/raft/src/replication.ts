@@ -37,7 +37,7 @@ function maybeSendAppend(raft: Raft, to: RaftId, progress: Progress): boolean {
   if (entries.length === 0 && !isEmptyAppendDue(raft, progress)) return false;
   raft.send({ kind: 'append', from: raft.id, to, term: raft.term, prevIndex, prevTerm, commit: log.commit, entries });
   progress.sentCommit = Math.max(progress.sentCommit, Math.min(log.commit, prevIndex + entries.length));
-  progress.emptyAppendWanted = false;
+  progress.needsEmptyAppend = false;
   if (progress.state === 'probe') {
     progress.probeSent = true;
     return false;
@@ -55,7 +55,7 @@ function entriesToSend(raft: Raft, progress: Progress): readonly Entry[] {
 
 /** Without entries an append still probes, tells a new commit index, or shows a follower that something got lost. */
 function isEmptyAppendDue(raft: Raft, progress: Progress): boolean {
-  if (progress.state === 'probe' || progress.emptyAppendWanted) return true;
+  if (progress.state === 'probe' || progress.needsEmptyAppend) return true;
   // Members that a change concerns must not wait for its commit; and the leader may be gone right after its own
   // removal.
   const announced = Math.max(raft.announcedCommit, raft.pendingConfIndex);

@@ -63,7 +63,7 @@ function appendAccepted(raft: Raft, progress: Progress, message: AppendResponse)
 function heartbeatAnswered(raft: Raft, progress: Progress, message: HeartbeatResponse): void {
   // Messages get through: a lost probe is repeated, and a lost append found out by an empty one after it.
   progress.probeSent = false;
-  if (progress.state === 'replicate' && progress.match < raft.log.lastIndex()) progress.emptyAppendWanted = true;
+  if (progress.state === 'replicate' && progress.match < raft.log.lastIndex()) progress.needsEmptyAppend = true;
   raft.reads.answered(message.from, message.readContext);
   moveReads(raft);
   // The first order may be lost, or have come before the member had applied a membership change.

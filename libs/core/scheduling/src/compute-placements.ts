@@ -5,10 +5,10 @@ import { type Filters, filterContextOf, filtersFor, nodeDemandsKey, passesAll, t
 import { type Candidate, chooseGeneric } from './node-usage.ts';
 import { PlacementGroup } from './placement-group.ts';
 import { PlacementIndex } from './placement-index.ts';
-import { type Displacement, Preemption } from './preemption.ts';
+import { type PreemptionChoice, Preemption } from './preemption.ts';
 import { VolumeChooser } from './volume-choice.ts';
 import { priorityOf } from './waiting-tasks.ts';
-import { wishesOf } from './wishes.ts';
+import { preferencesOf } from './preferences.ts';
 
 export interface PlacementOptions {
   /**
@@ -110,7 +110,7 @@ class SchedulingRun {
   }
 
   private placeAnywhere(tasks: readonly Task[], first: Task, filters: Filters): void {
-    const wishes = wishesOf(first, this.view);
+    const wishes = preferencesOf(first, this.view);
     const group = new PlacementGroup(this.index, first, { wishes, filters, now: this.now });
     let refusal: PlacementExplanation | undefined;
     let canMakeRoom = true;
@@ -199,7 +199,7 @@ class SchedulingRun {
   }
 
   /** Also tells the victims to stop, in the same change: it stands or falls with the task they are to make room for. */
-  private explain(task: Task, explanation: PlacementExplanation, displacement?: Displacement): void {
+  private explain(task: Task, explanation: PlacementExplanation, displacement?: PreemptionChoice): void {
     this.explanations.set(task.id, explanation);
     const victims = displacement?.victims ?? [];
     if (victims.length === 0 && task.status.error === explanation.summary) return;
@@ -229,7 +229,7 @@ function mayDisplace({ relocation, holdReason }: Task): boolean {
   return relocation === undefined && holdReason === undefined;
 }
 
-function describeDisplacement({ candidate, victims, stoppingCount }: Displacement): string {
+function describeDisplacement({ candidate, victims, stoppingCount }: PreemptionChoice): string {
   const name = candidate.node.description?.hostname ?? candidate.node.id;
   const count = victims.length + stoppingCount;
   return `waits for room on node ${name}, where ${count === 1 ? '1 task has' : `${count} tasks have`} to stop first`;

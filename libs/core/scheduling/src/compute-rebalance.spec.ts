@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest';
 import { JOIN_WINDOW_MS } from './compute-rebalance.ts';
 import { filterContextOf, filtersFor, passesAll } from './filters.ts';
 import { PlacementIndex } from './placement-index.ts';
-import { aSituation, big, type Given, NOW, reserving, World, worldOf } from '../testing/rebalance-world.ts';
-import { short } from '../testing/situation.ts';
+import { aScenario, big, type Given, NOW, reserving, World, worldOf } from '../testing/rebalance-world.ts';
+import { short } from '../testing/scenario.ts';
 
 const continuous = { spec: { rebalance: { mode: 'continuous' } } } as const;
 const full = { web: { on: ['a', 'a', 'a', 'b'] } };
@@ -219,7 +219,7 @@ describe('a request to rebalance', () => {
 describe('rebalancing', () => {
   it('comes to rest, moves nothing twice, and nothing to where a filter refuses it', { timeout: 60_000 }, () => {
     fc.assert(
-      fc.property(aSituation, (situation) => {
+      fc.property(aScenario, (situation) => {
         const world = worldOf(situation, { maxMoves: 3 });
         const moves = new Map<string, number>();
         const total = world.store.list('task').length;
@@ -249,7 +249,7 @@ describe('rebalancing', () => {
 
   it('moves nothing twice within the window or a request', { timeout: 60_000 }, () => {
     fc.assert(
-      fc.property(aSituation, fc.boolean(), ({ strategy, zones, services }, isRequest) => {
+      fc.property(aScenario, fc.boolean(), ({ strategy, zones, services }, isRequest) => {
         const name = (at: number): string => `n${at % zones.length}`;
         const mode = isRequest ? { rebalanceRequestedAtMs: NOW } : {};
         const world = new World({

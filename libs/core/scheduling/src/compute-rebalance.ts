@@ -2,9 +2,9 @@ import { compareText } from '@skep/base';
 import type { Cluster, Node, RebalanceMode, Service, Task } from '@skep/contracts';
 import { asPlacedNow, isTerminal, resolveRebalance, resolveReplicas, resolveUpdateConfig } from '@skep/objects';
 import type { Change, StoreView } from '@skep/store';
-import { BetterPlaces } from './better-places.ts';
+import { BetterNodeFinder } from './better-nodes.ts';
 import type { Filter } from './filters.ts';
-import { isWanted, type PlacementIndex } from './placement-index.ts';
+import { isDesired, type PlacementIndex } from './placement-index.ts';
 
 /** How long after a node came tasks move to it in the mode on-join. */
 export const JOIN_WINDOW_MS = 60 * 60 * 1000;
@@ -120,7 +120,7 @@ class RebalanceRun {
   /** Undefined for a service of which nothing may move now. Counts the moves that are under way. */
   private survey(service: Service): Ward | undefined {
     const tasks = this.view.tasksOfService(service.id);
-    const live = tasks.filter((task) => isWanted(task) && !isTerminal(task.status.state));
+    const live = tasks.filter((task) => isDesired(task) && !isTerminal(task.status.state));
     const running = live.filter(({ status, desiredState }) => status.state === 'running' && desiredState === 'running');
     const moving = live.filter(({ relocation, nodeId, status }) => {
       return relocation !== undefined && (relocation.nodeId !== nodeId || status.state !== 'running');
@@ -160,7 +160,7 @@ class RebalanceRun {
     if (ward.allowance <= 0) return undefined;
     // All tasks of the service on one node are in the same position, if they are made from the same spec.
     const seen = new Set<string>();
-    const places = new Map<number, BetterPlaces>();
+    const places = new Map<number, BetterNodeFinder>();
     for (const task of ward.movable) {
       const key = `${task.nodeId} ${task.specVersion}`;
       if (this.moved.has(task.id) || seen.has(key)) continue;
@@ -184,10 +184,10 @@ class RebalanceRun {
     return undefined;
   }
 
-  private placesFor({ service, mode }: Ward, task: Task): BetterPlaces {
+  private placesFor({ service, mode }: Ward, task: Task): BetterNodeFinder {
     const { view, index, now } = this;
     const also = mode === 'on-join' ? [this.freshNodes()] : [];
-    return new BetterPlaces(asPlacedNow(task, service), { view, index, now, also });
+    return new BetterNodeFinder(asPlacedNow(task, service), { view, index, now, also });
   }
 
   private freshNodes(): Filter {

@@ -5,9 +5,9 @@ import { countReasons, explainGoneNode, explainRefusal } from './explanation.ts'
 import { type Filter, filterContextOf, filtersFor, passesAll } from './filters.ts';
 import { type Candidate, reservedPermille } from './node-usage.ts';
 import { PlacementGroup } from './placement-group.ts';
-import { isWanted, PlacementIndex } from './placement-index.ts';
+import { isDesired, PlacementIndex } from './placement-index.ts';
 import { compareRanks, type Rank } from './ranking.ts';
-import { domainOf, nodeAffinity, type Wishes, wishesOf } from './wishes.ts';
+import { domainOf, nodeAffinity, type PlacementPreferences, preferencesOf } from './preferences.ts';
 
 /** Nodes listed in one answer: more than anybody reads. */
 export const VERDICTS_MAX = 100;
@@ -36,7 +36,7 @@ export function explainTask(
   const own = task.nodeId === '' ? undefined : index.candidate(task.nodeId);
   // Its own weight must not speak against the node it is on.
   index.follow({ action: 'removed', kind: 'task', object: given });
-  const wishes = wishesOf(task, view);
+  const wishes = preferencesOf(task, view);
   const filters = filtersFor(task, filterContextOf(index, task, view));
   const all = [...filters.ofNode, ...filters.ofRoom];
   const candidates = index.candidates();
@@ -68,7 +68,7 @@ export function explainTask(
 export function rankerFor(
   index: PlacementIndex,
   task: Task,
-  { wishes, now }: { readonly wishes: Wishes; readonly now: number },
+  { wishes, now }: { readonly wishes: PlacementPreferences; readonly now: number },
 ): (candidate: Candidate) => Rank {
   const failures = index.failuresOf(task, now);
   const near = wishes.toServices.map((wish) => {
@@ -126,7 +126,7 @@ function summarise(facts: {
   const { view, task, own, chosen, all, candidates } = facts;
   const { state } = task.status;
   if (isTerminal(state)) return `the task is ${state} and needs no node any more`;
-  if (!isWanted(task)) return `the task is to stop${task.stopReason === undefined ? '' : `: ${task.stopReason}`}`;
+  if (!isDesired(task)) return `the task is to stop${task.stopReason === undefined ? '' : `: ${task.stopReason}`}`;
   if (state === 'new') {
     return task.status.error === '' ? 'the task waits for its addresses' : `the task waits: ${task.status.error}`;
   }

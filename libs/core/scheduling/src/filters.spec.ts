@@ -2,7 +2,7 @@ import type { Node, Task } from '@skep/contracts';
 import { aNetwork, aNode, anId, aTask, type DeepPartial } from '@skep/objects/testing';
 import { Store, type StoreAction } from '@skep/store';
 import { describe, expect, it } from 'vitest';
-import { Situation } from '../testing/situation.ts';
+import { Scenario } from '../testing/scenario.ts';
 import { computePlacements } from './compute-placements.ts';
 
 it('keep tasks of a network off a node whose own address lies in its subnet', () => {
@@ -103,7 +103,7 @@ describe('a task goes to a node', () => {
       reason: 'worker too old for secrets and configs on 1 node',
     },
   ])('$name', ({ spec, refused, taken, reason }) => {
-    const situation = new Situation().node('n1', refused).task('web', { task: { spec } });
+    const situation = new Scenario().node('n1', refused).task('web', { task: { spec } });
     expect(situation.run()).toEqual([`web: no suitable node (${reason})`]);
     expect(situation.node('n2', taken).run()).toEqual(['web → n2']);
   });
@@ -111,7 +111,7 @@ describe('a task goes to a node', () => {
 
 it('explain each of two tasks by what it asks for itself', () => {
   const files = { container: { files: { secrets: [], configs: [] } } };
-  const situation = new Situation()
+  const situation = new Scenario()
     .node('n1', { description: { resources: { memoryBytes: 1024 } } })
     .task('plain', { memory: 1 })
     .task('secretive', { memory: 1, task: { spec: files } });

@@ -4,11 +4,11 @@ import { emptinessPermille } from './node-classes.ts';
 import type { Candidate } from './node-usage.ts';
 import type { PlacementIndex } from './placement-index.ts';
 import { notedFailures, type Rank } from './ranking.ts';
-import type { Wishes } from './wishes.ts';
+import type { PlacementPreferences } from './preferences.ts';
 
 /** What nodes are judged by for the tasks of a service that were made from one spec. */
 export interface Measures {
-  readonly wishes: Wishes;
+  readonly preferences: PlacementPreferences;
   readonly rank: (candidate: Candidate) => Rank;
   /** Of the service, over the labels that it is spread over, with the task in question counted in. */
   readonly spread: SpreadCounts;
@@ -22,7 +22,7 @@ export interface Measures {
  * what is moved once is not moved back.
  */
 export function improvementOf(own: Candidate, other: Candidate, measures: Measures): string | undefined {
-  const { wishes, rank, spread } = measures;
+  const { preferences: wishes, rank, spread } = measures;
   const difference = spread.compare(own, other);
   if (difference !== undefined) return difference.reason;
   const [a, b] = [rank(own), rank(other)];

@@ -17,4 +17,4 @@ export { compareRanks, FAILURES_NOTED_MIN, type Rank } from './ranking.ts';
 export { priorityOf } from './waiting-tasks.ts';
 export { pluginOn, VolumeChooser } from './volume-choice.ts';
 export { VolumeUses } from './volume-uses.ts';
-export { DEFAULT_STRATEGY, nodeAffinity, type Wishes, wishesOf } from './wishes.ts';
+export { DEFAULT_STRATEGY, nodeAffinity, type PlacementPreferences, preferencesOf } from './preferences.ts';

@@ -3,7 +3,7 @@ import { spreadValueOf } from '@skep/objects';
 import { BucketOrder } from './bucket-order.ts';
 import { type Filter, passesAll } from './filters.ts';
 import { type Candidate, reservedPermille } from './node-usage.ts';
-import { nodeAffinity, type Wishes } from './wishes.ts';
+import { nodeAffinity, type PlacementPreferences } from './preferences.ts';
 
 /** Classes kept ready. Services of one cluster ask for few different kinds of nodes; the one asked for least goes. */
 const CLASSES_MAX = 64;
@@ -53,7 +53,11 @@ export class NodeClass {
 
   constructor(
     candidates: readonly Candidate[],
-    demands: { readonly filters: readonly Filter[]; readonly wishes: Wishes; readonly changesSeen: number },
+    demands: {
+      readonly filters: readonly Filter[];
+      readonly wishes: PlacementPreferences;
+      readonly changesSeen: number;
+    },
   ) {
     const { wishes } = demands;
     this.changesSeen = demands.changesSeen;
@@ -90,7 +94,7 @@ export class NodeClass {
     if (standing !== undefined && members !== undefined) members[standing.member] = candidate;
   }
 
-  private levelsOf(group: readonly Candidate[], leaf: number, wishes: Wishes): Level[] {
+  private levelsOf(group: readonly Candidate[], leaf: number, wishes: PlacementPreferences): Level[] {
     const byAffinity = new Map<number, Candidate[]>();
     for (const candidate of group) {
       const affinity = nodeAffinity(wishes, candidate);
@@ -115,7 +119,7 @@ export function emptinessPermille({ node, usage }: Candidate): number {
 }
 
 function growBranch(
-  tree: { readonly branches: Branch[]; readonly members: Candidate[][]; readonly wishes: Wishes },
+  tree: { readonly branches: Branch[]; readonly members: Candidate[][]; readonly wishes: PlacementPreferences },
   at: number,
   candidates: readonly Candidate[],
   depth: number,
@@ -151,7 +155,7 @@ export class NodeClasses {
   get(
     key: string,
     candidates: readonly Candidate[],
-    demands: { readonly filters: readonly Filter[]; readonly wishes: Wishes },
+    demands: { readonly filters: readonly Filter[]; readonly wishes: PlacementPreferences },
   ): NodeClass {
     let found = this.byKey.get(key);
     if (found === undefined) {

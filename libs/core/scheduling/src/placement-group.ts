@@ -7,7 +7,7 @@ import type { NodeClass } from './node-classes.ts';
 import type { Candidate } from './node-usage.ts';
 import type { PlacementIndex } from './placement-index.ts';
 import { compareRanks, FAILURES_NOTED_MIN, type Rank } from './ranking.ts';
-import { domainOf, type Wishes } from './wishes.ts';
+import { domainOf, type PlacementPreferences } from './preferences.ts';
 
 /** Where the search of one leaf of the tree of places has come to. */
 interface LeafSearch {
@@ -25,7 +25,7 @@ interface LeafSearch {
  */
 export class PlacementGroup {
   private readonly nodeClass: NodeClass;
-  private readonly wishes: Wishes;
+  private readonly wishes: PlacementPreferences;
   private readonly filters: Filters;
   private readonly searches: LeafSearch[];
   private readonly special = new Map<number, Rank>();
@@ -36,7 +36,11 @@ export class PlacementGroup {
   private readonly serviceId: string;
   private readonly index: PlacementIndex;
 
-  constructor(index: PlacementIndex, task: Task, options: { wishes: Wishes; filters: Filters; now: number }) {
+  constructor(
+    index: PlacementIndex,
+    task: Task,
+    options: { wishes: PlacementPreferences; filters: Filters; now: number },
+  ) {
     const { wishes, filters, now } = options;
     this.index = index;
     this.wishes = wishes;
@@ -257,7 +261,7 @@ export class PlacementGroup {
 }
 
 /** All that the class of nodes for a task is made from. */
-function classKey(task: Task, { strategy, spread, toNodes }: Wishes): string {
+function classKey(task: Task, { strategy, spread, toNodes }: PlacementPreferences): string {
   const wishes = spread.length + toNodes.length === 0 ? '' : JSON.stringify([spread, toNodes]);
   return `${strategy} ${nodeDemandsKey(task)} ${wishes}`;
 }

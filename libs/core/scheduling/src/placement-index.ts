@@ -244,15 +244,15 @@ function holdOf(task: Task): 'copy' | 'rest' | 'failed' | 'rejected' | 'none' {
   const { state } = task.status;
   if (state === 'failed' || state === 'rejected') return state;
   if (TASK_STATE_RANK[state] < TASK_STATE_RANK.assigned || isTerminal(state)) return 'none';
-  return isWanted(task) ? 'copy' : 'rest';
+  return isDesired(task) ? 'copy' : 'rest';
 }
 
 function waits(task: Task): boolean {
-  return task.status.state === 'pending' && isWanted(task);
+  return task.status.state === 'pending' && isDesired(task);
 }
 
-/** A job's tasks are wanted until they have completed. */
-export function isWanted(task: Task): boolean {
+/** Whether the task should run. A job's tasks should run until they have completed. */
+export function isDesired(task: Task): boolean {
   return TASK_STATE_RANK[task.desiredState] <= TASK_STATE_RANK.complete;
 }
 

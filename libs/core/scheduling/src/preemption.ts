@@ -4,14 +4,14 @@ import { isTerminal, presentPriorityOf, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { type Filters, passesAll } from './filters.ts';
 import { type Candidate, countTask, emptyUsage, holdsNode, type NodeUsage, reservedPermille } from './node-usage.ts';
-import { isWanted, type PlacementIndex } from './placement-index.ts';
+import { isDesired, type PlacementIndex } from './placement-index.ts';
 import { priorityOf } from './waiting-tasks.ts';
 
 /** Looks for room on all nodes in one run; each costs a walk over the tasks of every node. */
 export const PREEMPTIONS_MAX = 50;
 
-/** A node that a task will fit on, and what has to stop there first. */
-export interface Displacement {
+/** A node that a task will fit on, and the tasks that must be preempted there first. */
+export interface PreemptionChoice {
   readonly candidate: Candidate;
   /** To be told to stop. Empty when enough is stopping already. */
   readonly victims: readonly Task[];
@@ -44,14 +44,14 @@ export class Preemption {
   find(
     task: Task,
     where: { readonly candidates: readonly Candidate[]; readonly filters: Filters },
-  ): Displacement | undefined {
+  ): PreemptionChoice | undefined {
     const priority = priorityOf(task);
     // Without this, tasks of one priority would wait for each other's room in clusters that know no priorities.
     if (this.lowestPriority() >= priority) return undefined;
     // By nodes: a task that can go to one only costs little, and there may be one such for each.
     if (this.lookCount >= PREEMPTIONS_MAX * this.index.candidates().length) return undefined;
     this.lookCount += where.candidates.length;
-    let best: (Displacement & { readonly cost: readonly number[] }) | undefined;
+    let best: (PreemptionChoice & { readonly cost: readonly number[] }) | undefined;
     for (const candidate of where.candidates) {
       if (!passesAll(where.filters.ofNode, candidate)) continue;
       const found = this.onNode(task, candidate, where.filters);
@@ -84,13 +84,13 @@ export class Preemption {
     return presentPriorityOf(task, this.view.get('service', task.serviceId));
   }
 
-  private onNode(task: Task, candidate: Candidate, filters: Filters): Displacement | undefined {
+  private onNode(task: Task, candidate: Candidate, filters: Filters): PreemptionChoice | undefined {
     const { node } = candidate;
     const stopping: Task[] = [];
     const lower: Task[] = [];
     for (const other of this.view.tasksOnNode(node.id)) {
       if (!holdsNode(other)) continue;
-      if (!isWanted(other) || this.chosen.has(other.id)) stopping.push(other);
+      if (!isDesired(other) || this.chosen.has(other.id)) stopping.push(other);
       else if (this.weightOf(other) < priorityOf(task) && other.serviceId !== task.serviceId) lower.push(other);
     }
     if (stopping.length + lower.length === 0) return undefined;
@@ -131,7 +131,7 @@ export class Preemption {
     if (service !== undefined && limit !== undefined) {
       const wanted = this.view
         .tasksOfService(serviceId)
-        .filter((task) => isWanted(task) && !isTerminal(task.status.state));
+        .filter((task) => isDesired(task) && !isTerminal(task.status.state));
       const running = wanted.filter((task) => task.status.state === 'running').length;
       allowance = limit - Math.max(0, (resolveReplicas(service.spec.mode) ?? wanted.length) - running);
     }

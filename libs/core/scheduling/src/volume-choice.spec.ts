@@ -1,7 +1,7 @@
 import type { Mount, Node, TaskVolumes, Volume } from '@skep/contracts';
 import { anId, aVolume, type DeepPartial } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { short, Situation } from '../testing/situation.ts';
+import { short, Scenario } from '../testing/scenario.ts';
 
 const PLUGIN: DeepPartial<Node> = {
   description: { volumePlugins: { items: [{ name: 'csi.test', pluginNodeId: 'p', isController: true }] } },
@@ -85,7 +85,7 @@ describe('a task with a cluster volume', () => {
       want: 'is not reached from the node (1)',
     },
   ])('$name', ({ volume: over, held, readOnly = false, want }) => {
-    const situation = new Situation().node('n1', PLUGIN).create(volume('data', over));
+    const situation = new Scenario().node('n1', PLUGIN).create(volume('data', over));
     if (held !== undefined) situation.task('old', { on: 'n1', task: has('data', held === 'to read') });
     situation.task('new', wants(mount('data', readOnly)));
     const [outcome = ''] = situation.run();
@@ -94,7 +94,7 @@ describe('a task with a cluster volume', () => {
   });
 
   it('is told of each node why it has none', () => {
-    const situation = new Situation()
+    const situation = new Scenario()
       .node('n1', PLUGIN)
       .node('n2')
       .node('n3', PLUGIN)
@@ -108,7 +108,7 @@ describe('a task with a cluster volume', () => {
 
   it('does not come to a node that takes no more volumes, unless it has the same one', () => {
     const items = [{ name: 'csi.test', pluginNodeId: 'p', isController: true, volumesMax: 2 }];
-    const situation = new Situation().node('n1', { description: { volumePlugins: { items } } });
+    const situation = new Scenario().node('n1', { description: { volumePlugins: { items } } });
     for (const name of ['a', 'b', 'c']) situation.create(volume(name, { spec: { sharing: 'all' } }));
     situation.create(volume('other', { spec: { driver: 'csi.other' } }));
     situation.task('old-1', { on: 'n1', task: has('a') }).task('old-2', { on: 'n1', task: has('other') });
@@ -122,19 +122,19 @@ describe('a task with a cluster volume', () => {
     const inZone = {
       pluginVolume: { accessibleTopologies: [{ segments: { zone: 'b' } }, { segments: { zone: 'a' } }] },
     };
-    const situation = new Situation().node('n1', PLUGIN).node('n2', IN_ZONE_A).create(volume('data', inZone));
+    const situation = new Scenario().node('n1', PLUGIN).node('n2', IN_ZONE_A).create(volume('data', inZone));
     expect(situation.task('new', wants(mount('data'))).run()).toEqual(['new → n2']);
   });
 
   it('is told when there is none of the name', () => {
-    const situation = new Situation().node('n1', PLUGIN).task('new', wants(mount('nothing')));
+    const situation = new Scenario().node('n1', PLUGIN).task('new', wants(mount('nothing')));
     situation.run();
     const [reason] = situation.store.get('task', anId('new'))?.status.explanation?.reasons ?? [];
     expect(reason).toMatchObject({ code: 'cluster-volume', text: 'there is no volume "nothing" (1)' });
   });
 
   it('gets one of its own out of a group, as long as there are any', () => {
-    const situation = new Situation().node('n1', PLUGIN).node('n2', PLUGIN);
+    const situation = new Scenario().node('n1', PLUGIN).node('n2', PLUGIN);
     for (const name of ['a', 'b', 'c']) situation.create(volume(name, { spec: { group: 'fast' } }));
     for (const slot of [1, 2, 3, 4])
       situation.task(`db-${slot}`, {
@@ -149,7 +149,7 @@ describe('a task with a cluster volume', () => {
   });
 
   it('gets a named one even if another of its mounts could have it', () => {
-    const situation = new Situation().node('n1', PLUGIN);
+    const situation = new Scenario().node('n1', PLUGIN);
     for (const name of ['a', 'b']) situation.create(volume(name, { spec: { group: 'fast' } }));
     situation.task('new', wants(mount('group:fast', false, '/one'), mount('a', false, '/two'))).run();
     expect(situation.store.get('task', anId('new'))?.volumes?.items).toEqual([

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { expect } from 'vitest';
 import { computeRebalance, type Rebalancing } from '../src/compute-rebalance.ts';
 import { PlacementIndex } from '../src/placement-index.ts';
-import { short } from './situation.ts';
+import { short } from './scenario.ts';
 
 /** The time of all runs that are given none. */
 export const NOW = 100_000_000;
@@ -97,7 +97,7 @@ export function reserving(gibibytes: number): DeepPartial<Service> {
 }
 
 /** Services on nodes in zones, however they came to be there. */
-export const aSituation = fc.record({
+export const aScenario = fc.record({
   strategy: fc.constantFrom('spread' as const, 'binpack' as const),
   zones: fc.array(fc.constantFrom('x', 'y', 'z'), { minLength: 2, maxLength: 6 }),
   services: fc.array(
@@ -113,7 +113,7 @@ export const aSituation = fc.record({
 
 /** Its nodes are n0, n1 and so on, its services s0, s1 and so on. */
 export function worldOf(
-  { strategy, zones, services }: typeof aSituation extends fc.Arbitrary<infer T> ? T : never,
+  { strategy, zones, services }: typeof aScenario extends fc.Arbitrary<infer T> ? T : never,
   more: { readonly maxMoves: number; readonly affinities?: readonly Affinity[]; readonly paused?: string },
 ): World {
   const name = (at: number): string => `n${at % zones.length}`;

@@ -6,8 +6,8 @@ export const HISTORY_EVENTS_MAX = 16_384;
 /** What they take as text, together. In memory it is a small multiple. */
 export const HISTORY_BYTES_MAX = 16 * 1024 * 1024;
 
-/** One commit, and what it counts for. */
-export interface HeldCommit {
+/** A commit in the history, with its size. */
+export interface RetainedCommit {
   readonly commit: CommitEvent;
   readonly sizeBytes: number;
 }
@@ -20,11 +20,11 @@ export interface HeldCommit {
  * HISTORY_BYTES_MAX bytes are held, but for one commit that is larger by itself.
  */
 export class ChangeHistory implements RecentChanges {
-  private held: HeldCommit[] = [];
+  private held: RetainedCommit[] = [];
   private readonly whole: Stretch;
   private readonly newerHalf: Stretch;
 
-  constructor(floor: number, commits: readonly HeldCommit[] = []) {
+  constructor(floor: number, commits: readonly RetainedCommit[] = []) {
     this.whole = new Stretch(floor, 1);
     this.newerHalf = new Stretch(floor, 1 / 2);
     for (const { commit, sizeBytes } of commits) this.note(commit, sizeBytes);
@@ -65,7 +65,7 @@ export class ChangeHistory implements RecentChanges {
   }
 
   /** What is held now, oldest first; later changes do not show in it. */
-  capture(): readonly HeldCommit[] {
+  capture(): readonly RetainedCommit[] {
     return this.held.slice(this.whole.start);
   }
 }
@@ -86,7 +86,7 @@ class Stretch {
   }
 
   /** Takes in the last one of the list, and leaves out the oldest as needed. */
-  extend(held: readonly HeldCommit[]): void {
+  extend(held: readonly RetainedCommit[]): void {
     this.count(mustExist(held.at(-1), 'the last change'), 1);
     while (this.isOver && held.length - this.start > 1) {
       const oldest = mustExist(held[this.start], 'the oldest change');
@@ -96,7 +96,7 @@ class Stretch {
     }
   }
 
-  private count({ commit, sizeBytes }: HeldCommit, sign: 1 | -1): void {
+  private count({ commit, sizeBytes }: RetainedCommit, sign: 1 | -1): void {
     this.eventCount += sign * commit.events.length;
     this.sizeBytes += sign * sizeBytes;
   }

@@ -3,7 +3,7 @@ import { GroupedObjects } from './grouped-objects.ts';
 import { hasVolumes, hostnameOf, isStopping, isWaiting } from './object-facts.ts';
 import { ObjectTable } from './object-table.ts';
 import { SelectedObjects } from './selected-objects.ts';
-import { SharedParts } from './shared-parts.ts';
+import { TaskInterner } from './task-interner.ts';
 import type { ObjectKind, StoredObjects } from './types.ts';
 
 /** The tables and the indexes over them. Replaced as a whole when a snapshot is installed. */
@@ -15,7 +15,7 @@ export interface Contents {
   readonly tasksStopping: SelectedObjects<Task>;
   readonly tasksWithVolumes: SelectedObjects<Task>;
   readonly nodesByName: GroupedObjects<Node>;
-  readonly taskParts: SharedParts;
+  readonly taskInterner: TaskInterner;
 }
 
 export type Tables = { readonly [K in ObjectKind]: ObjectTable<StoredObjects[K]> };
@@ -38,7 +38,7 @@ export function emptyContents(): Contents {
     tasksStopping: new SelectedObjects<Task>(isStopping),
     tasksWithVolumes: new SelectedObjects<Task>(hasVolumes),
     nodesByName: new GroupedObjects<Node>(hostnameOf),
-    taskParts: new SharedParts(),
+    taskInterner: new TaskInterner(),
   };
 }
 
@@ -50,7 +50,7 @@ export function replaceTask(contents: Contents, before: Task | undefined, after:
   contents.tasksWaiting.replace(before, after);
   contents.tasksStopping.replace(before, after);
   contents.tasksWithVolumes.replace(before, after);
-  contents.taskParts.replace(before, after);
+  contents.taskInterner.replace(before, after);
 }
 
 /** As replaceTask. */

@@ -1,6 +1,6 @@
 import { mustExist } from '@skep/base';
 import { applyChanges, changesOf, type PartChange } from '@skep/objects';
-import type { HeldCommit } from './change-history.ts';
+import type { RetainedCommit } from './change-history.ts';
 import { parseJsonObject, StoreFormatError } from './format-error.ts';
 import { isObjectKind, OBJECT_KINDS } from './kinds.ts';
 import type { ChangeEvent, ObjectKind, StoredObjects } from './types.ts';
@@ -32,11 +32,11 @@ interface Span {
  * The lines of commits in the midst of their objects' histories, with patches. Those say the same in every snapshot
  * that holds them, and finding their patches is the dearest part of a history. A line goes when its commit does.
  */
-const innerLines = new WeakMap<HeldCommit, string>();
+const innerLines = new WeakMap<RetainedCommit, string>();
 
 /** The lines that tell a history, oldest commit first. */
 export function* historyLines(
-  commits: readonly HeldCommit[],
+  commits: readonly RetainedCommit[],
   { inPatches }: { readonly inPatches: boolean },
 ): Generator<string, void, undefined> {
   const spanOf = spansOf(commits);
@@ -53,7 +53,7 @@ export function* historyLines(
   }
 }
 
-function spansOf(commits: readonly HeldCommit[]): (event: ChangeEvent) => Span {
+function spansOf(commits: readonly RetainedCommit[]): (event: ChangeEvent) => Span {
   const byKind = new Map(OBJECT_KINDS.map((kind) => [kind, new Map<string, Span>()]));
   const spanOf = (event: ChangeEvent): Span => {
     const spans = mustExist(byKind.get(event.kind), 'the kind of a change');
@@ -81,7 +81,7 @@ function toWritten(event: ChangeEvent, { first, last }: Span, inPatches: boolean
 
 /** Reads the lines of a history, in order, behind the objects of its snapshot. Throws StoreFormatError. */
 export class HistoryReader {
-  private readonly commits: HeldCommit[] = [];
+  private readonly commits: RetainedCommit[] = [];
   private readonly presentObject: (kind: ObjectKind, id: string) => AnyObject | undefined;
   private readonly told = new Map<string, AnyObject>();
 
@@ -100,7 +100,7 @@ export class HistoryReader {
     this.commits.push({ commit, sizeBytes: sizeBytes as number });
   }
 
-  finish(): readonly HeldCommit[] {
+  finish(): readonly RetainedCommit[] {
     return this.commits;
   }
 

@@ -43,10 +43,10 @@ export function toTransaction(view: StoreView, change: Change, atMs: number): Tr
 }
 
 /**
- * The object as the action wants it, but for its meta: what came of it, for whoever applies the transaction. `before` is
- * what has its id. Always a new object; undefined when what it is made from is not there.
+ * The object that an action produces, without its metadata. `before` is the current object with that id. Always a new
+ * object; undefined when the object it derives from does not exist.
  */
-export function wantedObject(
+export function desiredObject(
   view: Pick<StoreView, 'get'>,
   action: Exclude<Transaction['actions'][number], { action: 'remove' }>,
   before: StoredObjects[ObjectKind] | undefined,

@@ -1,6 +1,6 @@
 import { parseJsonObject, StoreFormatError } from './format-error.ts';
 import { HistoryReader, historyLines } from './history-codec.ts';
-import type { HeldCommit } from './change-history.ts';
+import type { RetainedCommit } from './change-history.ts';
 import { isObjectKind } from './kinds.ts';
 import type { ObjectKind, StoredObject, StoredObjects } from './types.ts';
 
@@ -61,7 +61,7 @@ function formatOf(history: CapturedHistory | undefined): number {
 /** The newest changes, and the version after which they are all there. */
 interface History {
   readonly floor: number;
-  readonly commits: readonly HeldCommit[];
+  readonly commits: readonly RetainedCommit[];
 }
 
 interface CapturedHistory extends History {

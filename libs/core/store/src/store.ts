@@ -7,7 +7,7 @@ import { StoreFormatError } from './format-error.ts';
 import { userOfFile } from './file-users.ts';
 import { OBJECT_KINDS } from './kinds.ts';
 import type { ObjectTable } from './object-table.ts';
-import { wantedObject } from './patches.ts';
+import { desiredObject } from './patches.ts';
 import { Snapshot, SnapshotReader } from './snapshot.ts';
 import { taskJsonLength } from './task-bytes.ts';
 import type {
@@ -281,7 +281,7 @@ export class Store implements StoreView {
     }
     const { versionIndex, atMs } = stamp;
     const meta: Meta = { versionIndex, createdAtMs: before?.meta.createdAtMs ?? atMs, updatedAtMs: atMs };
-    const after = wantedObject(this, action, before);
+    const after = desiredObject(this, action, before);
     if (after === undefined) return { kind: 'conflict', objectKind: kind, id, wanted: ANY_VERSION, found: 0 };
     (after as { meta: Meta }).meta = meta;
     const holder = (this.tables[kind] as ObjectTable<AnyObject>).holderOfName(after);
@@ -298,7 +298,7 @@ export class Store implements StoreView {
 
   /** Has the task, which nobody else holds yet, share with others what it can. `isWritten`: it came as a whole. */
   private shareParts(task: Task, { before, isWritten }: { before: Task | undefined; isWritten: boolean }): void {
-    const { taskParts } = this.contents;
+    const { taskInterner: taskParts } = this.contents;
     if (isWritten) taskParts.share(task, before);
     if (task.nodeId === before?.nodeId) return;
     const node = this.tables.node.get(task.nodeId);

@@ -1,7 +1,7 @@
-export { type BootMoment, cutOffForMs, mustStopItself } from './cut-off.ts';
+export { type BootMoment, partitionedForMs, mustStopItself } from './partition.ts';
 export type { ContainerFacts, ContainerPhase } from './container-facts.ts';
 export { phaseOf } from './container-facts.ts';
-export { type EngineAwayFacts, judgeWithoutEngine } from './engine-away.ts';
+export { type EngineUnavailableFacts, judgeWithoutEngine } from './engine-unavailable.ts';
 export {
   computeRemovableImages,
   type ImageNeeds,

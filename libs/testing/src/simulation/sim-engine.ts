@@ -60,7 +60,7 @@ interface EventReader {
   lastArrivalMs: number;
 }
 
-export interface SimEngineParts {
+export interface SimEngineDependencies {
   readonly scheduler: SimScheduler;
   readonly random: SeededRandom;
   readonly conditions: EngineConditions;
@@ -80,7 +80,7 @@ export class SimEngine {
   /** What is so, without delay or fault: for the world around. Programs reach the engine through `of`. */
   readonly truth = new FakeEngine();
   conditions: EngineConditions;
-  private readonly parts: SimEngineParts;
+  private readonly parts: SimEngineDependencies;
   private isDown = false;
   /** Another one after each time that it was down. */
   private epoch = 0;
@@ -91,7 +91,7 @@ export class SimEngine {
   private troubledUntilMs = 0;
   private renameCount = 0;
 
-  constructor(parts: SimEngineParts) {
+  constructor(parts: SimEngineDependencies) {
     this.parts = parts;
     this.conditions = parts.conditions;
   }

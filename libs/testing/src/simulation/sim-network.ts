@@ -50,7 +50,7 @@ export interface SimMemberDirectory {
   readonly self: RaftId;
   readonly selfAddress: string;
   find(raftId: RaftId): MemberPlace | undefined;
-  tell(members: readonly MemberPlace[]): void;
+  learn(members: readonly MemberPlace[]): void;
   hearFrom(raftId: RaftId, address: string): void;
 }
 
@@ -302,7 +302,7 @@ export class SimNetwork {
       if (!link.isConnected || !this.isReachable(endpoint.address, link.address)) continue;
       const members = this.hooks.membersAt(link.address);
       if (members === undefined) continue;
-      this.scheduler.schedule(2 * this.drawDelay(), endpoint.process, () => endpoint.directory.tell(members));
+      this.scheduler.schedule(2 * this.drawDelay(), endpoint.process, () => endpoint.directory.learn(members));
       return;
     }
   }

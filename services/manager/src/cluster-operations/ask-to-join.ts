@@ -4,8 +4,8 @@ import { RpcError } from '@skep/ports';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { JOIN_DEADLINE_MS } from '../raft-node/membership.ts';
 
-/** Who wants to be a member, and whom it may ask. */
-export interface MemberWish {
+/** A manager that asks to become a Raft member, and the managers it may ask. */
+export interface MemberApplication {
   readonly credentials: ChannelCredentials;
   /** host:port of other managers. */
   readonly managerAddresses: readonly string[];
@@ -20,7 +20,7 @@ export interface MemberWish {
  * Asks each manager once, until one has seen to it. Rejects with RpcError: the refusal of a cluster that has a leader
  * (permission-denied, failed-precondition), else unavailable with the reason of each.
  */
-export async function askToJoinOnce(wish: MemberWish, signal: AbortSignal): Promise<JoinRaftResponse> {
+export async function askToJoinOnce(wish: MemberApplication, signal: AbortSignal): Promise<JoinRaftResponse> {
   const { credentials, managerAddresses, advertiseAddress, raftId, deadlineMs = JOIN_DEADLINE_MS } = wish;
   const reasons: string[] = [];
   for (const address of managerAddresses) {

@@ -55,7 +55,7 @@ describe('the keeper of orphans', () => {
     ];
     store.apply(1, { preconditions: [], actions: objects, atMs: 1 });
     const keeper = createDecisions(() => '').find(({ name }) => name === 'orphan-keeper');
-    const keys = atOnce(mustExist(keeper?.survey?.(store), 'the survey'));
+    const keys = atOnce(mustExist(keeper?.initialSync?.(store), 'the survey'));
     expect(keys.toSorted()).toEqual([NODE, anId('gone'), anId('n3')].toSorted());
   });
 });

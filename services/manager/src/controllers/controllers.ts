@@ -41,7 +41,7 @@ export function createControllers(dependencies: ControllerDependencies): readonl
  * store: some remember what they have seen of it.
  */
 export function createDecisions(newId: () => string): readonly KeyedDecision[] {
-  return [orchestrator(newId), orphanKeeper(), new SchedulerDecision()];
+  return [orchestrator(newId), orphanReaper(), new SchedulerDecision()];
 }
 
 function wholeView(
@@ -113,7 +113,7 @@ function servicesOfNode(nodeId: string, view: StoreView, globals: GlobalServices
 }
 
 /** By service and node: a look at all tasks for each node that registers would keep a new leader busy. */
-function orphanKeeper(): KeyedDecision {
+function orphanReaper(): KeyedDecision {
   return {
     name: 'orphan-keeper',
     keysOf: (event, view) => {
@@ -121,7 +121,7 @@ function orphanKeeper(): KeyedDecision {
       return leavesTasksBehind(event) ? [event.object.id] : [];
     },
     allKeys: () => [],
-    survey: findLostOwners,
+    initialSync: findLostOwners,
     compute: (view, ownerId, nowMs) => computeOrphans(view, nowMs, [ownerId]),
   };
 }

@@ -10,7 +10,7 @@ import {
   PlacementIndex,
 } from '@skep/scheduling';
 import type { ChangeEvent, StoreView } from '@skep/store';
-import { concernsAllocation } from './allocation-concerns.ts';
+import { affectsAllocation } from './allocation-triggers.ts';
 import type { KeyedDecision, KeyedPlan } from '../reconcile/keyed-controller.ts';
 
 /** Everything that lacks addresses or ports. */
@@ -32,7 +32,7 @@ export class SchedulerDecision implements KeyedDecision {
   private surveyed: { readonly users: NetworkUsers; readonly index: PlacementIndex } | undefined;
   private lastTurn = { key: '', atMs: 0 };
 
-  *survey(view: StoreView): Steps<readonly string[]> {
+  *initialSync(view: StoreView): Steps<readonly string[]> {
     // Both of the same version, though the second is made later.
     const users = NetworkUsers.build(view.list('service'), view.capture('task'));
     const index = PlacementIndex.build(view.list('node'), view.capture('task'));
@@ -44,7 +44,7 @@ export class SchedulerDecision implements KeyedDecision {
     this.surveyed?.users.follow(event);
     this.surveyed?.index.follow(event);
     return [
-      ...(concernsAllocation(event) ? [UNALLOCATED] : []),
+      ...(affectsAllocation(event) ? [UNALLOCATED] : []),
       ...(concernsWaitingTasks(event) ? [WAITING_TASKS] : []),
       ...(concernsRunningTasks(event) ? [RUNNING_TASKS] : []),
     ];

@@ -38,7 +38,7 @@ export interface VolumeControllerDependencies {
 
 /** What the controller tells of itself, for metrics. */
 export interface VolumeObserver {
-  observeVolumeStep(deed: VolumeStep['deed'], outcome: 'ok' | 'failed'): void;
+  observeVolumeStep(deed: VolumeStep['action'], outcome: 'ok' | 'failed'): void;
 }
 
 interface Failure {
@@ -147,7 +147,7 @@ export class VolumeController implements Runnable {
   /** Has a node call the plugin, and notes what came of it. */
   private async take(volume: Volume, step: VolumeStep, signal: AbortSignal): Promise<boolean> {
     const { ask, observer, logger, store } = this.dependencies;
-    const { deed, nodeId, targetNodeId, pluginNodeId } = step;
+    const { action: deed, nodeId, targetNodeId, pluginNodeId } = step;
     const secrets = volumeSecrets(store.view, volume.spec);
     const order: NodeInquiry = { kind: 'volume-order', deed, volume, pluginNodeId, secrets };
     const { error, volumeOrder } = await ask(nodeId, order, STEP_DEADLINE_MS, signal).catch((thrown: unknown) => {
@@ -237,6 +237,6 @@ export class VolumeController implements Runnable {
   }
 }
 
-function keyOf({ deed, targetNodeId }: VolumeStep): string {
+function keyOf({ action: deed, targetNodeId }: VolumeStep): string {
   return `${deed} ${targetNodeId}`;
 }

@@ -10,25 +10,25 @@ import type {
 import { type CallContext, type Clock, type Logger, type Random, RpcError, type Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent } from '@skep/store';
 import type { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
-import { inTurns } from '../reconcile/time-slice.ts';
+import { timeSliced } from '../reconcile/time-slice.ts';
 import { PROPOSAL_DEADLINE_MS, proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { Admission } from './admission.ts';
-import { membershipChanged, nodesOfTaskEvent } from './event-concerns.ts';
+import { membershipChanged, nodesOfTaskEvent } from './event-effects.ts';
 import { ExposureTracker } from './exposure-tracker.ts';
 import { computeLiveness, computeTakeover } from './node-liveness.ts';
 import {
   CONTAINER_ATTACHMENTS_MAX,
-  HELD_FILES_MAX,
-  HELD_NETWORKS_MAX,
-  HELD_TASKS_MAX,
+  RETAINED_FILES_MAX,
+  RETAINED_NETWORKS_MAX,
+  RETAINED_TASKS_MAX,
   refuseMore,
   TASK_STATUSES_MAX,
   USAGES_MAX,
 } from './message-bounds.ts';
 import { graceStartMs } from './heartbeat-period.ts';
-import { NetworkNews } from './network-news.ts';
-import { NodeQuestions } from './node-questions.ts';
+import { NetworkUpdates } from './network-updates.ts';
+import { NodeRequests } from './node-requests.ts';
 import { NodeSession, type SessionTopic } from './node-session.ts';
 import { registrationOf, reportOf } from './registration.ts';
 import { RegistrationPace } from './registration-pace.ts';
@@ -71,8 +71,8 @@ export class Dispatcher implements Runnable {
   private readonly statuses: StatusCollector;
   private readonly sessions = new Map<string, LiveSession>();
   private readonly exposures: ExposureTracker;
-  private readonly questions: NodeQuestions;
-  private readonly network: NetworkNews;
+  private readonly questions: NodeRequests;
+  private readonly network: NetworkUpdates;
   private readonly admission = new Admission(NODE_CHANGES_IN_FLIGHT_MAX);
   private readonly pace: RegistrationPace;
   private readonly waiting: WaitingNodes;
@@ -87,8 +87,8 @@ export class Dispatcher implements Runnable {
     this.statuses = new StatusCollector(dependencies);
     this.pace = new RegistrationPace(dependencies.clock);
     this.waiting = new WaitingNodes(dependencies.clock);
-    this.questions = new NodeQuestions(dependencies);
-    this.network = new NetworkNews({
+    this.questions = new NodeRequests(dependencies);
+    this.network = new NetworkUpdates({
       ...dependencies,
       exposures: () => this.exposures.exposures,
       sessionOf: (nodeId) => this.sessions.get(nodeId)?.session,
@@ -101,7 +101,7 @@ export class Dispatcher implements Runnable {
       onChange: (steps, nodeIds) => {
         this.network.followExposures(steps);
         this.network.refreshSoon();
-        for (const nodeId of nodeIds) this.network.tellSoon(nodeId, 'assignments');
+        for (const nodeId of nodeIds) this.network.notifySoon(nodeId, 'assignments');
       },
     });
   }
@@ -117,7 +117,7 @@ export class Dispatcher implements Runnable {
     const unsubscribe = store.subscribe((commit) => this.follow(commit));
     try {
       this.exposures.begin();
-      this.survey = inTurns(this.network.survey(), { clock, signal });
+      this.survey = timeSliced(this.network.initialSync(), { clock, signal });
       await this.survey;
       this.running = !signal.aborted;
       const parts = [this.statuses, this.exposures, this.network];
@@ -161,9 +161,9 @@ export class Dispatcher implements Runnable {
       throw new RpcError('invalid-argument', 'The first message of a session must be "register".');
     }
     const { value: register } = first;
-    refuseMore('held tasks', register.heldAssignments?.tasks.length ?? 0, HELD_TASKS_MAX);
-    refuseMore('held files', register.heldFiles?.fileIds.length ?? 0, HELD_FILES_MAX);
-    refuseMore('held networks', register.heldNetworkState?.networks.length ?? 0, HELD_NETWORKS_MAX);
+    refuseMore('held tasks', register.heldAssignments?.tasks.length ?? 0, RETAINED_TASKS_MAX);
+    refuseMore('held files', register.heldFiles?.fileIds.length ?? 0, RETAINED_FILES_MAX);
+    refuseMore('held networks', register.heldNetworkState?.networks.length ?? 0, RETAINED_NETWORKS_MAX);
     const session = await this.waiting.during(nodeId, () => this.admit(nodeId, register, context.signal));
     if (session === undefined) return;
     try {
@@ -215,16 +215,16 @@ export class Dispatcher implements Runnable {
       sessionId: random.objectId(),
       nodeId,
       view: store.view,
-      networkParts: (id, isFirst) => this.network.partsOf(id, isFirst),
-      tellAssignmentsSoon: () => this.network.tellSoon(nodeId, 'assignments'),
+      networkSelection: (id, isFirst) => this.network.selectionOf(id, isFirst),
+      sendAssignmentsSoon: () => this.network.notifySoon(nodeId, 'assignments'),
       networkGeneration: () => this.network.modelGeneration,
       networkDifferences: takesNetworkChanges === true ? this.network.differences : undefined,
-      heldAssignments,
+      retainedAssignments: heldAssignments,
       takesAssignmentParts: register.takesAssignmentParts === true,
-      heldFileIds: description.takesFiles === true ? (heldFiles?.fileIds ?? []) : undefined,
+      retainedFileIds: description.takesFiles === true ? (heldFiles?.fileIds ?? []) : undefined,
       networkLack: (parts) => (held === undefined ? undefined : this.network.digests.changeFrom(held, parts)),
       withheldStops: () => this.exposures.withheldStops,
-      onCarried: () => this.exposures.wake(),
+      onApplied: () => this.exposures.wake(),
       random,
       managerAddresses: () => this.managerAddresses(),
     });
@@ -349,10 +349,10 @@ export class Dispatcher implements Runnable {
       // It learns nothing more, and can't come back: its certificate is refused from here on.
       if (event.kind === 'node' && event.action === 'removed') this.sessions.get(event.object.id)?.session.end();
       if (event.kind === 'task') {
-        for (const nodeId of nodesOfTaskEvent(event)) this.network.tellSoon(nodeId, 'assignments');
+        for (const nodeId of nodesOfTaskEvent(event)) this.network.notifySoon(nodeId, 'assignments');
       }
     }
-    for (const nodeId of this.nodesToDirect(commit.events)) this.network.tellSoon(nodeId, 'directives');
+    for (const nodeId of this.nodesToDirect(commit.events)) this.network.notifySoon(nodeId, 'directives');
     if (commit.events.some((event) => event.kind === 'node' && membershipChanged(event))) this.markAll('managers');
     this.network.refreshSoon();
   }

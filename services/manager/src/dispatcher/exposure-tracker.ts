@@ -1,7 +1,7 @@
 import { nextTurn } from '@skep/adapter-system';
 import {
   type Carriers,
-  ExposureKeeper,
+  ExposureController,
   type Exposures,
   type ExposureStep,
   isWithheld,
@@ -42,7 +42,7 @@ export class ExposureTracker implements Runnable {
   /** A task came or was told to stop, which must not wait for the next look. */
   private isUrgent = false;
   private lookedAtMs = Number.NEGATIVE_INFINITY;
-  private readonly keeper = new ExposureKeeper();
+  private readonly keeper = new ExposureController();
 
   constructor(options: ExposureTrackerOptions) {
     this.options = options;

@@ -6,12 +6,12 @@ export const CONTAINER_ATTACHMENTS_MAX = 1_000;
 export const USAGES_MAX = 1_000;
 /** Statuses in one batch; the contract's bound. */
 export const TASK_STATUSES_MAX = 10_000;
-/** Tasks that a worker may say it holds; the contract's bound. */
-export const HELD_TASKS_MAX = 10_000;
-/** Secrets and configs that a worker may say it holds; the contract's bound. */
-export const HELD_FILES_MAX = 10_000;
-/** Networks that a worker may say it holds; the contract's bound. */
-export const HELD_NETWORKS_MAX = 10_000;
+/** The most tasks that a worker may report as retained; the contract's limit. */
+export const RETAINED_TASKS_MAX = 10_000;
+/** The most secrets and configs that a worker may report as retained; the contract's limit. */
+export const RETAINED_FILES_MAX = 10_000;
+/** The most networks that a worker may report as retained; the contract's limit. */
+export const RETAINED_NETWORKS_MAX = 10_000;
 
 /** A worker that sends more than the contract allows loses its session. */
 export function refuseMore(what: string, count: number, max: number): void {

@@ -3,13 +3,13 @@ import {
   computeDirectives,
   computeNodeFiles,
   diffAssignments,
-  diffHeldAssignments,
+  diffRetainedAssignments,
   isEmptyDifference,
   type NetworkDifferences,
-  type NetworkStateParts,
+  type NetworkSelection,
   nodeFilesMessages,
   sameDirectives,
-  sameNetworkParts,
+  isSameSelection,
   toNetworkState,
   type UnversionedNetworkChange,
 } from '@skep/assignments';
@@ -19,7 +19,7 @@ import type { Random } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { type AssignmentMessage, changeMessages, setMessages } from './assignment-messages.ts';
-import { CarriedGeneration } from './carried-generation.ts';
+import { AppliedGeneration } from './applied-generation.ts';
 import { nextHeartbeatMs } from './heartbeat-period.ts';
 import { NodeReports } from './node-reports.ts';
 
@@ -33,33 +33,33 @@ export interface NodeSessionOptions {
   readonly sessionId: string;
   readonly nodeId: string;
   readonly view: StoreView;
-  /** What the node's network state is made of, from the shared model; `isFirst`: it has not been told any yet. */
-  readonly networkParts: (nodeId: string, isFirst: boolean) => NetworkPartsAsOf;
-  /** Has the session told of its assignments in the next round. */
-  readonly tellAssignmentsSoon: () => void;
+  /** The node's part of the shared model. `isFirst`: the node has received none yet. */
+  readonly networkSelection: (nodeId: string, isFirst: boolean) => VersionedSelection;
+  /** Makes the session send its assignments in the next round. */
+  readonly sendAssignmentsSoon: () => void;
   /** The generation of the shared model. It changes nothing for a session that was not marked for it. */
   readonly networkGeneration: () => number;
-  /** What the node says it holds since an earlier session. */
-  readonly heldAssignments: HeldAssignments | undefined;
+  /** The assignments that the node reports from an earlier session. */
+  readonly retainedAssignments: HeldAssignments | undefined;
   /** The worker understands a set of assignments that comes in several messages. */
   readonly takesAssignmentParts: boolean;
-  /** Secrets and configs whose contents the node has; undefined for a worker that does not understand them. */
-  readonly heldFileIds: readonly string[] | undefined;
+  /** Secrets and configs whose contents the node has; undefined for a worker that does not support them. */
+  readonly retainedFileIds: readonly string[] | undefined;
   /** What the node lacks of its network state; undefined when it has to be told in full. */
-  readonly networkLack: (parts: NetworkStateParts) => UnversionedNetworkChange | undefined;
+  readonly networkLack: (parts: NetworkSelection) => UnversionedNetworkChange | undefined;
   /** Tasks whose order to stop the node must not hear of yet. */
   readonly withheldStops: () => ReadonlySet<string>;
-  /** The kernel is known to carry a newer generation of the network model. */
-  readonly onCarried: () => void;
+  /** Called when the node has applied a newer generation of the network model. */
+  readonly onApplied: () => void;
   /** Differences between states; undefined for a worker that does not understand them. */
   readonly networkDifferences: NetworkDifferences | undefined;
   readonly random: Random;
   readonly managerAddresses: () => readonly string[];
 }
 
-/** What a node's network state is made of, and since when. */
-export interface NetworkPartsAsOf {
-  readonly parts: NetworkStateParts;
+/** A node's part of the network model, with its version. */
+export interface VersionedSelection {
+  readonly selection: NetworkSelection;
   /** Of the exposures. */
   readonly generation: number;
   /** Version of the store. */
@@ -84,12 +84,12 @@ export class NodeSession {
   private sent: { readonly tasks: readonly Task[]; readonly results: number } | undefined;
   private sentDirectives: NodeDirectives | undefined;
   private heldFileIds: ReadonlySet<string>;
-  private sentNetwork: { readonly parts: NetworkStateParts; readonly version: number } | undefined;
+  private sentNetwork: { readonly parts: NetworkSelection; readonly version: number } | undefined;
   /** Version of the store that the node's networks are of. */
   private networksAsOfIndex = 0;
   /** The model may have changed for the node since it was last looked at. */
   private isNetworkDue = true;
-  private readonly carried = new CarriedGeneration();
+  private readonly carried = new AppliedGeneration();
   private readonly questions: NodeQuestion[] = [];
   private heartbeatsOwed = 0;
   /** Taken to be so until its assignments have been looked at. */
@@ -99,7 +99,7 @@ export class NodeSession {
     this.options = options;
     this.sessionId = options.sessionId;
     this.nodeId = options.nodeId;
-    this.heldFileIds = new Set(options.heldFileIds);
+    this.heldFileIds = new Set(options.retainedFileIds);
     this.topics.mark('network');
     this.topics.mark('assignments');
   }
@@ -109,8 +109,8 @@ export class NodeSession {
     return this.ended.signal;
   }
 
-  /** The newest generation of the network model that the node's kernel is known to carry; -1 while none is. */
-  get carriedGeneration(): number {
+  /** The newest generation of the network model that the node is known to have applied; -1 for none. */
+  get appliedGeneration(): number {
     if (this.isNetworkDue || !this.carried.isCurrent) return this.carried.generation;
     return this.options.networkGeneration();
   }
@@ -118,7 +118,7 @@ export class NodeSession {
   /** The node's kernel carries this version of its network state. */
   acknowledgeNetwork(version: number): void {
     this.carried.noteAcknowledged(version);
-    this.options.onCarried();
+    this.options.onApplied();
   }
 
   /** Has the node asked as soon as the stream takes it. */
@@ -149,8 +149,8 @@ export class NodeSession {
     this.nextRound.add(topic);
   }
 
-  /** Its turn in a round has come. */
-  tellDue(): void {
+  /** Sends what is pending; called once per round. */
+  sendDue(): void {
     for (const topic of this.nextRound) this.mark(topic);
     this.nextRound.clear();
   }
@@ -189,14 +189,14 @@ export class NodeSession {
 
   private async writeNetwork(write: (response: SessionResponse) => Promise<void>): Promise<void> {
     const isFirst = this.sentNetwork === undefined;
-    const { parts, generation, asOfIndex } = this.options.networkParts(this.nodeId, isFirst);
+    const { selection: parts, generation, asOfIndex } = this.options.networkSelection(this.nodeId, isFirst);
     this.isNetworkDue = false;
     this.networksAsOfIndex = asOfIndex;
-    if (this.sentNetwork !== undefined && sameNetworkParts(this.sentNetwork.parts, parts)) {
+    if (this.sentNetwork !== undefined && isSameSelection(this.sentNetwork.parts, parts)) {
       // The newer lists, which the next look compares by identity.
       this.sentNetwork = { parts, version: this.sentNetwork.version };
       this.carried.noteUnchanged(generation);
-      this.options.onCarried();
+      this.options.onApplied();
       return;
     }
     const previous = this.sentNetwork;
@@ -219,7 +219,7 @@ export class NodeSession {
   }
 
   private async writeFiles(write: (response: SessionResponse) => Promise<void>): Promise<void> {
-    if (this.options.heldFileIds === undefined) return;
+    if (this.options.retainedFileIds === undefined) return;
     const wanted = computeNodeFiles(this.options.view, this.nodeId);
     const messages = nodeFilesMessages(this.heldFileIds, wanted);
     this.heldFileIds = new Set(wanted.map(({ id }) => id));
@@ -227,7 +227,7 @@ export class NodeSession {
   }
 
   private async writeAssignments(write: (response: SessionResponse) => Promise<void>): Promise<void> {
-    const { view, heldAssignments: held } = this.options;
+    const { view, retainedAssignments: held } = this.options;
     const all = computeAssignments(view, this.nodeId, this.options.withheldStops());
     this.hasFencedTasks = all.some(({ spec }) => spec.fenceAfterMs !== undefined);
     const previous = this.sent;
@@ -240,7 +240,7 @@ export class NodeSession {
       if (isEmptyDifference(difference)) return;
       messages = changeMessages(difference, previous.results, asOfIndex);
     } else if (held !== undefined) {
-      messages = changeMessages(diffHeldAssignments(held, all), HELD_BEFORE, view.versionIndex);
+      messages = changeMessages(diffRetainedAssignments(held, all), HELD_BEFORE, view.versionIndex);
     } else {
       const set = { tasks: all, resultsIn: HELD_BEFORE + 1, asOfIndex: view.versionIndex };
       messages = this.options.takesAssignmentParts ? setMessages(set) : [{ kind: 'assignment-set', ...set }];
@@ -255,7 +255,7 @@ export class NodeSession {
     if (next.every(isOld)) return next;
     const known = new Set(previous.map(({ id }) => id));
     const told = next.filter((task) => known.has(task.id) || isOld(task));
-    if (told.length < next.length) this.options.tellAssignmentsSoon();
+    if (told.length < next.length) this.options.sendAssignmentsSoon();
     return told;
   }
 }

@@ -15,7 +15,7 @@ import {
 } from '@skep/ports';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
-import { concernsSelection, resolveSelection } from './log-selection.ts';
+import { affectsSelection, resolveSelection } from './log-selection.ts';
 import { LogSubscriptionStream, subscriptionIsOver } from './log-subscription.ts';
 
 /** Operators who read logs at a time. Each may hold a megabyte or two of lines in its stream. */
@@ -54,7 +54,7 @@ export class LogBroker implements Runnable {
   async run(signal: AbortSignal): Promise<void> {
     const unsubscribe = this.dependencies.store.subscribe((commit) => {
       for (const subscription of this.subscriptions.values()) {
-        if (commit.events.some((event) => concernsSelection(event, subscription.selection))) subscription.notify();
+        if (commit.events.some((event) => affectsSelection(event, subscription.selection))) subscription.notify();
       }
     });
     this.running = true;
@@ -94,7 +94,7 @@ export class LogBroker implements Runnable {
         clock,
         out,
         isListening: (nodeId) => this.listeners.has(nodeId),
-        tell: (nodeId) => this.listeners.get(nodeId)?.subscriptionIds.mark(id),
+        notify: (nodeId) => this.listeners.get(nodeId)?.subscriptionIds.mark(id),
       },
       { id, selection, request },
     );

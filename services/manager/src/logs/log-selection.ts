@@ -56,8 +56,8 @@ export function isSilent(view: StoreView, taskId: string): boolean {
   return task === undefined || (isTerminal(task.status.state) && !hasLog(task));
 }
 
-/** Whether the change may concern who has what to read for the selection. */
-export function concernsSelection(event: ChangeEvent, selection: LogSelection): boolean {
+/** Whether the change may alter which nodes have logs for the selection. */
+export function affectsSelection(event: ChangeEvent, selection: LogSelection): boolean {
   switch (event.kind) {
     case 'task':
       return selection.serviceIds.has(event.object.serviceId) || selection.taskIds.has(event.object.id);

@@ -9,7 +9,7 @@ import type {
 import { type CallContext, type Clock, RpcError, type StreamOutput } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { LogSelection } from './log-selection.ts';
-import { WantedTasks } from './wanted-tasks.ts';
+import { SubscribedTasks } from './subscribed-tasks.ts';
 
 /**
  * A node that has not begun to send for so long is left out with a warning. A worker finds the leader again within a
@@ -23,14 +23,14 @@ const IDLE_MS = 60_000;
 /** Of a node's warning, which is text that we did not write. */
 const WARNING_LENGTH_MAX = 512;
 
-/** What the subscription asks of the broker. */
-export interface LogSubscriptionParts {
+/** What a subscription needs from the broker. */
+export interface LogSubscriptionDependencies {
   readonly view: StoreView;
   readonly clock: Clock;
   readonly out: StreamOutput<SubscribeLogsResponse>;
   readonly isListening: (nodeId: string) => boolean;
-  /** The node has something to hear: `messageFor` says what. */
-  readonly tell: (nodeId: string) => void;
+  /** Signals that `messageFor` has a message for the node. */
+  readonly notify: (nodeId: string) => void;
 }
 
 /** One node's part in a subscription. */
@@ -51,15 +51,15 @@ interface NodeShare {
 export class LogSubscriptionStream {
   readonly id: string;
   readonly selection: LogSelection;
-  private readonly parts: LogSubscriptionParts;
+  private readonly parts: LogSubscriptionDependencies;
   private readonly follow: boolean;
-  private readonly wanted: WantedTasks;
+  private readonly wanted: SubscribedTasks;
   private readonly shares = new Map<string, NodeShare>();
   private readonly over = new AbortController();
   private wake = new AbortController();
 
   constructor(
-    parts: LogSubscriptionParts,
+    parts: LogSubscriptionDependencies,
     options: {
       readonly id: string;
       readonly selection: LogSelection;
@@ -70,7 +70,7 @@ export class LogSubscriptionStream {
     this.id = options.id;
     this.selection = options.selection;
     this.follow = options.request.follow;
-    this.wanted = new WantedTasks(parts.view, options.selection, options.request);
+    this.wanted = new SubscribedTasks(parts.view, options.selection, options.request);
   }
 
   /** Nodes that were told of it. */
@@ -208,7 +208,7 @@ export class LogSubscriptionStream {
     for (const [nodeId, taskIds] of this.wanted.unfinishedByNode()) {
       const share = this.shareOf(nodeId, nowMs);
       const isListening = this.parts.isListening(nodeId);
-      if (isListening && taskIds.some((taskId) => !share.told.has(taskId))) this.parts.tell(nodeId);
+      if (isListening && taskIds.some((taskId) => !share.told.has(taskId))) this.parts.notify(nodeId);
       if (share.publication === undefined && !share.isGivenUp) {
         const isDown = this.isDown(nodeId);
         if ((isDown && !isListening) || nowMs >= share.answerByMs) {

@@ -225,7 +225,7 @@ export class ClusterRuntime implements Runnable {
       store: this.store,
       clock,
       logger,
-      createParts: () => this.createLeaderParts(),
+      createComponents: () => this.createLeaderParts(),
       giveUpLeadership: () => this.store.giveUpLeadership(),
     });
     const certificate = new OwnCertificate({ ...this.options, store: this.store });

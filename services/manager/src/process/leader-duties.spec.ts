@@ -33,7 +33,7 @@ function setUp(): { store: MemoryReplicatedStore; parts: Part[]; gaveUp: () => n
     store,
     clock: new SystemClock(),
     logger: silentLogger(),
-    createParts: () => {
+    createComponents: () => {
       const part = new Part();
       parts.push(part);
       return [part];

@@ -9,8 +9,8 @@ export interface LeaderDutiesOptions {
   readonly store: ReplicatedStore;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Makes fresh parts for one spell of leadership; nothing is carried over from the last. */
-  readonly createParts: () => readonly Runnable[];
+  /** Creates new components for one term of leadership; nothing is kept from the previous one. */
+  readonly createComponents: () => readonly Runnable[];
   /** Hands leadership to another manager, when there is one to take it. */
   readonly giveUpLeadership: () => Promise<void>;
 }
@@ -37,7 +37,7 @@ export class LeaderDuties implements Runnable {
       const lost = this.leadershipIs(false, AbortSignal.any([signal, spell.signal])).then(() => spell.abort());
       try {
         logger.info('leader-duties-started');
-        await new RunnableGroup('leader', this.options.createParts(), logger).run(
+        await new RunnableGroup('leader', this.options.createComponents(), logger).run(
           AbortSignal.any([signal, spell.signal]),
         );
       } catch (error) {

@@ -232,7 +232,7 @@ export class GrpcRaftTransport implements RaftTransport {
       try {
         const client = link.channel.client<RaftMembershipMethods>('RaftMembership');
         const { members } = await client.joinRaft(request, { deadlineMs: JOIN_DEADLINE_MS });
-        if (!this.isClosed) directory.tell(members);
+        if (!this.isClosed) directory.learn(members);
         return;
       } catch (error) {
         logger.warn('members-not-told', { peer, error });

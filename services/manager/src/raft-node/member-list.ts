@@ -37,7 +37,7 @@ export class MemberList {
     }
   }
 
-  /** Another manager named these; what the log says goes before. */
+  /** Records members that another manager reported. The log takes precedence. */
   tell(members: readonly MemberAddress[]): void {
     this.told = new Map(members.filter(({ raftId }) => !this.applied.has(raftId)).map((one) => [one.raftId, one]));
   }

@@ -18,7 +18,7 @@ export interface MembershipNode {
   ): Promise<void>;
 }
 
-export interface JoinWish {
+export interface JoinRequestDetails {
   readonly nodeId: string;
   /** host:port. */
   readonly address: string;
@@ -56,7 +56,7 @@ export interface Joined {
 export async function addMember(
   node: MembershipNode,
   random: Random,
-  wish: JoinWish,
+  wish: JoinRequestDetails,
   options: { readonly deadlineMs: number },
 ): Promise<Joined> {
   // More than one when a join whose answer was lost was tried again and both came to pass.
@@ -123,7 +123,7 @@ export function membershipHandlers(options: MembershipHandlersOptions): RpcHandl
       const refusal = options.refusalOf?.(caller.nodeId, featureLevel);
       if (refusal !== undefined) throw new RpcError('permission-denied', refusal);
       const address = toReachableAddress(request.address, context);
-      const wish: JoinWish = {
+      const wish: JoinRequestDetails = {
         nodeId: caller.nodeId,
         address,
         featureLevel,

@@ -21,8 +21,8 @@ export interface MemberDirectory {
   readonly selfFeatureLevel: number;
   /** Undefined for a member that this manager has not heard of. */
   find(raftId: RaftId): MemberAddress | undefined;
-  /** Another manager named these: this one's log may lag behind them. */
-  tell(members: readonly MemberAddress[]): void;
+  /** Records members that another manager reported, because this manager's log may lag. */
+  learn(members: readonly MemberAddress[]): void;
   /** A member has said where it is reached. */
   hearFrom(raftId: RaftId, address: string): void;
   /** A member that this one has not heard of has spoken up. */

@@ -19,7 +19,7 @@ import { CatchUpWatch } from './catch-up-watch.ts';
 import { CommitNotices } from './commit-notices.ts';
 import { coreConfig } from './core-config.ts';
 import { Inbox, type InboxEvent } from './inbox.ts';
-import { LeadershipNews } from './leadership-news.ts';
+import { LeadershipNotifier } from './leadership-notifier.ts';
 import { TAIL_BYTES_MAX } from './limits.ts';
 import { LogWriter } from './log-writer.ts';
 import { isUpToDate, newcomersIn } from './member-choice.ts';
@@ -61,7 +61,7 @@ export class RaftLoop {
   private readonly commitNotices: CommitNotices;
   private readonly quorum = new QuorumWatch();
   private readonly learners = new CatchUpWatch();
-  private readonly news: LeadershipNews;
+  private readonly news: LeadershipNotifier;
   private soft: SoftState = { leader: NO_RAFT_ID, role: 'follower' };
   private hard: HardState;
   private isEnding = false;
@@ -106,13 +106,13 @@ export class RaftLoop {
         catchUpBytesMax: options.catchUpBytes ?? RAFT_DEFAULTS.catchUpBytes,
       },
     });
-    this.news = new LeadershipNews(this.leadership(), options.logger);
+    this.news = new LeadershipNotifier(this.leadership(), options.logger);
     this.transport = options.createTransport(this.transportEvents(), {
       self: this.raftId,
       selfAddress: options.self.address,
       selfFeatureLevel: this.featureLevel,
       find: (raftId) => this.state.members.get(raftId),
-      tell: (members) => this.tellMembers(members),
+      learn: (members) => this.tellMembers(members),
       hearFrom: (raftId, address) => {
         if (this.state.members.hearFrom(raftId, address)) this.connectPeers();
       },

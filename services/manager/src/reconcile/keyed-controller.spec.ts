@@ -73,7 +73,7 @@ describe('a controller', () => {
     const heard: string[] = [];
     const decision: KeyedDecision = {
       name: 'surveyor',
-      *survey(view) {
+      *initialSync(view) {
         while (view.count('service') === 0) yield;
         heard.push('surveyed');
         return ['found'];

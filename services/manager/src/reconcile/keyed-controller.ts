@@ -4,7 +4,7 @@ import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent, StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { ALL_KEYS, DirtyKeys } from './dirty-keys.ts';
-import { inTurns, STRETCH_MS } from './time-slice.ts';
+import { timeSliced, STRETCH_MS } from './time-slice.ts';
 import { proposeChanges } from './propose-changes.ts';
 
 /** What a decision wants done for one key, and when it wants to look again although nothing may have changed. */
@@ -29,11 +29,11 @@ export interface KeyedDecision {
   /** Every key there is, for a leader that starts. */
   allKeys(view: StoreView): readonly string[];
   /**
-   * The look at every task that it needs before its first decision, and more keys that were found by it. In steps: a
-   * leader that does nothing else for so long is replaced, by one that would do the same. The store goes on meanwhile;
-   * `keysOf` is told afterwards of every event since the first step.
+   * Reads every task before the first decision, and returns the additional keys it found. Runs in steps, because a
+   * leader that stalls for that long is replaced. The store keeps changing meanwhile; `keysOf` then receives every
+   * event since the first step.
    */
-  survey?(view: StoreView): Steps<readonly string[]>;
+  initialSync?(view: StoreView): Steps<readonly string[]>;
   compute(view: StoreView, key: string, nowMs: number): KeyedPlan;
 }
 
@@ -100,7 +100,7 @@ export class KeyedController implements Runnable {
     const failed = new AbortController();
     const ended = AbortSignal.any([signal, failed.signal]);
     try {
-      await inTurns(this.survey(), { clock: this.clock, signal });
+      await timeSliced(this.survey(), { clock: this.clock, signal });
       this.dirty.mark(ALL_KEYS);
       await Promise.all([this.serve(ended), this.gatherAtLeisure(ended)]);
     } finally {
@@ -110,9 +110,9 @@ export class KeyedController implements Runnable {
   }
 
   private *survey(): Steps<void> {
-    if (this.decision.survey === undefined) return;
+    if (this.decision.initialSync === undefined) return;
     this.missed = [];
-    for (const key of yield* this.decision.survey(this.store.view)) this.dirty.mark(key);
+    for (const key of yield* this.decision.initialSync(this.store.view)) this.dirty.mark(key);
     // Also those that are added while it goes.
     for (const { events } of this.missed) {
       for (const event of events) this.follow(event);

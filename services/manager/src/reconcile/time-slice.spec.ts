@@ -2,8 +2,8 @@ import { aCluster, aService, anId } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import { VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
-import { copyOf, Rehearsal } from '../api/plans/rehearsal.ts';
-import { inTurns } from './time-slice.ts';
+import { copyOf, DryRun } from '../api/plans/dry-run.ts';
+import { timeSliced } from './time-slice.ts';
 
 /** Each of its steps takes 15 ms. */
 function* work(clock: VirtualClock, steps: number): Generator<void, string, void> {
@@ -24,16 +24,16 @@ describe('long work in turns', () => {
     };
     setImmediate(count);
     const limit = { clock, endsAtMs: 1_000, signal: new AbortController().signal };
-    expect(await inTurns(work(clock, 10), limit)).toBe('done');
+    expect(await timeSliced(work(clock, 10), limit)).toBe('done');
     expect(others).toBeGreaterThanOrEqual(4);
   });
 
   it('is given up when its time is over, or nobody waits for it any more', async () => {
     const clock = new VirtualClock();
     const { signal } = new AbortController();
-    expect(await inTurns(work(clock, 100), { clock, endsAtMs: 200, signal })).toBeUndefined();
+    expect(await timeSliced(work(clock, 100), { clock, endsAtMs: 200, signal })).toBeUndefined();
     const gone = AbortSignal.abort();
-    expect(await inTurns(work(clock, 100), { clock, endsAtMs: 1e9, signal: gone })).toBeUndefined();
+    expect(await timeSliced(work(clock, 100), { clock, endsAtMs: 1e9, signal: gone })).toBeUndefined();
   });
 });
 
@@ -53,6 +53,6 @@ describe('a rehearsal', () => {
     let step = copying.next();
     for (; step.done !== true; step = copying.next()) interruptions += 1;
     expect(interruptions).toBe(2);
-    expect([...new Rehearsal(step.value, 1).run(1)].length).toBeGreaterThanOrEqual(ids.length);
+    expect([...new DryRun(step.value, 1).run(1)].length).toBeGreaterThanOrEqual(ids.length);
   });
 });

@@ -12,10 +12,10 @@ interface TurnOptions {
 }
 
 /**
- * Does a long piece of work in short stretches; it yields where it may be interrupted. Undefined when it was given up,
- * because the caller went away or `endsAtMs` of the monotonic clock had come.
+ * Runs long work in short time slices; the work yields where it may be interrupted. Returns undefined when the caller
+ * cancelled or the monotonic clock reached `endsAtMs`.
  */
-export async function inTurns<T>(
+export async function timeSliced<T>(
   work: Steps<T>,
   { clock, signal, endsAtMs = Number.POSITIVE_INFINITY }: TurnOptions,
 ): Promise<T | undefined> {

@@ -7,7 +7,7 @@ import type { Clock } from '@skep/ports';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import type { AutoscaleObserver } from '../controllers/autoscaling/autoscaler.ts';
 import { taskCounts } from '../api/services/service-status.ts';
-import { inTurns } from '../reconcile/time-slice.ts';
+import { timeSliced } from '../reconcile/time-slice.ts';
 import type { RaftObserver } from '../raft-node/options.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { VolumeObserver } from '../controllers/volume-controller.ts';
@@ -278,7 +278,7 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
       labelNames: [label],
       registers: [this.registry],
       async collect() {
-        const values = await inTurns(read(), { clock });
+        const values = await timeSliced(read(), { clock });
         this.reset();
         for (const [key, value] of values ?? []) this.set({ [label]: key }, value);
       },

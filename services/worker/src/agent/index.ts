@@ -1,10 +1,10 @@
 // What a simulation runs of a worker: all of it that needs neither the kernel nor files nor sockets.
 export type { NetworkAgent } from '../network/model/network-agent.ts';
-export { placeTask } from '../network/model/task-networking.ts';
+export { locateTask } from '../network/model/task-networking.ts';
 export { ManagerList } from '../session/manager-list.ts';
-export type { DispatcherConnector, DispatcherStream } from '../session/session-parts.ts';
+export type { DispatcherConnector, DispatcherStream } from '../session/session-ports.ts';
 export { TaskExecutor } from '../task-manager/task-executor.ts';
 export { TaskRunner } from '../task-manager/task-runner.ts';
 export { WakeSignal } from '../wake-signal.ts';
-export { createNodeAgent, type NodeAgent, type NodeAgentParts } from './node-agent.ts';
+export { createNodeAgent, type NodeAgent, type NodeAgentDependencies } from './node-agent.ts';
 export { AssignmentTracker } from '../session/assignment-tracker.ts';

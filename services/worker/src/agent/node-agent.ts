@@ -1,26 +1,26 @@
 import type { NodeDescription, NodeDirectives } from '@skep/contracts';
 import type { BootClock, Clock, ContainerEngine, Logger, Random, Runnable } from '@skep/ports';
 import { Contact } from '../fencing/contact.ts';
-import { FenceGuard, type FenceGuardParts } from '../fencing/fence-guard.ts';
+import { FenceGuard, type FenceGuardDependencies } from '../fencing/fence-guard.ts';
 import type { NetworkAgent } from '../network/model/network-agent.ts';
 import { NodeDescriber, type NodeDescriberOptions } from '../node-describer.ts';
 import { Reporter } from '../reporter/reporter.ts';
-import { SessionLoop, type SessionLoopParts } from '../session/session-loop.ts';
+import { SessionLoop, type SessionLoopDependencies } from '../session/session-loop.ts';
 import type { TaskFiles } from '../task-files/task-files.ts';
-import { TaskExecutor, type TaskExecutorParts } from '../task-manager/task-executor.ts';
+import { TaskExecutor, type TaskExecutorDependencies } from '../task-manager/task-executor.ts';
 import { UsageMeter } from '../usage/usage-meter.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import type { WakeSignal } from '../wake-signal.ts';
 
-/** What the agent reaches the world through. */
-export interface NodeAgentParts
-  extends Pick<TaskExecutorParts, 'identity' | 'images' | 'hasProcess' | 'signalProcess' | 'diagnostics'>,
+/** The agent's dependencies. */
+export interface NodeAgentDependencies
+  extends Pick<TaskExecutorDependencies, 'identity' | 'images' | 'hasProcess' | 'signalProcess' | 'diagnostics'>,
     Pick<NodeDescriberOptions, 'hostname' | 'genericResources' | 'sysctl'>,
     Pick<
-      SessionLoopParts,
+      SessionLoopDependencies,
       | 'connector'
       | 'managers'
-      | 'questions'
+      | 'nodeRequests'
       | 'containers'
       | 'advertiseAddress'
       | 'findIpv6Address'
@@ -31,17 +31,17 @@ export interface NodeAgentParts
   /** Drives the tasks' networks. */
   readonly network: NetworkAgent;
   /** Where the session's network states go: to the same agent, with somebody who listens in or without. */
-  readonly networkSink: SessionLoopParts['network'];
-  readonly assignmentFile: TaskExecutorParts['file'];
-  readonly contactFile: FenceGuardParts['file'];
+  readonly networkSink: SessionLoopDependencies['network'];
+  readonly assignmentFile: TaskExecutorDependencies['file'];
+  readonly contactFile: FenceGuardDependencies['file'];
   /** Secrets and configs of the tasks. */
-  readonly files: TaskExecutorParts['files'] & Pick<TaskFiles, 'heldIds'>;
+  readonly files: TaskExecutorDependencies['files'] & Pick<TaskFiles, 'retainedIds'>;
   /** Cluster volumes of the tasks. */
-  readonly volumes: TaskExecutorParts['volumes'] & Pick<VolumeMounts, 'takeVolumes'>;
+  readonly volumes: TaskExecutorDependencies['volumes'] & Pick<VolumeMounts, 'takeVolumes'>;
   /** What belongs into the node's description and its engine does not know. */
   readonly describeMachine: (signal: AbortSignal) => Promise<Partial<NodeDescription>>;
-  /** Raised when the description has changed in a way that should not wait for the next look at it. */
-  readonly descriptionNews: WakeSignal;
+  /** Raised when a change of the node's description must be reported before the next periodic check. */
+  readonly descriptionChanged: WakeSignal;
   /** Told of everything the managers want of the node beside its tasks, after the agent has taken its own share. */
   readonly onDirectives: (directives: NodeDirectives) => void;
   readonly clock: Clock;
@@ -65,8 +65,8 @@ export interface NodeAgent {
  * and measures. Takes up what an earlier life of the process has left in the files. Nothing here touches a socket, a
  * file or the kernel but by what it is given, so a simulation runs the same.
  */
-export async function createNodeAgent(parts: NodeAgentParts): Promise<NodeAgent> {
-  const { engine, network, images, files, volumes, identity, descriptionNews } = parts;
+export async function createNodeAgent(parts: NodeAgentDependencies): Promise<NodeAgent> {
+  const { engine, network, images, files, volumes, identity, descriptionChanged } = parts;
   const { hostname, genericResources, sysctl, clock, random, logger } = parts;
   const reporter = new Reporter();
   const describer = new NodeDescriber({ engine, hostname, genericResources, sysctl, logger });
@@ -82,11 +82,11 @@ export async function createNodeAgent(parts: NodeAgentParts): Promise<NodeAgent>
     files,
     volumes,
     describeNode: (within) => describer.ensure(within),
-    cutOffMs: () => contact.cutOffMs(),
+    partitionedMs: () => contact.partitionedMs(),
     hasProcess: parts.hasProcess,
     signalProcess: parts.signalProcess,
     bootedAtMs: () => clock.wallTimeMs() - parts.bootClock.sinceBootMs(),
-    onEngineReach: () => descriptionNews.raise(),
+    onEngineReach: () => descriptionChanged.raise(),
     clock,
     logger,
   });
@@ -107,15 +107,15 @@ export async function createNodeAgent(parts: NodeAgentParts): Promise<NodeAgent>
         parts.onDirectives(directives);
       },
       takeFiles: (sent) => tasks.takeFiles(sent),
-      heldFileIds: () => files.heldIds,
+      retainedFileIds: () => files.retainedIds,
     },
     network: parts.networkSink,
     reporter,
-    questions: parts.questions,
+    nodeRequests: parts.nodeRequests,
     containers: parts.containers,
     usage,
     describe: async (within) => ({ ...(await describer.describe(within)), ...(await parts.describeMachine(within)) }),
-    descriptionNews,
+    descriptionChanged,
     advertiseAddress: parts.advertiseAddress,
     findIpv6Address: parts.findIpv6Address,
     onManagersChanged: parts.onManagersChanged,

@@ -7,11 +7,11 @@ import type {
   ResolveImageResponse,
 } from '@skep/contracts';
 import type { ContainerEngine } from '@skep/ports';
-import type { QuestionSink } from '../session/session-parts.ts';
+import type { NodeRequestSink } from '../session/session-ports.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import { TASK_LABEL } from '../network/model/data-plane-names.ts';
 
-export interface QuestionDeskParts {
+export interface NodeRequestHandlerDependencies {
   readonly engine: ContainerEngine;
   /** The engine's network for an attachable network; undefined when the node has none. */
   readonly networkName: (networkId: string) => string | undefined;
@@ -19,14 +19,14 @@ export interface QuestionDeskParts {
   readonly rotateKeys: () => void;
   readonly probe: (request: ProbeNetwork, signal: AbortSignal) => Promise<NetworkProbeReport>;
   readonly findImage: (request: FindImage, signal: AbortSignal) => Promise<ResolveImageResponse>;
-  readonly volumes: Pick<VolumeMounts, 'carryOut'>;
+  readonly volumes: Pick<VolumeMounts, 'execute'>;
 }
 
-/** Answers what the leader asks of the node beside its assignments. */
-export class QuestionDesk implements QuestionSink {
-  private readonly parts: QuestionDeskParts;
+/** Handles the leader's requests to this node, other than assignments. */
+export class NodeRequestHandler implements NodeRequestSink {
+  private readonly parts: NodeRequestHandlerDependencies;
 
-  constructor(parts: QuestionDeskParts) {
+  constructor(parts: NodeRequestHandlerDependencies) {
     this.parts = parts;
   }
 
@@ -53,7 +53,7 @@ export class QuestionDesk implements QuestionSink {
         return foundImage.digest === '' ? { error: 'the engine reported no digest' } : { error: '', foundImage };
       }
       case 'volume-order':
-        return { error: '', volumeOrder: await this.parts.volumes.carryOut(inquiry, signal) };
+        return { error: '', volumeOrder: await this.parts.volumes.execute(inquiry, signal) };
     }
   }
 

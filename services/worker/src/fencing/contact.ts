@@ -1,5 +1,5 @@
 import type { BootClock } from '@skep/ports';
-import { type BootMoment, cutOffForMs } from '@skep/task-machine';
+import { type BootMoment, partitionedForMs } from '@skep/task-machine';
 
 /** When a message to a manager was sent, until its answer says that it was heard. */
 export type ContactMark = BootMoment;
@@ -38,12 +38,12 @@ export class Contact {
 
   /** A manager has answered the message before which the mark was taken. */
   confirm(mark: ContactMark): void {
-    if (cutOffForMs(this.last, mark) === 0) return;
+    if (partitionedForMs(this.last, mark) === 0) return;
     this.last = mark;
     this.listener();
   }
 
-  cutOffMs(): number {
-    return cutOffForMs(this.last, this.mark());
+  partitionedMs(): number {
+    return partitionedForMs(this.last, this.mark());
   }
 }

@@ -5,7 +5,7 @@ import type { ContactFile } from './contact-file.ts';
 /** How often limits are looked at. A machine that wakes from suspension finds its tasks' limits passed within this. */
 const LOOK_PERIOD_MS = 500;
 
-export interface FenceGuardParts {
+export interface FenceGuardDependencies {
   readonly contact: Contact;
   readonly file: Pick<ContactFile, 'load' | 'save'>;
   readonly tasks: {
@@ -21,10 +21,10 @@ export interface FenceGuardParts {
 /** Has tasks stop that may run only while managers know of their node, and keeps the last contact over restarts. */
 export class FenceGuard implements Runnable {
   readonly name = 'fence-guard';
-  private readonly parts: FenceGuardParts;
+  private readonly parts: FenceGuardDependencies;
   private savedMs: number | undefined;
 
-  constructor(parts: FenceGuardParts) {
+  constructor(parts: FenceGuardDependencies) {
     this.parts = parts;
   }
 

@@ -20,7 +20,7 @@ const network: NetworkAgent = {
   taskStarted: async () => {},
   taskStopped: () => {},
   planHostPorts: async () => ({ kind: 'bound', ports: [] }),
-  findHeldHostPort: async () => undefined,
+  findHostPortConflict: async () => undefined,
   settle: async () => {},
   resynchronise: () => {},
   run: async () => {},
@@ -79,7 +79,7 @@ class Machine {
         platform: { os: 'linux', architecture: 'amd64' },
         resources: { nanoCpus: 2e9, memoryBytes: 2 ** 30, pids: 0 },
       }),
-      cutOffMs: () => contact.cutOffMs(),
+      partitionedMs: () => contact.partitionedMs(),
       hasProcess: async () => !this.signals.includes('SIGKILL'),
       bootedAtMs: () => 0,
       signalProcess: async (_container, signal) => {
@@ -167,7 +167,7 @@ describe('a node that is cut off from all managers', () => {
 
   it('stops it also without its engine: first with its signal, and by force after its grace period', async () => {
     const machine = await aMachine();
-    machine.engine.goAway();
+    machine.engine.becomeUnavailable();
     await machine.clock.advance(LIMIT_MS + 2_000);
     expect([machine.signals, await machine.states()]).toEqual([[''], ['running', 'running']]);
     await machine.clock.advance(10_000);

@@ -4,11 +4,11 @@ import type { Logger } from '@skep/ports';
 import { VirtualClock } from '@skep/testing';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { isFull, tryWriting, watchSpace } from './disk-faults.ts';
-import { NodeHealth, type NodeHealthParts } from './node-health.ts';
+import { NodeHealth, type NodeHealthDependencies } from './node-health.ts';
 
 const MIB = 2 ** 20;
 
-async function begin(parts: Partial<NodeHealthParts>) {
+async function begin(parts: Partial<NodeHealthDependencies>) {
   const clock = new VirtualClock();
   const [error, onChange] = [vi.fn(), vi.fn()];
   const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error, child: () => logger };

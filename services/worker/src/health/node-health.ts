@@ -7,7 +7,7 @@ const CHECK_PERIOD_MS = 5_000;
 const FAULTS_MAX = 10;
 const MESSAGE_LENGTH_MAX = 600;
 
-export interface NodeHealthParts {
+export interface NodeHealthDependencies {
   /** Run once a period, each with a deadline of its own. One that rejects keeps its last result. */
   readonly checks: readonly ((signal: AbortSignal) => Promise<NodeFault | undefined>)[];
   readonly certificate: () => Validity;
@@ -20,11 +20,11 @@ export interface NodeHealthParts {
 /** Finds what is wrong with this node, with or without a session, and logs when a fault begins and ends. */
 export class NodeHealth implements Runnable {
   readonly name = 'node-health';
-  private readonly parts: NodeHealthParts;
+  private readonly parts: NodeHealthDependencies;
   private readonly checked: (NodeFault | undefined)[] = [];
   private current: readonly NodeFault[] = [];
 
-  constructor(parts: NodeHealthParts) {
+  constructor(parts: NodeHealthDependencies) {
     this.parts = parts;
   }
 

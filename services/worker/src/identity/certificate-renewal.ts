@@ -25,7 +25,7 @@ export function renewalTime(validity: Validity, share: number): number {
   return validity.fromMs + (validity.untilMs - validity.fromMs) * part;
 }
 
-export interface CertificateRenewalParts {
+export interface CertificateRenewalDependencies {
   readonly credentials: NodeCredentials;
   readonly state: StateDirectory;
   readonly managers: ManagerList;
@@ -41,11 +41,11 @@ export interface CertificateRenewalParts {
  */
 export class CertificateRenewal implements Runnable {
   readonly name = 'certificate-renewal';
-  private readonly parts: CertificateRenewalParts;
+  private readonly parts: CertificateRenewalDependencies;
   /** Two renewals at a time would mix up the files. */
   private readonly turn = new Permits(1);
 
-  constructor(parts: CertificateRenewalParts) {
+  constructor(parts: CertificateRenewalDependencies) {
     this.parts = parts;
   }
 

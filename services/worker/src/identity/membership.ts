@@ -5,7 +5,7 @@ import type { JoinRequest, NodeRole } from '@skep/contracts';
 import { RpcError, type Signer } from '@skep/ports';
 import { hostOf, portOf, sourceAddressTowards, withPort } from './advertise-address.ts';
 
-export interface MembershipParts {
+export interface MembershipDependencies {
   readonly state: StateDirectory;
   readonly signer: Signer;
   readonly tokens: TokenReader;
@@ -33,11 +33,11 @@ export type LeftNode = FormerNode & { readonly role: NodeRole };
  * Whether this machine belongs to a cluster, and how it comes to. The identity is the machine's, not this process's.
  */
 export class Membership {
-  private readonly parts: MembershipParts;
+  private readonly parts: MembershipDependencies;
   private member: NodeState | undefined;
   private isBusy = false;
 
-  constructor(parts: MembershipParts) {
+  constructor(parts: MembershipDependencies) {
     this.parts = parts;
   }
 

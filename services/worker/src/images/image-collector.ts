@@ -18,7 +18,7 @@ export interface CollectionOrder {
   readonly references: ReadonlySet<string>;
 }
 
-export interface ImageCollectorParts {
+export interface ImageCollectorDependencies {
   readonly engine: Pick<ContainerEngine, 'listImages' | 'removeImage' | 'diskUsage'>;
   readonly record: ImageRecord;
   /** Undefined until the managers have said what this node must hold and keep; nothing is removed before that. */
@@ -39,10 +39,10 @@ export interface ImageObserver {
  */
 export class ImageCollector implements Runnable {
   readonly name = 'image-collector';
-  private readonly parts: ImageCollectorParts;
+  private readonly parts: ImageCollectorDependencies;
   private readonly wakeSignal: WakeSignal;
 
-  constructor(parts: ImageCollectorParts) {
+  constructor(parts: ImageCollectorDependencies) {
     this.parts = parts;
     this.wakeSignal = new WakeSignal(parts.clock);
   }

@@ -6,7 +6,7 @@ import type { TaskFiles } from '../task-files/task-files.ts';
 import { NODE_ID_LABEL, TASK_ID_LABEL } from '../task-manager/container-creation.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 
-export interface ClearMachineParts {
+export interface ClearMachineDependencies {
   readonly engine: ContainerEngine;
   readonly network: Pick<NetworkAgent, 'removeAll'>;
   readonly files: Pick<TaskFiles, 'removeAll'>;
@@ -22,7 +22,11 @@ export interface ClearMachineParts {
  * Named volumes and images stay, as do all things of others. Idempotent; rejects with the first thing that could not be
  * removed, after the other containers are gone.
  */
-export async function clearMachine(parts: ClearMachineParts, nodeId: string, signal: AbortSignal): Promise<void> {
+export async function clearMachine(
+  parts: ClearMachineDependencies,
+  nodeId: string,
+  signal: AbortSignal,
+): Promise<void> {
   const { engine, network, files, volumes, tasks, logger } = parts;
   const graces = new Map(tasks.map((task) => [task.id, resolveStopGracePeriodMs(task.spec)]));
   const remove = async ({ id, labels }: ContainerInspection): Promise<void> => {

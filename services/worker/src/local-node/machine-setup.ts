@@ -5,7 +5,7 @@ import type { ManagerControl } from '../manager-process/manager-control.ts';
 
 const ENGINE_TIMEOUT_MS = 15_000;
 
-export interface MachineSetupParts {
+export interface MachineSetupDependencies {
   readonly control: Pick<ManagerControl, 'isGiven' | 'start' | 'stop'>;
   readonly manager: Pick<LocalManager, 'answers' | 'socketPath'>;
   readonly engine: Pick<ContainerEngine, 'describe'>;
@@ -14,11 +14,11 @@ export interface MachineSetupParts {
   readonly signal: AbortSignal;
 }
 
-/** Prepares the machine for its first role in a cluster. RoleKeeper handles later changes of role. */
+/** Prepares the machine for its first role in a cluster. RoleController handles later changes of role. */
 export class MachineSetup {
-  private readonly parts: MachineSetupParts;
+  private readonly parts: MachineSetupDependencies;
 
-  constructor(parts: MachineSetupParts) {
+  constructor(parts: MachineSetupDependencies) {
     this.parts = parts;
   }
 

@@ -1,5 +1,5 @@
 import type { SessionResponse } from '@skep/contracts';
-import type { DispatcherConnector } from '../session/session-parts.ts';
+import type { DispatcherConnector } from '../session/session-ports.ts';
 
 /**
  * A connector that tells which manager the node has its session with: its address once that has registered the node,

@@ -4,9 +4,9 @@ import type { Clock, Logger, Random, RpcClient, Runnable } from '@skep/ports';
 import { Permits } from '../permits.ts';
 import { BackOff } from '../session/back-off.ts';
 import { WakeSignal } from '../wake-signal.ts';
-import { LogPublication, type LogPublicationParts } from './log-publication.ts';
+import { LogPublication, type LogPublicationDependencies } from './log-publication.ts';
 import { RateLimit } from './rate-limit.ts';
-import type { LogReaderParts } from './task-log-reader.ts';
+import type { LogReaderDependencies } from './task-log-reader.ts';
 
 /** Logs are not to take the network from the containers, nor the leader from its work. The figure is Swarm's. */
 const RATE_BYTES_PER_SECOND = 10 * 1024 * 1024;
@@ -22,7 +22,7 @@ export interface LogBrokerLink {
   close(): void;
 }
 
-export interface LogAgentParts extends LogReaderParts {
+export interface LogAgentDependencies extends LogReaderDependencies {
   readonly connect: (address: string) => LogBrokerLink;
   readonly clock: Clock;
   readonly random: Random;
@@ -35,14 +35,14 @@ export interface LogAgentParts extends LogReaderParts {
  */
 export class LogAgent implements Runnable {
   readonly name = 'log-agent';
-  private readonly parts: LogAgentParts;
-  private readonly shared: LogPublicationParts;
+  private readonly parts: LogAgentDependencies;
+  private readonly shared: LogPublicationDependencies;
   private readonly backOff: BackOff;
   private readonly changed: WakeSignal;
   private leader: string | undefined;
   private spell = new AbortController();
 
-  constructor(parts: LogAgentParts) {
+  constructor(parts: LogAgentDependencies) {
     const { engine, clock, random } = parts;
     this.parts = parts;
     this.backOff = new BackOff(random);

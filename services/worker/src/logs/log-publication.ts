@@ -3,10 +3,10 @@ import type { RpcClient } from '@skep/ports';
 import type { Permits } from '../permits.ts';
 import { LogOutbox } from './log-outbox.ts';
 import type { RateLimit } from './rate-limit.ts';
-import { type LogReaderParts, readTaskLog } from './task-log-reader.ts';
+import { type LogReaderDependencies, readTaskLog } from './task-log-reader.ts';
 
-/** What all publications of the node share. */
-export interface LogPublicationParts extends LogReaderParts {
+/** The dependencies that all log publications of a node share. */
+export interface LogPublicationDependencies extends LogReaderDependencies {
   /** Bounds what the node sends, over all subscriptions. */
   readonly rate: RateLimit;
   /** Bounds the logs that are read to their end at a time; the others wait. */
@@ -26,14 +26,17 @@ interface FollowerCount {
  * until the subscription is closed.
  */
 export class LogPublication {
-  private readonly parts: LogPublicationParts;
+  private readonly parts: LogPublicationDependencies;
   private readonly subscriptionId: string;
   private readonly follow: boolean;
   private readonly outbox = new LogOutbox();
   private readonly over = new AbortController();
   private readonly reading = new Set<Promise<void>>();
 
-  constructor(parts: LogPublicationParts, subscription: { readonly subscriptionId: string; readonly follow: boolean }) {
+  constructor(
+    parts: LogPublicationDependencies,
+    subscription: { readonly subscriptionId: string; readonly follow: boolean },
+  ) {
     this.parts = parts;
     this.subscriptionId = subscription.subscriptionId;
     this.follow = subscription.follow;

@@ -6,7 +6,7 @@ import { ResumePoint } from './resume-point.ts';
 /** Between attempts while the engine is away: it takes seconds to restart. */
 const RETRY_MS = 1_000;
 
-export interface LogReaderParts {
+export interface LogReaderDependencies {
   readonly engine: Pick<ContainerEngine, 'listContainers' | 'logs'>;
   readonly clock: Clock;
 }
@@ -17,7 +17,7 @@ export interface LogReaderParts {
  * so a manager can have nothing read that is not the cluster's.
  */
 export async function readTaskLog(
-  parts: LogReaderParts,
+  parts: LogReaderDependencies,
   options: {
     readonly task: LogTask;
     readonly follow: boolean;
@@ -50,7 +50,7 @@ export async function readTaskLog(
 }
 
 async function findContainer(
-  { engine }: LogReaderParts,
+  { engine }: LogReaderDependencies,
   taskId: string,
   signal: AbortSignal,
 ): Promise<ContainerInspection | undefined> {

@@ -31,7 +31,7 @@ const ATTACHMENTS_MAX = 1_000;
 /** Where the engine answers containers on networks that users made. */
 const ENGINE_NAMESERVER = '127.0.0.11';
 
-export interface AttachedContainersParts {
+export interface AttachedContainersDependencies {
   readonly engine: ContainerEngine;
   readonly host: IprouteHost;
   readonly filter: PacketFilter;
@@ -46,7 +46,7 @@ export interface AttachedContainersParts {
  * gateway network as their way out, the agent as their name server, virtual addresses, and a name for others.
  */
 export class AttachedContainers {
-  private readonly parts: AttachedContainersParts;
+  private readonly parts: AttachedContainersDependencies;
   private readonly gatewaySubnet: string;
   private known: readonly ContainerAttachment[] | undefined;
   private listener: () => void = () => {};
@@ -54,7 +54,7 @@ export class AttachedContainers {
   /** Ids of the containers that have a resolv.conf of their user's mounted. */
   private withOwnResolvConf: ReadonlySet<string> = new Set();
 
-  constructor(parts: AttachedContainersParts, gatewaySubnet: string) {
+  constructor(parts: AttachedContainersDependencies, gatewaySubnet: string) {
     this.parts = parts;
     this.gatewaySubnet = gatewaySubnet;
   }

@@ -24,13 +24,13 @@ import { EncryptionPlane } from './encryption/encryption-plane.ts';
 import { DUAL_GATEWAY, formerNeighbour, nameAddressesOf, plainGateway, withoutIpv6 } from './model/gateways.ts';
 import { meshMtuOf } from './host/host-plan.ts';
 import { HostPlane } from './host/host-plane.ts';
-import { bindHostPorts, describeHeldHostPort } from './mesh/host-port-holders.ts';
+import { bindHostPorts, describeHostPortConflict } from './mesh/host-port-holders.ts';
 import type { HostPortPlan } from './model/host-ports.ts';
 import { interruptible } from './interruptible.ts';
 import { findRunningTasks, type LocalContainers, toLocalContainer } from './model/local-containers.ts';
 import type { NetworkAgent, TaskNetworking } from './model/network-agent.ts';
 import { NetworkAgentError } from './model/network-agent-error.ts';
-import { NetworkDoctor, type NetworkDoctorParts } from './doctor/network-doctor.ts';
+import { NetworkDoctor, type NetworkDoctorDependencies } from './doctor/network-doctor.ts';
 import { NetworkProblems, WHOLE_NODE } from './network-problems.ts';
 import { findStateProblems } from './model/network-state-check.ts';
 import { NodeNames } from './dns/node-names.ts';
@@ -41,11 +41,11 @@ import { ResolvConfFiles } from './dns/resolv-conf-files.ts';
 import { type StaleConnections, staleOfEnded } from './filter/stale-connections.ts';
 import { isUpToDate, type SavedNetworkState, type StateFile } from './model/state-file.ts';
 import { structureOf } from './model/structure.ts';
-import { containerNetworks, nameserverFor, namingOf, placeTask, taskResolvConf } from './model/task-networking.ts';
+import { containerNetworks, nameserverFor, namingOf, locateTask, taskResolvConf } from './model/task-networking.ts';
 import { whenListening, whenNoneWaits } from './filter/waiting-connections.ts';
 
-/** What the network agent works with. */
-export interface KernelNetworkAgentParts {
+/** The network agent's dependencies. */
+export interface KernelNetworkAgentDependencies {
   readonly engine: ContainerEngine;
   readonly filter: PacketFilter;
   readonly host: IprouteHost;
@@ -73,8 +73,8 @@ export interface KernelNetworkAgentOptions {
   readonly nodeId?: string;
   /** Directory of the accelerator's program; absent when none is wanted. */
   readonly accelerator?: string | undefined;
-  /** Between two looks at whether the kernel still is as it was left. */
-  readonly lookPeriodMs?: number;
+  /** The period of the resync that detects drift in the kernel. */
+  readonly resyncPeriodMs?: number;
 }
 
 /**
@@ -122,7 +122,7 @@ export class KernelNetworkAgent implements NetworkAgent {
   /** Why the last pass could not set up the tunnels of encrypted networks. */
   private encryptionFailure: string | undefined;
 
-  constructor(parts: KernelNetworkAgentParts, options: KernelNetworkAgentOptions) {
+  constructor(parts: KernelNetworkAgentDependencies, options: KernelNetworkAgentOptions) {
     this.options = { ...NETWORK_AGENT_DEFAULTS, ...options };
     this.engine = parts.engine;
     this.host = parts.host;
@@ -130,7 +130,7 @@ export class KernelNetworkAgent implements NetworkAgent {
     this.logger = parts.logger;
     this.passes = new PassLoop({
       ...parts,
-      lookPeriodMs: this.options.lookPeriodMs,
+      resyncPeriodMs: this.options.resyncPeriodMs,
       pass: (isLook, signal) => this.passAndNote(isLook, signal),
       isIncomplete: () => this.hostPlane.failedNetworks.size > 0 || this.encryptionFailure !== undefined,
       atLeisure: (signal) => this.filterPlane.noteContents(signal),
@@ -203,7 +203,7 @@ export class KernelNetworkAgent implements NetworkAgent {
     this.acknowledgeListeners.push(listener);
   }
 
-  private facts(): ReturnType<NetworkDoctorParts['facts']> {
+  private facts(): ReturnType<NetworkDoctorDependencies['facts']> {
     const { facts } = this.hostPlane;
     return {
       nodeId: this.options.nodeId,
@@ -217,8 +217,8 @@ export class KernelNetworkAgent implements NetworkAgent {
       isolationProblem: this.hostPlane.isolationProblem,
       macProblem: this.filterPlane.macProblem,
       nameFailures: this.names.failures,
-      wantedVersion: this.desired?.version,
-      carriedVersion: this.applied?.version,
+      desiredVersion: this.desired?.version,
+      appliedVersion: this.applied?.version,
     };
   }
 
@@ -236,12 +236,12 @@ export class KernelNetworkAgent implements NetworkAgent {
 
   /** Has the kernel looked at again soon, as when the container engine has come back. */
   resynchronise(): void {
-    this.passes.requestLook();
+    this.passes.requestResync();
   }
 
   async prepareTask(task: Task, signal: AbortSignal): Promise<TaskNetworking> {
     this.refuse(task);
-    let placement = placeTask(task, this.applied);
+    let placement = locateTask(task, this.applied);
     const networkIds = task.networks.map(({ networkId }) => networkId);
     const isHeldUp = (): boolean =>
       this.structure === undefined || networkIds.some((id) => this.failureOf(id) !== undefined);
@@ -256,7 +256,7 @@ export class KernelNetworkAgent implements NetworkAgent {
       }
       await this.passes.next(signal);
       this.refuse(task);
-      placement = placeTask(task, this.applied);
+      placement = locateTask(task, this.applied);
     }
     const gateway = placement.hasIpv6 ? DUAL_GATEWAY : plainGateway(this.options.gatewaySubnet);
     const own = task.spec.container.dns;
@@ -279,8 +279,8 @@ export class KernelNetworkAgent implements NetworkAgent {
     return bindHostPorts(this.host, task, signal);
   }
 
-  findHeldHostPort(task: Task, signal: AbortSignal): Promise<string | undefined> {
-    return describeHeldHostPort(this.host, task, signal);
+  findHostPortConflict(task: Task, signal: AbortSignal): Promise<string | undefined> {
+    return describeHostPortConflict(this.host, task, signal);
   }
 
   async taskStarted(task: Task, container: ContainerInspection, signal: AbortSignal): Promise<void> {
@@ -476,7 +476,7 @@ export class KernelNetworkAgent implements NetworkAgent {
     for await (const { removed } of this.engine.networkChanges(signal)) {
       this.attached.noteChange();
       // As `docker network prune` does with those that nobody is on: the next task would not find its own.
-      if (removed.some((name) => this.hostPlane.wantsEngineNetwork(name))) this.resynchronise();
+      if (removed.some((name) => this.hostPlane.needsEngineNetwork(name))) this.resynchronise();
       else this.passes.request();
     }
   }

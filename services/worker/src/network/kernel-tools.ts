@@ -1,12 +1,12 @@
 import { BpfHost, IprouteHost, ProcessCommandRunner, ShellCommandRunner, WireguardHost } from '@skep/adapter-iproute';
 import { NftPacketFilter } from '@skep/adapter-nftables';
 import type { Logger } from '@skep/ports';
-import type { KernelNetworkAgentParts } from './kernel-network-agent.ts';
+import type { KernelNetworkAgentDependencies } from './kernel-network-agent.ts';
 
 /** The programs by which the network agent works on the kernel of this machine. */
 export function kernelTools(
   logger: Logger,
-): Required<Pick<KernelNetworkAgentParts, 'filter' | 'host' | 'wireguard' | 'bpf' | 'commands'>> {
+): Required<Pick<KernelNetworkAgentDependencies, 'filter' | 'host' | 'wireguard' | 'bpf' | 'commands'>> {
   const commands = new ShellCommandRunner();
   return {
     filter: new NftPacketFilter(commands, { logger }),

@@ -18,7 +18,7 @@ function begin(outcomes: readonly ('ok' | 'fails')[]) {
     if (outcomes[passesAtMs.length - 1] === 'fails') throw new Error('the kernel said no');
   };
   const stop = new AbortController();
-  const loop = new PassLoop({ pass, atLeisure, lookPeriodMs: 25_000, clock, logger: silent });
+  const loop = new PassLoop({ pass, atLeisure, resyncPeriodMs: 25_000, clock, logger: silent });
   const running = loop.run(stop.signal);
   return { clock, loop, passesAtMs, looksAtMs, end: () => (stop.abort(), running) };
 }
@@ -42,9 +42,9 @@ describe('the loop of passes', () => {
     const stop = new AbortController();
     const pass = async (isLook: boolean): Promise<void> => {
       looks.push(isLook);
-      if (looks.length === 1) loop.requestLook();
+      if (looks.length === 1) loop.requestResync();
     };
-    const loop = new PassLoop({ pass, atLeisure, lookPeriodMs: 25_000, clock, logger: silent });
+    const loop = new PassLoop({ pass, atLeisure, resyncPeriodMs: 25_000, clock, logger: silent });
     const running = loop.run(stop.signal);
     await clock.settle();
     loop.request();
@@ -65,7 +65,7 @@ describe('the loop of passes', () => {
 
   it('ends with an assertion that fails', async () => {
     const pass = async (): Promise<void> => assert(false, 'a mistake of ours');
-    const loop = new PassLoop({ pass, atLeisure, lookPeriodMs: 1, clock: new VirtualClock(), logger: silent });
+    const loop = new PassLoop({ pass, atLeisure, resyncPeriodMs: 1, clock: new VirtualClock(), logger: silent });
     await expect(loop.run(new AbortController().signal)).rejects.toThrow('a mistake of ours');
   });
 });

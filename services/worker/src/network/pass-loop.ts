@@ -12,8 +12,8 @@ export interface PassLoopOptions {
   readonly isIncomplete?: () => boolean;
   /** What can wait until there is nothing else to do; the signal ends it when there is. */
   readonly atLeisure: (signal: AbortSignal) => Promise<void>;
-  /** From the beginning of one look to that of the next, however many other passes there are in between. */
-  readonly lookPeriodMs: number;
+  /** From the start of one resync to the start of the next, regardless of other passes in between. */
+  readonly resyncPeriodMs: number;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -36,8 +36,8 @@ export class PassLoop {
     this.wake.abort();
   }
 
-  /** The next pass comes at once, and is a look. */
-  requestLook(): void {
+  /** Starts a resync pass at once. */
+  requestResync(): void {
     this.lookDueAtMs = Number.NEGATIVE_INFINITY;
     this.request();
   }
@@ -53,14 +53,14 @@ export class PassLoop {
 
   /** Until the signal aborts. Rejects when an assertion fails, and for nothing else. */
   async run(signal: AbortSignal): Promise<void> {
-    const { pass, atLeisure, lookPeriodMs, clock, logger } = this.options;
+    const { pass, atLeisure, resyncPeriodMs: resyncPeriodMs, clock, logger } = this.options;
     let failures = 0;
     let retries = 0;
     while (!signal.aborted) {
       this.wake = new AbortController();
       const beganAtMs = clock.monotonicMs();
       const isLook = beganAtMs >= this.lookDueAtMs;
-      if (isLook) this.lookDueAtMs = beganAtMs + lookPeriodMs;
+      if (isLook) this.lookDueAtMs = beganAtMs + resyncPeriodMs;
       try {
         await pass(isLook, signal);
         failures = 0;

@@ -1,6 +1,6 @@
 import { type NodeCredentials, RpcChannel } from '@skep/adapter-grpc';
 import type { DispatcherMethods } from '@skep/contracts';
-import type { DispatcherConnector, DispatcherStream } from './session-parts.ts';
+import type { DispatcherConnector, DispatcherStream } from './session-ports.ts';
 
 /** Opens sessions over gRPC: a connection of its own for each, so that ending the session ends everything. */
 export class GrpcDispatcherConnector implements DispatcherConnector {

@@ -39,7 +39,7 @@ async function begin(addresses = ['a:1', 'b:1']) {
   const contact = new Contact({ bootId: 'boot1', sinceBootMs: () => clock.monotonicMs() + suspension.ms });
   const streams: ManagerEnd[] = [];
   const reporter = new Reporter();
-  const descriptionNews = new WakeSignal(clock);
+  const descriptionChanged = new WakeSignal(clock);
   const sets: string[] = [];
   const states: NetworkState[] = [];
   const remembered: string[][] = [];
@@ -60,7 +60,7 @@ async function begin(addresses = ['a:1', 'b:1']) {
     hardware: description,
     contact,
     suspension,
-    descriptionNews,
+    descriptionChanged,
     acknowledge: (version: number) => acknowledge(version),
     /** The newest stream. */
     stream: (): ManagerEnd => {
@@ -82,11 +82,11 @@ async function begin(addresses = ['a:1', 'b:1']) {
       takeSet: (tasks) => sets.push(`set ${tasks.map((task) => task.id).join()}`),
       takeDirectives: () => undefined,
       takeFiles: () => undefined,
-      heldFileIds: () => [],
+      retainedFileIds: () => [],
       takeChange: (updated, removed) => sets.push(`change ${updated.map((task) => task.id).join()} -${removed.join()}`),
     },
     contact,
-    questions: { answer: async ({ inquiry }) => ({ error: `no ${inquiry.kind}` }) },
+    nodeRequests: { answer: async ({ inquiry }) => ({ error: `no ${inquiry.kind}` }) },
     containers: { attachments: undefined, onChange: () => {} },
     usage: { takeUnsent: () => usages.splice(0), forgetUnsent: () => {}, onReport: (call) => (reportUsage = call) },
     network: {
@@ -97,7 +97,7 @@ async function begin(addresses = ['a:1', 'b:1']) {
     },
     reporter,
     describe: async () => world.hardware,
-    descriptionNews,
+    descriptionChanged,
     advertiseAddress: '10.0.0.5',
     findIpv6Address: () => 'fd00::5',
     onManagersChanged: (changed) => remembered.push([...changed]),
@@ -257,7 +257,7 @@ describe('news about the node', () => {
     world.stream().say(registered(60_000));
     await world.clock.settle();
     world.hardware = { ...description, encryption: { keys: [], problem: 'There is no WireGuard.' } };
-    world.descriptionNews.raise();
+    world.descriptionChanged.raise();
     await world.clock.settle();
     expect(world.stream().received.at(-1)).toEqual({ kind: 'description-changed', description: world.hardware });
   });
@@ -344,20 +344,20 @@ describe('what counts as contact with a manager', () => {
 
   it('is the sending of what was answered, however late the answer is read', async () => {
     const world = await begin();
-    expect(world.contact.cutOffMs()).toBe(Number.POSITIVE_INFINITY);
+    expect(world.contact.partitionedMs()).toBe(Number.POSITIVE_INFINITY);
     await world.clock.advance(300);
     world.stream().say(registered(1_000));
     await world.clock.settle();
-    expect(world.contact.cutOffMs()).toBe(300);
+    expect(world.contact.partitionedMs()).toBe(300);
     await world.clock.advance(1_000);
     world.suspension.ms = 600_000;
     world.stream().say(acknowledgement);
     await world.clock.settle();
-    expect(world.contact.cutOffMs()).toBe(600_100);
+    expect(world.contact.partitionedMs()).toBe(600_100);
     await world.clock.advance(900);
     world.stream().say(acknowledgement);
     await world.clock.settle();
-    expect(world.contact.cutOffMs()).toBe(0);
+    expect(world.contact.partitionedMs()).toBe(0);
   });
 
   it('is not an answer to the one before the last, nor anything that answers nothing', async () => {
@@ -367,6 +367,6 @@ describe('what counts as contact with a manager', () => {
     expect(world.stream().kinds()).toEqual(['register', 'heartbeat', 'heartbeat', 'heartbeat']);
     world.stream().say(acknowledgement, networkState(1));
     await world.clock.settle();
-    expect(world.contact.cutOffMs()).toBe(1_800);
+    expect(world.contact.partitionedMs()).toBe(1_800);
   });
 });

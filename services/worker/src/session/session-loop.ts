@@ -9,7 +9,7 @@ import { AssignmentTracker } from './assignment-tracker.ts';
 import { BackOff } from './back-off.ts';
 import type { ManagerList } from './manager-list.ts';
 import { NetworkVersions } from './network-versions.ts';
-import { Session, type SessionParts } from './session.ts';
+import { Session, type SessionDependencies } from './session.ts';
 import type {
   AssignmentSink,
   ContainerSource,
@@ -17,10 +17,10 @@ import type {
   DispatcherConnector,
   DispatcherStream,
   NetworkSink,
-  QuestionSink,
+  NodeRequestSink,
   SessionEnd,
   UsageSource,
-} from './session-parts.ts';
+} from './session-ports.ts';
 
 /** While a leader is being elected it is worth asking often: that takes a second or two. */
 const NO_LEADER_WAIT_MAX_MS = 500;
@@ -38,18 +38,18 @@ export interface SessionObserver {
   disconnected(cause: 'redirected' | 'refused' | 'lost'): void;
 }
 
-export interface SessionLoopParts {
+export interface SessionLoopDependencies {
   readonly connector: DispatcherConnector;
   readonly managers: ManagerList;
   readonly tasks: AssignmentSink;
   readonly network: NetworkSink;
   readonly reporter: Reporter;
-  readonly questions: QuestionSink;
+  readonly nodeRequests: NodeRequestSink;
   readonly containers: ContainerSource;
   readonly usage: UsageSource;
   readonly describe: DescribeNode;
-  /** Raised when the description has changed in a way that should not wait for the next look at it. */
-  readonly descriptionNews: WakeSignal;
+  /** Raised when a change of the node's description must be reported before the next periodic check. */
+  readonly descriptionChanged: WakeSignal;
   /** The node's address on the cluster network. */
   readonly advertiseAddress: string;
   /** IPv6 address of the device that has it, as of now; undefined when there is none. */
@@ -69,7 +69,7 @@ export interface SessionLoopParts {
  */
 export class SessionLoop implements Runnable {
   readonly name = 'session';
-  private readonly parts: SessionLoopParts;
+  private readonly parts: SessionLoopDependencies;
   private readonly backOff: BackOff;
   private readonly versions: NetworkVersions;
   private readonly tracker = new AssignmentTracker();
@@ -79,7 +79,7 @@ export class SessionLoop implements Runnable {
   private redirects = 0;
   private hasRegistered = false;
 
-  constructor(parts: SessionLoopParts) {
+  constructor(parts: SessionLoopDependencies) {
     this.parts = parts;
     this.backOff = new BackOff(parts.random);
     this.versions = new NetworkVersions(Math.floor(parts.clock.wallTimeMs()));
@@ -144,7 +144,7 @@ export class SessionLoop implements Runnable {
     const ipv6Address = this.parts.findIpv6Address();
     const heldAssignments = this.tracker.beginSession();
     const { newestState } = this.versions;
-    const heldFileIds = this.parts.tasks.heldFileIds();
+    const heldFileIds = this.parts.tasks.retainedFileIds();
     const registration = {
       description,
       advertiseAddress,
@@ -160,13 +160,13 @@ export class SessionLoop implements Runnable {
     return end;
   }
 
-  private sessionParts(address: string): SessionParts {
-    const { tasks, network, reporter, questions, containers, contact, usage, clock, logger, observer } = this.parts;
+  private sessionParts(address: string): SessionDependencies {
+    const { tasks, network, reporter, nodeRequests, containers, contact, usage, clock, logger, observer } = this.parts;
     return {
       tasks,
       network,
       reporter,
-      questions,
+      nodeRequests,
       containers,
       contact,
       usage,
@@ -175,7 +175,7 @@ export class SessionLoop implements Runnable {
       versions: this.versions,
       tracker: this.tracker,
       describe: async (signal) => await this.describe(signal),
-      descriptionNews: this.parts.descriptionNews,
+      descriptionChanged: this.parts.descriptionChanged,
       onRegistered: (registered) => {
         this.redirects = 0;
         this.hasRegistered = true;

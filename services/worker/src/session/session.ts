@@ -25,11 +25,11 @@ import {
   type DescribeNode,
   type DispatcherStream,
   type NetworkSink,
-  type QuestionSink,
+  type NodeRequestSink,
   type SessionEnd,
   SessionError,
   type UsageSource,
-} from './session-parts.ts';
+} from './session-ports.ts';
 
 /** How long a manager may take to answer a registration, and beyond a heartbeat period to answer a heartbeat. */
 const PATIENCE_MS = 5_000;
@@ -53,18 +53,18 @@ const REGISTERED_VERSION = 0;
 /** Questions of the leader under way at once; it does not ask more. */
 const QUESTIONS_MAX = 16;
 
-export interface SessionParts {
+export interface SessionDependencies {
   readonly tasks: AssignmentSink;
   readonly network: NetworkSink;
   readonly versions: NetworkVersions;
   readonly tracker: AssignmentTracker;
   readonly reporter: Reporter;
-  readonly questions: QuestionSink;
+  readonly nodeRequests: NodeRequestSink;
   readonly containers: ContainerSource;
   readonly usage: UsageSource;
   readonly describe: DescribeNode;
-  /** Raised when the description has changed in a way that should not wait for the next look at it. */
-  readonly descriptionNews: WakeSignal;
+  /** Raised when a change of the node's description must be reported before the next periodic check. */
+  readonly descriptionChanged: WakeSignal;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly onRegistered: (registered: Registered) => void;
@@ -78,7 +78,7 @@ export interface Registration {
   readonly advertiseAddress: string;
   /** IPv6 address of the same device, if it has one. */
   readonly ipv6Address?: string;
-  /** Since an earlier session; absent when the node needs to be told everything. */
+  /** From an earlier session; absent when the node needs the full set. */
   readonly heldAssignments?: HeldAssignments;
   /** The newest state that `versions` know, from an earlier session. */
   readonly heldNetworkState?: HeldNetworkState;
@@ -92,7 +92,7 @@ export interface Registration {
  * it makes each message from what is so at that moment, so nothing queues up behind a slow stream.
  */
 export class Session {
-  private readonly parts: SessionParts;
+  private readonly parts: SessionDependencies;
   private readonly stream: DispatcherStream;
   private readonly registration: Registration;
   private readonly outbox: WakeSignal;
@@ -102,7 +102,7 @@ export class Session {
   private readonly setParts: AssignmentSet['tasks'][] = [];
   private redirect: string | undefined;
   private registered = false;
-  private heardAtMs: number;
+  private receivedAtMs: number;
   private heartbeatPeriodMs = 0;
   /** When each message was sent that is yet to be answered, the oldest first; the registration, then heartbeats. */
   private readonly marks: ContactMark[] = [];
@@ -114,14 +114,14 @@ export class Session {
   private areContainersNews = false;
   private description: { readonly value: NodeDescription; readonly isNews: boolean };
 
-  constructor(parts: SessionParts, stream: DispatcherStream, registration: Registration) {
+  constructor(parts: SessionDependencies, stream: DispatcherStream, registration: Registration) {
     this.parts = parts;
     this.stream = stream;
     this.registration = registration;
     this.outbox = new WakeSignal(parts.clock);
     const held = registration.heldNetworkState === undefined ? undefined : parts.versions.newestState;
     this.network = held === undefined ? undefined : { ...held, version: REGISTERED_VERSION };
-    this.heardAtMs = parts.clock.monotonicMs();
+    this.receivedAtMs = parts.clock.monotonicMs();
     this.description = { value: registration.description, isNews: false };
   }
 
@@ -155,7 +155,7 @@ export class Session {
   private async read(): Promise<void> {
     for await (const response of this.stream.responses) {
       if (this.over.signal.aborted) return;
-      this.heardAtMs = this.parts.clock.monotonicMs();
+      this.receivedAtMs = this.parts.clock.monotonicMs();
       this.receive(response);
       if (this.redirect !== undefined) return;
     }
@@ -259,7 +259,7 @@ export class Session {
     this.openQuestions += 1;
     try {
       const within = AbortSignal.any([this.over.signal, AbortSignal.timeout(deadlineMs)]);
-      say(await this.parts.questions.answer({ questionId, inquiry, deadlineMs }, within));
+      say(await this.parts.nodeRequests.answer({ questionId, inquiry, deadlineMs }, within));
     } catch (error) {
       say({ error: error instanceof Error ? error.message : String(error) });
     } finally {
@@ -331,7 +331,7 @@ export class Session {
     const { clock } = this.parts;
     while (!this.over.signal.aborted) {
       const limitMs = this.heartbeatPeriodMs + PATIENCE_MS;
-      const silentMs = clock.monotonicMs() - this.heardAtMs;
+      const silentMs = clock.monotonicMs() - this.receivedAtMs;
       if (silentMs >= limitMs) {
         throw new SessionError('silent', `the manager has not been heard for ${Math.round(silentMs)} ms`);
       }
@@ -340,10 +340,10 @@ export class Session {
   }
 
   private async followDescription(): Promise<void> {
-    const { describe, descriptionNews, logger } = this.parts;
+    const { describe, descriptionChanged, logger } = this.parts;
     while (!this.over.signal.aborted) {
       const isUsable = this.description.value.engine.problem === undefined;
-      await descriptionNews.wait(isUsable ? DESCRIBE_PERIOD_MS : DESCRIBE_UNUSABLE_PERIOD_MS, this.over.signal);
+      await descriptionChanged.wait(isUsable ? DESCRIBE_PERIOD_MS : DESCRIBE_UNUSABLE_PERIOD_MS, this.over.signal);
       if (this.over.signal.aborted) return;
       try {
         const value = await describe(this.over.signal);

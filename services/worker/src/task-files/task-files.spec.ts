@@ -96,5 +96,5 @@ describe("a task's secrets and configs", () => {
 it('the contents are held as long as the managers say', () => {
   const files = filled();
   files.take({ fileIds: ['motd'], contents: [] });
-  expect(files.heldIds).toEqual(['motd']);
+  expect(files.retainedIds).toEqual(['motd']);
 });

@@ -38,8 +38,8 @@ export class TaskFiles {
     this.options = options;
   }
 
-  /** Whose contents the managers need not send again. */
-  get heldIds(): readonly string[] {
+  /** The files whose contents the managers need not send again. */
+  get retainedIds(): readonly string[] {
     return [...this.contents.keys()].slice(0, HELD_IDS_MAX);
   }
 

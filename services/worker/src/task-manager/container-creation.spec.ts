@@ -1,12 +1,12 @@
 import { aTask, anId } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import type { VolumePlace } from '../volumes/volume-mounts.ts';
+import type { VolumeLocation } from '../volumes/volume-mounts.ts';
 import { toContainerCreation } from './container-creation.ts';
 
 const surroundings = {
   networking: { networks: [], resolvConf: '' },
   files: [],
-  volumePlaces: new Map<string, VolumePlace>(),
+  volumeLocations: new Map<string, VolumeLocation>(),
   hostPorts: [],
   identity: { nodeId: anId('node'), clusterId: anId('cluster') },
   node: {
@@ -64,11 +64,11 @@ describe('toContainerCreation', () => {
     } as const;
     const disk = { ...mount, target: '/dev/disk{{.Task.Slot}}' };
     const task = aTask({ slot: 3, spec: { container: { mounts: [disk, mount] } } });
-    const volumePlaces = new Map([
+    const volumeLocations = new Map([
       [mount.target, { path: '/volumes/v1/mount', isDevice: false }],
       [disk.target, { path: '/volumes/v2/mount', isDevice: true }],
     ]);
-    const { mounts, devices } = toContainerCreation(task, { ...surroundings, volumePlaces }).spec;
+    const { mounts, devices } = toContainerCreation(task, { ...surroundings, volumeLocations: volumeLocations }).spec;
     expect(mounts).toEqual([{ ...mount, type: 'bind', source: '/volumes/v1/mount', target: '/3' }]);
     expect(devices?.mappings).toEqual([{ source: '/volumes/v2/mount', target: '/dev/disk3', permissions: 'r' }]);
   });

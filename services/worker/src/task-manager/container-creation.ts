@@ -9,7 +9,7 @@ import type {
 } from '@skep/contracts';
 import type { ContainerCreation, MountedFile } from '@skep/ports';
 import type { TaskNetworking } from '../network/model/network-agent.ts';
-import type { VolumePlace } from '../volumes/volume-mounts.ts';
+import type { VolumeLocation } from '../volumes/volume-mounts.ts';
 import { type ContainerNode, fillInTemplates } from './task-template.ts';
 
 /** Docker Swarm's label of a container's task. By it containers are found again, also by the engine's adapter. */
@@ -33,8 +33,8 @@ export interface CreationSurroundings {
   readonly networking: TaskNetworking;
   /** The task's secrets and configs. */
   readonly files: readonly MountedFile[];
-  /** Where the cluster volumes of the task are on the node, by the targets of their mounts. */
-  readonly volumePlaces: ReadonlyMap<string, VolumePlace>;
+  /** Where the task's cluster volumes are on the node, by mount target. */
+  readonly volumeLocations: ReadonlyMap<string, VolumeLocation>;
   /** Ports bound on the node itself. */
   readonly hostPorts: ContainerCreation['hostPorts'];
   readonly identity: WorkerIdentity;
@@ -45,10 +45,18 @@ export interface CreationSurroundings {
 
 /** What the engine is asked for. The labels are what Docker Swarm's users filter by, and our own. */
 export function toContainerCreation(task: Task, surroundings: CreationSurroundings): ContainerCreation {
-  const { networking, files, volumePlaces, hostPorts, identity, node, defaultLogDriver } = surroundings;
+  const {
+    networking,
+    files,
+    volumeLocations: volumeLocations,
+    hostPorts,
+    identity,
+    node,
+    defaultLogDriver,
+  } = surroundings;
   const resources = withinNode(task.spec.resources, node);
   const logDriver = task.spec.logDriver ?? defaultLogDriver;
-  const spec = withVolumes(task, volumePlaces, fillInTemplates(task, taskName(task), node));
+  const spec = withVolumes(task, volumeLocations, fillInTemplates(task, taskName(task), node));
   return {
     name: taskName(task),
     spec,
@@ -74,7 +82,7 @@ function withinNode(
 }
 
 /** The engine knows no cluster volumes: to it they are directories or devices of the node. */
-function withVolumes(task: Task, places: ReadonlyMap<string, VolumePlace>, spec: ContainerSpec): ContainerSpec {
+function withVolumes(task: Task, places: ReadonlyMap<string, VolumeLocation>, spec: ContainerSpec): ContainerSpec {
   if (places.size === 0) return spec;
   const mounts: Mount[] = [];
   const mappings: DeviceMapping[] = [];

@@ -3,7 +3,7 @@ import { resolveStopGracePeriodMs } from '@skep/objects';
 import { type Clock, EngineError } from '@skep/ports';
 import { judgeWithoutEngine, type TaskInProgress } from '@skep/task-machine';
 
-export interface EngineAbsenceParts {
+export interface EngineAbsenceDependencies {
   readonly clock: Clock;
   /** Whether a container's first process runs, without asking the engine. */
   readonly hasProcess: (container: ContainerStatus) => Promise<boolean>;
@@ -13,14 +13,14 @@ export interface EngineAbsenceParts {
 
 /** What becomes of one task while its engine says nothing of its container. */
 export class EngineAbsence {
-  private readonly parts: EngineAbsenceParts;
+  private readonly parts: EngineAbsenceDependencies;
   private sinceMs: number | undefined;
   /** The engine's words, where it answers and can't say what is wanted. */
   private problem: string | undefined;
   /** When the process was told to end. */
   private signalledAtMs: number | undefined;
 
-  constructor(parts: EngineAbsenceParts) {
+  constructor(parts: EngineAbsenceDependencies) {
     this.parts = parts;
   }
 
@@ -50,7 +50,7 @@ export class EngineAbsence {
     const process = !isKnown ? 'unknown' : (await hasProcess(container)) ? 'runs' : 'ended';
     if (isKnown && process === 'runs' && progress.stopReason !== undefined) await this.endProcess(task, container);
     const facts = {
-      awayMs: clock.monotonicMs() - (this.sinceMs ?? clock.monotonicMs()),
+      unavailableMs: clock.monotonicMs() - (this.sinceMs ?? clock.monotonicMs()),
       process,
       isSingle: task.spec.fenceAfterMs !== undefined,
       isJob: task.jobIteration !== undefined,

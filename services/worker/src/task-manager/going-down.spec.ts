@@ -10,7 +10,7 @@ describe('an engine that goes down with its containers', () => {
     const world = await World.create();
     await world.assign(task('t1'), task('t2', { slot: 2, jobIteration: 1 }));
     await world.clock.advance(1_000);
-    world.engine.goAway();
+    world.engine.becomeUnavailable();
     await world.clock.advance(100);
     for (const name of ['web.1.t1', 'web.2.t2']) world.engine.exit(name, 0, { isUnheard: true });
     await world.clock.advance(100);
@@ -22,7 +22,7 @@ describe('an engine that goes down with its containers', () => {
   it('has nothing to do with what ends by itself afterwards', async () => {
     const world = await World.create();
     await world.assign(task('t1'));
-    world.engine.goAway();
+    world.engine.becomeUnavailable();
     await world.clock.advance(100);
     world.engine.comeBack();
     await world.clock.advance(100);
@@ -34,7 +34,7 @@ describe('an engine that goes down with its containers', () => {
   it('leaves a job unjudged whose process has ended meanwhile, until it tells how', async () => {
     const world = await World.create();
     await world.assign(task('t1', { jobIteration: 1 }));
-    world.engine.goAway();
+    world.engine.becomeUnavailable();
     world.engine.exit('web.1.t1', 0, { isUnheard: true });
     world.haveProcesses = false;
     await world.clock.advance(60_000);

@@ -3,13 +3,13 @@ import type { ContainerEngine, ContainerInspection, Logger } from '@skep/ports';
 import type { NetworkAgent } from '../network/model/network-agent.ts';
 import { NODE_ID_LABEL, TASK_ID_LABEL } from './container-creation.ts';
 
-export interface OrphanSweepParts {
+export interface OrphanSweepDependencies {
   readonly engine: ContainerEngine;
   readonly network: NetworkAgent;
   readonly logger: Logger;
   readonly nodeId: string;
-  /** Asked again right before each removal, as assignments go on changing. */
-  readonly isWanted: (taskId: string) => boolean;
+  /** Checked again just before each removal, because assignments keep changing. */
+  readonly isAssigned: (taskId: string) => boolean;
 }
 
 /**
@@ -17,20 +17,20 @@ export interface OrphanSweepParts {
  * assignment that was taken away while the worker was down. Containers of anyone else are not even looked at. May only
  * be called once the managers have said what this node must hold.
  */
-export async function sweepOrphans(parts: OrphanSweepParts, signal: AbortSignal): Promise<void> {
+export async function sweepOrphans(parts: OrphanSweepDependencies, signal: AbortSignal): Promise<void> {
   const { engine, nodeId } = parts;
   const ours = await engine.listContainers({ name: NODE_ID_LABEL, value: nodeId }, signal);
   await Promise.all(ours.map((container) => removeIfOrphan(parts, container, signal)));
 }
 
 async function removeIfOrphan(
-  parts: OrphanSweepParts,
+  parts: OrphanSweepDependencies,
   container: ContainerInspection,
   signal: AbortSignal,
 ): Promise<void> {
-  const { engine, network, logger, isWanted } = parts;
+  const { engine, network, logger, isAssigned } = parts;
   const taskId = container.labels[TASK_ID_LABEL] ?? '';
-  if (isWanted(taskId)) return;
+  if (isAssigned(taskId)) return;
   logger.info('orphan-removed', { taskId, containerId: container.id, name: container.name });
   await engine.stopContainer(container.id, DEFAULT_STOP_GRACE_PERIOD_MS, signal);
   network.taskStopped(taskId);

@@ -185,7 +185,7 @@ describe('the end of a container', () => {
   it('is told before the engine answers questions about it again', async () => {
     const world = await World.create();
     await world.assign(task('t1'));
-    world.engine.goAway();
+    world.engine.becomeUnavailable();
     world.engine.exit('web.1.t1', 3);
     await world.clock.settle();
     expect([world.state('t1'), world.network.journal.at(-1)]).toEqual([
@@ -244,7 +244,7 @@ describe('an engine that is away', () => {
   it('leaves the states as they are, and work goes on when it is back', async () => {
     const world = await World.create();
     await world.assign(task('t1'));
-    world.engine.goAway();
+    world.engine.becomeUnavailable();
     await world.assign(task('t1'), task('t2', { slot: 2 }));
     await world.clock.advance(60_000);
     expect([world.state('t1'), world.state('t2')]).toEqual(['running', 'accepted']);
@@ -259,7 +259,7 @@ describe('an engine that is away', () => {
   it('for long, keeps what runs and gives up what does not', async () => {
     const world = await World.create();
     await world.assign(task('t1'), task('t2', { slot: 2 }));
-    world.engine.goAway();
+    world.engine.becomeUnavailable();
     await world.assign(task('t1'), task('t2', { slot: 2 }), task('t3', { slot: 3 }));
     await world.clock.advance(10 * 60_000);
     expect([world.state('t1'), world.state('t3')]).toEqual([
@@ -286,7 +286,7 @@ describe('an engine that is away', () => {
   it('did not tell of an end, which the next look finds', async () => {
     const world = await World.create();
     await world.assign(task('t1'));
-    world.engine.goAway();
+    world.engine.becomeUnavailable();
     world.engine.exit('web.1.t1', 1);
     await world.clock.advance(100);
     world.engine.comeBack();

@@ -13,7 +13,7 @@ import { WakeSignal } from '../wake-signal.ts';
 import type { AssignmentFile } from './assignment-file.ts';
 import { TASK_ID_LABEL, type WorkerIdentity } from './container-creation.ts';
 import { sweepOrphans } from './orphan-sweep.ts';
-import { TaskRunner, type TaskRunnerParts } from './task-runner.ts';
+import { TaskRunner, type TaskRunnerDependencies } from './task-runner.ts';
 import type { ContainerNode } from './task-template.ts';
 
 /** Pulls compete for the line to the registry; more of them only make each slower. */
@@ -27,10 +27,10 @@ const SAVE_DELAY_MS = 100;
 /** After a failed write. The file only matters at the next start, so a full disk is no reason to end the process. */
 const SAVE_RETRY_MS = 5_000;
 
-export interface TaskExecutorParts {
+export interface TaskExecutorDependencies {
   readonly engine: ContainerEngine;
   readonly network: NetworkAgent;
-  readonly diagnostics?: TaskRunnerParts['diagnostics'];
+  readonly diagnostics?: TaskRunnerDependencies['diagnostics'];
   readonly reporter: Reporter;
   readonly file: Pick<AssignmentFile, 'load' | 'save'>;
   readonly identity: WorkerIdentity;
@@ -39,10 +39,10 @@ export interface TaskExecutorParts {
   readonly volumes: Pick<VolumeMounts, 'prepare'>;
   /** The node as containers depend on it. */
   readonly describeNode: (signal: AbortSignal) => Promise<ContainerNode>;
-  /** How long this node has been cut off from all managers. */
-  readonly cutOffMs: () => number;
-  readonly hasProcess: TaskRunnerParts['hasProcess'];
-  readonly signalProcess: TaskRunnerParts['signalProcess'];
+  /** How long this node has been partitioned from all managers. */
+  readonly partitionedMs: () => number;
+  readonly hasProcess: TaskRunnerDependencies['hasProcess'];
+  readonly signalProcess: TaskRunnerDependencies['signalProcess'];
   /** When the machine was started, by the wall clock. */
   readonly bootedAtMs: () => number;
   /** The engine is not heard any more, or is again: the node may have changed for the managers. */
@@ -57,8 +57,8 @@ export interface TaskExecutorParts {
  */
 export class TaskExecutor implements Runnable {
   readonly name = 'task-executor';
-  private readonly parts: TaskExecutorParts;
-  private readonly runnerParts: TaskRunnerParts;
+  private readonly parts: TaskExecutorDependencies;
+  private readonly runnerParts: TaskRunnerDependencies;
   /** The assignments, as last heard. */
   private wanted = new Map<string, Task>();
   private readonly runners = new Map<string, TaskRunner>();
@@ -73,7 +73,7 @@ export class TaskExecutor implements Runnable {
   private engineAway = { fromMs: Number.POSITIVE_INFINITY, toMs: Number.POSITIVE_INFINITY };
   private signal: AbortSignal | undefined;
 
-  constructor(parts: TaskExecutorParts) {
+  constructor(parts: TaskExecutorDependencies) {
     this.parts = parts;
     const { engine, network, identity, describeNode, images, files, volumes, clock, logger } = parts;
     this.saveWake = new WakeSignal(clock);
@@ -87,7 +87,7 @@ export class TaskExecutor implements Runnable {
       files: { write: (...args) => files.write(...args), remove: (taskId) => files.remove(taskId) },
       volumes,
       diagnostics: parts.diagnostics,
-      cutOffMs: parts.cutOffMs,
+      partitionedMs: parts.partitionedMs,
       hasProcess: parts.hasProcess,
       signalProcess: parts.signalProcess,
       wentDownAt: (atMs) => this.wentDownAt(atMs),
@@ -294,13 +294,13 @@ export class TaskExecutor implements Runnable {
 
   private async sweep(signal: AbortSignal): Promise<void> {
     const { engine, network, files, logger, identity } = this.parts;
-    const isWanted = (taskId: string): boolean => this.wanted.has(taskId) || this.runners.has(taskId);
+    const isAssigned = (taskId: string): boolean => this.wanted.has(taskId) || this.runners.has(taskId);
     while (!signal.aborted) {
       await this.sweepWake.wait(RESYNC_PERIOD_MS, signal);
       if (signal.aborted || !this.hasFullSet) continue;
       try {
-        await sweepOrphans({ engine, network, logger, nodeId: identity.nodeId, isWanted }, signal);
-        files.sweep(isWanted);
+        await sweepOrphans({ engine, network, logger, nodeId: identity.nodeId, isAssigned }, signal);
+        files.sweep(isAssigned);
       } catch (error) {
         if (!signal.aborted) logger.warn('orphan-sweep-failed', { error: String(error) });
       }

@@ -19,7 +19,7 @@ import {
   type TaskStep,
 } from '@skep/task-machine';
 import { WakeSignal } from '../wake-signal.ts';
-import { EngineAbsence, type EngineAbsenceParts } from './engine-absence.ts';
+import { EngineAbsence, type EngineAbsenceDependencies } from './engine-absence.ts';
 import {
   createContainer,
   findContainer,
@@ -29,7 +29,7 @@ import {
   type StepSignals,
   startContainer,
   stopContainer,
-  type TaskStepParts,
+  type TaskStepDependencies,
 } from './task-steps.ts';
 
 /** Nothing to do until an order or an event comes; the executor wakes every runner much sooner than this anyway. */
@@ -45,12 +45,12 @@ const STOP_MARGIN_MS = 1_000;
 /** Of a process that was killed, be it by the kernel for want of memory. */
 const EXIT_CODE_KILLED = 137;
 
-export interface TaskRunnerParts extends TaskStepParts, EngineAbsenceParts {
+export interface TaskRunnerDependencies extends TaskStepDependencies, EngineAbsenceDependencies {
   readonly logger: Logger;
   /** Told of every new status, in order. */
   readonly onStatus: (taskId: string, status: TaskStatus) => void;
-  /** How long this node has been cut off from all managers. */
-  readonly cutOffMs: () => number;
+  /** How long this node has been partitioned from all managers. */
+  readonly partitionedMs: () => number;
   /** Whether the engine or the machine was going down at that time of the wall clock, and took containers with it. */
   readonly wentDownAt: (atMs: number) => boolean;
 }
@@ -64,7 +64,7 @@ export interface TaskRunnerParts extends TaskStepParts, EngineAbsenceParts {
  */
 export class TaskRunner {
   readonly taskId: string;
-  private readonly parts: TaskRunnerParts;
+  private readonly parts: TaskRunnerDependencies;
   private readonly wakeSignal: WakeSignal;
   private assigned: Task;
   private current: TaskStatus;
@@ -89,7 +89,7 @@ export class TaskRunner {
   private signalledAtMs = Number.NEGATIVE_INFINITY;
   private step: { readonly kind: TaskStep; readonly stop: AbortController } | undefined;
 
-  constructor(parts: TaskRunnerParts, task: Task) {
+  constructor(parts: TaskRunnerDependencies, task: Task) {
     this.parts = parts;
     this.taskId = task.id;
     this.assigned = task;
@@ -134,7 +134,7 @@ export class TaskRunner {
   enforceLimit(): void {
     const { fenceAfterMs } = this.assigned.spec;
     if (this.fenced !== undefined || isTerminal(this.current.state) || mustStop(this.desired)) return;
-    const cutOffMs = this.parts.cutOffMs();
+    const cutOffMs = this.parts.partitionedMs();
     if (!mustStopItself(fenceAfterMs, cutOffMs)) return;
     const limit = `its limit of ${Math.round((fenceAfterMs ?? 0) / 1000)} s`;
     this.fenced = Number.isFinite(cutOffMs)

@@ -20,8 +20,8 @@ import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import { TASK_ID_LABEL, taskName, toContainerCreation, type WorkerIdentity } from './container-creation.ts';
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';
 
-/** What taking a step needs, shared by all tasks of the node. */
-export interface TaskStepParts {
+/** The dependencies of a task step, shared by all tasks of the node. */
+export interface TaskStepDependencies {
   readonly engine: ContainerEngine;
   /** Without it, statuses have no warnings and no output of health checks. */
   readonly diagnostics?: Pick<EngineDiagnostics, 'lastProbeOutput' | 'volumeWarnings'> | undefined;
@@ -60,7 +60,7 @@ export interface StepSignals {
 
 /** The task's container; undefined when there is none, or one of its name belongs to someone else. */
 export async function findContainer(
-  parts: TaskStepParts,
+  parts: TaskStepDependencies,
   task: Task,
   containerId: string,
   signal: AbortSignal,
@@ -78,7 +78,7 @@ export type OnPull = (pulledBytes: number) => void;
 
 /** Has the image here, pulling it only when it is not. */
 export async function prepareImage(
-  parts: TaskStepParts,
+  parts: TaskStepDependencies,
   task: Task,
   signals: StepSignals,
   onPull: OnPull,
@@ -97,7 +97,7 @@ export async function prepareImage(
   });
 }
 
-async function pullImage(parts: TaskStepParts, task: Task, signal: AbortSignal, onPull: OnPull): Promise<void> {
+async function pullImage(parts: TaskStepDependencies, task: Task, signal: AbortSignal, onPull: OnPull): Promise<void> {
   const registryAuth = parts.registryAuthOf(task.serviceId);
   try {
     await parts.engine.pullImage(task.spec.container.image, registryAuth ?? '', signal, onPull);
@@ -112,8 +112,8 @@ async function pullImage(parts: TaskStepParts, task: Task, signal: AbortSignal, 
 }
 
 /** Has the task's container, on its networks and with its volumes. Returns the container's id. */
-export async function createContainer(parts: TaskStepParts, task: Task, signals: StepSignals): Promise<string> {
-  const volumePlaces = await parts.volumes.prepare(task, signals.step);
+export async function createContainer(parts: TaskStepDependencies, task: Task, signals: StepSignals): Promise<string> {
+  const volumeLocations = await parts.volumes.prepare(task, signals.step);
   const own = predefinedNetworkOf(task.spec);
   const networking = own === undefined ? await parts.network.prepareTask(task, signals.step) : networkingIn(own);
   const hostPorts = await parts.network.planHostPorts(task, signals.step);
@@ -121,7 +121,7 @@ export async function createContainer(parts: TaskStepParts, task: Task, signals:
   const creation = toContainerCreation(task, {
     networking,
     files: await writeFiles(parts, task, signals),
-    volumePlaces,
+    volumeLocations: volumeLocations,
     // In network host the program binds its ports itself.
     hostPorts: own === 'host' ? [] : hostPorts.ports,
     identity: parts.identity,
@@ -135,7 +135,7 @@ export async function createContainer(parts: TaskStepParts, task: Task, signals:
 }
 
 /** What of the task's spec does not apply on this node; empty when all does. */
-export async function findWarning(parts: TaskStepParts, task: Task, signal: AbortSignal): Promise<string> {
+export async function findWarning(parts: TaskStepDependencies, task: Task, signal: AbortSignal): Promise<string> {
   if (parts.diagnostics === undefined || !task.spec.container.mounts.some(({ volume }) => volume)) return '';
   const { mounts } = fillInTemplates(task, taskName(task), await parts.describeNode(signal));
   return (await parts.diagnostics.volumeWarnings(mounts, signal)).join('; ');
@@ -143,7 +143,7 @@ export async function findWarning(parts: TaskStepParts, task: Task, signal: Abor
 
 /** What the health check of an unhealthy container last printed. Never keeps the container from being stopped. */
 export async function findProbeOutput(
-  parts: TaskStepParts,
+  parts: TaskStepDependencies,
   container: ContainerInspection,
   signal: AbortSignal,
 ): Promise<string> {
@@ -151,7 +151,11 @@ export async function findProbeOutput(
   return await parts.diagnostics.lastProbeOutput(container.id, signal).catch(() => '');
 }
 
-async function writeFiles(parts: TaskStepParts, task: Task, signals: StepSignals): Promise<readonly MountedFile[]> {
+async function writeFiles(
+  parts: TaskStepDependencies,
+  task: Task,
+  signals: StepSignals,
+): Promise<readonly MountedFile[]> {
   if (task.spec.container.files === undefined) return [];
   const node = await parts.describeNode(signals.step);
   const root = await parts.engine.containerRoot(signals.step);
@@ -173,14 +177,14 @@ function isOnOurNetworks({ spec }: Task): boolean {
  * and one that has ended is not started again: tasks are replaced, not revived.
  */
 export async function startContainer(
-  parts: TaskStepParts,
+  parts: TaskStepDependencies,
   task: Task,
   container: ContainerInspection,
   signals: StepSignals,
 ): Promise<ContainerInspection | undefined> {
   if (container.status === 'created') {
     // Here and not when it was created: then the task that it replaces may still have had them.
-    const held = await parts.network.findHeldHostPort(task, signals.step);
+    const held = await parts.network.findHostPortConflict(task, signals.step);
     if (held !== undefined) throw new EngineError('conflict', held, 'terminal');
     // Both again, for a machine that was started anew since: it has none of the secrets in memory, and an empty
     // directory in the place of each volume.
@@ -202,7 +206,7 @@ export async function startContainer(
  * kernel has taken for it and the program has not: a listener that closes resets them.
  */
 export async function stopContainer(
-  parts: TaskStepParts,
+  parts: TaskStepDependencies,
   task: Task,
   container: ContainerInspection,
   signals: StepSignals,

@@ -17,7 +17,7 @@ export interface RunningTask {
   readonly containerId: string;
 }
 
-export interface UsageMeterParts {
+export interface UsageMeterDependencies {
   readonly engine: Pick<ContainerEngine, 'measureContainer'>;
   /** The node's running tasks, as of now. */
   readonly runningTasks: () => readonly RunningTask[];
@@ -36,7 +36,7 @@ interface Look extends ContainerUsage {
  */
 export class UsageMeter implements Runnable {
   readonly name = 'usage-meter';
-  private readonly parts: UsageMeterParts;
+  private readonly parts: UsageMeterDependencies;
   private readonly wake: WakeSignal;
   /** Service id -> period and when its tasks are due. */
   private services = new Map<string, { readonly periodMs: number; dueMs: number }>();
@@ -44,7 +44,7 @@ export class UsageMeter implements Runnable {
   private unsent = new Map<string, TaskUsage>();
   private listener: () => void = () => {};
 
-  constructor(parts: UsageMeterParts) {
+  constructor(parts: UsageMeterDependencies) {
     this.parts = parts;
     this.wake = new WakeSignal(parts.clock);
   }

@@ -62,7 +62,7 @@ const unmade = aVolume({ pluginVolume: undefined, spec: { driver: DirectoryPlugi
 const task = aTask({ volumes: { items: [{ target: '/data', volumeId: unmade.id, readOnly: false }] } });
 
 function order(node: TestNode, deed: VolumeDeed, volume: Volume, pluginNodeId = ''): Promise<VolumeOrderResult> {
-  return node.mounts.carryOut({ deed, volume, pluginNodeId, secrets }, signal);
+  return node.mounts.execute({ deed, volume, pluginNodeId, secrets }, signal);
 }
 
 async function make(node: TestNode): Promise<Volume> {

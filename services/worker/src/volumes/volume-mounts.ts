@@ -12,7 +12,7 @@ const ATTACH_WAIT_MS_MAX = 5 * 60_000;
 const RECORD_FILE = 'volume.json';
 
 /** Where a volume is on the node. */
-export interface VolumePlace {
+export interface VolumeLocation {
   readonly path: string;
   /** It is a block device, not a directory. */
   readonly isDevice: boolean;
@@ -24,7 +24,7 @@ interface MountRecord {
   readonly handle: string;
 }
 
-export interface VolumeMountsParts {
+export interface VolumeMountsDependencies {
   /** Where volumes are mounted: a directory of the worker's own. */
   readonly directory: string;
   readonly plugins: Pick<VolumePlugins, 'with'>;
@@ -36,13 +36,13 @@ export interface VolumeMountsParts {
  * the leader's order alone, which it gives when no task here has them. Of one volume never more than one thing is done.
  */
 export class VolumeMounts {
-  private readonly parts: VolumeMountsParts;
+  private readonly parts: VolumeMountsDependencies;
   /** As the leader last said. */
   private attached = new Map<string, NodeVolume>();
   private readonly waiting = new Set<AbortController>();
   private readonly turns = new Map<string, Promise<unknown>>();
 
-  constructor(parts: VolumeMountsParts) {
+  constructor(parts: VolumeMountsDependencies) {
     this.parts = parts;
   }
 
@@ -56,8 +56,8 @@ export class VolumeMounts {
    * Has the task's volumes mounted. Returns where they are, by the targets of the mounts. Throws EngineError: terminal
    * when a volume does not come in time.
    */
-  async prepare({ volumes }: Task, signal: AbortSignal): Promise<ReadonlyMap<string, VolumePlace>> {
-    const places = new Map<string, VolumePlace>();
+  async prepare({ volumes }: Task, signal: AbortSignal): Promise<ReadonlyMap<string, VolumeLocation>> {
+    const places = new Map<string, VolumeLocation>();
     for (const { volumeId, target } of volumes?.items ?? []) {
       await this.untilAttached(volumeId, signal);
       places.set(target, await this.inTurn(volumeId, () => this.mount(volumeId, signal)));
@@ -65,8 +65,8 @@ export class VolumeMounts {
     return places;
   }
 
-  /** What the leader wants done through a plugin of this node. Rejects with why it could not be. */
-  async carryOut(order: VolumeOrder, signal: AbortSignal): Promise<VolumeOrderResult> {
+  /** Executes the leader's request through one of this node's plugins. Rejects with the reason for a failure. */
+  async execute(order: VolumeOrder, signal: AbortSignal): Promise<VolumeOrderResult> {
     const { deed, volume, pluginNodeId, secrets } = order;
     const { id, spec, pluginVolume } = volume;
     const call = <T>(work: (plugin: CsiPlugin) => Promise<T>) => this.parts.plugins.with(spec.driver, signal, work);
@@ -131,7 +131,7 @@ export class VolumeMounts {
   }
 
   /** Asks for it also when it is mounted already: only the plugin knows whether it still is. */
-  private async mount(volumeId: string, signal: AbortSignal): Promise<VolumePlace> {
+  private async mount(volumeId: string, signal: AbortSignal): Promise<VolumeLocation> {
     const volume = this.attached.get(volumeId);
     if (volume === undefined) throw new EngineError('unavailable', `volume ${volumeId} has just left`, 'temporary');
     const paths = this.pathsOf(volumeId);

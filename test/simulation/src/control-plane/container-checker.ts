@@ -3,7 +3,7 @@ import { resolveReplicas } from '@skep/objects';
 import type { ChangeEvent, CommitEvent, StoreView } from '@skep/store';
 import type { Findings } from '@skep/testing/simulation';
 import { isMeantToRun } from './placement-rules.ts';
-import { placeOf } from './plane-checker.ts';
+import { slotOf } from './plane-checker.ts';
 import type { Containers } from './plane-goal.ts';
 
 /**
@@ -149,7 +149,7 @@ export class ContainerChecker {
   private noteTask({ action, object }: Extract<ChangeEvent, { kind: 'task' }>): void {
     const { id, serviceId } = object;
     if (object.spec.fenceAfterMs !== undefined) this.limited.add(id);
-    if (action === 'created') this.places.set(id, `${serviceId} ${placeOf(object)}`);
+    if (action === 'created') this.places.set(id, `${serviceId} ${slotOf(object)}`);
     if (object.relocation !== undefined) this.leaving.add(id);
     if ((action === 'removed' || !isMeantToRun(object)) && !this.orderedAtMs.has(id)) {
       this.orderedAtMs.set(id, this.nowMs());

@@ -88,7 +88,7 @@ export class PlaneChecker {
     const wanted = new Map<string, number>();
     for (const task of this.view().tasksOfService(serviceId)) {
       if (task.desiredState !== 'running' || isTerminal(task.status.state)) continue;
-      const place = placeOf(task);
+      const place = slotOf(task);
       wanted.set(place, (wanted.get(place) ?? 0) + 1);
     }
     for (const [place, count] of wanted) {
@@ -156,7 +156,7 @@ export class PlaneChecker {
 }
 
 /** The node, for a service with a task on each. Runs of a job have places of their own. */
-export function placeOf({ slot, nodeId, jobIteration }: Task): string {
+export function slotOf({ slot, nodeId, jobIteration }: Task): string {
   const place = slot === 0 ? nodeId : String(slot);
   return jobIteration === undefined ? place : `${place} of run ${jobIteration}`;
 }

@@ -3,12 +3,12 @@ import { Autoscaler, createControllers, Dispatcher, UsageBoard } from '@skep/man
 import type { Logger } from '@skep/ports';
 import type { CommitEvent } from '@skep/store';
 import { type SimMachineClock, SimProcess, SimRandom, type SimScheduler } from '@skep/testing/simulation';
-import { type SimLog, SpellStore } from './sim-log.ts';
+import { type SimLog, TermStore } from './sim-log.ts';
 import type { LeaderContact } from './sim-session.ts';
 
 const ELECTION_MS_MAX = 1_500;
 
-export interface PlaneLeadersParts {
+export interface PlaneLeadersDependencies {
   readonly scheduler: SimScheduler;
   readonly random: SeededRandom;
   readonly log: SimLog;
@@ -21,16 +21,16 @@ export interface PlaneLeadersParts {
 }
 
 interface Spell extends LeaderContact {
-  readonly store: SpellStore;
+  readonly store: TermStore;
 }
 
 /** The managers, of which one after the other leads: each begins from the store, with loops of its own. */
 export class PlaneLeaders {
-  private readonly parts: PlaneLeadersParts;
+  private readonly parts: PlaneLeadersDependencies;
   private spell: Spell | undefined;
   private term = 0;
 
-  constructor(parts: PlaneLeadersParts) {
+  constructor(parts: PlaneLeadersDependencies) {
     this.parts = parts;
   }
 
@@ -48,7 +48,7 @@ export class PlaneLeaders {
     const { scheduler, random, log, clock, logger, onLead, onFailure } = this.parts;
     this.term += 1;
     const process = new SimProcess(`leader${this.term}`);
-    const store = new SpellStore(log, process, this.term);
+    const store = new TermStore(log, process, this.term);
     const own = { random: new SimRandom(random.nextUint32()), logger: logger(process) };
     const dependencies = { store, clock: clock.of(process), ...own };
     const usages = new UsageBoard(dependencies);

@@ -23,7 +23,7 @@ import { SimWorker } from './sim-worker.ts';
 /** By this label a container is known to belong to a task. */
 const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 
-export interface PlaneMachinesParts {
+export interface PlaneMachinesDependencies {
   readonly scheduler: SimScheduler;
   readonly random: SeededRandom;
   readonly log: SimLog;
@@ -37,13 +37,13 @@ export interface PlaneMachinesParts {
 /** The machines of a run, each with an engine and a worker, and what the programs in their containers do. */
 export class PlaneMachines {
   readonly load: SimLoad;
-  private readonly parts: PlaneMachinesParts;
+  private readonly parts: PlaneMachinesDependencies;
   private readonly reportChecker: ReportChecker;
   private conditions: EngineConditions;
   private workers: SimWorker[] = [];
   private count = 0;
 
-  constructor(parts: PlaneMachinesParts) {
+  constructor(parts: PlaneMachinesDependencies) {
     this.parts = parts;
     this.reportChecker = new ReportChecker(parts.findings);
     this.conditions = drawEngine(parts.random);

@@ -235,7 +235,7 @@ class PlaneRun {
         worker.disconnect();
         return;
       case 'cut-off':
-        worker.cutOff(this.random.nextFloat() * this.random.pick(CUT_MS_MAX));
+        worker.partition(this.random.nextFloat() * this.random.pick(CUT_MS_MAX));
         return;
       case 'crash':
         worker.crash();
@@ -300,7 +300,7 @@ class PlaneRun {
     this.machines.calm();
     for (const { nodeId } of this.machines.all) this.changeAvailability(nodeId, 'active');
     // With nothing else in the way: whatever its tasks are to do by themselves then, they can.
-    if (this.random.chance(0.5)) this.random.pick(this.machines.all).cutOff(LAST_CUT_MS);
+    if (this.random.chance(0.5)) this.random.pick(this.machines.all).partition(LAST_CUT_MS);
   }
 
   private lookAfterServices(): void {

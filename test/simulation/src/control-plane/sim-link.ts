@@ -4,7 +4,7 @@ import type { SimProcess, SimScheduler } from '@skep/testing/simulation';
 const TRANSIT_MS_MAX = 10;
 
 /** Takes something to the other end: it arrives there as an event of `owner`, after what was sent before it. */
-export type Carry = (owner: SimProcess | undefined, arrive: () => void) => void;
+export type Deliver = (owner: SimProcess | undefined, arrive: () => void) => void;
 
 /**
  * A node's way to the managers. While it is cut nothing gets through, and nobody is told; connections that outlive the
@@ -25,7 +25,7 @@ export class SimLink {
     return this.cut;
   }
 
-  cutOff(): void {
+  partition(): void {
     this.cut = true;
   }
 
@@ -37,10 +37,10 @@ export class SimLink {
   }
 
   /** One direction of a connection. */
-  openLane(): Carry {
+  openLane(): Deliver {
     const { scheduler, random } = this;
     let lastArrivalMs = 0;
-    const carry: Carry = (owner, arrive) => {
+    const carry: Deliver = (owner, arrive) => {
       if (this.cut) {
         this.heldUp.push(() => carry(owner, arrive));
         return;

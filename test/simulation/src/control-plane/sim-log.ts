@@ -74,7 +74,7 @@ export class SimLog {
 }
 
 /** The store as one leader has it, for as long as it leads. */
-export class SpellStore implements ReplicatedStore {
+export class TermStore implements ReplicatedStore {
   private readonly log: SimLog;
   private readonly process: SimProcess;
   private readonly term: number;

@@ -1,6 +1,6 @@
 import type { NetworkState, Task } from '@skep/contracts';
 import type { Clock } from '@skep/ports';
-import { type NetworkAgent, placeTask, WakeSignal } from '@skep/worker/agent';
+import { type NetworkAgent, locateTask, WakeSignal } from '@skep/worker/agent';
 
 /** A pass over the kernel's tables. */
 const PASS_MS = 20;
@@ -42,7 +42,7 @@ export class SimNetworkAgent implements NetworkAgent {
   }
 
   async prepareTask(task: Task, signal: AbortSignal): ReturnType<NetworkAgent['prepareTask']> {
-    while (placeTask(task, this.carried).kind === 'waiting') {
+    while (locateTask(task, this.carried).kind === 'waiting') {
       signal.throwIfAborted();
       await this.clock.sleep(LOOK_PERIOD_MS, signal);
     }
@@ -53,7 +53,7 @@ export class SimNetworkAgent implements NetworkAgent {
     return { kind: 'bound', ports: [] };
   }
 
-  async findHeldHostPort(): Promise<undefined> {
+  async findHostPortConflict(): Promise<undefined> {
     return undefined;
   }
 

@@ -2,7 +2,7 @@ import type { SessionRequest, SessionResponse } from '@skep/contracts';
 import type { Dispatcher } from '@skep/manager/leadership';
 import { Feed, type SimProcess } from '@skep/testing/simulation';
 import type { DispatcherStream } from '@skep/worker/agent';
-import type { Carry, SimLink } from './sim-link.ts';
+import type { Deliver, SimLink } from './sim-link.ts';
 
 /** The leader, as a worker finds it. */
 export interface LeaderContact {
@@ -10,7 +10,7 @@ export interface LeaderContact {
   readonly process: SimProcess;
 }
 
-export interface SimSessionParts {
+export interface SimSessionDependencies {
   readonly link: SimLink;
   readonly worker: SimProcess;
   readonly nodeId: string;
@@ -24,15 +24,15 @@ export interface SimSessionParts {
 /** One stream from a worker to the leader, in place of gRPC. */
 export class SimSession implements DispatcherStream {
   readonly responses: AsyncIterable<SessionResponse>;
-  private readonly parts: SimSessionParts;
+  private readonly parts: SimSessionDependencies;
   private readonly inbox = new Feed<SessionResponse>();
   private readonly requests = new Feed<SessionRequest>();
   /** Aborts at the leader when it hears that the worker has hung up. */
   private readonly hungUp = new AbortController();
-  private readonly toLeader: Carry;
-  private readonly toWorker: Carry;
+  private readonly toLeader: Deliver;
+  private readonly toWorker: Deliver;
 
-  constructor(parts: SimSessionParts) {
+  constructor(parts: SimSessionDependencies) {
     this.parts = parts;
     this.responses = this.inbox.read();
     this.toLeader = parts.link.openLane();

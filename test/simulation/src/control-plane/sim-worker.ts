@@ -2,7 +2,7 @@ import type { SeededRandom } from '@skep/base';
 import type { Resources, SessionRequest, Task } from '@skep/contracts';
 import type { Logger } from '@skep/ports';
 import { type SimEngine, SimMachineClock, SimProcess, SimRandom, type SimScheduler } from '@skep/testing/simulation';
-import { createNodeAgent, ManagerList, type NodeAgentParts, WakeSignal } from '@skep/worker/agent';
+import { createNodeAgent, ManagerList, type NodeAgentDependencies, WakeSignal } from '@skep/worker/agent';
 import { SimLink } from './sim-link.ts';
 import { SimNetworkAgent } from './sim-network-agent.ts';
 import { type LeaderContact, SimSession } from './sim-session.ts';
@@ -15,22 +15,22 @@ export const STOP_MS = 1_000;
 const WRITE_MS_MAX = 20;
 
 /** No task of a run has secrets or configs. */
-const NO_FILES: NodeAgentParts['files'] = {
-  heldIds: [],
+const NO_FILES: NodeAgentDependencies['files'] = {
+  retainedIds: [],
   take: () => undefined,
   write: async () => [],
   remove: () => undefined,
   sweep: () => undefined,
 };
 /** Nor cluster volumes. */
-const NO_VOLUMES: NodeAgentParts['volumes'] = {
+const NO_VOLUMES: NodeAgentDependencies['volumes'] = {
   takeVolumes: () => undefined,
   prepare: async () => new Map(),
 };
 
-type SavedContact = Awaited<ReturnType<NodeAgentParts['contactFile']['load']>>;
+type SavedContact = Awaited<ReturnType<NodeAgentDependencies['contactFile']['load']>>;
 
-export interface SimWorkerParts {
+export interface SimWorkerDependencies {
   readonly nodeId: string;
   readonly address: string;
   readonly scheduler: SimScheduler;
@@ -52,7 +52,7 @@ export interface SimWorkerParts {
 export class SimWorker {
   readonly nodeId: string;
   readonly engine: SimEngine;
-  private readonly parts: SimWorkerParts;
+  private readonly parts: SimWorkerDependencies;
   private readonly clock: SimMachineClock;
   private readonly link: SimLink;
   private process: SimProcess | undefined;
@@ -69,7 +69,7 @@ export class SimWorker {
   private savedTasks: readonly Task[] = [];
   private savedContact: SavedContact;
 
-  constructor(parts: SimWorkerParts) {
+  constructor(parts: SimWorkerDependencies) {
     this.parts = parts;
     this.nodeId = parts.nodeId;
     this.engine = parts.engine;
@@ -152,8 +152,8 @@ export class SimWorker {
   }
 
   /** Nothing gets through for so long, and nobody is told. */
-  cutOff(durationMs: number): void {
-    this.link.cutOff();
+  partition(durationMs: number): void {
+    this.link.partition();
     this.parts.scheduler.schedule(durationMs, undefined, () => this.link.heal());
   }
 
@@ -191,10 +191,10 @@ export class SimWorker {
       sysctl: async () => String(engine.truth.description.resources.pids),
       connector: { connect: () => this.connect(process) },
       managers: new ManagerList(MANAGERS),
-      questions: { answer: async () => ({ error: 'nobody asks this in a simulation' }) },
+      nodeRequests: { answer: async () => ({ error: 'nobody asks this in a simulation' }) },
       containers: { attachments: [], onChange: () => undefined },
       describeMachine: async () => ({}),
-      descriptionNews: new WakeSignal(clock),
+      descriptionChanged: new WakeSignal(clock),
       onDirectives: () => undefined,
       advertiseAddress: address,
       findIpv6Address: () => undefined,

@@ -5,7 +5,7 @@ import { checkMounts } from './mount-check.ts';
 import { isIpAddress } from '../ip/network-address.ts';
 import { checkPrivileges } from './security-check.ts';
 import type { ProblemList } from './spec-problem.ts';
-import { expandTemplate, findTemplateProblem, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_WANTED } from '../template.ts';
+import { expandTemplate, findTemplateProblem, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_EXPECTED } from '../template.ts';
 import { checkLabels, isHostname } from './text-check.ts';
 
 const PATH = 'task.container';
@@ -24,7 +24,7 @@ export function checkContainer(list: ProblemList, container: ContainerSpec): voi
     // Only the name goes into the message: the value may be a secret.
     list.check(/^[^=\s]+=/.test(line), `${PATH}.env[${index}]`, line.split('=', 1)[0], 'NAME=value');
     const problem = findTemplateProblem(line);
-    if (problem !== undefined) list.add(`${PATH}.env[${index}]`, problem, TEMPLATE_WANTED);
+    if (problem !== undefined) list.add(`${PATH}.env[${index}]`, problem, TEMPLATE_EXPECTED);
   });
   checkLabels(list, `${PATH}.labels`, container.labels);
   checkHostname(list, container.hostname);
@@ -46,7 +46,7 @@ export function checkContainer(list: ProblemList, container: ContainerSpec): voi
 function checkHostname(list: ProblemList, hostname: string): void {
   if (hostname === '') return;
   const problem = findTemplateProblem(hostname);
-  if (problem !== undefined) list.add(`${PATH}.hostname`, problem, TEMPLATE_WANTED);
+  if (problem !== undefined) list.add(`${PATH}.hostname`, problem, TEMPLATE_EXPECTED);
   else {
     const sample = expandTemplate(hostname, SAMPLE_TEMPLATE_CONTEXT);
     list.check(isHostname(sample), `${PATH}.hostname`, hostname, 'a DNS name');

@@ -1,6 +1,6 @@
 import type { Mount, VolumeOptions } from '@skep/contracts';
 import type { ProblemList } from './spec-problem.ts';
-import { expandTemplate, findTemplateProblem, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_WANTED } from '../template.ts';
+import { expandTemplate, findTemplateProblem, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_EXPECTED } from '../template.ts';
 import { checkLabels, checkName } from './text-check.ts';
 import { groupOfMount } from './volume-spec-check.ts';
 
@@ -32,7 +32,7 @@ export function checkMounts(list: ProblemList, path: string, mounts: readonly Mo
 /** The text with sample values in its placeholders; what means nothing is noted. */
 function sampleOf(list: ProblemList, path: string, text: string): string {
   const problem = findTemplateProblem(text);
-  if (problem !== undefined) list.add(path, problem, TEMPLATE_WANTED);
+  if (problem !== undefined) list.add(path, problem, TEMPLATE_EXPECTED);
   return problem === undefined ? expandTemplate(text, SAMPLE_TEMPLATE_CONTEXT) : text;
 }
 

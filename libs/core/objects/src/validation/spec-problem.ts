@@ -4,8 +4,8 @@ export interface SpecProblem {
   readonly path: string;
   /** What was given, as text; empty when nothing was. */
   readonly given: string;
-  /** What is wanted instead, to follow the word "wanted". */
-  readonly wanted: string;
+  /** What is expected instead. */
+  readonly expected: string;
 }
 
 /** Longer values are cut in messages: they may hold a whole file, or more than a log line should. */
@@ -16,7 +16,7 @@ const PROBLEMS_DESCRIBED_MAX = 20;
 export function describeProblem(problem: SpecProblem): string {
   const text = problem.given.replaceAll('\n', '\\n');
   const given = text === '' ? 'nothing given' : `"${text}" given`;
-  return `${problem.path}: ${given}, wanted ${problem.wanted}.`;
+  return `${problem.path}: ${given}, wanted ${problem.expected}.`;
 }
 
 /** The first problems in one text, in the order in which they were found, and the number of the others. */
@@ -39,7 +39,7 @@ export class ProblemList {
     this.found.push({
       path,
       given: text.length > GIVEN_LENGTH_MAX ? `${text.slice(0, GIVEN_LENGTH_MAX)}…` : text,
-      wanted,
+      expected: wanted,
     });
   }
 

@@ -10,7 +10,7 @@ import {
   config,
   DOWN_AT_ONCE,
   type Given,
-  look,
+  evaluate,
   NOW,
   PERIOD_MS,
 } from '../../testing/autoscaled-service.ts';
@@ -177,18 +177,18 @@ describe('one look at an autoscaled service', () => {
   ];
   for (const { title, want, says, ...given } of cases) {
     it(title, () => {
-      const { decision } = look(given);
+      const { decision } = evaluate(given);
       expect([decision?.outcome, decision?.replicas, decision?.reason]).toEqual([...want, says]);
     });
   }
 
   it('says nothing of a service that is not autoscaled', () => {
-    expect(look({ service: aService(), replicas: [] })).toEqual({ changes: [] });
+    expect(evaluate({ service: aService(), replicas: [] })).toEqual({ changes: [] });
   });
 
   it('changes the number of replicas alone: no version, no task out of date, an update goes on', () => {
     const before: Service = { ...autoscaled(2), updateStatus: { state: 'paused', startedAtMs: 1, message: 'm' } };
-    const changed = after(before, look({ service: before, replicas: all(2, 100) }));
+    const changed = after(before, evaluate({ service: before, replicas: all(2, 100) }));
     expect(changed).toEqual({
       ...before,
       spec: { ...before.spec, mode: { kind: 'replicated', replicas: 4 } },
@@ -208,11 +208,11 @@ describe('one look at an autoscaled service', () => {
 
   it('writes an outcome once, and its figures again only after minutes', () => {
     const service = autoscaled(2);
-    const first = look({ service, replicas: all(2, 50) });
+    const first = evaluate({ service, replicas: all(2, 50) });
     const noted = after(service, first);
     expect(noted.autoscaleStatus?.outcome).toBe('steady');
     const more = (cpu: number, laterMs: number): number =>
-      look({ service: noted, replicas: all(2, cpu), nowMs: NOW + laterMs }).changes.length;
+      evaluate({ service: noted, replicas: all(2, cpu), nowMs: NOW + laterMs }).changes.length;
     expect([more(51, 10_000), more(51, 300_000), more(50, 300_000)]).toEqual([0, 1, 0]);
   });
 });
@@ -227,7 +227,7 @@ describe('what is remembered between looks', () => {
       const replicas = mode.kind === 'replicated' ? (mode.replicas ?? 1) : 0;
       const nowMs = NOW + index * PERIOD_MS;
       const given = { service: current, replicas: all(replicas, load / replicas), nowMs };
-      const plan = look(memory === undefined ? given : { ...given, memory });
+      const plan = evaluate(memory === undefined ? given : { ...given, memory });
       current = after(current, plan);
       memory = plan.memory;
       return plan.decision?.replicas ?? 0;
@@ -265,7 +265,7 @@ describe('what is remembered between looks', () => {
 
   it("lets a user's number stand for a cooldown", () => {
     const service = autoscaled(2, config({ scaleDownCooldownMs: 20_000 }));
-    const { memory } = look({ service, replicas: all(2, 50) });
+    const { memory } = evaluate({ service, replicas: all(2, 50) });
     const scaled = autoscaled(8, config({ scaleDownCooldownMs: 20_000 }));
     const at = memory === undefined ? {} : { memory };
     expect(run(scaled, [100, 100, 100], at)).toEqual([8, 8, 2]);
@@ -273,7 +273,7 @@ describe('what is remembered between looks', () => {
 
   it("lets a user's smaller number stand for a cooldown too", () => {
     const settings = config({ scaleUpCooldownMs: 20_000 });
-    const { memory } = look({ service: autoscaled(8, settings), replicas: all(8, 50) });
+    const { memory } = evaluate({ service: autoscaled(8, settings), replicas: all(8, 50) });
     const at = memory === undefined ? {} : { memory };
     expect(run(autoscaled(4, settings), [400, 400, 400], at)).toEqual([4, 4, 8]);
   });
@@ -304,7 +304,7 @@ describe('what is remembered between looks', () => {
           const replicas = Array.from({ length: before }, (_, index) =>
             cpu === null && index === 0 ? {} : { cpu: cpu ?? 1 },
           );
-          const plan = look({ service, replicas, nowMs, ...(memory === undefined ? {} : { memory }) });
+          const plan = evaluate({ service, replicas, nowMs, ...(memory === undefined ? {} : { memory }) });
           service = after(service, plan);
           memory = plan.memory;
           const count = plan.decision?.replicas ?? -1;

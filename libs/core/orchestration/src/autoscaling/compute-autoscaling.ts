@@ -10,7 +10,7 @@ import {
   replicasWithinRate,
   settledReplicas,
   withReplicas,
-  withWish,
+  withRecommendation,
 } from './cooldown.ts';
 import { type QueryAnswer, type Verdict, verdictsOf } from './measure.ts';
 import { groupReplicas, replicasOf, type UsageSample } from './replica-usage.ts';
@@ -61,7 +61,7 @@ export function computeAutoscaling(
   const groups = groupReplicas(tasks, samples.usageOf, { nowMs: at.nowMs, periodMs: config.periodMs });
   const verdicts = verdictsOf(config, groups, samples.query, current);
   const wished = wishOf(verdicts, current);
-  const memory = withWish(known, { atMs: at.nowMs, replicas: wished.replicas }, config);
+  const memory = withRecommendation(known, { atMs: at.nowMs, replicas: wished.replicas }, config);
   const decision = decide(config, current, wished, memory);
   const after = withDecision(service, decision, at.nowMs);
   return {

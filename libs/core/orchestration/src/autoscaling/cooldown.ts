@@ -1,5 +1,5 @@
-/** The number of replicas that was wished for at some time. */
-export interface Wish {
+/** The number of replicas that one autoscaler evaluation recommended. */
+export interface Recommendation {
   readonly atMs: number;
   readonly replicas: number;
 }
@@ -12,9 +12,9 @@ export interface AutoscaleMemory {
   /** The number that the last look left behind. */
   readonly replicas: number;
   /** For the largest wish of a time: falling, for one that a later wish equals or exceeds never matters again. */
-  readonly highest: readonly Wish[];
+  readonly highest: readonly Recommendation[];
   /** For the smallest wish of a time: rising. */
-  readonly lowest: readonly Wish[];
+  readonly lowest: readonly Recommendation[];
   /** Additions of the last RATE_WINDOW_MS. */
   readonly additions: readonly { readonly atMs: number; readonly added: number }[];
 }
@@ -35,10 +35,14 @@ export function freshMemory(replicas: number, nowMs: number): AutoscaleMemory {
   return { replicas, highest: [wish], lowest: [wish], additions: [] };
 }
 
-/** The memory with one more wish, without what no longer counts. */
-export function withWish(memory: AutoscaleMemory, wish: Wish, cooldowns: Cooldowns): AutoscaleMemory {
-  const isAbove = ({ replicas }: Wish): boolean => replicas > wish.replicas;
-  const isBelow = ({ replicas }: Wish): boolean => replicas < wish.replicas;
+/** Adds a recommendation to the history and drops the expired ones. */
+export function withRecommendation(
+  memory: AutoscaleMemory,
+  wish: Recommendation,
+  cooldowns: Cooldowns,
+): AutoscaleMemory {
+  const isAbove = ({ replicas }: Recommendation): boolean => replicas > wish.replicas;
+  const isBelow = ({ replicas }: Recommendation): boolean => replicas < wish.replicas;
   return {
     ...memory,
     highest: [...since(memory.highest, wish.atMs - cooldowns.scaleDownCooldownMs).filter(isAbove), wish],

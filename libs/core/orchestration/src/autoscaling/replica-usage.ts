@@ -6,8 +6,8 @@ export interface UsageSample {
   /** Billionths of a core, on average since the measure before. */
   readonly nanoCpus: number;
   readonly memoryBytes: number;
-  /** When the leader heard of it, by its clock. */
-  readonly heardAtMs: number;
+  /** When the leader received the sample, by its clock. */
+  readonly receivedAtMs: number;
 }
 
 /** The tasks that stand for a service's replicas, one for each slot. */
@@ -35,7 +35,7 @@ export function groupReplicas(
   for (const task of onePerSlot(tasks)) {
     const usage = usageOf(task.id);
     if (task.status.state !== 'running') unready.push(task);
-    else if (usage !== undefined && usage.heardAtMs >= freshSinceMs) measured.push({ task, usage });
+    else if (usage !== undefined && usage.receivedAtMs >= freshSinceMs) measured.push({ task, usage });
     else if (usage === undefined && (task.status.runningSinceMs ?? at.nowMs) > freshSinceMs) unready.push(task);
     else missing.push(task);
   }

@@ -1,7 +1,7 @@
 import type { JobRun, JobStatus, Task } from '@skep/contracts';
 import { deepEqual, isTerminal } from '@skep/objects';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
-import { isOrderedToStop, type Situation } from '../task-condition.ts';
+import { isOrderedToStop, type ServiceContext } from '../task-condition.ts';
 import { stepSchedule } from './due-run.ts';
 import {
   activeRuns,
@@ -15,7 +15,7 @@ import {
   reopenRun,
   startRun,
 } from './job-status.ts';
-import { mayRun, type RunSurvey, surveyRun } from './run-survey.ts';
+import { mayRun, type RunSummary, summariseRun } from './run-summary.ts';
 import { stepRun } from './step-run.ts';
 
 /**
@@ -36,33 +36,33 @@ const LOOK_AGAIN_MS = 60_000;
  * A change of the runs goes alone, and their tasks follow in the next look: no task is ever made for a run that is not
  * in the store. A task carries its run's number; one whose run is no longer kept is stopped and forgotten.
  */
-export function computeJob(situation: Situation): ServicePlan {
+export function computeJob(context: ServiceContext): ServicePlan {
   const plan = new PlanBuilder();
-  const { service } = situation;
+  const { service } = context;
   const before = service.jobStatus ?? NO_RUNS;
-  const surveys = surveysOf(situation, before);
-  const status = stepStatus(situation, surveys, plan);
+  const surveys = surveysOf(context, before);
+  const status = stepStatus(context, surveys, plan);
   if (!deepEqual(status, service.jobStatus)) {
     plan.add(new ChangeDraft().updateService(service, { ...service, jobStatus: status }, describeStep(before, status)));
     return plan.build();
   }
-  const removeAtMs = removalTime(situation, status);
-  if (removeAtMs !== undefined && removeAtMs <= situation.now) {
+  const removeAtMs = removalTime(context, status);
+  if (removeAtMs !== undefined && removeAtMs <= context.now) {
     plan.add(new ChangeDraft().removeService(service, 'its last run has ended, and its time to be kept is over'));
     return plan.build();
   }
   if (removeAtMs !== undefined) plan.requeueAt(removeAtMs);
-  const isHeldUp = waitsForFormerRuns(situation, status);
+  const isHeldUp = waitsForFormerRuns(context, status);
   for (const survey of surveys) {
-    const mayStart = !isHeldUp && !isHeldBack(situation, survey);
-    if (isActive(survey.run)) stepRun(situation, survey, { mayStart }, plan);
+    const mayStart = !isHeldUp && !isHeldBack(context, survey);
+    if (isActive(survey.run)) stepRun(context, survey, { mayStart }, plan);
   }
-  retireRuns(situation, status, plan);
+  retireRuns(context, status, plan);
   return plan.build();
 }
 
 /** When the service is to go by itself; undefined while it runs, or when it is to stay. */
-function removalTime({ service }: Situation, status: JobStatus): number | undefined {
+function removalTime({ service }: ServiceContext, status: JobStatus): number | undefined {
   const { removeAfterMs, schedule } = service.spec;
   if (removeAfterMs === undefined || schedule !== undefined || activeRuns(status).length > 0) return undefined;
   const endedAtMs = latestRun(status)?.endedAtMs;
@@ -70,18 +70,18 @@ function removalTime({ service }: Situation, status: JobStatus): number | undefi
 }
 
 /** Runs under way, and the latest one, which may go on after its end. */
-function surveysOf(situation: Situation, status: JobStatus): readonly RunSurvey[] {
+function surveysOf(context: ServiceContext, status: JobStatus): readonly RunSummary[] {
   const latest = latestRun(status);
   return status.runs
     .filter((run) => isActive(run) || (run === latest && run.state !== 'replaced'))
-    .map((run) => surveyRun(situation, run));
+    .map((run) => summariseRun(context, run));
 }
 
 /** The runs as they should be by now: ended, reopened, started, and no more of them than are kept. */
-function stepStatus(situation: Situation, surveys: readonly RunSurvey[], plan: PlanBuilder): JobStatus {
-  const { service, now } = situation;
+function stepStatus(context: ServiceContext, surveys: readonly RunSummary[], plan: PlanBuilder): JobStatus {
+  const { service, now } = context;
   let status = service.jobStatus ?? NO_RUNS;
-  for (const survey of surveys) status = settleRun(situation, status, survey);
+  for (const survey of surveys) status = settleRun(context, status, survey);
   const { schedule } = service.spec;
   if (schedule === undefined) {
     status = withoutSchedule(status);
@@ -98,27 +98,27 @@ function stepStatus(situation: Situation, surveys: readonly RunSurvey[], plan: P
   return pruneRuns(status, service);
 }
 
-function settleRun(situation: Situation, status: JobStatus, survey: RunSurvey): JobStatus {
+function settleRun(context: ServiceContext, status: JobStatus, survey: RunSummary): JobStatus {
   const { run } = survey;
   if (isActive(run)) {
-    if (survey.isOver) return endRun(status, run.iteration, endOf(survey), situation.now);
-    return holdRun(status, run.iteration, isHeldBack(situation, survey) ? (situation.dependencyHold ?? '') : '');
+    if (survey.isOver) return endRun(status, run.iteration, endOf(survey), context.now);
+    return holdRun(status, run.iteration, isHeldBack(context, survey) ? (context.dependencyHold ?? '') : '');
   }
   // With a schedule, what comes later is for the next run.
-  const goesOn = situation.service.spec.schedule === undefined && run.specVersion === situation.service.specVersion;
+  const goesOn = context.service.spec.schedule === undefined && run.specVersion === context.service.specVersion;
   if (!goesOn) return status;
   if (!survey.isOver) return reopenRun(status, run.iteration);
   // Made smaller while it ran, and larger again: what it lacks then may have been done before.
   const isLarger = survey.desiredTasks > run.desiredTasks;
-  return isLarger ? endRun(status, run.iteration, endOf(survey), run.endedAtMs ?? situation.now) : status;
+  return isLarger ? endRun(status, run.iteration, endOf(survey), run.endedAtMs ?? context.now) : status;
 }
 
 /** A run begins when the services that its own depends on are as far as they must be; once begun, it goes on. */
-function isHeldBack(situation: Situation, { places }: RunSurvey): boolean {
-  return situation.dependencyHold !== undefined && places.every(({ place }) => place.tasks.length === 0);
+function isHeldBack(context: ServiceContext, { slots: places }: RunSummary): boolean {
+  return context.dependencyHold !== undefined && places.every(({ place }) => place.tasks.length === 0);
 }
 
-function endOf({ completedTasks, desiredTasks, failed }: RunSurvey): RunEnd {
+function endOf({ completedTasks, desiredTasks, failed }: RunSummary): RunEnd {
   const counts = { completedTasks, desiredTasks };
   if (failed === undefined) return { state: 'succeeded', message: 'all tasks completed', ...counts };
   const place = failed.slot === 0 ? `on node ${failed.nodeId}` : `in slot ${failed.slot}`;
@@ -131,34 +131,34 @@ function withoutSchedule(status: JobStatus): JobStatus {
 }
 
 /** Runs that may not overlap wait until nothing of those before them runs any more. */
-function waitsForFormerRuns(situation: Situation, status: JobStatus): boolean {
+function waitsForFormerRuns(context: ServiceContext, status: JobStatus): boolean {
   const active = activeRuns(status);
   if (active.length !== 1) return false;
-  return situation.view
-    .tasksOfService(situation.service.id)
-    .some((task) => task.jobIteration !== active[0]?.iteration && mayRun(situation, task));
+  return context.view
+    .tasksOfService(context.service.id)
+    .some((task) => task.jobIteration !== active[0]?.iteration && mayRun(context, task));
 }
 
 /** Tasks of ended runs are stopped, those of runs that are no longer kept forgotten too. */
-function retireRuns(situation: Situation, status: JobStatus, plan: PlanBuilder): void {
+function retireRuns(context: ServiceContext, status: JobStatus, plan: PlanBuilder): void {
   const runs = new Map<number | undefined, JobRun>(status.runs.map((run) => [run.iteration, run]));
-  for (const task of situation.view.tasksOfService(situation.service.id)) {
+  for (const task of context.view.tasksOfService(context.service.id)) {
     const run = runs.get(task.jobIteration);
     const draft = new ChangeDraft();
-    if (run === undefined) forget(situation, task, draft);
-    else if (!isActive(run)) settle(situation, task, draft);
-    if (!draft.isEmpty) plan.add(draft.restsOnService(situation.service));
+    if (run === undefined) forget(context, task, draft);
+    else if (!isActive(run)) settle(context, task, draft);
+    if (!draft.isEmpty) plan.add(draft.restsOnService(context.service));
   }
 }
 
-function forget(situation: Situation, task: Task, draft: ChangeDraft): void {
+function forget(context: ServiceContext, task: Task, draft: ChangeDraft): void {
   const reason = 'its run is no longer kept';
-  if (isTerminal(task.status.state) || situation.hasLostNode(task)) draft.delete(task, reason);
+  if (isTerminal(task.status.state) || context.hasLostNode(task)) draft.delete(task, reason);
   else if (task.desiredState !== 'remove') draft.forget(task, reason);
 }
 
-function settle(situation: Situation, task: Task, draft: ChangeDraft): void {
-  if (task.desiredState === 'remove') forget(situation, task, draft);
+function settle(context: ServiceContext, task: Task, draft: ChangeDraft): void {
+  if (task.desiredState === 'remove') forget(context, task, draft);
   else if (isOrderedToStop(task)) return;
   else if (task.status.state === 'complete') draft.complete(task, 'it has completed');
   else draft.stop(task, 'its run has ended');

@@ -1,8 +1,8 @@
 import type { Service } from '@skep/contracts';
 import type { StoreView } from '@skep/store';
-import { Situation } from '../task-condition.ts';
+import { ServiceContext } from '../task-condition.ts';
 import { isActive, latestRun, NO_RUNS } from './job-status.ts';
-import { surveyRun } from './run-survey.ts';
+import { summariseRun } from './run-summary.ts';
 
 /** How far a job's latest run has come; nothing of nothing before the first. */
 export function jobProgress(
@@ -14,6 +14,6 @@ export function jobProgress(
   if (run === undefined) return { completedTasks: 0, desiredTasks: 0 };
   if (!isActive(run)) return { completedTasks: run.completedTasks, desiredTasks: run.desiredTasks };
   // A survey makes no tasks, so it needs no ids.
-  const { completedTasks, desiredTasks } = surveyRun(new Situation(view, service, now, () => ''), run);
+  const { completedTasks, desiredTasks } = summariseRun(new ServiceContext(view, service, now, () => ''), run);
   return { completedTasks, desiredTasks };
 }

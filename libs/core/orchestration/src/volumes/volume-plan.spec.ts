@@ -28,7 +28,7 @@ function summarise(plan: VolumePlan): string {
     const places = attachments.map(({ nodeId, state }) => `${state} ${nodeId.slice(0, 2)}`);
     return `note ${[creating ? 'creating' : 'new', ...places].join(', ')}`;
   }
-  const steps = plan.steps.map(({ deed, nodeId, targetNodeId }) => {
+  const steps = plan.steps.map(({ action: deed, nodeId, targetNodeId }) => {
     return `${deed} ${targetNodeId.slice(0, 2)} by ${nodeId.slice(0, 2)}`.replace('  ', ' ');
   });
   return [...steps, ...(plan.problem === '' ? [] : [`(${plan.problem})`])].join(', ') || 'nothing';

@@ -13,7 +13,7 @@ export interface VolumeSurroundings {
 
 /** A call that the plugin is to get, through a node. */
 export interface VolumeStep {
-  readonly deed: VolumeDeed;
+  readonly action: VolumeDeed;
   /** The node that is asked. */
   readonly nodeId: string;
   /** To attach, detach and unmount: the node that the volume comes to or leaves. Else empty. */
@@ -49,20 +49,20 @@ export function computeVolumePlan(volume: Volume, surroundings: VolumeSurroundin
     if (removing && !creating) return { kind: 'forget' };
     if (controller === undefined) return { kind: 'work', steps: [], problem: missingController(volume) };
     if (!creating) return { kind: 'note', volume: { ...volume, creating: true } };
-    return work([{ deed: 'create', nodeId: controller.id, targetNodeId: '', pluginNodeId: '' }]);
+    return work([{ action: 'create', nodeId: controller.id, targetNodeId: '', pluginNodeId: '' }]);
   }
   const attachments = computeAttachments(volume, surroundings);
   if (!deepEqual(attachments, volume.attachments)) return { kind: 'note', volume: { ...volume, attachments } };
   if (removing && attachments.length === 0) {
     if (controller === undefined) return { kind: 'work', steps: [], problem: missingController(volume) };
-    return work([{ deed: 'delete', nodeId: controller.id, targetNodeId: '', pluginNodeId: '' }]);
+    return work([{ action: 'delete', nodeId: controller.id, targetNodeId: '', pluginNodeId: '' }]);
   }
   return computeSteps(volume, controller, surroundings.nodes);
 }
 
 /** The volume after a plugin has done what a step asks; undefined when nothing is left of it. */
 export function withStepDone(volume: Volume, step: VolumeStep, result: VolumeOrderResult): Volume | undefined {
-  const { deed, targetNodeId } = step;
+  const { action: deed, targetNodeId } = step;
   const others = volume.attachments.filter(({ nodeId }) => nodeId !== targetNodeId);
   const own = volume.attachments.find(({ nodeId }) => nodeId === targetNodeId);
   const change = (changes: Partial<VolumeAttachment>): Volume => ({
@@ -110,12 +110,12 @@ function computeSteps(volume: Volume, controller: Node | undefined, nodes: reado
     if (state === 'unmounting') {
       const node = nodes.find(({ id }) => id === nodeId);
       if (node?.status.state === 'ready')
-        steps.push({ deed: 'unmount', nodeId, targetNodeId: nodeId, pluginNodeId: '' });
+        steps.push({ action: 'unmount', nodeId, targetNodeId: nodeId, pluginNodeId: '' });
       else problems.push(`node ${nodeNameOf(node) ?? nodeId} has it and is ${node?.status.state ?? 'gone'}`);
     } else if (controller === undefined) problems.push(missingController(volume));
     else {
       const deed = state === 'attaching' ? 'attach' : 'detach';
-      steps.push({ deed, nodeId: controller.id, targetNodeId: nodeId, pluginNodeId });
+      steps.push({ action: deed, nodeId: controller.id, targetNodeId: nodeId, pluginNodeId });
     }
   }
   return { kind: 'work', steps, problem: problems[0] ?? '' };

@@ -2,7 +2,7 @@ import {
   deepEqual,
   type FileKind,
   findTemplateProblem,
-  TEMPLATE_WANTED,
+  TEMPLATE_EXPECTED,
   usesSecret,
   validateFileAnnotations,
 } from '@skep/objects';
@@ -24,7 +24,7 @@ export function refuseUnknownPlaceholders(kind: FileKind, { data, templateDriver
   const problem = findTemplateProblem(Buffer.from(data, 'base64').toString(), 'file');
   if (problem === undefined) return;
   const given = kind === 'secret' ? 'another placeholder' : `"${problem}"`;
-  throw new RpcError('invalid-argument', `data: ${given} given, wanted ${TEMPLATE_WANTED}.`);
+  throw new RpcError('invalid-argument', `data: ${given} given, wanted ${TEMPLATE_EXPECTED}.`);
 }
 
 /** For a spec that has been found valid. */

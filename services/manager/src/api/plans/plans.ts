@@ -13,11 +13,11 @@ import { RpcError, type RpcHandlers } from '@skep/ports';
 import { explainTask, PlacementIndex } from '@skep/scheduling';
 import type { Change } from '@skep/store';
 import { plannedFiles, plannedNetworks, plannedNodes, plannedServices, plannedVolumes } from './planned-changes.ts';
-import { copyOf, Rehearsal } from './rehearsal.ts';
+import { copyOf, DryRun } from './dry-run.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseProblems } from '../base/errors.ts';
 import { planFileCreate, planFileUpdate } from '../files/file-plans.ts';
-import { inTurns } from '../../reconcile/time-slice.ts';
+import { timeSliced } from '../../reconcile/time-slice.ts';
 import { planCreate as planNetwork, planUpdate as planLabels } from '../networks/networks.ts';
 import { planRebalance } from '../cluster/cluster.ts';
 import { withNodeSpec } from '../cluster/nodes.ts';
@@ -43,7 +43,7 @@ export function planHandlers(
       const view = await access.read(context, request);
       const task = resolveTask(view, request.reference);
       const limit = { clock, endsAtMs: clock.monotonicMs() + PLAN_MS_MAX, signal: context.signal };
-      const index = await inTurns(PlacementIndex.build(view.list('node'), view.list('task')), limit);
+      const index = await timeSliced(PlacementIndex.build(view.list('node'), view.list('task')), limit);
       if (index === undefined) throw tooBusy();
       return { task, ...explainTask(view, task, clock.wallTimeMs(), index), ...access.mark(request) };
     },
@@ -59,12 +59,12 @@ export function planHandlers(
       const limit = { clock, endsAtMs: clock.monotonicMs() + PLAN_MS_MAX, signal: context.signal };
       // Both of this version: the store goes on while they are made, and while the rehearsal runs.
       const copies = [copyOf(view), copyOf(view)] as const;
-      const before = await inTurns(copies[0], limit);
-      const store = await inTurns(copies[1], limit);
+      const before = await timeSliced(copies[0], limit);
+      const store = await timeSliced(copies[1], limit);
       if (before === undefined || store === undefined) throw tooBusy();
-      const rehearsal = new Rehearsal(store, clock.wallTimeMs());
+      const rehearsal = new DryRun(store, clock.wallTimeMs());
       for (const change of changes) perform(rehearsal, change, { selfNodeId, nowMs: clock.wallTimeMs() });
-      const incomplete = (await inTurns(rehearsal.run(STEPS_MAX), limit)) !== true;
+      const incomplete = (await timeSliced(rehearsal.run(STEPS_MAX), limit)) !== true;
       const after = rehearsal.store;
       const services = plannedServices(before, after, rehearsal.reasons);
       const waiting = services.flatMap(({ tasks }) => tasks.filter(({ deed }) => deed === 'wait'));
@@ -87,7 +87,7 @@ interface Circumstances {
 }
 
 /** Makes the change on the rehearsal's store as the API would on the real one; refuses what the API would refuse. */
-function perform(rehearsal: Rehearsal, change: HypotheticalChange, circumstances: Circumstances): void {
+function perform(rehearsal: DryRun, change: HypotheticalChange, circumstances: Circumstances): void {
   const planned = storeChange(rehearsal, change, circumstances);
   if (planned === undefined) return;
   if (!rehearsal.change(planned)) {
@@ -98,11 +98,7 @@ function perform(rehearsal: Rehearsal, change: HypotheticalChange, circumstances
   }
 }
 
-function storeChange(
-  rehearsal: Rehearsal,
-  change: HypotheticalChange,
-  circumstances: Circumstances,
-): Change | undefined {
+function storeChange(rehearsal: DryRun, change: HypotheticalChange, circumstances: Circumstances): Change | undefined {
   const { store } = rehearsal;
   switch (change.kind) {
     case 'service':
@@ -150,7 +146,7 @@ function scaledMode(mode: ServiceMode, replicas: number): ServiceMode {
   );
 }
 
-function wantedNetwork(rehearsal: Rehearsal, spec: NetworkSpec): WritePlan<unknown> {
+function wantedNetwork(rehearsal: DryRun, spec: NetworkSpec): WritePlan<unknown> {
   const { store } = rehearsal;
   const before = store.byName('network', spec.annotations.name);
   if (before === undefined) return planNetwork(store, spec, rehearsal.newId());
@@ -160,7 +156,7 @@ function wantedNetwork(rehearsal: Rehearsal, spec: NetworkSpec): WritePlan<unkno
 }
 
 /** A new volume is one that its plugin has made, where it was to: else all tasks that want it would wait. */
-function wantedVolume(rehearsal: Rehearsal, spec: VolumeSpec): Change | undefined {
+function wantedVolume(rehearsal: DryRun, spec: VolumeSpec): Change | undefined {
   const { store } = rehearsal;
   const before = store.byName('volume', spec.annotations.name);
   if (before === undefined) {
@@ -174,7 +170,7 @@ function wantedVolume(rehearsal: Rehearsal, spec: VolumeSpec): Change | undefine
 }
 
 /** What it holds is not asked for, and plays no part. */
-function wantedFile(rehearsal: Rehearsal, kind: FileKind, annotations: Annotations): WritePlan<unknown> {
+function wantedFile(rehearsal: DryRun, kind: FileKind, annotations: Annotations): WritePlan<unknown> {
   const { store } = rehearsal;
   const before = store.byName(kind, annotations.name);
   const spec = { annotations, data: '' };
@@ -186,7 +182,7 @@ function wantedFile(rehearsal: Rehearsal, kind: FileKind, annotations: Annotatio
   return planFileUpdate(store, { kind, id: before.id, versionIndex: before.meta.versionIndex, spec: named });
 }
 
-function wantedService(rehearsal: Rehearsal, spec: ServiceSpec, nowMs: number): WritePlan<unknown> {
+function wantedService(rehearsal: DryRun, spec: ServiceSpec, nowMs: number): WritePlan<unknown> {
   const { store } = rehearsal;
   const before = store.byName('service', spec.annotations.name);
   if (before === undefined) return planCreate(store, { spec, id: rehearsal.newId(), registryCredentials: undefined });

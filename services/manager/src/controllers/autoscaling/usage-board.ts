@@ -21,13 +21,13 @@ export class UsageBoard {
   /** Takes a node's measures. What is not of its own tasks, or of a service that is not autoscaled, is dropped. */
   note(nodeId: string, usages: readonly TaskUsage[]): void {
     const { view } = this.store;
-    const heardAtMs = this.clock.wallTimeMs();
+    const receivedAtMs = this.clock.wallTimeMs();
     for (const { taskId, nanoCpus, memoryBytes } of usages) {
       const task = view.get('task', taskId);
       if (task?.nodeId !== nodeId || view.get('service', task.serviceId)?.spec.autoscale === undefined) continue;
       if (nanoCpus < 0 || memoryBytes < 0) continue;
       const samples = this.services.get(task.serviceId) ?? new Map<string, UsageSample>();
-      samples.set(taskId, { nanoCpus, memoryBytes, heardAtMs });
+      samples.set(taskId, { nanoCpus, memoryBytes, receivedAtMs });
       this.services.set(task.serviceId, samples);
     }
   }

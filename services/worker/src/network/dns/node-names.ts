@@ -8,7 +8,7 @@ import { LocalContainers } from '../model/local-containers.ts';
 import { findStateProblems } from '../model/network-state-check.ts';
 import { type SavedNetworkState, StateFile } from '../model/state-file.ts';
 
-export interface NodeNamesParts {
+export interface NodeNamesDependencies {
   readonly host: Pick<IprouteHost, 'networkNamespace'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -24,12 +24,12 @@ export class NodeNames {
   readonly server: ContainerNames;
   readonly file: StateFile<SavedNetworkState>;
   private readonly gatewaySubnet: string;
-  private readonly host: NodeNamesParts['host'];
+  private readonly host: NodeNamesDependencies['host'];
   private readonly logger: Logger;
   private resuming: Promise<SavedNetworkState | undefined> | undefined;
 
   /** `directory` is where the worker keeps its state. */
-  constructor(parts: NodeNamesParts, directory: string, gatewaySubnet = NETWORK_AGENT_DEFAULTS.gatewaySubnet) {
+  constructor(parts: NodeNamesDependencies, directory: string, gatewaySubnet = NETWORK_AGENT_DEFAULTS.gatewaySubnet) {
     const { clock, logger } = parts;
     this.gatewaySubnet = gatewaySubnet;
     this.host = parts.host;

@@ -6,7 +6,7 @@ import { MESH_DEVICE, WIREGUARD_PREFIX } from '../model/data-plane-names.ts';
 import type { EncryptionPlane } from '../encryption/encryption-plane.ts';
 import { findSilentTunnels } from '../encryption/tunnel-probe.ts';
 import type { FilterPlane } from '../filter/filter-plane.ts';
-import { NetworkProbe, type ProbePlace } from './network-probe.ts';
+import { NetworkProbe, type ProbeOrigin } from './network-probe.ts';
 import {
   acceleratorFindings,
   type AgentFacts,
@@ -19,7 +19,7 @@ import {
 const PROBE_RULE_PREFIX = 'skep-probe-';
 const PROBE_CLEANUP_MS = 5_000;
 
-export interface NetworkDoctorParts {
+export interface NetworkDoctorDependencies {
   readonly host: IprouteHost;
   readonly filter: PacketFilter;
   readonly clock: Clock;
@@ -27,16 +27,16 @@ export interface NetworkDoctorParts {
   readonly containerDoctor: ContainerDoctor;
   readonly encryption: Pick<EncryptionPlane, 'destinations'>;
   /** What the agent knows at this moment. */
-  readonly facts: () => AgentFacts & ProbePlace & { readonly underlayMtuBytes: number };
+  readonly facts: () => AgentFacts & ProbeOrigin & { readonly underlayMtuBytes: number };
 }
 
 const INPUT_CHAIN = { program: 'iptables', chain: 'INPUT' } as const;
 
 /** This node's part in a diagnosis of the cluster's network. */
 export class NetworkDoctor {
-  private readonly parts: NetworkDoctorParts;
+  private readonly parts: NetworkDoctorDependencies;
 
-  constructor(parts: NetworkDoctorParts) {
+  constructor(parts: NetworkDoctorDependencies) {
     this.parts = parts;
   }
 

@@ -16,8 +16,8 @@ const UDP_OVERHEAD_BYTES = 28;
 /** Connections that the answering end holds at once: more nodes than ever probe one node. */
 const CONNECTIONS_MAX = 256;
 
-/** Where a node stands in the mesh, for its probes. */
-export interface ProbePlace {
+/** A node's position in the mesh, for its probes. */
+export interface ProbeOrigin {
   readonly nodeId: string;
   readonly meshIndex: number;
   readonly meshMtuBytes: number;
@@ -40,12 +40,12 @@ interface Tally {
 export class NetworkProbe {
   private readonly clock: Clock;
   private readonly request: ProbeNetwork;
-  private readonly place: ProbePlace;
+  private readonly place: ProbeOrigin;
   private readonly tallies = new Map<string, Tally>();
   private readonly sentAtMs = new Map<string, number>();
   private readonly peers: ReadonlyMap<string, NetworkPeer>;
 
-  constructor(clock: Clock, request: ProbeNetwork, place: ProbePlace) {
+  constructor(clock: Clock, request: ProbeNetwork, place: ProbeOrigin) {
     this.clock = clock;
     this.request = request;
     this.place = place;

@@ -33,9 +33,9 @@ export interface AgentFacts {
   readonly isolationProblem: string | undefined;
   /** Why the kernel does not translate MAC addresses for attached containers; undefined when it does. */
   readonly macProblem: string | undefined;
-  /** The newest state's version, and that which the kernel carries; undefined before the first. */
-  readonly wantedVersion: number | undefined;
-  readonly carriedVersion: number | undefined;
+  /** The version of the newest state, and of the one applied to the kernel; undefined before the first. */
+  readonly desiredVersion: number | undefined;
+  readonly appliedVersion: number | undefined;
 }
 
 /** A setting of the kernel that the data plane rests on. */
@@ -68,8 +68,8 @@ export async function findOnNode(
       'Stop the containers on it, for tasks by draining the node, or rename it. The worker then creates it.';
     findings.push(finding('engine-network-differs', 'warning', `The engine's network "${name}": ${why}.`, remedy));
   }
-  if (facts.wantedVersion !== undefined && facts.wantedVersion !== facts.carriedVersion) {
-    const message = `The kernel carries network state ${facts.carriedVersion ?? 'none'}, wanted ${facts.wantedVersion}.`;
+  if (facts.desiredVersion !== undefined && facts.desiredVersion !== facts.appliedVersion) {
+    const message = `The kernel carries network state ${facts.appliedVersion ?? 'none'}, wanted ${facts.desiredVersion}.`;
     findings.push(finding('state-behind', 'warning', message, 'Look for "network.pass-failed" in the worker’s log.'));
   }
   return findings;

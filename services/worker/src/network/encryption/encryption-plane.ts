@@ -43,7 +43,7 @@ const SETTLING_MS_MAX = 120_000;
 
 const HOST = { kind: 'host' } as const;
 
-export interface EncryptionPlaneParts {
+export interface EncryptionPlaneDependencies {
   readonly host: IprouteHost;
   readonly wireguard: WireguardHost;
   readonly filter: PacketFilter;
@@ -70,7 +70,7 @@ interface Tunnel {
  * networks inside. Says how each peer is reached; the VXLAN devices on top are made like those of other networks.
  */
 export class EncryptionPlane {
-  private readonly parts: EncryptionPlaneParts;
+  private readonly parts: EncryptionPlaneDependencies;
   private readonly options: EncryptionPlaneOptions;
   private readonly store: KeyStore;
   private support: WireguardSupport | undefined;
@@ -92,7 +92,7 @@ export class EncryptionPlane {
   private announced: NodeEncryption | undefined;
   private onAnnounce: () => void = () => {};
 
-  constructor(parts: EncryptionPlaneParts, options: EncryptionPlaneOptions) {
+  constructor(parts: EncryptionPlaneDependencies, options: EncryptionPlaneOptions) {
     this.parts = parts;
     this.options = options;
     this.store = new KeyStore(`${options.directory}/wireguard`);

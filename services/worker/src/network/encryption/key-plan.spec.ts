@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { KEY_AGE_MAX_MS, type KeySituation, type KeyStep, planKeys, WITHDRAWN_KEPT_MS } from './key-plan.ts';
+import { KEY_AGE_MAX_MS, type KeyContext, type KeyStep, planKeys, WITHDRAWN_KEPT_MS } from './key-plan.ts';
 
 const now = 1_764_000_000_000;
 const fresh = { slot: 0, createdAtMs: now - 1_000 } as const;
@@ -7,7 +7,7 @@ const old = { slot: 0, createdAtMs: now - KEY_AGE_MAX_MS } as const;
 const next = { slot: 1, createdAtMs: now } as const;
 
 describe('the next step with keys', () => {
-  it.each<{ name: string; over: Partial<KeySituation>; step: KeyStep }>([
+  it.each<{ name: string; over: Partial<KeyContext>; step: KeyStep }>([
     { name: 'a node without a key makes one', over: { keys: [] }, step: { kind: 'add', slot: 0 } },
     { name: 'a fresh key stays', over: { keys: [fresh] }, step: { kind: 'stay' } },
     { name: 'an old one is followed by another', over: { keys: [old] }, step: { kind: 'add', slot: 1 } },

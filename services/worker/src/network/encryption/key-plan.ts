@@ -10,7 +10,7 @@ export const KEY_AGE_MAX_MS = 12 * 3_600_000;
  */
 export const WITHDRAWN_KEPT_MS = 60_000;
 
-export interface KeySituation {
+export interface KeyContext {
   /** The newest first: one or two, or none yet. */
   readonly keys: readonly Pick<OwnKey, 'slot' | 'createdAtMs'>[];
   /** An operator wants a new one. */
@@ -35,7 +35,7 @@ export type KeyStep =
  * The next step in the life of a node's keys. A change goes: add, until every peer uses the new one; withdraw; remove.
  * No packet is lost in it, since at any time both ends take what the other may send.
  */
-export function planKeys(situation: KeySituation): KeyStep {
+export function planKeys(situation: KeyContext): KeyStep {
   const { keys, nowMs, withdrawnAtMs } = situation;
   const [newest, older] = keys;
   if (newest === undefined) return { kind: 'add', slot: 0 };

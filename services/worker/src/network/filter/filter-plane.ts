@@ -20,7 +20,7 @@ import {
 } from '../model/data-plane-names.ts';
 import type { DriftKind } from '../model/drift.ts';
 import { encryptedNetworks, encryptedPeers } from '../encryption/tunnel-plan.ts';
-import { gatewaysFor, wantsIpv6Mesh } from '../model/gateways.ts';
+import { gatewaysFor, needsIpv6Mesh } from '../model/gateways.ts';
 import { type HostFacts, meshMtuOf, reachablePeers } from '../host/host-plan.ts';
 import { HostTable } from '../host/host-table.ts';
 import { inParallel } from '../model/in-parallel.ts';
@@ -297,7 +297,7 @@ export class FilterPlane {
       peers,
       gatewaySubnets: gateways.map((gateway) => gateway.subnet),
     });
-    if (!wantsIpv6Mesh(state)) {
+    if (!needsIpv6Mesh(state)) {
       this.openPorts = { ipv4: plan.ports, ipv6: [] };
       await this.noteObstacles(plan.obstacles);
       return [guard, mesh];

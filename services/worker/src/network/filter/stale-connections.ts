@@ -1,7 +1,7 @@
 import type { ConnectionMatch } from '@skep/adapter-iproute';
 import type { NetworkState, NodeNetwork, PublishedPort } from '@skep/contracts';
 import { IPV4, IPV6 } from '../model/address-family.ts';
-import { wantsIpv6Mesh } from '../model/gateways.ts';
+import { needsIpv6Mesh } from '../model/gateways.ts';
 import { reachablePeers } from '../host/host-plan.ts';
 import type { LocalContainer } from '../model/local-containers.ts';
 import { gatewayAddressOf, gatewayIpv6AddressOf, networksOf } from '../model/local-containers.ts';
@@ -109,7 +109,7 @@ function staleDatagrams(before: NetworkState | undefined, after: NetworkState): 
 function lostStreams(before: NetworkState | undefined, after: NetworkState): ConnectionMatch[] {
   const had = portsOf(before, 'tcp');
   const meshIndexes = new Map(reachablePeers(after).map((peer) => [peer.nodeId, peer.meshIndex]));
-  const families = wantsIpv6Mesh(after) ? [IPV4, IPV6] : [IPV4];
+  const families = needsIpv6Mesh(after) ? [IPV4, IPV6] : [IPV4];
   return [...portsOf(after, 'tcp')].flatMap(([originalPort, { lostNodes }]) => {
     const known = had.get(originalPort)?.lostNodes?.nodeIds ?? [];
     const lost = (lostNodes?.nodeIds ?? []).filter((nodeId) => !known.includes(nodeId));

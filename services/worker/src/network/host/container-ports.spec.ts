@@ -1,6 +1,6 @@
 import type { ObservedLink } from '@skep/adapter-iproute';
 import { describe, expect, it } from 'vitest';
-import { type BridgesByNetwork, needsLook, planGatewayPorts, planPorts } from './container-ports.ts';
+import { type BridgesByNetwork, needsResync, planGatewayPorts, planPorts } from './container-ports.ts';
 import type { LocalContainer } from '../model/local-containers.ts';
 
 const bridges: BridgesByNetwork = new Map([
@@ -38,7 +38,7 @@ describe("containers' ports", () => {
     { name: 'are on another bridge', port: veth(22, { master: 'docker0' }), want: true },
     { name: 'take larger packets than the bridge', port: veth(22, { master: 'skb-a', mtuBytes: 1500 }), want: true },
   ])('are looked at as they $name: $want', ({ port, want }) => {
-    expect(needsLook(bridges, [veth(21, { master: 'docker0' }), port], [container])).toBe(want);
+    expect(needsResync(bridges, [veth(21, { master: 'docker0' }), port], [container])).toBe(want);
   });
 
   it('are left alone when they are right, as are those of other networks', () => {

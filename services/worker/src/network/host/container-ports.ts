@@ -28,10 +28,10 @@ function bridgesByNetwork({ links, engineNetworks }: Pick<HostPlan, 'links' | 'e
 }
 
 /**
- * Whether a look into containers is due, judged by the host's devices alone: a bridge has fewer ports than containers
- * on its network, or a port takes frames of another size than its bridge.
+ * Whether the containers need a resync, judging by the host's devices alone: a bridge has fewer ports than its network
+ * has containers, or a port's MTU differs from its bridge's.
  */
-export function needsLook(
+export function needsResync(
   bridges: BridgesByNetwork,
   links: readonly ObservedLink[],
   containers: readonly LocalContainer[],
@@ -96,7 +96,7 @@ export class ContainerPorts {
     const running = this.containers.running();
     let links = await this.host.links(signal);
     const lines: string[] = [];
-    if (needsLook(bridges, links, running)) {
+    if (needsResync(bridges, links, running)) {
       const failures = await inParallel(running, CONTAINERS_AT_ONCE, async (container) => {
         const devices = await this.host.containerDevices(container.pid, signal);
         const { host, inside } = planPorts(bridges, links, container, devices);

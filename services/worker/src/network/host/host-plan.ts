@@ -22,7 +22,7 @@ import {
   wireguardPort,
 } from '../model/data-plane-names.ts';
 import type { FarEnd } from './forwarding-plan.ts';
-import { type Gateway, gatewaysFor, wantsIpv6Mesh } from '../model/gateways.ts';
+import { type Gateway, gatewaysFor, needsIpv6Mesh } from '../model/gateways.ts';
 import type { DesiredBridge, DesiredLinks, DesiredTunnel, DeviceAddress } from './link-plan.ts';
 
 /** What IPv6 wants of any link (RFC 8200, 5). */
@@ -75,7 +75,7 @@ export function planHost(
   const networks = (state?.networks ?? []).filter(isPossible);
   const peers = state === undefined ? [] : reachablePeers(state);
   const hasMesh = state !== undefined && state.meshIndex > 0;
-  const hasIpv6Mesh = state !== undefined && wantsIpv6Mesh(state);
+  const hasIpv6Mesh = state !== undefined && needsIpv6Mesh(state);
   const gateways = gatewaysFor(state, facts.gatewaySubnet);
   const port = state?.vxlanPort ?? 0;
   const sizes = new Map(networks.map((network) => [network, mtuOf(network, peers, facts)]));
@@ -156,7 +156,7 @@ function gatewayBridge(gateway: Gateway, facts: HostFacts): DesiredBridge {
  */
 export function meshMtuOf(state: NetworkState | undefined, facts: HostFacts): number {
   if (state === undefined) return facts.underlayMtuBytes - VXLAN_OVERHEAD_BYTES;
-  return largestPacket(reachablePeers(state), facts, { overhead: VXLAN_OVERHEAD_BYTES, hasIpv6: wantsIpv6Mesh(state) });
+  return largestPacket(reachablePeers(state), facts, { overhead: VXLAN_OVERHEAD_BYTES, hasIpv6: needsIpv6Mesh(state) });
 }
 
 /** No more than the tunnels to the network's nodes take, whatever the user asks for. */
@@ -231,7 +231,7 @@ function meshTunnel(state: NetworkState, facts: HostFacts): DesiredTunnel {
       mac: meshMac(meshIndex),
       address: meshAddress(meshIndex),
       prefixLength: MESH_PREFIX_LENGTH,
-      ...(wantsIpv6Mesh(state) ? { ipv6 } : {}),
+      ...(needsIpv6Mesh(state) ? { ipv6 } : {}),
     },
   };
 }

@@ -111,8 +111,8 @@ export class HostPlane {
     return this.isolation.problem;
   }
 
-  /** Whether the engine is to have a network of this name. */
-  wantsEngineNetwork(name: string): boolean {
+  /** Whether the engine should have a network of this name. */
+  needsEngineNetwork(name: string): boolean {
     return this.plan?.engineNetworks.some((network) => network.name === name) === true;
   }
 
@@ -222,7 +222,7 @@ export class HostPlane {
     failed: Map<string, string>,
     signal: AbortSignal,
   ): Promise<void> {
-    for (const name of this.conflicts.keys()) if (!this.wantsEngineNetwork(name)) this.conflicts.delete(name);
+    for (const name of this.conflicts.keys()) if (!this.needsEngineNetwork(name)) this.conflicts.delete(name);
     for (const network of plan.engineNetworks) {
       const id = network.labels[NETWORK_LABEL] ?? '';
       try {

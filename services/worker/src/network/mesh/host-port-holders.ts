@@ -10,8 +10,8 @@ export async function bindHostPorts(host: IprouteHost, task: Task, signal: Abort
   return planHostPorts(task, await host.addressesOfDevices(signal), ipv6Addresses);
 }
 
-/** Who has one of those ports already, in one sentence; undefined when all are free. */
-export async function describeHeldHostPort(
+/** A sentence that names what already uses one of the ports; undefined when all are free. */
+export async function describeHostPortConflict(
   host: IprouteHost,
   task: Task,
   signal: AbortSignal,

@@ -4,5 +4,5 @@ export const NETWORK_AGENT_DEFAULTS = {
   accelerator: undefined,
   // What tables in containers hold is compared in every other look, so twice this and the time that a look takes must
   // stay below the minute that is promised.
-  lookPeriodMs: 25_000,
+  resyncPeriodMs: 25_000,
 };

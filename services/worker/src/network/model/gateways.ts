@@ -36,8 +36,8 @@ function wantsDualGateway(state: NetworkState | undefined): boolean {
   return state?.networks.some((network) => network.ipv6 !== undefined) === true;
 }
 
-/** Whether connections to published ports reach replicas by IPv6, here or through this node. */
-export function wantsIpv6Mesh(state: NetworkState): boolean {
+/** Whether connections to published ports reach replicas over IPv6, on or through this node. */
+export function needsIpv6Mesh(state: NetworkState): boolean {
   if (state.meshIndex === 0) return false;
   return wantsDualGateway(state) || state.ports.some((port) => port.backends.some((one) => one.hasIpv6 === true));
 }

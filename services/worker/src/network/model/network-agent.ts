@@ -27,8 +27,8 @@ export interface NetworkAgent {
   prepareTask(task: Task, signal: AbortSignal): Promise<TaskNetworking>;
   /** Where the task's host-mode ports are bound on this node. */
   planHostPorts(task: Task, signal: AbortSignal): Promise<HostPortPlan>;
-  /** Who has one of those ports already, in one sentence; undefined when all are free. */
-  findHeldHostPort(task: Task, signal: AbortSignal): Promise<string | undefined>;
+  /** A sentence that names what already uses one of the ports; undefined when all are free. */
+  findHostPortConflict(task: Task, signal: AbortSignal): Promise<string | undefined>;
   /**
    * The container runs with a fresh network namespace: program it. Resolves when its virtual addresses work and,
    * without a health check, when it listens at its ports or has had time to. Idempotent.

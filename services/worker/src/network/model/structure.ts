@@ -1,5 +1,5 @@
 import type { NetworkState } from '@skep/contracts';
-import { wantsIpv6Mesh } from './gateways.ts';
+import { needsIpv6Mesh } from './gateways.ts';
 
 /**
  * What devices, forwarding and engine networks are made from; services and ports come and go without touching them.
@@ -14,5 +14,5 @@ export function structureOf(
   const peers = state.peers.map(({ encryption: _keys, ...peer }) => peer);
   const { vxlanPort, meshIndex } = state;
   const tunnels = destinations === undefined ? null : [...destinations];
-  return JSON.stringify({ vxlanPort, meshIndex, peers, networks, tunnels, hasIpv6Mesh: wantsIpv6Mesh(state) });
+  return JSON.stringify({ vxlanPort, meshIndex, peers, networks, tunnels, hasIpv6Mesh: needsIpv6Mesh(state) });
 }

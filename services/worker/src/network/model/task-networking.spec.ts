@@ -1,7 +1,7 @@
 import type { NetworkState, NodeNetwork } from '@skep/contracts';
 import { aNodeNetwork, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { containerNetworks, nameserverFor, placeTask, taskResolvConf, searchDomainsOf } from './task-networking.ts';
+import { containerNetworks, nameserverFor, locateTask, taskResolvConf, searchDomainsOf } from './task-networking.ts';
 
 const task = aTask({ id: 'task1', networks: [{ networkId: 'front', address: '10.0.9.11', aliases: [] }], ports: [] });
 
@@ -21,7 +21,7 @@ function aState(network: Partial<NodeNetwork> = {}): NetworkState {
   return { version: 1, vxlanPort: 7789, meshIndex: 1, peers: [], networks: [front], ports: [] };
 }
 
-describe('placeTask', () => {
+describe('locateTask', () => {
   it.each([
     { name: 'there is no state', state: undefined, missing: /network front/ },
     { name: 'its network is missing', state: aState({ networkId: 'other' }), missing: /network front/ },
@@ -32,12 +32,12 @@ describe('placeTask', () => {
       missing: /address/,
     },
   ])('has the task wait while $name', ({ state, missing }) => {
-    const placement = placeTask(task, state);
+    const placement = locateTask(task, state);
     expect(placement.kind === 'waiting' && placement.missing).toMatch(missing);
   });
 
   it('gives the task its networks and the gateway', () => {
-    const placement = placeTask(task, aState());
+    const placement = locateTask(task, aState());
     expect(placement).toMatchObject({ kind: 'ready', joinsGateway: true });
     expect(placement.kind === 'ready' && nameserverFor(placement, '10.199.0.1')).toBe('10.199.0.1');
   });
@@ -47,14 +47,14 @@ describe('placeTask', () => {
     const dual = { ...task, networks: [attachment] };
     const ipv6 = { subnet: 'fd00:9::/64', gateway: 'fd00:9::1' };
     const endpoint = { taskId: 'task1', nodeId: 'me', address: '10.0.9.11' };
-    expect(placeTask(dual, aState({ ipv6, endpoints: [endpoint] })).kind).toBe('waiting');
+    expect(locateTask(dual, aState({ ipv6, endpoints: [endpoint] })).kind).toBe('waiting');
     const endpoints = [{ ...endpoint, ipv6Address: 'fd00:9::b' }];
-    expect(placeTask(dual, aState({ ipv6, endpoints }))).toMatchObject({ kind: 'ready', hasIpv6: true });
+    expect(locateTask(dual, aState({ ipv6, endpoints }))).toMatchObject({ kind: 'ready', hasIpv6: true });
   });
 
   it('keeps a task of internal networks without published ports off the gateway', () => {
     const internal = aState({ internal: true });
-    const placement = placeTask(task, internal);
+    const placement = locateTask(task, internal);
     expect(placement).toMatchObject({ joinsGateway: false });
     expect(placement.kind === 'ready' && nameserverFor(placement, '10.199.0.1')).toBe('10.0.9.1');
   });
@@ -69,7 +69,7 @@ describe('placeTask', () => {
     { networks: 'one that leads out', internal: false, nameserver: '10.199.0.1', mac: {} },
   ])('has a task with published ports known on the gateway if it has $networks', ({ internal, nameserver, mac }) => {
     const publishing = { ...task, ports: [{ name: '', targetPort: 80, publishedPort: 8080 }] };
-    const placement = placeTask(publishing, aState({ internal }));
+    const placement = locateTask(publishing, aState({ internal }));
     if (placement.kind !== 'ready') throw new Error(placement.missing);
     expect(nameserverFor(placement, '10.199.0.1')).toBe(nameserver);
     const [gateway, ...overlays] = containerNetworks(publishing, placement, 'skep_gw');

@@ -34,10 +34,10 @@ export type TaskPlacement =
     };
 
 /**
- * Whether a state has all that a task needs: each of its networks, and the task's own endpoint there with the address
- * it was given.
+ * Checks that a state has everything a task needs: each of its networks, with the task's endpoint at its allocated
+ * address.
  */
-export function placeTask(task: Task, state: NetworkState | undefined): TaskPlacement {
+export function locateTask(task: Task, state: NetworkState | undefined): TaskPlacement {
   const networks: NodeNetwork[] = [];
   for (const attachment of task.networks) {
     const network = state?.networks.find((candidate) => candidate.networkId === attachment.networkId);

@@ -14,7 +14,7 @@ const NO_PROGRAMS: ReadonlyMap<string, number> = new Map();
 /** Another one after each start of the machine, which leaves no program on any container. */
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 
-export interface AcceleratorParts {
+export interface AcceleratorDependencies {
   readonly host: IprouteHost;
   /** Absent: there never was an accelerator here. */
   readonly bpf?: BpfHost;
@@ -43,7 +43,7 @@ export interface AcceleratorPass {
  * goes by them, and everything does when there is something that it lacks.
  */
 export class Accelerator {
-  private readonly parts: AcceleratorParts;
+  private readonly parts: AcceleratorDependencies;
   private readonly options: AcceleratorOptions;
   /** In the file system of BPF. */
   private readonly pins: string;
@@ -56,7 +56,7 @@ export class Accelerator {
   private obstacle: string | undefined;
   private hasSaid = false;
 
-  constructor(parts: AcceleratorParts, options: AcceleratorOptions) {
+  constructor(parts: AcceleratorDependencies, options: AcceleratorOptions) {
     this.parts = parts;
     this.options = options;
     this.pins = `/sys/fs/bpf/skep-${options.nodeId}`;

@@ -1,0 +1,89 @@
+import type {
+  ContainerAttachment,
+  NetworkState,
+  NodeAnswer,
+  NodeDescription,
+  NodeDirectives,
+  NodeFiles,
+  NodeQuestion,
+  SessionRequest,
+  SessionResponse,
+  Task,
+  TaskUsage,
+} from '@skep/contracts';
+
+/** One open stream to a manager. Every failure shows as a rejection of `write` or of the iteration. */
+export interface DispatcherStream {
+  write(request: SessionRequest): Promise<void>;
+  readonly responses: AsyncIterable<SessionResponse>;
+  /** Ends it at once, on both sides. */
+  cancel(): void;
+}
+
+/** Opens streams to managers. */
+export interface DispatcherConnector {
+  connect(address: string): DispatcherStream;
+}
+
+/** Where the assignments of a session go. */
+export interface AssignmentSink {
+  takeSet(tasks: readonly Task[]): void;
+  takeChange(updated: readonly Task[], removedTaskIds: readonly string[]): void;
+  takeDirectives(directives: NodeDirectives): void;
+  takeFiles(files: NodeFiles): void;
+  /** Secrets and configs whose contents need not be sent. */
+  retainedFileIds(): readonly string[];
+}
+
+/** Where the network states of a session go, and whence their acknowledgements come. */
+export interface NetworkSink {
+  /**
+   * Takes the whole state of the node's networks. Of one session, whatever has not changed since the last state is the
+   * same object in this one: a network, a list, an endpoint, a service, a port.
+   */
+  applyState(state: NetworkState): void;
+  onAcknowledge(listener: (version: number) => void): void;
+}
+
+/** Receives the leader's requests to this node, other than assignments. Rejects with the reason for a failure. */
+export interface NodeRequestSink {
+  answer(question: NodeQuestion, signal: AbortSignal): Promise<Omit<NodeAnswer, 'questionId'>>;
+}
+
+/** The node's containers that are not tasks, in networks of the cluster. */
+export interface ContainerSource {
+  /** Undefined until the node has looked. */
+  readonly attachments: readonly ContainerAttachment[] | undefined;
+  /** Called whenever they have changed. There is one listener: the session of the moment. */
+  onChange(listener: () => void): void;
+}
+
+/** What the node's containers use. */
+export interface UsageSource {
+  /** At most one report's; they count as sent. */
+  takeUnsent(): readonly TaskUsage[];
+  /** A new session begins. */
+  forgetUnsent(): void;
+  /** Called whenever there is something to send. There is one listener: the session of the moment. */
+  onReport(listener: () => void): void;
+}
+
+/** Says what the node is and has. May be slow, and may fail while the engine is away. */
+export type DescribeNode = (signal: AbortSignal) => Promise<NodeDescription>;
+
+/** How a session came to its end. */
+export type SessionEnd =
+  | { readonly kind: 'redirected'; readonly leaderAddress: string }
+  /** `registered`: whether the manager had taken the node on before. */
+  | { readonly kind: 'lost'; readonly registered: boolean; readonly reason: string };
+
+/** The session cannot go on. */
+export class SessionError extends Error {
+  override readonly name = 'SessionError';
+  readonly code: 'silent' | 'out-of-step' | 'ended';
+
+  constructor(code: SessionError['code'], message: string) {
+    super(message);
+    this.code = code;
+  }
+}

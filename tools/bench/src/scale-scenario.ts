@@ -1,0 +1,67 @@
+/** What one run of the scale benchmark has to deal with. */
+export interface ScaleScenario {
+  readonly nodes: number;
+  readonly tasks: number;
+  /** Constraint on one of eight pools, and replicas spread over ten zones. */
+  readonly constrained: boolean;
+  /** How long a node may be silent. The cluster's own default, unless the machine is too busy for that. */
+  readonly graceMs?: number;
+}
+
+/** How late the event loop came round, over a span. */
+export interface LoopDelay {
+  readonly p99Ms: number;
+  readonly maxMs: number;
+}
+
+/** What a phase took. */
+export interface PhaseCost {
+  readonly wallMs: number;
+  /** Processor time of the leader's whole process, collector included, without the simulated workers. */
+  readonly cpuMs: number;
+}
+
+/** A run that was out of time has the figures of the phases it reached; those of the last one are of what it did. */
+export interface ScaleResult {
+  /** Until all nodes that came at once were ready. */
+  readonly join: PhaseCost;
+  readonly joinDelay: LoopDelay;
+  /** From the first service to the last task that has a node. */
+  readonly place: PhaseCost;
+  readonly placed: number;
+  readonly assignedP50Ms: number;
+  readonly assignedP99Ms: number;
+  /** From the first service until every task ran. */
+  readonly run: PhaseCost;
+  readonly placeDelay: LoopDelay;
+  /** Services of ten, one after the other, in the full cluster; the quantiles are from create to assigned. */
+  readonly single: PhaseCost;
+  readonly singleP50Ms: number;
+  readonly singleP99Ms: number;
+  /** Of one core, while nothing happens but heartbeats. */
+  readonly idleShare: number;
+  readonly idleDelay: LoopDelay;
+  /**
+   * Tasks on the nodes that were lost, and how long until they all ran elsewhere; the first is the wait for the node.
+   */
+  readonly lost: number;
+  readonly downMs: number;
+  readonly replace: PhaseCost;
+  readonly replaceDelay: LoopDelay;
+  /** From the start of a new leader until all nodes have their sessions again, and how many it gave up meanwhile. */
+  readonly takeover: PhaseCost;
+  readonly takeoverDelay: LoopDelay;
+  readonly takenForDown: number;
+}
+
+/** Known of every run. */
+export interface ScaleTotals {
+  readonly rssMiB: number;
+  readonly rssMaxMiB: number;
+  readonly heapMiB: number;
+  readonly transactions: number;
+  readonly conflicts: number;
+  readonly snapshots: number;
+  /** What there was no time for, and how far it had come; empty when all was finished. */
+  readonly unfinished: string;
+}
