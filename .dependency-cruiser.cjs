@@ -17,6 +17,20 @@ module.exports = {
       from: { pathNot: '^libs/core/raft/|^libs/testing/src/simulation/sim-engine|/generated/' },
       to: { circular: true },
     },
+    {
+      name: 'operator-api-knows-no-transport',
+      comment: 'The operator API is served over gRPC and HTTP, and depends on neither.',
+      severity: 'error',
+      from: { path: '^services/manager/src/api/', pathNot: '\\.spec\\.ts$' },
+      to: { path: '^libs/adapters/(grpc|http)/' },
+    },
+    {
+      name: 'use-cases-only-through-the-pipeline',
+      comment: 'A use case that is reached without operator-api.ts is reached without authorisation.',
+      severity: 'error',
+      from: { path: '^services/manager/src/', pathNot: '^services/manager/src/api/|\\.spec\\.ts$' },
+      to: { path: '^services/manager/src/api/(control-handlers\\.ts|(?!base/)[^/]+/)' },
+    },
     ...NETWORK_LAYERS.map((layer, index) => ({
       name: `network-${layer}-imports-only-earlier-folders`,
       comment: `The worker's network folders are layered: ${NETWORK_LAYERS.join(', ')}.`,

@@ -29,6 +29,7 @@ export type { RaftTransport, RaftTransportEvents, SnapshotContent } from './raft
 export type { Random } from './random.ts';
 export { RpcError, type RpcErrorCode } from './rpc-error.ts';
 export type {
+  Authorise,
   CallContext,
   Caller,
   DuplexStream,

@@ -30,6 +30,12 @@ export interface CallContext {
   readonly remoteAddress: string;
 }
 
+/**
+ * Throws, or rejects, with RpcError when the caller may not use the method. Called before the request is decoded, and
+ * again for an open stream when rights change. Returns a promise only when it cannot decide at once.
+ */
+export type Authorise = (caller: Caller, method: string, context: CallContext) => Promise<void> | void;
+
 /** The sending half of a stream. */
 export interface StreamOutput<T> {
   /**

@@ -1,8 +1,10 @@
 import type { ControlMethods } from '@skep/contracts';
 import { aCluster, aNetwork, aNode, anId } from '@skep/objects/testing';
 import { type CallContext, type Clock, RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
+import { AccessGuard } from '../src/api/access.ts';
 import type { ControlDependencies } from '../src/api/base/control-dependencies.ts';
 import { createControlHandlers } from '../src/api/control-handlers.ts';
+import { createOperatorApi, type OperatorApi, type OperatorApiDependencies } from '../src/api/operator-api.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';
 
 /** A clock that stands still; whoever sleeps is woken by `pass` or by its signal. */
@@ -122,6 +124,23 @@ export function controlFixture(): ControlFixture {
     },
   };
   return { clock, store, dependencies, handlers: createControlHandlers(dependencies) };
+}
+
+/** Admits every caller, for tests of routing alone. */
+export const OPEN_GUARD = { authorise: () => () => undefined, onRightsChanged: () => undefined };
+
+/** The whole operator API, with authorisation and routing, over a fixture's dependencies. */
+export function operatorApiOf(
+  dependencies: ControlDependencies,
+  overrides: Partial<OperatorApiDependencies> = {},
+): OperatorApi {
+  return createOperatorApi({
+    ...dependencies,
+    guard: overrides.guard ?? new AccessGuard(dependencies),
+    leaderClient: () => undefined,
+    subscribeLogs: async () => undefined,
+    ...overrides,
+  });
 }
 
 /** A call from the local socket, without a deadline. */

@@ -1,6 +1,6 @@
 import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
 import type { Answer, Call, ExchangeRequest, ExchangeResponse } from '@skep/contracts';
-import { type CallContext, type Caller, RpcError } from '@skep/ports';
+import { type Authorise, type CallContext, type Caller, RpcError } from '@skep/ports';
 import { takeUpTo } from './bounded-batch.ts';
 import { resolveForwardedCaller } from './caller.ts';
 import { decode, encode } from './codec.ts';
@@ -10,7 +10,6 @@ import { MessageReader, MessageWriter } from './message-stream.ts';
 import { statusNumber } from './rpc-error.ts';
 import {
   type AnyHandler,
-  type Authorise,
   type CallEnvironment,
   directCaller,
   failureOf,

@@ -19,4 +19,3 @@ export {
   RECONNECT_BACKOFF_MS_MAX,
 } from './limits.ts';
 export { type RpcListener, RpcServer, type RpcServerOptions } from './server.ts';
-export type { Authorise } from './server-call.ts';

@@ -8,19 +8,13 @@ import {
   type sendUnaryData,
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
-import { type CallContext, type Caller, type Logger, RpcError, type StreamOutput } from '@skep/ports';
+import { type Authorise, type CallContext, type Caller, type Logger, RpcError, type StreamOutput } from '@skep/ports';
 import { parseSubject, resolveCaller } from './caller.ts';
 import { decode, encode } from './codec.ts';
 import type { Method } from './contract.ts';
 import { ERROR_LENGTH_MAX } from './limits.ts';
 import { MessageReader, MessageWriter } from './message-stream.ts';
 import { statusNumber, trailersOf } from './rpc-error.ts';
-
-/**
- * Throws, or rejects, with RpcError when the caller may not use the method. Called before the request is looked at, and
- * again for an open stream by RpcServer.reauthorise. Returns a promise only when it cannot decide at once.
- */
-export type Authorise = (caller: Caller, method: string, context: CallContext) => Promise<void> | void;
 
 /** What the calls of one listener have in common. */
 export interface CallEnvironment {

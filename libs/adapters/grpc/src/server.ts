@@ -5,18 +5,12 @@ import {
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
 import { assert } from '@skep/base';
-import { type CallContext, type Logger, RpcError, type RpcHandlers } from '@skep/ports';
+import { type Authorise, type CallContext, type Logger, RpcError, type RpcHandlers } from '@skep/ports';
 import { type ExchangedMethod, exchangeHandler } from './call-exchange.ts';
 import { type Method, methodsOf } from './contract.ts';
 import { type NodeCredentials, serverCredentials } from './credentials.ts';
 import { CALLS_RUNNING_MAX, KEEPALIVE_PERIOD_MS, KEEPALIVE_TIMEOUT_MS, MESSAGE_SIZE_BYTES_MAX } from './limits.ts';
-import {
-  type AnyHandler,
-  type Authorise,
-  type CallEnvironment,
-  type RunningCall,
-  toGrpcHandler,
-} from './server-call.ts';
+import { type AnyHandler, type CallEnvironment, type RunningCall, toGrpcHandler } from './server-call.ts';
 import { prepareSocket, type SocketPlacement } from './unix-socket.ts';
 
 /** Options of an RpcServer. */

@@ -21,8 +21,8 @@ import { volumeHandlers } from './volumes/volumes.ts';
 import { watchHandlers } from './cluster/watch.ts';
 
 /**
- * The operators' API over the replicated store; proto/skep/v1/control.proto says what each method promises. Writes
- * succeed on the leader only: see forwardToLeader. Whether the caller may call at all is settled before.
+ * The use cases of the Control service; proto/skep/v1/control.proto documents each method. They neither authorise nor
+ * forward, so only operator-api.ts may serve them.
  */
 export function createControlHandlers(dependencies: ControlDependencies): RpcHandlers<ControlMethods> {
   const access = new StoreAccess(dependencies.store, dependencies.clock, dependencies.selfNodeId);

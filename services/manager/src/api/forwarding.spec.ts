@@ -5,8 +5,7 @@ import { type CallContext, type RpcClient, RpcError } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
 import { HAND_OVER_TIMEOUT_MS } from '../raft-node/limits.ts';
 import { ReplicationError } from '../replicated-store.ts';
-import { aCall, controlFixture, failureOf } from '../../testing/control-fixture.ts';
-import { forwardToLeader } from './forwarding.ts';
+import { aCall, controlFixture, failureOf, OPEN_GUARD, operatorApiOf } from '../../testing/control-fixture.ts';
 import { LEADER_WAIT_MS_MAX, WAITING_WRITES_MAX } from './leader-wait.ts';
 
 const FOLLOWING = {
@@ -32,8 +31,7 @@ function twoManagers() {
       return leader.handlers.createService(request, context);
     },
   } as Pick<RpcClient<ControlMethods>, 'createService'> as RpcClient<ControlMethods>;
-  const { store, clock } = here;
-  const handlers = forwardToLeader(here.handlers, { store, clock, leaderClient: () => client });
+  const handlers = operatorApiOf(here.dependencies, { guard: OPEN_GUARD, leaderClient: () => client }).Control;
   const create = (context: CallContext = aCall()) => handlers.createService({ spec: aService().spec }, context);
   return { here, leader, forwarded, handlers, create };
 }
@@ -109,7 +107,7 @@ describe('a write', () => {
       throw new RpcError('unavailable', 'The connection to 10.0.0.2:2377 was lost.', { isInterrupted: true });
     };
     const leaderClient = () => ({ createService }) as RpcClient<ControlMethods>;
-    const handlers = forwardToLeader(here.handlers, { store: here.store, clock: here.clock, leaderClient });
+    const handlers = operatorApiOf(here.dependencies, { leaderClient }).Control;
     const failure = await failureOf(handlers.createService({ spec: aService().spec }, aCall()));
     expect(failure.code).toBe('unknown');
     expect(failure.message).toBe(
@@ -121,7 +119,7 @@ describe('a write', () => {
     const { here, forwarded, create } = twoManagers();
     for (const leadership of [FOLLOWING, LEADERLESS]) {
       here.store.setLeadership(leadership);
-      const refused = create(aCall({ forwardedBy: anId('other') }));
+      const refused = create(aCall({ forwardedBy: anId('m2') }));
       await expect(refused).rejects.toMatchObject({ code: 'unavailable', notLeader: true });
     }
     expect(forwarded).toEqual([]);

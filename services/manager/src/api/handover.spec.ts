@@ -5,9 +5,7 @@ import type { CallContext, RpcClient, RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_FILES } from '@skep/store';
 import { afterEach, describe, expect, it } from 'vitest';
 import { leaderOf, TestCluster, type TestMember, until } from '../../testing/test-cluster.ts';
-import { aCall, controlFixture } from '../../testing/control-fixture.ts';
-import { createControlHandlers } from './control-handlers.ts';
-import { forwardToLeader } from './forwarding.ts';
+import { aCall, controlFixture, OPEN_GUARD, operatorApiOf } from '../../testing/control-fixture.ts';
 
 let cluster: TestCluster;
 afterEach(() => cluster.dispose());
@@ -19,7 +17,6 @@ type Apis = Map<string, RpcHandlers<ControlMethods>>;
 function apiOf({ node: store, nodeId }: TestMember, apis: Apis): RpcHandlers<ControlMethods> {
   const { clock } = cluster;
   const { dependencies } = controlFixture();
-  const handlers = createControlHandlers({ ...dependencies, store, clock, random: new SystemRandom() });
   const leaderClient = () => {
     const leader = apis.get(store.leadership().leaderRaftId);
     const createConfig: RpcClient<ControlMethods>['createConfig'] = async (request, { forward }) => {
@@ -28,7 +25,10 @@ function apiOf({ node: store, nodeId }: TestMember, apis: Apis): RpcHandlers<Con
     };
     return { createConfig } as RpcClient<ControlMethods>;
   };
-  return forwardToLeader(handlers, { store, clock, leaderClient });
+  return operatorApiOf(
+    { ...dependencies, store, clock, random: new SystemRandom() },
+    { guard: OPEN_GUARD, leaderClient },
+  ).Control;
 }
 
 /** Three members with an API each, and a way to write through one of them. */

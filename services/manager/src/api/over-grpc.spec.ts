@@ -10,7 +10,7 @@ import type { Logger } from '@skep/ports';
 import { HISTORY_EVENTS_MAX } from '@skep/store';
 import { afterEach, describe, expect, it } from 'vitest';
 import { controlFixture, failureOf } from '../../testing/control-fixture.ts';
-import { authoriseWithoutStore } from '../access/access-guard.ts';
+import { authoriseWithoutStore } from './access.ts';
 
 const PATIENCE = { deadlineMs: 5_000 };
 const cleanups: (() => void | Promise<void>)[] = [];

@@ -5,7 +5,7 @@ import type { RaftMembershipMethods } from '@skep/contracts';
 import { mustExist } from '@skep/base';
 import { RpcError } from '@skep/ports';
 import { afterEach, expect, it } from 'vitest';
-import { authoriseWithoutStore } from '../access/access-guard.ts';
+import { authoriseWithoutStore } from '../api/access.ts';
 import { createClusterObjects } from '../ca/bootstrap.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
 import { askToJoinOnce, isMemberRefusal } from './ask-to-join.ts';

@@ -1,5 +1,5 @@
 import { FeatureLevelError, featureLevelOf, type StoreView } from '@skep/store';
-import { refusalOf } from '../access/access-decision.ts';
+import { refusalOf } from '../api/access-rules.ts';
 
 /** Why a node may be no raft member, whatever its certificate says; undefined when it may. */
 export function memberRefusal(view: StoreView, nodeId: string, featureLevel: number): string | undefined {

@@ -9,6 +9,7 @@ import type {
 } from '@skep/contracts';
 import { type CallContext, type Clock, type Logger, type Random, RpcError, type Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent } from '@skep/store';
+import { removalMessage } from '../api/access-rules.ts';
 import type { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
 import { timeSliced } from '../reconcile/time-slice.ts';
 import { PROPOSAL_DEADLINE_MS, proposeChanges } from '../reconcile/propose-changes.ts';
@@ -201,10 +202,7 @@ export class Dispatcher implements Runnable {
   /** What a node is told whose session has ended because it was removed. */
   private refuseRemoved(nodeId: string): void {
     if (!this.running || this.dependencies.store.view.get('node', nodeId) !== undefined) return;
-    throw new RpcError(
-      'permission-denied',
-      `Node ${nodeId} was removed from this cluster; it must join again as a new node.`,
-    );
+    throw new RpcError('permission-denied', removalMessage(nodeId));
   }
 
   private open(nodeId: string, register: Register): NodeSession {

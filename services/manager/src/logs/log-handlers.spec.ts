@@ -1,16 +1,17 @@
 import type { LogsMethods, SubscribeLogsResponse } from '@skep/contracts';
+import { aNode } from '@skep/objects/testing';
 import { type RpcClient, RpcError } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
-import { aCall, failureOf, RecordedOutput } from '../../testing/control-fixture.ts';
-import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
-import { createLogBrokerHandlers, createLogsHandlers } from './log-handlers.ts';
+import { aCall, controlFixture, failureOf, operatorApiOf, RecordedOutput } from '../../testing/control-fixture.ts';
+import { createLogBrokerHandlers } from './log-handlers.ts';
 
 const request = { services: ['web'], tasks: [], follow: true };
 const answer: SubscribeLogsResponse = { lines: [], warning: 'from the leader' };
 
 /** A manager that does not lead, in front of a leader that answers so. */
 function follower(answers: () => AsyncIterable<SubscribeLogsResponse>) {
-  const store = new MemoryReplicatedStore();
+  const { store, dependencies } = controlFixture();
+  store.seed({ action: 'create', kind: 'node', object: aNode({ id: 'm2', spec: { role: 'manager' } }) });
   store.setLeadership({ role: 'follower', isReadyLeader: false });
   const forwarded: unknown[] = [];
   const client: RpcClient<LogsMethods> = {
@@ -19,7 +20,7 @@ function follower(answers: () => AsyncIterable<SubscribeLogsResponse>) {
       return answers();
     },
   };
-  const handlers = createLogsHandlers({ store, broker: () => undefined, leaderClient: () => client });
+  const handlers = operatorApiOf(dependencies, { leaderClient: () => client }).Logs;
   return { handlers, forwarded };
 }
 
@@ -45,11 +46,13 @@ describe('a manager that does not lead', () => {
   it('says that the leader was lost, rather than that nobody answers', async () => {
     const { handlers } = follower(async function* () {
       yield answer;
-      throw new RpcError('unavailable', 'The connection to 10.0.0.1:2377 was lost: read ECONNRESET.');
+      throw new RpcError('unavailable', 'The connection to 10.0.0.1:2377 was lost: read ECONNRESET.', {
+        isUnanswered: true,
+      });
     });
     expect(await failureOf(handlers.subscribeLogs(request, aCall(), new RecordedOutput()))).toEqual({
       code: 'unavailable',
-      message: 'The leader was lost while it sent the lines; ask again.',
+      message: 'The leader was lost during the stream. Try again.',
     });
   });
 

@@ -5,12 +5,9 @@ import { createJoinToken, SECRET_BYTES } from '@skep/adapter-x509';
 import { mustExist } from '@skep/base';
 import type {
   CaMethods,
-  ControlMethods,
   DispatcherMethods,
   HealthMethods,
-  ImagesMethods,
   LogBrokerMethods,
-  LogsMethods,
   RaftMembershipMethods,
   RaftMethods,
 } from '@skep/contracts';
@@ -25,7 +22,8 @@ import {
   type Signer,
 } from '@skep/ports';
 import { type Change, FEATURE_LEVEL_SUPPORTED } from '@skep/store';
-import { AccessGuard } from '../access/access-guard.ts';
+import { AccessGuard } from '../api/access.ts';
+import { createOperatorApi, type OperatorApi } from '../api/operator-api.ts';
 import { Autoscaler } from '../controllers/autoscaling/autoscaler.ts';
 import { queryPrometheus } from '../controllers/autoscaling/prometheus-query.ts';
 import { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
@@ -36,18 +34,15 @@ import { rememberManagers } from '../cluster-operations/known-managers.ts';
 import { refuseLostLog } from '../cluster-operations/lost-log.ts';
 import { finishReplacement } from '../cluster-operations/raft-directory.ts';
 import { memberRefusal } from '../cluster-operations/removed-nodes.ts';
-import { createControlHandlers } from '../api/control-handlers.ts';
 import { toRpcError } from '../api/base/errors.ts';
-import { forwardToLeader } from '../api/forwarding.ts';
 import { Dispatcher } from '../dispatcher/dispatcher.ts';
 import { createDispatcherHandlers } from '../dispatcher/dispatcher-handlers.ts';
 import { createControllers } from '../controllers/controllers.ts';
 import { LeaderDuties } from './leader-duties.ts';
 import { PROPOSAL_DEADLINE_MS } from '../reconcile/propose-changes.ts';
 import { DEFAULT_LISTEN_ADDRESS } from '../local-node/addresses.ts';
-import { createImageHandlers } from '../api/images/image-handlers.ts';
 import { LogBroker } from '../logs/log-broker.ts';
-import { createLogBrokerHandlers, createLogsHandlers } from '../logs/log-handlers.ts';
+import { createLogBrokerHandlers, logSubscriber } from '../logs/log-handlers.ts';
 import { GrpcRaftTransport } from '../raft-node/grpc-transport.ts';
 import { JOIN_DEADLINE_MS, type Joined, membershipHandlers, removeMember } from '../raft-node/membership.ts';
 import type { MemberDirectory, RaftNodeOptions, SnapshotSettings } from '../raft-node/options.ts';
@@ -82,11 +77,8 @@ export interface ClusterRuntimeOptions {
 export class ClusterRuntime implements Runnable {
   readonly name = 'cluster';
   readonly store: RaftNode;
-  /** For the local socket, which serves operators on the machine. */
-  readonly control: RpcHandlers<ControlMethods>;
-  /** For the local socket as well. */
-  readonly logs: RpcHandlers<LogsMethods>;
-  readonly images: RpcHandlers<ImagesMethods>;
+  /** For the edges that the process serves itself: the local socket. */
+  readonly api: OperatorApi;
   private readonly options: ClusterRuntimeOptions;
   private readonly server: RpcServer;
   private readonly guard: AccessGuard;
@@ -103,23 +95,25 @@ export class ClusterRuntime implements Runnable {
       if (this.dispatcher === undefined) throw new RpcError('unavailable', 'This manager does not lead just now.');
       return this.dispatcher.ask(nodeId, inquiry, deadlineMs, signal);
     };
-    this.control = forwardToLeader(
-      createControlHandlers({
-        store,
-        clock,
-        random,
-        selfNodeId: options.state.settings.nodeId,
-        productVersion: options.productVersion,
-        askNode,
-        createJoinToken: (rootPem) => createJoinToken(rootPem, random.bytes(SECRET_BYTES)),
-        raft: {
-          removeMember: (raftId, within) => removeMember(store, raftId, within),
-          giveUpLeadership: () => store.giveUpLeadership(),
-          captureState: () => store.captureState(),
-        },
-      }),
-      { store, clock, leaderClient: () => this.leaderLink.client<ControlMethods>('Control') },
-    );
+    const logBroker = (): LogBroker | undefined => this.logBroker;
+    this.guard = new AccessGuard({ store, clock });
+    this.api = createOperatorApi({
+      guard: this.guard,
+      leaderClient: (service) => this.leaderLink.client(service),
+      subscribeLogs: logSubscriber(logBroker),
+      store,
+      clock,
+      random,
+      selfNodeId: options.state.settings.nodeId,
+      productVersion: options.productVersion,
+      askNode,
+      createJoinToken: (rootPem) => createJoinToken(rootPem, random.bytes(SECRET_BYTES)),
+      raft: {
+        removeMember: (raftId, within) => removeMember(store, raftId, within),
+        giveUpLeadership: () => store.giveUpLeadership(),
+        captureState: () => store.captureState(),
+      },
+    });
     const ca = createCaHandlers({
       store,
       signer,
@@ -129,7 +123,7 @@ export class ClusterRuntime implements Runnable {
     });
     const clientOf = (raftId: string): ReturnType<GrpcRaftTransport['membershipOf']> => transport.membershipOf(raftId);
     this.server = new RpcServer({ logger, mapError: toRpcError });
-    this.guard = new AccessGuard({ store, clock, server: this.server });
+    this.guard.onRightsChanged((isAffected) => this.server.reauthorise(isAffected));
     this.serve<RaftMethods>('Raft', transport.handlers());
     this.serve<RaftMembershipMethods>(
       'RaftMembership',
@@ -140,25 +134,16 @@ export class ClusterRuntime implements Runnable {
         refusalOf: (nodeId, level) => memberRefusal(store.view, nodeId, level),
       }),
     );
-    this.serve<ControlMethods>('Control', this.control);
+    for (const [service, handlers] of Object.entries(this.api)) this.serve<unknown>(service, handlers);
     this.serve<CaMethods>('Ca', ca);
     const dispatcher = createDispatcherHandlers(store, () => this.dispatcher);
     this.serve<DispatcherMethods>('Dispatcher', dispatcher);
-    const logBroker = () => this.logBroker;
-    this.logs = createLogsHandlers({
-      store,
-      broker: logBroker,
-      leaderClient: () => this.leaderLink.client<LogsMethods>('Logs'),
-    });
-    this.serve<LogsMethods>('Logs', this.logs);
-    const leaderImages = () => this.leaderLink.client<ImagesMethods>('Images');
-    this.images = createImageHandlers({ store, clock, askNode, leaderClient: leaderImages });
-    this.serve<ImagesMethods>('Images', this.images);
     this.serve<LogBrokerMethods>('LogBroker', createLogBrokerHandlers(logBroker));
     const health = createHealthHandlers(() => store);
     this.serve<HealthMethods>('Health', health);
   }
 
+  /** The server authorises before it decodes a request, so that a refused caller costs no decoding. */
   private serve<Methods>(service: string, handlers: RpcHandlers<Methods>): void {
     this.server.addService<Methods>(service, handlers, this.guard.authorise(service));
   }

@@ -1,15 +1,9 @@
 import { RpcServer } from '@skep/adapter-grpc';
 import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
-import type {
-  ControlMethods,
-  HealthMethods,
-  ImagesMethods,
-  LocalNodeMethods,
-  LogsMethods,
-  RecoveryMethods,
-} from '@skep/contracts';
+import type { HealthMethods, LocalNodeMethods, RecoveryMethods } from '@skep/contracts';
 import type { Clock, Logger, Random, Signer } from '@skep/ports';
-import { authoriseWithoutStore } from '../access/access-guard.ts';
+import { authoriseWithoutStore } from '../api/access.ts';
+import { OPERATOR_METHODS, type OperatorServices } from '../api/methods.ts';
 import { createRecoveryHandlers } from '../cluster-operations/recovery-handlers.ts';
 import { toRpcError } from '../api/base/errors.ts';
 import { createLocalNodeHandlers } from '../local-node/local-node-handlers.ts';
@@ -65,12 +59,10 @@ export class ManagerProcess {
     });
     this.local.addService<LocalNodeMethods>('LocalNode', localNode, authoriseWithoutStore('LocalNode'));
     const refusal = (): string => membership.refusal;
-    const control = whenInCluster<ControlMethods>('Control', () => membership.runtime?.control, refusal);
-    this.local.addService<ControlMethods>('Control', control, authoriseWithoutStore('Control'));
-    const logs = whenInCluster<LogsMethods>('Logs', () => membership.runtime?.logs, refusal);
-    this.local.addService<LogsMethods>('Logs', logs, authoriseWithoutStore('Logs'));
-    const images = whenInCluster<ImagesMethods>('Images', () => membership.runtime?.images, refusal);
-    this.local.addService<ImagesMethods>('Images', images, authoriseWithoutStore('Images'));
+    for (const service of Object.keys(OPERATOR_METHODS) as (keyof OperatorServices)[]) {
+      const handlers = whenInCluster<unknown>(service, () => membership.runtime?.api[service], refusal);
+      this.local.addService<unknown>(service, handlers, authoriseWithoutStore(service));
+    }
     const recovery = createRecoveryHandlers({
       ...options,
       localAddresses: systemAddresses,

@@ -6,7 +6,7 @@ import { isJob } from '@skep/objects';
 import type { Clock } from '@skep/ports';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import type { AutoscaleObserver } from '../controllers/autoscaling/autoscaler.ts';
-import { taskCounts } from '../api/services/service-status.ts';
+import { taskCounts } from '../api/base/service-status.ts';
 import { timeSliced } from '../reconcile/time-slice.ts';
 import type { RaftObserver } from '../raft-node/options.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';

@@ -14,7 +14,7 @@ interface RaftControl {
   captureState(): { readonly meta: SnapshotMeta; readonly state: CapturedState };
 }
 
-/** What the Control API is made of. */
+/** Dependencies of the Control API handlers. */
 export interface ControlDependencies {
   readonly store: ReplicatedStore;
   readonly clock: Clock;

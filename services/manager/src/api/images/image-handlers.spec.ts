@@ -25,7 +25,6 @@ function cluster(nodes: readonly Node[], answers: Record<string, Partial<NodeAns
   const handlers = createImageHandlers({
     store,
     clock: new VirtualClock(),
-    leaderClient: () => undefined,
     askNode: async (nodeId, inquiry) => {
       const name = store.view.get('node', nodeId)?.description?.hostname ?? '';
       if (inquiry.kind === 'find-image') asked.push(`${name} ${inquiry.registryAuth}`.trim());

@@ -1,14 +1,12 @@
 import type { ImagesMethods, Node, ResolveImageRequest, ResolveImageResponse } from '@skep/contracts';
 import { parseImageReference, registryOf } from '@skep/objects';
-import { type CallContext, type Clock, type RpcClient, RpcError, type RpcHandlers } from '@skep/ports';
+import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { LeaderWait } from '../leader-wait.ts';
 import type { ReplicatedStore } from '../../replicated-store.ts';
 
 /** For all nodes together. A registry that is slower counts as one that does not answer. */
 const RESOLVE_DEADLINE_MS = 10_000;
-const FORWARD_DEADLINE_MS = 15_000;
 /** One node may lack a route or a certificate for the registry. */
 const NODES_ASKED_MAX = 3;
 
@@ -16,23 +14,16 @@ export interface ImageHandlersOptions {
   readonly store: ReplicatedStore;
   readonly clock: Clock;
   readonly askNode: ControlDependencies['askNode'];
-  /** Undefined when the leader's address is not known. */
-  readonly leaderClient: () => RpcClient<ImagesMethods> | undefined;
 }
 
 /** The leader resolves tags, because the nodes' sessions are with it. */
 export function createImageHandlers(options: ImageHandlersOptions): RpcHandlers<ImagesMethods> {
-  const waiting = new LeaderWait(options.store, options.clock);
   return {
     resolveImage: async (request, context) => {
       if (parseImageReference(request.image) === undefined) {
         throw new RpcError('invalid-argument', `"${request.image}" is not an image. Use [registry/]name[:tag].`);
       }
-      if ((await waiting.untilKnown(context)).role === 'leader') return resolveOnNodes(request, context, options);
-      const client = context.forwardedBy === undefined ? options.leaderClient() : undefined;
-      if (client === undefined) throw waiting.noLeader();
-      const call = { deadlineMs: FORWARD_DEADLINE_MS, signal: context.signal, forward: context };
-      return client.resolveImage(request, call);
+      return resolveOnNodes(request, context, options);
     },
   };
 }

@@ -10,7 +10,7 @@ import { mergeById } from '../base/paging.ts';
 import { resolveService } from '../base/references.ts';
 import { redactService } from '../base/presentation.ts';
 import { prepareSpec } from './service-draft.ts';
-import { serviceStatus } from './service-status.ts';
+import { serviceStatus } from '../base/service-status.ts';
 import { objectIn, refuseNewerStore, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
 type ServiceMethod = 'createService' | 'getService' | 'listServices' | 'updateService' | 'removeService';

@@ -15,7 +15,7 @@ import { ReplicationError } from '../replicated-store.ts';
 import { aCall } from '../../testing/control-fixture.ts';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
-import { AccessGuard, authoriseWithoutStore } from './access-guard.ts';
+import { AccessGuard, authoriseWithoutStore } from './access.ts';
 import { ACCESS_RULES } from './access-rules.ts';
 
 type Role = 'manager' | 'worker';
@@ -45,7 +45,8 @@ async function startManager({ hold = false } = {}) {
   const clock = new VirtualClock();
   const server = new RpcServer({ logger: silentLogger() });
   const local = new RpcServer({ logger: silentLogger() });
-  const guard = new AccessGuard({ store, clock, server });
+  const guard = new AccessGuard({ store, clock });
+  guard.onRightsChanged((isAffected) => server.reauthorise(isAffected));
   const open = new Set<AbortSignal>();
   const handler = async (_input: unknown, { signal }: { signal: AbortSignal }) => {
     if (!hold) throw new RpcError('already-exists', 'The handler ran.');

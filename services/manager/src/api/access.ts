@@ -1,9 +1,7 @@
-import type { Authorise, RpcServer } from '@skep/adapter-grpc';
-import { type CallContext, type Clock, RpcError } from '@skep/ports';
+import { type Authorise, type CallContext, type Clock, RpcError } from '@skep/ports';
 import type { CommitEvent } from '@skep/store';
 import { type ReplicatedStore, ReplicationError } from '../replicated-store.ts';
-import { type Claim, claimsOf, refusalOf, removalMessage, ruleOf } from './access-decision.ts';
-import type { AccessRule } from './access-rules.ts';
+import { type AccessRule, type Claim, claimsOf, refusalOf, removalMessage, ruleOf } from './access-rules.ts';
 
 /** How long a manager tries to catch up with the leader before it decides on a caller that its replica refuses. */
 const CATCH_UP_DEADLINE_MS = 1_000;
@@ -14,9 +12,10 @@ const REMOVED_NODES_MAX = 10_000;
 export interface AccessGuardOptions {
   readonly store: ReplicatedStore;
   readonly clock: Clock;
-  /** The server whose streams end when their caller loses its right. */
-  readonly server: Pick<RpcServer, 'reauthorise'>;
 }
+
+/** Checks the open streams that `isAffected` selects again, and ends those whose caller has lost its right. */
+export type Reauthorise = (isAffected: (context: CallContext) => boolean) => Promise<void>;
 
 /** Applies the rules to the caller's identity alone. For the local socket, where no caller has a certificate. */
 export function authoriseWithoutStore(service: string): Authorise {
@@ -32,6 +31,7 @@ export class AccessGuard {
   private readonly removed = new Set<string>();
   private readonly awaitingRecheck = new Set<string>();
   private readonly stopped = new AbortController();
+  private readonly edges: Reauthorise[] = [];
   private readonly unsubscribe: () => void;
 
   constructor(options: AccessGuardOptions) {
@@ -39,7 +39,12 @@ export class AccessGuard {
     this.unsubscribe = options.store.subscribe((commit) => this.onCommit(commit));
   }
 
-  /** For RpcServer.addService. */
+  /** Registers a holder of open streams, to be called when a node is removed or changes its role. */
+  onRightsChanged(reauthorise: Reauthorise): void {
+    this.edges.push(reauthorise);
+  }
+
+  /** The check for the methods of one service. */
   authorise(service: string): Authorise {
     return (_caller, method, context) => {
       const rule = ruleOf(service, method);
@@ -52,6 +57,10 @@ export class AccessGuard {
   stop(): void {
     this.unsubscribe();
     this.stopped.abort();
+  }
+
+  private async reauthorise(isAffected: (context: CallContext) => boolean): Promise<void> {
+    await Promise.all(this.edges.map((reauthorise) => reauthorise(isAffected)));
   }
 
   private refusal(claims: readonly Claim[]): string | undefined {
@@ -79,7 +88,7 @@ export class AccessGuard {
     if (rule !== 'raft-peer') {
       throw new RpcError('unavailable', "This manager reaches no leader to confirm the caller's role; try again.");
     }
-    // The caller may be a leader that joined while this manager was away. Only its messages can bring that news.
+    // The caller may be a leader that joined while this manager was down, which only its messages can show.
     for (const { nodeId } of claims) void this.recheckLater(nodeId);
   }
 
@@ -98,14 +107,13 @@ export class AccessGuard {
     this.awaitingRecheck.add(nodeId);
     await this.options.clock.sleep(RECHECK_PAUSE_MS, this.stopped.signal);
     this.awaitingRecheck.delete(nodeId);
-    if (!this.stopped.signal.aborted) await this.options.server.reauthorise(involves(new Set([nodeId])));
+    if (!this.stopped.signal.aborted) await this.reauthorise(involves(new Set([nodeId])));
   }
 
   private onCommit({ events }: CommitEvent): void {
-    const { server } = this.options;
     // A commit without events stands for a snapshot, after which any node may differ.
     if (events.length === 0) {
-      void server.reauthorise(() => true);
+      void this.reauthorise(() => true);
       return;
     }
     const changed = new Set<string>();
@@ -118,7 +126,7 @@ export class AccessGuard {
       }
       changed.add(node.id);
     }
-    if (changed.size > 0) void server.reauthorise(involves(changed));
+    if (changed.size > 0) void this.reauthorise(involves(changed));
   }
 
   private rememberRemoval(nodeId: string): void {

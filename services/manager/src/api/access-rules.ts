@@ -3,7 +3,52 @@ import type { NodeRole } from '@skep/contracts';
 import { type CallContext, RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ManagerMember } from '../replicated-store.ts';
-import { ACCESS_RULES, type AccessRule } from './access-rules.ts';
+import { OPERATOR_METHODS } from './methods.ts';
+
+/**
+ * Who may call an RPC. A certificate alone grants nothing: its node must be in the store with the role that the rule
+ * names.
+ * - anyone: also without a certificate. Where a token or a certificate matters, the handler checks it.
+ * - local: whoever can open the manager's local socket.
+ * - operator: the local socket, or a manager. A manager may forward the call.
+ * - manager: a manager. Another manager may forward the call.
+ * - raft-peer: a manager, on its own connection.
+ * - node: a node of any role, on its own connection.
+ */
+export type AccessRule = 'anyone' | 'local' | 'operator' | 'manager' | 'raft-peer' | 'node';
+
+const OPERATOR_RULES = Object.fromEntries(
+  Object.entries(OPERATOR_METHODS).map(([service, methods]) => [
+    service,
+    Object.fromEntries(Object.keys(methods).map((method) => [method, 'operator' as const])),
+  ]),
+);
+
+/** The rule of every RPC that a manager serves, by service and method. An RPC that is not listed is refused. */
+export const ACCESS_RULES: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> = {
+  Ca: { getRootCertificate: 'anyone', issueNodeCertificate: 'anyone' },
+  Health: { check: 'anyone' },
+  Dispatcher: { session: 'node' },
+  LogBroker: { listenSubscriptions: 'node', publishLogs: 'node' },
+  Raft: { deliver: 'raft-peer', sendSnapshot: 'raft-peer' },
+  RaftMembership: { joinRaft: 'manager' },
+  ...OPERATOR_RULES,
+  LocalNode: {
+    init: 'local',
+    join: 'local',
+    leave: 'local',
+    rejoin: 'local',
+    getLocalStatus: 'local',
+    startManager: 'local',
+  },
+  Recovery: {
+    getRecoveryStatus: 'local',
+    forceNewCluster: 'local',
+    rejoinCluster: 'local',
+    restoreCluster: 'local',
+    rotateDataKey: 'local',
+  },
+};
 
 /** What a call relies on: that a node is in the cluster, with at least this role. */
 export interface Claim {
