@@ -39,13 +39,13 @@ export function cutPage<T extends { readonly index: number }>(all: readonly T[],
   const [oldest, newest] = [all.at(0), all.at(-1)];
   if (!first || !last || !oldest || !newest) return { rows, hints: [] };
   const hints: string[] = [];
-  if (oldest.index < first.index) hints.push(`Earlier ones, from ${oldest.index} on: --before ${first.index}`);
-  if (newest.index > last.index) hints.push(`Later ones, up to ${newest.index}: --from ${last.index + 1}`);
+  if (oldest.index < first.index) hints.push(`Earlier items, from ${oldest.index}: --before ${first.index}`);
+  if (newest.index > last.index) hints.push(`Later items, up to ${newest.index}: --from ${last.index + 1}`);
   return { rows, hints };
 }
 
 function parse(name: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
-  throw new InspectError('usage', `Cannot use --${name} "${text}": wanted a whole number from 1 on.`);
+  throw new InspectError('usage', `Invalid value "${text}" for --${name}. Expected a whole number of at least 1.`);
 }

@@ -97,14 +97,14 @@ describe('skep-inspect on a sound directory', () => {
     ],
     ['files', ['files'], /log-\w+\.segment +\d+ +5 [\s\S]*snapshot-\w+-\w+\.snapshot +\d+ +entry 2 of term 1/],
     ['records', ['records'], /2 +log-\w+\.segment +1 +\d+ +\d+ +2/],
-    ['entries', ['entries'], /3 +1 +normal +\d+ +yes +create service \w+\n4 +1 +empty +0 +not known +a leader began/],
+    ['entries', ['entries'], /3 +1 +normal +\d+ +yes +create service \w+\n4 +1 +empty +0 +unknown +a leader started/],
     ['members', ['members'], /00000000000000a1 \* +\w+ +boss +10\.0\.0\.1:2377 +voter/],
     ['counts', ['objects'], /service +1/],
     ['objects of a kind', ['objects', 'node'], /boss/],
     [
       'verification',
       ['verify'],
-      /records[\s\S]*every entry up to 4 applies[\s\S]*goes on as raft member 00000000000000a1/,
+      /records[\s\S]*every entry up to 4 applies[\s\S]*resumes as Raft member 00000000000000a1/,
     ],
   ])('shows the %s', async (_name, args, expected) => {
     expect(await inspect(...args)).toMatchObject({ code: 0, out: expect.stringMatching(expected) as unknown, err: '' });
@@ -113,10 +113,10 @@ describe('skep-inspect on a sound directory', () => {
   });
 
   it.each<[string, readonly string[], readonly number[], string]>([
-    ['the newest', ['--limit', '2'], [3, 4], 'Earlier ones, from 1 on: --before 3'],
-    ['those before one', ['--before', '3', '--limit', '1'], [2], 'Later ones, up to 4: --from 3'],
-    ['those from one on', ['--from', '2', '--limit', '2'], [2, 3], 'Earlier ones, from 1 on: --before 2'],
-    ['those between two', ['--from', '2', '--before', '4'], [2, 3], 'Later ones, up to 4: --from 4'],
+    ['the newest', ['--limit', '2'], [3, 4], 'Earlier items, from 1: --before 3'],
+    ['those before one', ['--before', '3', '--limit', '1'], [2], 'Later items, up to 4: --from 3'],
+    ['those from one on', ['--from', '2', '--limit', '2'], [2, 3], 'Earlier items, from 1: --before 2'],
+    ['those between two', ['--from', '2', '--before', '4'], [2, 3], 'Later items, up to 4: --from 4'],
   ])('lists %s of many entries, and says how to go on', async (_what, flags, want, hint) => {
     const { out } = await inspect('entries', ...flags, '--format', 'json');
     expect((JSON.parse(out) as { index: number }[]).map(({ index }) => index)).toEqual(want);
@@ -158,9 +158,9 @@ describe('skep-inspect on a sound directory', () => {
     const { code, out } = await inspect('verify');
     expect({ code, out }).toEqual({
       code: 0,
-      out: expect.stringMatching(/repair +sealed .*raft\/member\.json/) as unknown,
+      out: expect.stringMatching(/repair +encrypted .*raft\/member\.json/) as unknown,
     });
-    expect(out).toContain(`goes on as raft member ${MEMBER.raftId}`);
+    expect(out).toContain(`resumes as Raft member ${MEMBER.raftId}`);
   });
 
   it('says that a restart removes what a recovery has left beside the log in use', async () => {
@@ -176,9 +176,9 @@ describe('skep-inspect on a sound directory', () => {
       await rename(join(state, 'raft'), join(state, 'raft.new'));
       if (left === 'empty') await mkdir(join(state, 'raft'));
       const { code, out } = await inspect('verify');
-      const repair = /repair +put .*raft\.new in the place of .*raft: /;
+      const repair = /repair +renamed .*raft\.new to .*raft: /;
       expect({ code, out }).toEqual({ code: 0, out: expect.stringMatching(repair) as unknown });
-      expect(out).toContain(`goes on as raft member ${MEMBER.raftId}`);
+      expect(out).toContain(`resumes as Raft member ${MEMBER.raftId}`);
     },
   );
 

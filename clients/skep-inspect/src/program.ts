@@ -18,29 +18,29 @@ import { renderTable } from './table.ts';
 
 const HELP = `Usage: skep-inspect [COMMAND] [options]
 
-Shows what a manager's state directory holds. It only reads, and is for a manager that is stopped, or a copy.
+Inspect a manager's state directory without modifying it. Use it on a stopped manager or on a copy.
 
 Commands:
-  summary              who this is, and how much there is of everything (the default)
-  files                segments and snapshots
-  records              records with their offsets, the newest ${LIMIT}
-  entries              log entries and what they do, the newest ${LIMIT}
-  members              the raft configuration
-  objects [KIND [ID]]  counts; the objects of a kind; one object as JSON, without its secrets
-  verify               checks every record, entry and object, and says what a restart would do
+  summary              Show the node's identity and object counts (default)
+  files                List log segments and snapshots
+  records              List the latest ${LIMIT} records with their offsets
+  entries              List the latest ${LIMIT} log entries and their changes
+  members              Show the Raft configuration
+  objects [KIND [ID]]  Count objects, list those of one kind, or show one as JSON with secrets redacted
+  verify               Check every record, entry and object, and report what a restart would do
 
 Options:
-  --state-dir DIR      a state directory, or a raft directory that was set aside  (default /var/lib/skep)
-  --format FORMAT      table or json                                              (default table)
-  --before INDEX       records, entries: the last ones before this one
-  --from INDEX         records, entries: the first ones from this one on
-  --limit N            records, entries: this many                                (default ${LIMIT})
-  -h, --help           print this and end
+  --state-dir DIR      State directory, or a raft directory that was moved aside (default /var/lib/skep)
+  --format FORMAT      Output format: table or json (default table)
+  --before INDEX       For records and entries: show the items before this index
+  --from INDEX         For records and entries: show the items starting at this index
+  --limit N            For records and entries: number of items to show (default ${LIMIT})
+  -h, --help           Show help
 
 Exit codes:
-  0  sound (verify: as a restart would find it, repairs included)
-  1  damaged: the message names file and offset; what can be read up to there is shown all the same
-  2  wrong usage, or no such thing
+  0  The state is intact (for verify: after any repairs that a restart would make)
+  1  The state is corrupt; the message names the file and offset, and readable data before it is still shown
+  2  Usage error, or the requested item was not found
 `;
 
 const OPTIONS = {
@@ -104,12 +104,12 @@ async function answer(args: readonly string[], output: Output): Promise<'sound' 
   const [name = 'summary', ...words] = positionals;
   const inspect = COMMANDS[name];
   if ((inspect === undefined && name !== 'verify') || words.length > (WORDS_MAX[name] ?? 0)) {
-    throw new InspectError('usage', `Cannot run "${positionals.join(' ')}": see --help.`);
+    throw new InspectError('usage', `Invalid command "${positionals.join(' ')}". See --help.`);
   }
   const page = parsePageRequest(values);
   if (!PAGED.includes(name) && (values.from ?? values.before ?? values.limit) !== undefined) {
-    const wanted = `only ${PAGED.join(' and ')} list in pages`;
-    throw new InspectError('usage', `Cannot use --before, --from or --limit with ${name}: ${wanted}.`);
+    const remedy = `Use them only with ${PAGED.join(' or ')}.`;
+    throw new InspectError('usage', `--before, --from and --limit do not apply to ${name}. ${remedy}`);
   }
   const show = ({ json, tables }: Report): void =>
     output.out(values.format === 'json' ? `${JSON.stringify(json, undefined, 2)}\n` : render(tables));
@@ -134,7 +134,7 @@ function parse(args: readonly string[]): ReturnType<typeof parseKnown> {
   try {
     const parsed = parseKnown(args);
     if (['table', 'json'].includes(parsed.values.format)) return parsed;
-    throw new Error(`--format "${parsed.values.format}" given, wanted table or json`);
+    throw new Error(`Invalid value "${parsed.values.format}" for --format. Expected table or json.`);
   } catch (error) {
     throw new InspectError('usage', error instanceof Error ? error.message : String(error));
   }

@@ -31,8 +31,8 @@ export function hasState({ replay: { base }, snapshot }: LogDirectory): boolean 
 export async function replay(found: LogDirectory, keys: KeyRing, through: LogIndex): Promise<ReplayedState> {
   const { snapshot } = found;
   if (!hasState(found)) {
-    const missing = `no good snapshot reaches up to entry ${found.replay.base.index}, behind which the log begins`;
-    throw new InspectError('damaged', `Cannot tell what the cluster holds: ${missing}.`);
+    const missing = `no valid snapshot reaches entry ${found.replay.base.index}, after which the log starts`;
+    throw new InspectError('damaged', `Cannot reconstruct the cluster state: ${missing}.`);
   }
   const begun =
     snapshot === undefined ? NOTHING : await readState(readSnapshotData(new NodeFileSystem(), snapshot.path, keys));
@@ -57,7 +57,7 @@ export async function replay(found: LogDirectory, keys: KeyRing, through: LogInd
 export function describeEntry(entry: Entry): string {
   switch (entry.kind) {
     case 'empty':
-      return 'a leader began its term';
+      return 'a leader started its term';
     case 'conf-change': {
       const change = decodeConfChange(entry.data);
       if (change.kind === 'remove') return `remove ${change.member}`;

@@ -55,7 +55,7 @@ export async function listFiles(files: StateFiles, found: LogDirectory): Promise
   const sealed = await listSealedFiles(new NodeFileSystem(), files.logDirectory);
   const keyChecks = new Map(sealed.map(({ name, keyCheck }) => [name, keyCheck === undefined ? '' : hex(keyCheck)]));
   const { current } = requireKeys(files);
-  const keyText = (check: string): string => (check === hex(current.keyCheck) ? check : `${check} (an earlier one)`);
+  const keyText = (check: string): string => (check === hex(current.keyCheck) ? check : `${check} (older key)`);
   const sizes = new Map(files.files.map(({ name, sizeBytes }) => [name, sizeBytes]));
   const segments = found.segments.map(({ path, records = [], highestIndex, endOffset }) => ({
     name: basename(path),
@@ -89,7 +89,7 @@ export async function listFiles(files: StateFiles, found: LogDirectory): Promise
         rows: snapshots.map((it) => [
           it.name,
           String(sizes.get(it.name) ?? 0),
-          'index' in it ? `entry ${it.index} of term ${it.term}, the newest` : 'an older one',
+          'index' in it ? `entry ${it.index} of term ${it.term}, latest` : 'older snapshot',
           keyText(it.keyCheck),
         ]),
       },
@@ -132,7 +132,7 @@ export function listEntries(found: LogDirectory, wish: PageRequest): Report {
     String(it.term),
     it.kind,
     String(it.sizeBytes),
-    it.isCommitted ? 'yes' : 'not known',
+    it.isCommitted ? 'yes' : 'unknown',
     it.does,
   ]);
   return {
@@ -180,7 +180,7 @@ export async function listObjects(
     return { json: { index, counts }, tables: [{ header: ['KIND', 'OBJECTS'], rows }] };
   }
   if (!isObjectKind(kind)) {
-    throw new InspectError('usage', `Cannot list objects of kind "${kind}": wanted ${OBJECT_KINDS.join(', ')}.`);
+    throw new InspectError('usage', `Unknown object kind "${kind}". Expected one of ${OBJECT_KINDS.join(', ')}.`);
   }
   return id === undefined ? objectsOf(store, kind) : oneObject(store, kind, id);
 }
@@ -205,8 +205,13 @@ function objectsOf(store: StoreView, kind: ObjectKind): Report {
 
 function oneObject(store: StoreView, kind: ObjectKind, id: string): Report {
   const [object, second] = store.byIdPrefix(kind, id, 2);
-  if (object === undefined) throw new InspectError('usage', `There is no ${kind} whose id begins with "${id}".`);
-  if (second !== undefined) throw new InspectError('usage', `Several ${kind}s have ids that begin with "${id}".`);
+  if (object === undefined)
+    throw new InspectError(
+      'usage',
+      `No ${kind} has an ID that starts with "${id}". List them with "skep-inspect objects ${kind}".`,
+    );
+  if (second !== undefined)
+    throw new InspectError('usage', `More than one ${kind} has an ID that starts with "${id}". Use a longer prefix.`);
   const json = redact(kind, object);
   return { json, tables: [{ rows: [[JSON.stringify(json, undefined, 2)]] }] };
 }
@@ -231,7 +236,7 @@ function hex(bytes: Uint8Array): string {
 
 function earlierText(count: number): string {
   if (count === 0) return '';
-  return count === 1 ? ', and an earlier one' : `, and ${count} earlier ones`;
+  return count === 1 ? ', and 1 older key' : `, and ${count} older keys`;
 }
 
 function countsOf(store: StoreView): Readonly<Record<string, number>> {

@@ -59,7 +59,8 @@ export async function readStateFiles(directory: string): Promise<StateFiles> {
   if (!(await exists(raftDirectory))) {
     throw new InspectError(
       'usage',
-      `Cannot inspect ${directory}: it holds no raft/ and is no state directory of a manager.`,
+      `Cannot inspect ${directory}: it has no raft/ subdirectory. ` +
+        `Specify a manager's state directory with --state-dir.`,
     );
   }
   const logDirectory = join(raftDirectory, 'log');
@@ -81,10 +82,10 @@ async function chooseRaftDirectory(raftPath: string): Promise<Pick<StateFiles, '
   const newRaftPath = `${raftPath}.new`;
   if (!(await exists(newRaftPath))) return { raftDirectory: raftPath, leftover: undefined };
   if (await isReplacementDue(new NodeFileSystem(), { raftPath, newRaftPath })) {
-    const why = 'a recovery was cut off after it had set the old log aside';
-    return { raftDirectory: newRaftPath, leftover: `put ${newRaftPath} in the place of ${raftPath}: ${why}` };
+    const why = 'a recovery was interrupted after moving the old log aside';
+    return { raftDirectory: newRaftPath, leftover: `renamed ${newRaftPath} to ${raftPath}: ${why}` };
   }
-  const why = 'a recovery was cut off before its log took the place of the old one';
+  const why = 'a recovery was interrupted before its log replaced the old one';
   return { raftDirectory: raftPath, leftover: `removed ${newRaftPath}: ${why}` };
 }
 
@@ -134,7 +135,7 @@ export function requireKeys({ keys, raftDirectory }: StateFiles): KeyRing {
   if (keys !== undefined) return keys;
   throw new InspectError(
     'damaged',
-    `${join(raftDirectory, 'data.key')} is missing: nothing of the log can be read without it.`,
+    `${join(raftDirectory, 'data.key')} is missing. The log cannot be read without it.`,
   );
 }
 
@@ -152,7 +153,7 @@ async function readJson<T>(path: string): Promise<T | undefined> {
   try {
     return JSON.parse(text) as T;
   } catch (error) {
-    throw new InspectError('damaged', `${path} is not JSON: ${String(error)}`);
+    throw new InspectError('damaged', `${path} is not valid JSON: ${String(error)}`);
   }
 }
 

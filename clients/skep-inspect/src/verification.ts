@@ -18,7 +18,8 @@ export interface Verification {
 }
 
 const REFUSED =
-  'A restart refuses this log and takes no part; "swarmctl cluster rejoin" gets it anew from the other managers.';
+  'On restart, the manager rejects this log and stays out of Raft. ' +
+  'Run "swarmctl cluster rejoin" to fetch the log from the other managers.';
 
 /** Checks everything: each record, both snapshots down to their objects, each entry, and that they fit together. */
 export async function verify(files: StateFiles): Promise<Verification> {
@@ -26,7 +27,7 @@ export async function verify(files: StateFiles): Promise<Verification> {
   const problems: string[] = [];
   const { member, keys, raftDirectory } = files;
   if (member.damage !== undefined) problems.push(member.damage.message);
-  else if (member.raftId === undefined && keys !== undefined) problems.push(`${raftDirectory} holds no member.json`);
+  else if (member.raftId === undefined && keys !== undefined) problems.push(`${raftDirectory} has no member.json`);
   const found = await attempt(problems, () => readLog(files));
   if (found === undefined) return { checked, problems, repairs: repairsAround(files), restart: REFUSED };
   for (const { path, records = [] } of found.segments) checked.push(`${path}: ${records.length} records`);
@@ -40,7 +41,7 @@ export async function verify(files: StateFiles): Promise<Verification> {
       for await (const piece of readSnapshotData(new NodeFileSystem(), path, requireKeys(files))) {
         reader.push(piece);
       }
-      checked.push(`${path}: ${reader.finish().members.length} members, kept to fall back to`);
+      checked.push(`${path}: ${reader.finish().members.length} members, kept as a fallback`);
     });
   }
   const state = await attempt(problems, () => replay(found, requireKeys(files), found.replay.end.index));
@@ -51,7 +52,7 @@ export async function verify(files: StateFiles): Promise<Verification> {
 
 /** What a start does before it comes to the log. */
 function repairsAround({ leftover, member, raftDirectory }: StateFiles): readonly string[] {
-  const sealed = `sealed ${join(raftDirectory, MEMBER_FILE)} with the data key`;
+  const sealed = `encrypted ${join(raftDirectory, MEMBER_FILE)} with the data key`;
   return [...(leftover === undefined ? [] : [leftover]), ...(member.isToBeSealed ? [sealed] : [])];
 }
 
@@ -61,14 +62,14 @@ function repairsOf(found: LogDirectory): readonly string[] {
 
 function restartOf({ node, member }: StateFiles, found: LogDirectory, problems: readonly string[]): string {
   if (member.damage !== undefined) return REFUSED;
-  if (problems.length > 0) return 'A restart may go on without noticing, or stop when it gets to what is wrong.';
+  if (problems.length > 0) return 'On restart, the manager may miss the problem, or stop when it reaches it.';
   if (node !== undefined && node.role !== 'manager') {
-    return `A restart takes no part in raft: node ${node.nodeId} is a ${node.role} now.`;
+    return `On restart, the manager stays out of Raft: node ${node.nodeId} is now a ${node.role}.`;
   }
   const { term, commit } = found.hardState;
   const begins = found.snapshot === undefined ? 'the first entry' : `the snapshot at ${found.snapshot.meta.index}`;
   const state = `from ${begins}, with ${commit} committed of ${found.replay.end.index} entries, in term ${term}`;
-  return `A restart goes on as raft member ${member.raftId ?? '?'} ${state}.`;
+  return `On restart, the manager resumes as Raft member ${member.raftId ?? '?'} ${state}.`;
 }
 
 async function attempt<T>(problems: string[], work: () => Promise<T>): Promise<T | undefined> {

@@ -49,7 +49,7 @@ describe('a join of which one half fails', () => {
     };
     const { code, err } = await run(line);
     expect(code).toBe(1);
-    expect(err).toMatch(/has not joined: No identity found\.\nThis node is in the cluster, but cannot run tasks/);
+    expect(err).toMatch(/did not join: No identity found\.\nThis node is in the cluster, but cannot run tasks/);
   });
 
   it('ends with 1 when the manager process does not start', async () => {

@@ -25,7 +25,7 @@ describe('service create', () => {
     const { code, out, err } = await swarmctl(['service', 'create', '--name', 'web', '--replicas', '2', 'nginx']);
     expect({ code, out }).toEqual({ code: 0, out: `${anId('web')}\n` });
     expect(err).toContain('1/2: running\n2/2: running\noverall progress: 2 out of 2 tasks\n');
-    expect(err).toContain('web: converged, 2 of 2 tasks run');
+    expect(err).toContain('web: converged, 2 of 2 tasks running');
     expect(manager.service('web').spec.task.container.image).toBe('nginx:latest');
   });
 
@@ -50,8 +50,8 @@ describe('service create', () => {
     expect(code).toBe(3);
     expect(err).toContain('1/1: pending (no suitable node (insufficient resources on 1 node))');
     expect(err).toContain(
-      'Service web is accepted, but has not converged: nothing has moved for 300ms; 0 of 1 tasks run; ' +
-        'no suitable node (insufficient resources on 1 node). The cluster keeps trying; look with "swarmctl service ps web".',
+      'Service web was accepted but has not converged: no progress for 300ms; 0 of 1 tasks running; ' +
+        'no suitable node (insufficient resources on 1 node). The cluster keeps trying. See "swarmctl service ps web".',
     );
   });
 
@@ -117,15 +117,27 @@ describe('switches', () => {
 describe('usage', () => {
   it.each([
     [['service', 'create', '--replcas', '3', 'nginx'], /unknown option '--replcas' \(Did you mean --replicas\?\)/],
-    [['service', 'create', '--replicas', 'three', 'nginx'], /Cannot use --replicas "three": wanted a whole number\./],
-    [['service', 'create', '--name', 'a b', 'nginx'], /annotations\.name: "a b" given, wanted 1 to 63 letters/],
-    [['service', 'create', '--limit-memory', '1', 'nginx'], /wanted 0, or at least 6291456 bytes/],
-    [['service', 'create', '-e', 'UNSET', 'nginx'], /Cannot use --env "UNSET": wanted NAME=VALUE/],
-    [['service', 'scale', 'web'], /Cannot use "web": wanted SERVICE=REPLICAS/],
-    [['node', 'ls', '--format', 'yaml'], /Cannot use --format "yaml": wanted table, json, or fields such as/],
-    [['node', 'inspect', '--format', 'table', 'x'], /Cannot use --format "table": wanted json, or fields such as/],
+    [
+      ['service', 'create', '--replicas', 'three', 'nginx'],
+      /Invalid value "three" for --replicas. Expected a whole number\./,
+    ],
+    [
+      ['service', 'create', '--name', 'a b', 'nginx'],
+      /annotations\.name: invalid value "a b". Expected 1 to 63 letters/,
+    ],
+    [['service', 'create', '--limit-memory', '1', 'nginx'], /Expected 0, or at least 6291456 bytes/],
+    [['service', 'create', '-e', 'UNSET', 'nginx'], /Invalid value "UNSET" for --env. Expected NAME=VALUE/],
+    [['service', 'scale', 'web'], /Invalid argument "web"\. Expected SERVICE=REPLICAS/],
+    [
+      ['node', 'ls', '--format', 'yaml'],
+      /Invalid value "yaml" for --format. Expected table, json, or a template such as/,
+    ],
+    [
+      ['node', 'inspect', '--format', 'table', 'x'],
+      /Invalid value "table" for --format. Expected json, or a template such as/,
+    ],
     [['nodes'], /unknown command 'nodes' \(Did you mean node\?\)/],
-    [['--host', 'tcp://10.0.0.1:2377', 'node', 'ls'], /or ssh:\/\/root@HOST for another machine/],
+    [['--host', 'tcp://10.0.0.1:2377', 'node', 'ls'], /or ssh:\/\/root@HOST for a remote manager/],
   ])('%j ends with 2', async (args, message) => {
     const { code, out, err } = await swarmctl(args);
     expect({ code, out }).toEqual({ code: 2, out: '' });
@@ -139,7 +151,9 @@ describe('usage', () => {
   });
 
   it('shows in the help of inspect that it takes a format', async () => {
-    expect((await swarmctl(['node', 'inspect', '--help'])).out).toMatch(/--format <format> +json, or fields of it/);
+    expect((await swarmctl(['node', 'inspect', '--help'])).out).toMatch(
+      /--format <format> +Output format: json or a template/,
+    );
   });
 
   it('lists the commands as they describe themselves', async () => {
@@ -153,7 +167,7 @@ describe('a manager that is not there', () => {
     const { code, err } = await swarmctl(['-H', 'unix:///nowhere/manager.sock', 'node', 'ls']);
     expect(code).toBe(4);
     expect(err).toMatch(
-      /^Cannot reach unix:\/\/\/nowhere\/manager\.sock: there is no such socket; .*--host or SKEP_HOST\.\n$/,
+      /^Cannot reach unix:\/\/\/nowhere\/manager\.sock: the socket does not exist. .*--host or SKEP_HOST\.\n$/,
     );
   });
 
@@ -163,7 +177,7 @@ describe('a manager that is not there', () => {
     expect(out).toMatch(/^Client: {2}0\.1\.0\nManager: Cannot reach/);
     expect((await swarmctl(['version'])).out).toContain('Manager: 9.9.9 (leader manager1');
     manager.isInCluster = false;
-    expect((await swarmctl(['version'])).out).toContain('Manager: 9.9.9 (of no cluster yet)');
+    expect((await swarmctl(['version'])).out).toContain('Manager: 9.9.9 (not in a cluster)');
   });
 });
 
@@ -295,7 +309,7 @@ describe('init and join', () => {
     await manager.listenAsWorker();
     const { code, out } = await swarmctl(['init', '--advertise-addr', '10.0.0.1']);
     expect(code).toBe(0);
-    expect(out).toContain('The worker process on this machine has joined too (unix://');
+    expect(out).toContain('The worker process on this node has also joined (unix://');
     expect(manager.joins).toEqual([
       { managerAddresses: ['10.0.0.1:2377'], token: '', advertiseAddress: '', listenAddress: '' },
     ]);
@@ -305,7 +319,7 @@ describe('init and join', () => {
     const { code, out } = await swarmctl(['join', '--token', 'SWMTKN-1-x', '10.0.0.1:2377', '10.0.0.2:2377']);
     expect({ code, out }).toEqual({
       code: 0,
-      out: `This machine has joined the cluster as a worker: node ${anId('worker1')}.\n`,
+      out: `This node joined the cluster as a worker: node ${anId('worker1')}.\n`,
     });
     expect(manager.joins).toEqual([
       {
@@ -324,7 +338,7 @@ describe('init and join', () => {
     const { code, err } = await swarmctl(['join', '10.0.0.1:2377']);
     expect({ code, err }).toEqual({
       code: 2,
-      err: expect.stringContaining('No token given: use --token or SKEP_JOIN_TOKEN.') as unknown,
+      err: expect.stringContaining('A join token is required. Use --token or SKEP_JOIN_TOKEN.') as unknown,
     });
     expect(manager.joins).toHaveLength(1);
   });
@@ -335,15 +349,15 @@ describe('init and join', () => {
     expect({ code, out }).toEqual({
       code: 0,
       out:
-        `This machine has left the cluster. It was node ${anId('manager1')}.\n` +
-        `To forget the node, run "swarmctl node rm --force ${anId('manager1')}" on a manager.\n`,
+        `Node ${anId('manager1')} left the cluster.\n` +
+        `To remove it from the node list, run "swarmctl node rm --force ${anId('manager1')}" on a manager.\n`,
     });
   });
 
   it('tells the worker where its cluster is now', async () => {
     expect(await swarmctl(['rejoin', '10.0.0.8:2377'])).toMatchObject({
       code: 0,
-      out: `Node ${anId('worker1')} goes on with its cluster at 10.0.0.8:2377, 10.0.0.9:2377.\n`,
+      out: `Node ${anId('worker1')} reconnected to its cluster at 10.0.0.8:2377, 10.0.0.9:2377.\n`,
     });
   });
 
@@ -393,13 +407,15 @@ describe('apply', () => {
   it('changes nothing when one document is bad, or would change a mode', async () => {
     const bad = await swarmctl(['apply', '-f', '-'], { input: FILE.replace('deploy:', 'deploi:') });
     expect(bad).toMatchObject({ code: 2, out: '' });
-    expect(bad.err).toMatch(/^stdin:6:1: unknown key "deploi".*\nCannot apply: one problem, nothing was changed\.\n$/s);
+    expect(bad.err).toMatch(
+      /^stdin:6:1: unknown key "deploi".*\nCannot apply: found 1 problem. Nothing was changed\.\n$/s,
+    );
     expect(manager.services.size).toBe(0);
     await swarmctl(['service', 'create', '-d', '--name', 'api', '--mode', 'global', 'api:2']);
     const otherMode = await swarmctl(['apply', '-f', '-'], { input: FILE });
     expect(otherMode).toMatchObject({ code: 2, out: '' });
     expect(otherMode.err).toContain(
-      'stdin:6:9: deploy.mode: "replicated" given, wanted global: a service keeps its mode\n',
+      'stdin:6:9: deploy.mode: cannot change the mode from global to replicated. Keep the mode, or remove the service first.\n',
     );
     expect(manager.services.size).toBe(1);
   });

@@ -12,12 +12,12 @@ import type { Terminal } from './cli/terminal.ts';
 
 const EXIT_HELP = `
 Exit codes:
-  0  done
-  1  the request failed
-  2  wrong usage: an unknown flag, a value that is no good
-  3  accepted, but the service has not converged (it is left to go on), or the job has failed
-  4  no manager answers
-"swarmctl run" ends with its container's exit code.`;
+  0  Success
+  1  The request failed
+  2  Usage error, such as an unknown flag or an invalid value
+  3  The change was accepted but the service has not converged (the cluster keeps trying), or the job failed
+  4  No manager is reachable
+"swarmctl run" exits with the exit code of its container.`;
 
 /** In the order of the help. */
 const COMMANDS: CommandTable = [
@@ -50,12 +50,13 @@ const COMMANDS: CommandTable = [
 /** The program with its own flags, and no commands. */
 function bareProgram(terminal: Terminal): Command {
   const program = new CliCommand('swarmctl')
-    .description('Tells a cluster what to run, and shows what it does.')
+    .description('Manage a Skep cluster and its workloads')
     .usage('[--host ADDRESS] [--stale] COMMAND')
-    .version(clientVersion(), '-v, --version', "print swarmctl's version")
+    .version(clientVersion(), '-v, --version', 'Show the swarmctl version')
     .enablePositionalOptions()
     .commandsGroup(OWN_GROUP)
-    .helpCommand(true)
+    .helpOption('-h, --help', 'Show help')
+    .helpCommand('help [command]', 'Show help for a command')
     .showHelpAfterError(false)
     .exitOverride()
     .configureOutput({
@@ -131,6 +132,6 @@ function describeUsage(error: CommanderError): Failure {
   const text = error.message.replace(/^error: /, '').replace(/\s*\n\s*/g, ' ');
   return {
     exitCode: EXIT_CODES.usage,
-    message: `Cannot read the command line: ${text.replace(/\.$/, '')}; see --help.`,
+    message: `Invalid command line: ${text.replace(/\.$/, '')}. See --help.`,
   };
 }

@@ -53,7 +53,7 @@ describe('inspect --format', () => {
     ['{{.spec.mode.replicated}}', /Its fields are \.kind, \.replicas/],
     ['{{.id.short}}', /\.id has no fields/],
     ['{{.endpoint.ports.name}}', /\.endpoint\.ports is a list/],
-    ['id {{.id', /wanted \{\{\.FIELD\}\}/],
+    ['id {{.id', /Expected \{\{\.FIELD\}\}/],
   ])('refuses %s', async (format, message) => {
     const { code, out, err } = await swarmctl('service', 'inspect', '-f', format, 'web');
     expect({ code, out }).toEqual({ code: 2, out: '' });

@@ -10,6 +10,11 @@ export interface PathProblem {
   readonly text: string;
 }
 
+/** The text of a problem with a value. `expected` completes the sentence "Expected …". */
+export function invalidValue(given: string | number, expected: string): string {
+  return `${given === '' ? 'missing value' : `invalid value "${given}"`}. Expected ${expected}.`;
+}
+
 /** As people write it: ports[0].target. */
 export function formatPath(path: DocumentPath): string {
   return path
@@ -122,7 +127,7 @@ export class DocumentTrace {
   /** The parsed value; a fallback, and a problem noted, when there is none. */
   accept<T>(path: DocumentPath, given: string | number, parsed: Parsed<T>, fallback: T): T {
     if (parsed.kind === 'value') return parsed.value;
-    this.add(path, `"${given}" given, wanted ${parsed.wanted}`);
+    this.add(path, invalidValue(given, parsed.wanted));
     return fallback;
   }
 
@@ -132,8 +137,7 @@ export class DocumentTrace {
 
   /** Notes what is wrong with the spec as a whole, at the places that it came from. */
   addSpecProblem(problem: SpecProblem): void {
-    const given = problem.given === '' ? 'nothing given' : `"${problem.given}" given`;
-    this.add(this.originOf(problem.path), `${given}, wanted ${problem.expected}`);
+    this.add(this.originOf(problem.path), invalidValue(problem.given, problem.expected));
   }
 
   private originOf(specPath: string): DocumentPath {

@@ -10,18 +10,18 @@ export function toAutoscale({ deploy }: ServiceDocument, trace: DocumentTrace): 
   if (given === undefined) return undefined;
   const path = ['deploy', 'autoscale'];
   if (deploy?.replicas !== undefined) {
-    const wanted = 'wanted none: the service is autoscaled, and begins with deploy.autoscale.min';
-    trace.add(['deploy', 'replicas'], `"${deploy.replicas}" given, ${wanted}`);
+    const remedy = 'Remove it, and set the initial count with deploy.autoscale.min.';
+    trace.add(['deploy', 'replicas'], `"${deploy.replicas}" does not apply to an autoscaled service. ${remedy}`);
   }
   const { query, query_target: targetPerReplica } = given;
   if (query === undefined && targetPerReplica !== undefined) {
-    trace.add([...path, 'query_target'], `"${targetPerReplica}" given, wanted it with deploy.autoscale.query`);
+    trace.add(
+      [...path, 'query_target'],
+      `"${targetPerReplica}" has no effect without a query. Add deploy.autoscale.query.`,
+    );
   }
   if (query !== undefined && targetPerReplica === undefined) {
-    trace.add(
-      [...path, 'query'],
-      'given alone, wanted deploy.autoscale.query_target, what one replica carries, as well',
-    );
+    trace.add([...path, 'query'], 'a query requires a target value per replica. Add deploy.autoscale.query_target.');
   }
   return {
     maxReplicas: given.max,

@@ -52,7 +52,7 @@ function toLongPort(given: PortDocument): Parsed<readonly PortConfig[]> {
   const publishedPort = Number(text === '' ? Number.NaN : text);
   const isAddressOk = address === undefined || (isIpv4(address) && given.host_ip === undefined);
   if (!Number.isInteger(publishedPort) || !isAddressOk) {
-    return problem(`a port from 1 to ${PORT_MAX}, or ADDRESS:PORT where there is no host_ip`);
+    return problem(`a port from 1 to ${PORT_MAX}, or ADDRESS:PORT if host_ip is not set`);
   }
   return value([
     {

@@ -9,7 +9,7 @@ import { DEFAULT_JOB_HISTORY } from '@skep/objects';
 export function toMode({ deploy = {} }: ServiceDocument, trace: DocumentTrace): ServiceMode {
   const { mode: kind = 'replicated', replicas, max_concurrent: maxConcurrent } = deploy;
   if (maxConcurrent !== undefined && kind !== 'replicated-job') {
-    trace.add(['deploy', 'max_concurrent'], `"${maxConcurrent}" given, wanted none: only a replicated-job has it`);
+    trace.add(['deploy', 'max_concurrent'], `"${maxConcurrent}" only applies to a replicated-job. Remove the key.`);
   }
   switch (kind) {
     case 'global':
@@ -17,7 +17,7 @@ export function toMode({ deploy = {} }: ServiceDocument, trace: DocumentTrace): 
       if (replicas !== undefined) {
         trace.add(
           ['deploy', 'replicas'],
-          `"${replicas}" given, wanted none: a ${kind} service has one task on each node`,
+          `"${replicas}" does not apply to a ${kind} service, which runs one task per node. Remove the key.`,
         );
       }
       return { kind };

@@ -1,7 +1,7 @@
 import { toAutoscale } from './document-to-autoscale.ts';
 import type { Environment } from './values/container-value.ts';
 import { conditionOf } from './values/dependency.ts';
-import { type DocumentPath, DocumentTrace, type PathProblem } from './document-path.ts';
+import { type DocumentPath, DocumentTrace, invalidValue, type PathProblem } from './document-path.ts';
 import { toContainerSpec, toDurationMs, toMap } from './document-to-container.ts';
 import { toEndpoint } from './document-to-endpoint.ts';
 import { toMode, toSchedule } from './document-to-job.ts';
@@ -106,7 +106,7 @@ function toSwap(
   const limit = parseBytes(String(deploy?.resources?.limits?.memory ?? 0));
   const totalBytes = trace.accept(path, memswap_limit, parseBytes(String(memswap_limit)), 0);
   const swapBytes = totalBytes - (limit.kind === 'value' ? limit.value : 0);
-  if (swapBytes < 0) trace.add(path, `"${memswap_limit}" given, wanted at least the memory limit, which it includes`);
+  if (swapBytes < 0) trace.add(path, invalidValue(memswap_limit, 'at least the memory limit, which it includes'));
   return { ...swappiness, swapBytes: Math.max(swapBytes, 0) };
 }
 
@@ -203,7 +203,7 @@ function toNetworks(document: ServiceDocument, trace: DocumentTrace): readonly N
   if (mode !== undefined) {
     trace.setOrigin('task.networks', ['network_mode']);
     if (networks !== undefined)
-      trace.add(['network_mode'], `"${mode}" given, wanted network_mode or networks, not both`);
+      trace.add(['network_mode'], `"${mode}" cannot be combined with networks. Set only one of the two keys.`);
     return [{ target: mode, aliases: [] }];
   }
   if (networks === undefined) return [];

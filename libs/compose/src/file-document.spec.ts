@@ -36,13 +36,19 @@ describe('a file', () => {
   });
 
   it.each([
-    ['kind: Secret\nname: a\n', 'web.yaml:2:7: name: 0 sources given, wanted one of file, environment, content'],
-    ['kind: Secret\nname: a/b\ncontent: x\n', 'web.yaml:2:7: name: "a/b" given, wanted 1 to 64 letters'],
-    ['kind: Config\nname: a\nenvironment: NONE\n', 'web.yaml:3:14: environment: "NONE" given, wanted a variable that'],
-    ['name: web\nimage: nginx\nsecrets: [a, a]\n', 'web.yaml:3:14: secrets[1]: "/run/secrets/a" given, wanted a path'],
+    [
+      'kind: Secret\nname: a\n',
+      'web.yaml:2:7: name: found 0 sources. Set exactly one of file, environment or content.',
+    ],
+    ['kind: Secret\nname: a/b\ncontent: x\n', 'web.yaml:2:7: name: invalid value "a/b". Expected 1 to 64 letters'],
+    ['kind: Config\nname: a\nenvironment: NONE\n', 'web.yaml:3:14: environment: variable "NONE" is not set.'],
+    [
+      'name: web\nimage: nginx\nsecrets: [a, a]\n',
+      'web.yaml:3:14: secrets[1]: invalid value "/run/secrets/a". Expected a path',
+    ],
     [
       'name: web\nimage: nginx\nsecrets: [{ source: a, uid: bob }]\n',
-      'web.yaml:3:29: secrets[0].uid: "bob" given, wanted the number of a user or group',
+      'web.yaml:3:29: secrets[0].uid: invalid value "bob". Expected a numeric user or group ID',
     ],
   ])('says where a secret or config is wrong: %j', (content, line) => {
     expect(read(content)).toEqual({ kind: 'problems', lines: [expect.stringContaining(line) as unknown] });

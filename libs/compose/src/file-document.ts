@@ -1,8 +1,9 @@
 import type { Annotations } from '@skep/contracts';
 import { type FileKind, TEMPLATE_DRIVER, validateFileAnnotations } from '@skep/objects';
-import type { PathProblem } from './document-path.ts';
+import { invalidValue, type PathProblem } from './document-path.ts';
 import type { Environment } from './values/container-value.ts';
 import { present } from './values/parsed.ts';
+import { choice, mapping, scalars, type Schema, text } from './schema.ts';
 
 /** A document with `kind: Secret` or `kind: Config`. Its keys are those of one in a Compose file, with its name. */
 export interface FileDocument {
@@ -15,23 +16,19 @@ export interface FileDocument {
   readonly labels?: Readonly<Record<string, string | number | boolean>>;
 }
 
-const text = { type: 'string' } as const;
-
 /** JSON schema of a FileDocument. */
-export const fileSchema = {
-  type: 'object',
-  required: ['kind', 'name'],
-  additionalProperties: false,
-  properties: {
-    kind: { enum: ['Secret', 'Config'] },
-    name: text,
-    file: { ...text, description: 'a path, relative to this file' },
-    environment: { ...text, description: 'the name of an environment variable' },
-    content: text,
-    template_driver: { enum: [TEMPLATE_DRIVER] },
-    labels: { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean'] } },
+export const fileSchema: Schema = mapping(
+  {
+    kind: ['Kind of the document', choice('Secret', 'Config')],
+    name: ['Name of the secret or config', text()],
+    file: ['Read the content from a file', text('a path, relative to this file')],
+    environment: ['Read the content from an environment variable', text('the name of an environment variable')],
+    content: ['Inline content', text()],
+    template_driver: ['Expand {{.Task.Slot}} and similar fields for each task', choice(TEMPLATE_DRIVER)],
+    labels: ['Labels of the secret or config', scalars('a mapping of labels')],
   },
-};
+  ['kind', 'name'],
+);
 
 /** A secret or config that a document asks for. */
 export interface DesiredFile {
@@ -57,18 +54,21 @@ export function toDesiredFile(
   };
   const problems: PathProblem[] = validateFileAnnotations(annotations).map(({ path, given, expected: wanted }) => ({
     path: [path === 'annotations.name' ? 'name' : 'labels'],
-    text: `"${given}" given, wanted ${wanted}`,
+    text: invalidValue(given, wanted),
   }));
   const sources = [file, variable, content].filter((source) => source !== undefined);
   if (sources.length !== 1) {
     problems.push({
       path: ['name'],
-      text: `${sources.length} sources given, wanted one of file, environment, content`,
+      text: `found ${sources.length} sources. Set exactly one of file, environment or content.`,
     });
   }
   const value = variable === undefined ? content : environment[variable];
   if (variable !== undefined && value === undefined) {
-    problems.push({ path: ['environment'], text: `"${variable}" given, wanted a variable that is set` });
+    problems.push({
+      path: ['environment'],
+      text: `variable "${variable}" is not set. Set it, or name another variable.`,
+    });
   }
   const wanted = {
     kind: kind === 'Secret' ? 'secret' : 'config',

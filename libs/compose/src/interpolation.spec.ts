@@ -6,7 +6,7 @@ const ENVIRONMENT = { TAG: '2', EMPTY: '', A_B1: 'x' };
 function fill(text: string): { readonly result: string; readonly unset: readonly string[] } {
   const unset: string[] = [];
   const parsed = interpolate(text, ENVIRONMENT, (name) => unset.push(name));
-  return { result: parsed.kind === 'value' ? parsed.value : `wanted ${parsed.wanted}`, unset };
+  return { result: parsed.kind === 'value' ? parsed.value : `expected ${parsed.wanted}`, unset };
 }
 
 describe('variables in a Compose file', () => {
@@ -20,8 +20,8 @@ describe('variables in a Compose file', () => {
     ['${TAG:+set}${NONE:+set}', 'set'],
     ['$$TAG costs $$5', '$TAG costs $5'],
     ['{{.Task.Slot}}', '{{.Task.Slot}}'],
-    ['${NONE:?say which}', 'wanted NONE to be set here (say which)'],
-    ['costs $5', 'wanted ${NAME}, or $$ for a dollar sign'],
+    ['${NONE:?say which}', 'expected NONE to be set in the environment (say which)'],
+    ['costs $5', 'expected ${NAME}, or $$ for a dollar sign'],
   ])('makes %j into %j', (text, want) => {
     expect(fill(text)).toEqual({ result: want, unset: [] });
   });

@@ -31,7 +31,7 @@ export function interpolate(text: string, environment: Environment, onUnset: (na
       case '+':
         return isSet ? inner(word) : '';
       case '?':
-        if (!isSet) wanted ??= `${name} to be set here${word === '' ? '' : ` (${word})`}`;
+        if (!isSet) wanted ??= `${name} to be set in the environment${word === '' ? '' : ` (${word})`}`;
         return given ?? '';
       case undefined:
       default:

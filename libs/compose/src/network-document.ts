@@ -1,6 +1,8 @@
 import type { NetworkSpec } from '@skep/contracts';
 import { type SpecProblem, validateNetworkSpec } from '@skep/objects';
 import { sortSubnets } from './values/network-subnets.ts';
+import { choice, flag, list, mapping, scalars, type Schema, text } from './schema.ts';
+import { invalidValue } from './document-path.ts';
 
 /** A document with `kind: Network`. Its keys are those of a network in a Compose file, with its name. */
 export interface NetworkDocument {
@@ -21,42 +23,34 @@ interface NetworkAddresses {
   readonly ip_range?: string;
 }
 
-const text = { type: 'string' } as const;
-const texts = { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean'] } } as const;
+const addresses = mapping({
+  subnet: ['Subnet in CIDR format (default: from the address pools)', text()],
+  gateway: ['IPv4 gateway address (default: the first address of the subnet)', text()],
+  ip_range: ['Allocate IPv4 addresses from this range of the subnet', text()],
+});
+
+const ipam = mapping({
+  config: [
+    'Subnets of the network',
+    { ...list('a list with one IPv4 entry, one IPv6 entry, or both', addresses), minItems: 1, maxItems: 2 },
+  ],
+});
 
 /** JSON schema of a NetworkDocument. */
-export const networkSchema = {
-  type: 'object',
-  required: ['kind', 'name'],
-  additionalProperties: false,
-  properties: {
-    kind: { enum: ['Network'] },
-    name: text,
-    driver: { enum: ['overlay'] },
-    internal: { type: 'boolean' },
-    attachable: { type: 'boolean' },
-    enable_ipv6: { type: 'boolean' },
-    driver_opts: texts,
-    labels: texts,
-    ipam: {
-      type: 'object',
-      additionalProperties: false,
-      properties: {
-        config: {
-          type: 'array',
-          minItems: 1,
-          maxItems: 2,
-          description: 'a list of one entry with subnet, gateway and ip_range, and one with an IPv6 subnet',
-          items: {
-            type: 'object',
-            additionalProperties: false,
-            properties: { subnet: text, gateway: text, ip_range: text },
-          },
-        },
-      },
-    },
+export const networkSchema: Schema = mapping(
+  {
+    kind: ['Kind of the document', choice('Network')],
+    name: ['Network name', text()],
+    driver: ['Network driver', choice('overlay')],
+    internal: ['Block egress, so that containers can only reach each other', flag],
+    attachable: ['Allow standalone containers to attach', flag],
+    enable_ipv6: ['Enable IPv6 in addition to IPv4', flag],
+    driver_opts: ['Driver options: encrypted, mtu or node-addresses', scalars('a mapping of options')],
+    labels: ['Network labels', scalars('a mapping of labels')],
+    ipam: ['IP address management', ipam],
   },
-};
+  ['kind', 'name'],
+);
 
 /** Where the document says what a problem of the spec is about. */
 const DOCUMENT_PATHS: Readonly<Record<string, readonly (string | number)[]>> = {
@@ -101,7 +95,7 @@ export function toNetworkSpec(document: NetworkDocument): {
   if (more !== undefined) {
     return {
       wanted: spec,
-      problems: [toProblemOfAddresses(more.subnet ?? '', 'an IPv6 entry with nothing but its subnet')],
+      problems: [toProblemOfAddresses(more.subnet ?? '', 'an IPv6 entry with only a subnet')],
     };
   }
   return { wanted: spec, problems: validateNetworkSpec(spec).map(toProblem) };
@@ -112,7 +106,7 @@ function isForIpv4(entry: NetworkAddresses): boolean {
 }
 
 function toProblemOfAddresses(given: string, wanted: string): NetworkProblem {
-  return { path: ['ipam', 'config'], text: `"${given}" given, wanted ${wanted}` };
+  return { path: ['ipam', 'config'], text: invalidValue(given, wanted) };
 }
 
 function toTexts(given: Readonly<Record<string, string | number | boolean>> | undefined): Record<string, string> {
@@ -120,5 +114,5 @@ function toTexts(given: Readonly<Record<string, string | number | boolean>> | un
 }
 
 function toProblem({ path, given, expected: wanted }: SpecProblem): NetworkProblem {
-  return { path: DOCUMENT_PATHS[path] ?? [], text: `"${given}" given, wanted ${wanted}` };
+  return { path: DOCUMENT_PATHS[path] ?? [], text: invalidValue(given, wanted) };
 }

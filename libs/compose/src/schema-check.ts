@@ -17,9 +17,15 @@ export interface ShapeProblem {
 const GIVEN_LENGTH_MAX = 60;
 /** Keys and values of Compose that are about Windows containers: nobody should look for a slip of the pen. */
 const WINDOWS_WORDS: readonly unknown[] = ['credential_spec', 'isolation', 'npipe'];
-const WINDOWS_ONLY = 'is for Windows containers, which Skep does not run; leave it out';
+const WINDOWS_ONLY = 'is only for Windows containers, which Skep does not run. Remove it.';
 
-const ajv = new Ajv({ allErrors: true, verbose: true, allowUnionTypes: true, strictRequired: false });
+const ajv = new Ajv({
+  allErrors: true,
+  verbose: true,
+  allowUnionTypes: true,
+  strictRequired: false,
+  keywords: ['expected'],
+});
 
 /** The document itself, or everything that is wrong with its shape. */
 export type CheckedShape<T> = { readonly document: T } | { readonly problems: readonly ShapeProblem[] };
@@ -50,22 +56,26 @@ function describe(error: ErrorObject, document: unknown): ShapeProblem {
       const allowed = Object.keys((error.parentSchema?.['properties'] ?? {}) as object);
       const nearest = nearestWord(key, allowed);
       // A service knows some forty keys: all of them would hide the one that was meant.
-      const hint = nearest === undefined ? `; allowed: ${allowed.join(', ')}` : ` (did you mean "${nearest}"?)`;
-      return { path: [...path, key], part: 'key', text: `unknown key "${key}"${where}${hint}` };
+      const hint = nearest === undefined ? `Expected one of ${allowed.join(', ')}.` : `Did you mean "${nearest}"?`;
+      return { path: [...path, key], part: 'key', text: `unknown key "${key}"${where}. ${hint}` };
     }
     case 'required':
-      return { path, part: 'value', text: `key "${String(params['missingProperty'])}" is missing${where}` };
+      return {
+        path,
+        part: 'value',
+        text: `required key "${String(params['missingProperty'])}" is missing${where}. Add it.`,
+      };
     case 'enum': {
       if (WINDOWS_WORDS.includes(error.data)) {
-        return { path, part: 'value', text: `${formatPath(path)}: ${given(error.data)} ${WINDOWS_ONLY}` };
+        return { path, part: 'value', text: `${formatPath(path)}: ${quoted(error.data)} ${WINDOWS_ONLY}` };
       }
       const values = (params['allowedValues'] as readonly unknown[]).join(', ').replace(/, ([^,]*)$/, ' or $1');
-      return { path, part: 'value', text: `${formatPath(path)}: ${given(error.data)} given, wanted ${values}` };
+      return { path, part: 'value', text: `${formatPath(path)}: ${wrongValue(error.data)}. Expected ${values}.` };
     }
     default: {
-      const wanted = String(error.parentSchema?.['description'] ?? error.message);
+      const expected = String(error.parentSchema?.['expected'] ?? error.message);
       const name = path.length === 0 ? 'document' : formatPath(path);
-      return { path, part: 'value', text: `${name}: ${given(error.data)} given, wanted ${wanted}` };
+      return { path, part: 'value', text: `${name}: ${wrongValue(error.data)}. Expected ${expected}.` };
     }
   }
 }
@@ -82,10 +92,14 @@ function toPath(pointer: string, document: unknown): DocumentPath {
   return path;
 }
 
-function given(data: unknown): string {
-  if (data === null || data === undefined) return 'nothing';
-  if (Array.isArray(data)) return 'a list';
-  if (typeof data === 'object') return 'a mapping';
+function wrongValue(data: unknown): string {
+  if (data === null || data === undefined) return 'missing value';
+  if (Array.isArray(data)) return 'invalid value (a list)';
+  if (typeof data === 'object') return 'invalid value (a mapping)';
+  return `invalid value ${quoted(data)}`;
+}
+
+function quoted(data: unknown): string {
   const text = typeof data === 'string' ? data : JSON.stringify(data);
   return `"${text.length > GIVEN_LENGTH_MAX ? `${text.slice(0, GIVEN_LENGTH_MAX)}…` : text}"`;
 }

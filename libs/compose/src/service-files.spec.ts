@@ -36,10 +36,12 @@ describe('a good file', () => {
       ],
     });
     expect(specOf('depends_on: { db: { condition: running } }\n')).toEqual([
-      expect.stringMatching(/^web.yaml:3:\d+: depends_on.db.condition: "running" given, wanted started, /) as unknown,
+      expect.stringMatching(
+        /^web.yaml:3:\d+: depends_on.db.condition: invalid value "running". Expected started, /,
+      ) as unknown,
     ]);
     expect(specOf('depends_on: [web]\n')).toEqual([
-      expect.stringContaining('"web" given, wanted another service') as unknown,
+      expect.stringContaining('invalid value "web". Expected another service') as unknown,
     ]);
   });
 
@@ -48,7 +50,7 @@ describe('a good file', () => {
     const spec = result.kind === 'services' ? result.services[0]?.spec : undefined;
     expect(spec?.task.networks).toEqual([{ target: 'host', aliases: [] }]);
     expect(problemsOf('name: web\nimage: nginx\nnetwork_mode: host\nnetworks: [a]\n')).toEqual([
-      'web.yaml:3:15: network_mode: "host" given, wanted network_mode or networks, not both',
+      'web.yaml:3:15: network_mode: "host" cannot be combined with networks. Set only one of the two keys.',
     ]);
     expect(problemsOf('name: web\nimage: nginx\nnetwork_mode: none\nports: [80]\n')).toHaveLength(1);
   });
@@ -64,7 +66,7 @@ describe('a good file', () => {
       { type: 'tmpfs', target: '/tmp', tmpfsSizeBytes: 2 ** 26 },
     ]);
     expect(mountsOf('volumes: ["data:/run"]\ntmpfs: /run\n')).toEqual([
-      'web.yaml:4:8: tmpfs: "/run" given, wanted each target once',
+      'web.yaml:4:8: tmpfs: invalid value "/run". Expected each target only once.',
     ]);
   });
 
@@ -100,9 +102,9 @@ describe('a good file', () => {
     expect(result.kind === 'services' && result.networks).toMatchObject([
       { subnet: '10.70.0.0/24', gateway: '10.70.0.9', ipv6: { subnet: 'fd00:70::/64' } },
     ]);
-    expect(problemsOf(network(both, ''))[0]).toContain('wanted IPv6 asked for with an IPv6 subnet');
-    expect(problemsOf(network('{ subnet: "fd00:70::/64", gateway: "fd00:70::9" }'))[0]).toContain('nothing but its');
-    expect(problemsOf(network('{ subnet: "fe80::/64" }'))[0]).toContain('wanted an IPv6 network in CIDR form');
+    expect(problemsOf(network(both, ''))[0]).toContain('Expected IPv6 to be enabled for an IPv6 subnet');
+    expect(problemsOf(network('{ subnet: "fd00:70::/64", gateway: "fd00:70::9" }'))[0]).toContain('with only a subnet');
+    expect(problemsOf(network('{ subnet: "fe80::/64" }'))[0]).toContain('Expected an IPv6 network in CIDR format');
   });
 
   it('becomes a spec with all that is said', () => {
@@ -281,7 +283,7 @@ deploy:
 describe('a bad file', () => {
   it('is told which of its keys are for Windows alone', () => {
     const lines = 'isolation: hyperv\ncredential_spec: { file: a.json }\nvolumes: [{ type: npipe, target: /p }]\n';
-    const only = 'is for Windows containers, which Skep does not run; leave it out';
+    const only = 'is only for Windows containers, which Skep does not run. Remove it.';
     expect(problemsOf(`name: web\nimage: nginx\n${lines}`)).toEqual([
       `web.yaml:3:1: key "isolation" ${only}`,
       `web.yaml:4:1: key "credential_spec" ${only}`,
@@ -303,11 +305,11 @@ deploy:
     order: fastest
 `);
     expect(lines).toEqual([
-      'web.yaml:3:1: unknown key "enviroment" (did you mean "environment"?)',
-      'web.yaml:6:5: unknown key "publised" in ports[0] (did you mean "published"?)',
-      'web.yaml:8:3: unknown key "replcas" in deploy (did you mean "replicas"?)',
-      'web.yaml:9:13: deploy.replicas: "three" given, wanted a whole number',
-      'web.yaml:11:12: deploy.update_config.order: "fastest" given, wanted stop-first or start-first',
+      'web.yaml:3:1: unknown key "enviroment". Did you mean "environment"?',
+      'web.yaml:6:5: unknown key "publised" in ports[0]. Did you mean "published"?',
+      'web.yaml:8:3: unknown key "replcas" in deploy. Did you mean "replicas"?',
+      'web.yaml:9:13: deploy.replicas: invalid value "three". Expected a whole number.',
+      'web.yaml:11:12: deploy.update_config.order: invalid value "fastest". Expected stop-first or start-first.',
     ]);
   });
 
@@ -315,76 +317,84 @@ deploy:
     [
       'name: web\nimage: a\ndeploy: { on_node_down: later }\n',
       [
-        'web.yaml:3:25: deploy.on_node_down: "later" given, wanted replace-at-once, never, or replace-after and a duration, such as "replace-after 5m"',
+        'web.yaml:3:25: deploy.on_node_down: invalid value "later". Expected replace-at-once, never, or replace-after with a duration, such as "replace-after 5m".',
       ],
     ],
-    ['name: web\n', ['web.yaml:1:1: key "image" is missing']],
-    ['- name: web\n', ['web.yaml:1:1: document: a list given, wanted a mapping']],
+    ['name: web\n', ['web.yaml:1:1: required key "image" is missing. Add it.']],
+    ['- name: web\n', ['web.yaml:1:1: document: invalid value (a list). Expected a mapping.']],
     [
       'kind: Network\nname: n\nsubnet: 1',
       [
-        'web.yaml:3:1: unknown key "subnet"; allowed: kind, name, driver, internal, attachable, enable_ipv6, driver_opts, labels, ipam',
+        'web.yaml:3:1: unknown key "subnet". Expected one of kind, name, driver, internal, attachable, enable_ipv6, driver_opts, labels, ipam.',
       ],
     ],
     [
       'kind: Network\nname: n\ndriver_opts: { mtu: 20 }',
-      ['web.yaml:3:21: driver_opts.mtu: "20" given, wanted a whole number from 576 to 65535'],
+      ['web.yaml:3:21: driver_opts.mtu: invalid value "20". Expected a whole number from 576 to 65535.'],
     ],
-    ['', ['web.yaml: no document given, wanted a service or a network']],
+    ['', ['web.yaml: no documents found. Define at least one service or other object.']],
     [
       'name: web\nimage: nginx\nname: api\ntt: 1\n',
       [
-        'web.yaml:3:1: key "name" given again, wanted each key once',
-        expect.stringMatching(/^web\.yaml:4:1: unknown key "tt" \(did you mean "tty"\?\)$/),
+        'web.yaml:3:1: duplicate key "name". Specify each key only once.',
+        expect.stringMatching(/^web\.yaml:4:1: unknown key "tt"\. Did you mean "tty"\?$/),
       ],
     ],
-    ['name: [web\nimage: nginx\n', [expect.stringMatching(/^web\.yaml:\d+:\d+: not readable as YAML: /)]],
+    ['name: [web\nimage: nginx\n', [expect.stringMatching(/^web\.yaml:\d+:\d+: invalid YAML: /)]],
     [
       'name: web\nimage: nginx\nports: ["80:80:80:80"]\n',
       [
         expect.stringMatching(
-          /^web\.yaml:3:9: ports\[0\]: "80:80:80:80" given, wanted \[\[ADDRESS:\]PUBLISHED:\]TARGET/,
+          /^web\.yaml:3:9: ports\[0\]: invalid value "80:80:80:80". Expected \[\[ADDRESS:\]PUBLISHED:\]TARGET/,
         ),
       ],
     ],
     [
       'name: web\nimage: nginx\nports: [8080:80, 8080:81]\n',
-      ['web.yaml:3:18: ports[1]: "8080/tcp" given, wanted each published port and protocol once'],
+      ['web.yaml:3:18: ports[1]: invalid value "8080/tcp". Expected each published port and protocol only once.'],
     ],
     [
       'name: web\nimage: nginx\nstop_grace_period: 10\n',
-      ['web.yaml:3:20: stop_grace_period: "10" given, wanted a duration such as 10s or 1m30s'],
+      ['web.yaml:3:20: stop_grace_period: invalid value "10". Expected a duration such as 10s or 1m30s.'],
     ],
     [
       'name: web\nimage: nginx\nstop_grace_period: 10 minutes\n',
-      ['web.yaml:3:20: stop_grace_period: "10 minutes" given, wanted a duration such as 500ms, 10s, 1m30s or 2h'],
+      [
+        'web.yaml:3:20: stop_grace_period: invalid value "10 minutes". Expected a duration such as 500ms, 10s, 1m30s or 2h.',
+      ],
     ],
     [
       'name: web\nimage: nginx\ndeploy:\n  resources:\n    limits:\n      memory: 1k\n',
-      ['web.yaml:6:15: deploy.resources.limits.memory: "1024" given, wanted 0, or at least 6291456 bytes (6 MiB)'],
+      [
+        'web.yaml:6:15: deploy.resources.limits.memory: invalid value "1024". Expected 0, or at least 6291456 bytes (6 MiB).',
+      ],
     ],
     [
       'name: web\nimage: nginx\ndeploy:\n  placement:\n    constraints:\n      - disk == ssd\n',
       [
-        'web.yaml:6:9: deploy.placement.constraints[0]: "disk == ssd" given, wanted a key that is node.id, node.hostname, node.ip, ' +
-          'node.role, node.platform.os, node.platform.arch, node.labels.NAME or engine.labels.NAME at character 1',
+        'web.yaml:6:9: deploy.placement.constraints[0]: invalid value "disk == ssd". Expected one of the keys node.id, node.hostname, node.ip, ' +
+          'node.role, node.platform.os, node.platform.arch, node.labels.NAME or engine.labels.NAME at character 1.',
       ],
     ],
     [
       'name: web\nimage: nginx\nenvironment:\n  UNSET:\n',
-      ['web.yaml:4:3: environment.UNSET: "UNSET" given, wanted NAME=VALUE, or the name of a variable that is set here'],
+      [
+        'web.yaml:4:3: environment.UNSET: invalid value "UNSET". Expected NAME=VALUE, or the name of a variable that is set in the environment.',
+      ],
     ],
     [
       'name: web\nimage: NGINX\n',
-      ['web.yaml:2:8: image: "NGINX" given, wanted an image reference: [registry/]name[:tag][@digest]'],
+      ['web.yaml:2:8: image: invalid value "NGINX". Expected an image reference: [registry/]name[:tag][@digest].'],
     ],
     [
       'name: web\nimage: nginx\ndeploy: { mode: global, replicas: 2 }\n',
-      ['web.yaml:3:35: deploy.replicas: "2" given, wanted none: a global service has one task on each node'],
+      [
+        'web.yaml:3:35: deploy.replicas: "2" does not apply to a global service, which runs one task per node. Remove the key.',
+      ],
     ],
     [
       'name: web\nimage: a\n---\nname: WEB\nimage: b\n',
-      ['web.yaml:4:7: name: "WEB" given, wanted another name than the service at web.yaml:1:7'],
+      ['web.yaml:4:7: name: "WEB" is already used by the service at web.yaml:1:7. Choose another name.'],
     ],
   ])('%j', (content, lines) => {
     expect(problemsOf(content)).toEqual(lines);

@@ -52,7 +52,9 @@ export function readServiceFiles(files: readonly SourceFile[], environment: Envi
   }
   return {
     kind: 'problems',
-    lines: [`${files.map(({ name }) => name).join(', ')}: no document given, wanted a service or a network`],
+    lines: [
+      `${files.map(({ name }) => name).join(', ')}: no documents found. Define at least one service or other object.`,
+    ],
   };
 }
 
@@ -122,8 +124,7 @@ class Reading {
 
   private readService(file: SourceFile, yaml: YamlDocument): Problem[] {
     if (isComposeFile(yaml.value)) {
-      const text =
-        'a Compose file given, wanted documents of one object each; "swarmctl stack deploy" takes Compose files';
+      const text = 'this is a Compose file. Deploy it with "swarmctl stack deploy", or write one object per document.';
       return [{ position: yaml.positionOf(['services'], 'key'), text }];
     }
     yaml.keepTextAt(TEXTUAL_PATHS);
@@ -155,7 +156,7 @@ class Reading {
     const earlier = this.placeOfName.get(key);
     this.placeOfName.set(key, locationIn(file, position));
     if (earlier === undefined) return [];
-    return [{ position, text: `name: "${name}" given, wanted another name than the ${what} at ${earlier}` }];
+    return [{ position, text: `name: "${name}" is already used by the ${what} at ${earlier}. Choose another name.` }];
   }
 }
 

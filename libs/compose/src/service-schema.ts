@@ -2,150 +2,189 @@ import { PREDEFINED_NETWORKS } from '@skep/objects';
 import { MOUNT_PROPAGATIONS } from './values/mount.ts';
 import { REBALANCE_MODES } from './values/rebalance.ts';
 import { CONDITION_WORDS } from './values/dependency.ts';
-// The shape of a service in YAML, with the words of Compose where it has them. A description is what a message says is
-// wanted. Types of several kinds stand for Compose's short and long forms: `properties` and `items` only ever look at
-// values of their kind, so no alternatives are needed, and each problem is reported once.
+import { choice, flag, integer, type Keys, list, mapping, scalars, type Schema, text } from './schema.ts';
 
-/** A JSON schema, as ajv takes it. */
-export type Schema = Readonly<Record<string, unknown>>;
-
-const text = (description: string): Schema => ({ type: 'string', description });
-const integer = (description = 'a whole number'): Schema => ({ type: 'integer', description });
-const flag: Schema = { type: 'boolean', description: 'true or false' };
-const choice = (...values: readonly string[]): Schema => ({ enum: values });
 const duration = text('a duration such as 10s or 1m30s');
-const size: Schema = { type: ['string', 'integer'], description: 'a size such as 64k, 512m or 2g' };
-const texts = (description: string): Schema => ({ type: 'array', description, items: text('a text') });
-const oneOrMore = (description: string): Schema => ({
-  type: ['string', 'array'],
-  description,
-  items: text('a text'),
-});
-/** NAME=VALUE as a list, or a mapping. */
-const pairs = (description: string): Schema => ({
+const size: Schema = { type: ['string', 'integer'], expected: 'a size such as 64k, 512m or 2g' };
+const oneOrMore = (expected: string): Schema => ({ type: ['string', 'array'], expected, items: text() });
+/** A list of NAME=VALUE strings, or a mapping. */
+const pairs = (expected = 'a mapping, or a list of NAME=VALUE'): Schema => ({
   type: ['object', 'array'],
-  description,
-  additionalProperties: { type: ['string', 'null'], description: 'a text' },
+  expected,
+  additionalProperties: { type: ['string', 'null'], expected: 'a string' },
   items: text('NAME=VALUE'),
 });
 
-const scalars = (description: string): Schema => ({
-  type: 'object',
-  description,
-  additionalProperties: { type: ['string', 'number', 'boolean'], description: 'a text' },
-});
-
-function mapping(properties: Readonly<Record<string, Schema>>, required: readonly string[] = []): Schema {
-  return { type: 'object', description: 'a mapping', additionalProperties: false, properties, required };
-}
-
-const changeConfig = (actions: readonly string[], more: Readonly<Record<string, Schema>> = {}): Schema =>
+const changeConfig = (actions: readonly string[], more: Keys = {}): Schema =>
   mapping({
     ...more,
-    parallelism: integer(),
-    delay: duration,
-    failure_action: choice(...actions),
-    monitor: duration,
-    max_failure_ratio: { type: 'number', description: 'a share from 0 to 1' },
-    order: choice('stop-first', 'start-first'),
-    progress_deadline: duration,
+    parallelism: ['Maximum tasks changed at the same time; 0 for all (default 1)', integer()],
+    delay: ['Delay between batches (default 0s)', duration],
+    failure_action: ['Action on failure (default pause)', choice(...actions)],
+    monitor: ['Time to monitor each new task for failure (default 5s)', duration],
+    max_failure_ratio: ['Failure ratio to tolerate (default 0)', { type: 'number', expected: 'a ratio from 0 to 1' }],
+    order: [
+      'Whether the old task stops before the new one starts (default stop-first)',
+      choice('stop-first', 'start-first'),
+    ],
+    progress_deadline: ['Fail after this long without progress; 0s to disable (default 10m)', duration],
   });
 
-const amounts = { cpus: { type: ['string', 'number'], description: 'a number of cores such as 0.5' }, memory: size };
+const amounts: Keys = {
+  cpus: ['Number of CPU cores', { type: ['string', 'number'], expected: 'a number of cores such as 0.5' }],
+  memory: ['Amount of memory', size],
+};
 
 const deviceRequest = mapping({
-  driver: text('a driver such as nvidia'),
-  count: { type: ['integer', 'string'], description: 'a whole number, or all', pattern: '^all$' },
-  device_ids: texts('a list of device ids'),
-  capabilities: texts('a list such as [gpu]'),
-  options: { type: 'object', description: 'a mapping of texts', additionalProperties: text('a text') },
+  driver: ['Device driver', text('a driver such as nvidia')],
+  count: ['Number of devices', { type: ['integer', 'string'], expected: 'a whole number, or all', pattern: '^all$' }],
+  device_ids: ['Specific devices to use', list('a list of device IDs')],
+  capabilities: ['Capabilities that the devices must have', list('a list such as [gpu]')],
+  options: ['Driver options', { type: 'object', expected: 'a mapping of strings', additionalProperties: text() }],
+});
+
+const nodeLabel = text('node.labels.NAME or engine.labels.NAME');
+
+const affinity = mapping(
+  {
+    weight: ['Strength of the preference; negative for anti-affinity', integer('a whole number from -100 to 100')],
+    node: ['Prefer nodes that match this constraint', text('a constraint such as node.labels.disk == ssd')],
+    service: ['Prefer nodes that run tasks of this service', text('a service name')],
+    domain: ['With service: label that groups nodes into a topology domain', nodeLabel],
+  },
+  ['weight'],
+);
+
+const placement = mapping({
+  constraints: ['Constraints that a node must satisfy', list('a list of constraints such as node.labels.disk == ssd')],
+  preferences: [
+    'Labels to spread tasks over, in order of precedence',
+    list(
+      'a list such as [{ spread: node.labels.zone }]',
+      mapping({ spread: ['Label whose values the tasks are spread over', nodeLabel] }, ['spread']),
+    ),
+  ],
+  max_replicas_per_node: ['Maximum replicas per node; 0 for unlimited', integer()],
+  strategy: ["Placement strategy (default: the cluster's)", choice('spread', 'binpack')],
+  priority: [
+    'Higher is scheduled first and can preempt lower (default 0)',
+    integer('a whole number from -1000 to 1000'),
+  ],
+  affinities: [
+    'Weighted preferences for or against nodes and other services',
+    list('a list such as [{ weight: 50, node: node.labels.disk == ssd }]', affinity),
+  ],
+});
+
+const autoscale = mapping(
+  {
+    min: ['Minimum number of replicas (default 1)', integer()],
+    max: ['Maximum number of replicas', integer()],
+    cpu: ['Target average CPU usage', integer('a percentage of the reservation or limit, such as 70')],
+    memory: ['Target average memory usage', integer('a percentage of the reservation or limit, such as 80')],
+    query: ['Prometheus query for the total load on the service', text('a PromQL query')],
+    query_target: ['Target query value per replica', { type: 'number', expected: 'a number' }],
+    up_cooldown: ['Scale up only after more replicas were needed for this long (default 0s)', duration],
+    down_cooldown: ['Scale down only after fewer replicas were needed for this long (default 5m)', duration],
+    tolerance: [
+      'Deviation from the target that does not trigger scaling (default 10)',
+      integer('a percentage such as 10'),
+    ],
+    period: ['Interval between evaluations (default 10s)', duration],
+  },
+  ['max'],
+);
+
+const genericResource = mapping({
+  discrete_resource_spec: [
+    'A countable resource',
+    mapping({ kind: ['Resource kind', text('a kind such as gpu')], value: ['Number of units', integer()] }, [
+      'kind',
+      'value',
+    ]),
+  ],
+});
+
+const resources = mapping({
+  limits: [
+    'Maximum resources that each task can use',
+    mapping({ ...amounts, pids: ['Number of processes; 0 for unlimited', integer()] }),
+  ],
+  reservations: [
+    'Resources reserved on the node for each task',
+    mapping({
+      ...amounts,
+      pids: ['Number of processes', integer()],
+      devices: ['Device requests, such as for GPUs', list('a list of devices', deviceRequest)],
+      generic_resources: [
+        'Generic resources that nodes advertise',
+        list('a list such as [{ discrete_resource_spec: { kind: gpu, value: 2 } }]', genericResource),
+      ],
+    }),
+  ],
+});
+
+const restartPolicy = mapping({
+  condition: ['When to restart (default any; on-failure for jobs)', choice('none', 'on-failure', 'any')],
+  delay: ['Delay between restart attempts (default 5s)', duration],
+  max_attempts: ['Maximum restarts within the window; 0 for unlimited', integer()],
+  window: ['Window for counting restarts; 0s to count since the last service update', duration],
 });
 
 const deploy = mapping({
-  mode: choice('replicated', 'global', 'replicated-job', 'global-job'),
-  replicas: integer(),
-  max_concurrent: integer(),
-  endpoint_mode: choice('vip', 'dnsrr'),
-  session_affinity: choice('none', 'client-address'),
-  weight_label: text('the name of a node label'),
-  canary_percent: integer('a whole number from 1 to 99'),
-  labels: pairs('labels of the service'),
-  placement: mapping({
-    constraints: texts('a list of rules such as node.labels.disk == ssd'),
-    preferences: {
-      type: 'array',
-      description: 'a list such as [{ spread: node.labels.zone }]',
-      items: mapping({ spread: text('node.labels.NAME or engine.labels.NAME') }, ['spread']),
-    },
-    max_replicas_per_node: integer(),
-    strategy: choice('spread', 'binpack'),
-    priority: integer('a whole number from -1000 to 1000'),
-    affinities: {
-      type: 'array',
-      description: 'a list such as [{ weight: 50, node: node.labels.disk == ssd }]',
-      items: mapping(
-        {
-          weight: integer('a whole number from -100 to 100'),
-          node: text('a rule such as node.labels.disk == ssd'),
-          service: text("a service's name"),
-          domain: text('node.labels.NAME or engine.labels.NAME'),
-        },
-        ['weight'],
-      ),
-    },
-  }),
-  disruption: mapping({ max_unavailable: integer() }),
-  autoscale: mapping(
-    {
-      min: integer(),
-      max: integer(),
-      cpu: integer('a percentage of the reservation or limit, such as 70'),
-      memory: integer('a percentage of the reservation or limit, such as 80'),
-      query: text('a PromQL query'),
-      query_target: { type: 'number', description: 'a number that one replica should carry' },
-      up_cooldown: duration,
-      down_cooldown: duration,
-      tolerance: integer('a percentage such as 10'),
-      period: duration,
-    },
-    ['max'],
-  ),
-  rebalance: choice(...REBALANCE_MODES),
-  fence_after: duration,
-  on_node_down: text('replace-at-once, never or "replace-after 5m"'),
-  resources: mapping({
-    limits: mapping({ ...amounts, pids: integer() }),
-    reservations: mapping({
-      ...amounts,
-      pids: integer(),
-      devices: { type: 'array', description: 'a list of devices', items: deviceRequest },
-      generic_resources: {
-        type: 'array',
-        description: 'a list such as [{ discrete_resource_spec: { kind: gpu, value: 2 } }]',
-        items: mapping({
-          discrete_resource_spec: mapping({ kind: text('a kind'), value: integer() }, ['kind', 'value']),
-        }),
-      },
+  mode: ['Service mode (default replicated)', choice('replicated', 'global', 'replicated-job', 'global-job')],
+  replicas: ['Number of tasks, or of completions for a job', integer()],
+  max_concurrent: ['Maximum concurrent tasks of a replicated-job; 0 for all (default 0)', integer()],
+  endpoint_mode: ['Resolve the service name to a virtual IP or to task IPs (default vip)', choice('vip', 'dnsrr')],
+  session_affinity: ['Whether a client stays on one replica (default none)', choice('none', 'client-address')],
+  weight_label: [
+    'Node label whose value (0 to 100) is the load-balancing weight of its replicas',
+    text('the name of a node label'),
+  ],
+  canary_percent: [
+    'Percentage of new connections sent to the newest tasks while older ones run',
+    integer('a whole number from 1 to 99'),
+  ],
+  labels: ['Service labels', pairs()],
+  placement: ['Where tasks run', placement],
+  disruption: [
+    'Limits on voluntary disruption',
+    mapping({
+      max_unavailable: ['Maximum tasks unavailable due to moves or preemption (default unlimited)', integer()],
     }),
-  }),
-  restart_policy: mapping({
-    condition: choice('none', 'on-failure', 'any'),
-    delay: duration,
-    max_attempts: integer(),
-    window: duration,
-  }),
-  update_config: changeConfig(['pause', 'continue', 'rollback'], { canary: integer() }),
-  rollback_config: changeConfig(['pause', 'continue']),
+  ],
+  autoscale: ['Autoscaling of a replicated service', autoscale],
+  rebalance: ["Automatic rebalancing (default: the cluster's)", choice(...REBALANCE_MODES)],
+  fence_after: ['Stop a task when its node is partitioned from all managers for this long', duration],
+  on_node_down: [
+    'Policy for tasks on a down node (default replace-at-once)',
+    text('replace-at-once, never or "replace-after 5m"'),
+  ],
+  resources: ['Resource limits and reservations', resources],
+  restart_policy: ['How tasks are restarted after they exit', restartPolicy],
+  update_config: [
+    'How updates are rolled out',
+    changeConfig(['pause', 'continue', 'rollback'], {
+      canary: ['Number of canary tasks to update before waiting for promotion (default 0)', integer()],
+    }),
+  ],
+  rollback_config: ['How rollbacks are rolled out', changeConfig(['pause', 'continue'])],
 });
 
 const schedule = mapping(
   {
-    cron: text('a cron pattern such as "*/5 * * * *"'),
-    time_zone: text('a name of the IANA time zone database such as Europe/Berlin'),
-    concurrency: choice('allow', 'forbid', 'replace'),
-    missed_run_window: duration,
-    history: mapping({ succeeded: integer(), failed: integer() }),
-    suspend: flag,
+    cron: ['When the job runs; the seconds field is optional', text('a cron expression such as "*/5 * * * *"')],
+    time_zone: ['Time zone of the schedule (default UTC)', text('an IANA time zone such as Europe/Berlin')],
+    concurrency: ['Policy for overlapping runs (default forbid)', choice('allow', 'forbid', 'replace')],
+    missed_run_window: ['How late the most recent missed run may still start (default 1h)', duration],
+    history: [
+      'Runs to retain in addition to the latest run',
+      mapping({
+        succeeded: ['Successful runs to retain (default 3)', integer()],
+        failed: ['Failed runs to retain (default 1)', integer()],
+      }),
+    ],
+    suspend: ['Do not start scheduled runs', flag],
   },
   ['cron'],
 );
@@ -153,151 +192,192 @@ const schedule = mapping(
 const port: Schema = {
   ...mapping(
     {
-      name: text('a name'),
-      target: integer('a port from 1 to 65535'),
-      published: { type: ['integer', 'string'], description: 'a port from 1 to 65535, or ADDRESS:PORT' },
-      host_ip: text('an address of a node'),
-      interface: text('the name of a network device'),
-      protocol: choice('tcp', 'udp', 'sctp'),
-      mode: choice('ingress', 'host'),
-      proxy_protocol: choice('v1', 'v2'),
+      name: ['Name of the port', text('a name')],
+      target: ['Port inside the container', integer('a port from 1 to 65535')],
+      published: [
+        'Port on the nodes',
+        { type: ['integer', 'string'], expected: 'a port from 1 to 65535, or ADDRESS:PORT' },
+      ],
+      host_ip: ['Publish only on this node address', text('an IP address of a node')],
+      interface: ['Publish only on this network interface', text('the name of a network interface')],
+      protocol: ['Transport protocol (default tcp)', choice('tcp', 'udp', 'sctp')],
+      mode: [
+        "Publish through the routing mesh, or only on each task's node (default ingress)",
+        choice('ingress', 'host'),
+      ],
+      proxy_protocol: ['Send a PROXY protocol header with the client address', choice('v1', 'v2')],
     },
     ['target'],
   ),
   type: ['object', 'string', 'integer'],
-  description: '[[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL] or a mapping with target',
+  expected: '[[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL] or a mapping with target',
 };
+
+const tmpfsOptions = mapping({
+  size: ['Maximum size', size],
+  mode: ['File mode of the mount', { type: ['string', 'integer'], expected: 'permission bits such as "1770"' }],
+  options: ['Mount options', list('a list of options such as exec')],
+});
+
+const bindOptions = mapping({
+  propagation: ['Mount propagation mode', choice(...MOUNT_PROPAGATIONS)],
+  create_host_path: ['Create the source directory if it does not exist', flag],
+  recursive: ['Whether submounts of the source are included', choice('enabled', 'disabled')],
+});
+
+const volumeOptions = mapping({
+  nocopy: ["Do not copy the image's files into an empty volume", flag],
+  subpath: ['Mount only this path of the volume', text('a path within the volume')],
+  labels: ['Labels to set when the volume is created', pairs()],
+  driver: ['Driver that creates the volume', text('a volume driver')],
+  driver_opts: ['Options for the volume driver', pairs()],
+  existing: ['Require the volume to exist instead of creating it', flag],
+});
 
 const volume: Schema = {
   ...mapping(
     {
-      type: choice('bind', 'volume', 'tmpfs', 'cluster'),
-      source: text('a path or a volume name'),
-      target: text('an absolute path'),
-      read_only: flag,
-      tmpfs: mapping({
-        size,
-        mode: { type: ['string', 'integer'], description: 'permission bits such as "1770"' },
-        options: texts('a list of options such as exec'),
-      }),
-      bind: mapping({
-        propagation: choice(...MOUNT_PROPAGATIONS),
-        create_host_path: flag,
-        recursive: choice('enabled', 'disabled'),
-      }),
-      volume: mapping({
-        nocopy: flag,
-        subpath: text('a path within the volume'),
-        labels: pairs('labels of the volume'),
-        driver: text('a volume driver'),
-        driver_opts: pairs("the driver's options"),
-        existing: flag,
-      }),
+      type: ['Mount type', choice('bind', 'volume', 'tmpfs', 'cluster')],
+      source: ['Path on the node, or volume name', text('a path or a volume name')],
+      target: ['Path inside the container', text('an absolute path')],
+      read_only: ['Mount as read-only', flag],
+      tmpfs: ['Options for a tmpfs mount', tmpfsOptions],
+      bind: ['Options for a bind mount', bindOptions],
+      volume: ['Options for a volume mount', volumeOptions],
     },
     ['type', 'target'],
   ),
   type: ['object', 'string'],
-  description: '[SOURCE:]TARGET[:ro] or a mapping with type and target',
+  expected: '[SOURCE:]TARGET[:ro] or a mapping with type and target',
 };
 
-const fileReference = (kind: string): Schema => ({
+const fileReference = (kind: string, defaultTarget: string): Schema => ({
   ...mapping(
     {
-      source: text(`a ${kind}'s name or id`),
-      target: text('a path in the container'),
-      uid: { type: ['string', 'integer'], description: 'the number of a user' },
-      gid: { type: ['string', 'integer'], description: 'the number of a group' },
-      mode: { type: ['string', 'integer'], description: 'permission bits such as 0440' },
+      source: [`The ${kind} to mount`, text(`a ${kind} name or ID`)],
+      target: [`Path of the file (default ${defaultTarget})`, text('a path in the container')],
+      uid: ['User that owns the file', { type: ['string', 'integer'], expected: 'a numeric user ID' }],
+      gid: ['Group that owns the file', { type: ['string', 'integer'], expected: 'a numeric group ID' }],
+      mode: ['File mode (default 0444)', { type: ['string', 'integer'], expected: 'permission bits such as 0440' }],
     },
     ['source'],
   ),
   type: ['object', 'string'],
-  description: `a ${kind}'s name, or a mapping with source`,
+  expected: `a ${kind} name, or a mapping with source`,
 });
 
 const device: Schema = {
   ...mapping(
-    { source: text('a path on the node'), target: text('an absolute path'), permissions: text('of r, w and m') },
+    {
+      source: ['Device on the node', text('a path on the node')],
+      target: ['Path inside the container', text('an absolute path')],
+      permissions: ['Allowed access: read, write and mknod', text('a combination of r, w and m')],
+    },
     ['source'],
   ),
   type: ['object', 'string'],
-  description: 'SOURCE[:TARGET][:rwm] or a mapping with source',
+  expected: 'SOURCE[:TARGET][:rwm] or a mapping with source',
 };
 
-const network: Schema = { ...mapping({ aliases: texts('a list of names') }), type: ['object', 'null'] };
+const network: Schema = {
+  ...mapping({ aliases: ['Additional DNS names on this network', list('a list of names')] }),
+  type: ['object', 'null'],
+};
 
 const ulimit: Schema = {
-  ...mapping({ soft: integer(), hard: integer() }, ['soft', 'hard']),
+  ...mapping({ soft: ['Soft limit', integer()], hard: ['Hard limit', integer()] }, ['soft', 'hard']),
   type: ['object', 'integer'],
-  description: 'a whole number, or a mapping with soft and hard',
+  expected: 'a whole number, or a mapping with soft and hard',
 };
 
+const healthcheck = mapping({
+  test: ['Command that checks health', oneOrMore('a shell command, or a list that starts with CMD, CMD-SHELL or NONE')],
+  interval: ['Time between checks', duration],
+  timeout: ['Maximum time for one check', duration],
+  start_period: ['Startup time during which failed checks do not count', duration],
+  start_interval: ['Time between checks during the start period (Docker Engine 25 or later)', duration],
+  retries: ['Consecutive failures needed to report unhealthy', integer()],
+  disable: ["Disable the image's health check", flag],
+});
+
+const logging = mapping({
+  driver: ["Log driver (default: the cluster's, or else the engine's)", text('a log driver')],
+  options: ['Log driver options', scalars('a mapping of options')],
+});
+
+/** JSON schema of a ServiceDocument. Keys have their Compose names where Compose has them. */
 export const serviceSchema: Schema = mapping(
   {
-    kind: choice('Service'),
-    name: text('the name of the service'),
-    image: text('an image reference'),
-    command: oneOrMore('a command line or a list of words'),
-    entrypoint: oneOrMore('a command line or a list of words'),
-    environment: pairs('environment variables'),
-    labels: pairs('labels of the containers'),
-    ports: { type: 'array', description: 'a list of ports', items: port },
-    networks: {
-      type: ['array', 'object'],
-      description: 'a list of networks, or a mapping of them',
-      items: text("a network's name or id"),
-      additionalProperties: network,
-    },
-    network_mode: choice(...PREDEFINED_NETWORKS),
-    hostname: text('a host name'),
-    user: text('a user, in quotes when it is a number'),
-    group_add: texts('a list of groups'),
-    working_dir: text('an absolute path'),
-    tty: flag,
-    stdin_open: flag,
-    read_only: flag,
-    init: flag,
-    stop_signal: text('a signal such as SIGTERM'),
-    stop_grace_period: duration,
-    healthcheck: mapping({
-      test: oneOrMore('a shell line, or a list that starts with CMD, CMD-SHELL or NONE'),
-      interval: duration,
-      timeout: duration,
-      start_period: duration,
-      start_interval: duration,
-      retries: integer(),
-      disable: flag,
-    }),
-    volumes: { type: 'array', description: 'a list of mounts', items: volume },
-    tmpfs: oneOrMore('/TARGET[:OPTIONS], or a list of such'),
-    secrets: { type: 'array', description: 'a list of secrets', items: fileReference('secret') },
-    configs: { type: 'array', description: 'a list of configs', items: fileReference('config') },
-    extra_hosts: pairs('entries of /etc/hosts: HOST:IP, or a mapping'),
-    dns: oneOrMore('an IP address or a list of them'),
-    dns_search: oneOrMore('a domain or a list of them'),
-    dns_opt: texts("a list of resolver's options"),
-    cap_add: texts('a list of capabilities'),
-    cap_drop: texts('a list of capabilities'),
-    sysctls: pairs('kernel parameters'),
-    ulimits: { type: 'object', description: 'a mapping of limits', additionalProperties: ulimit },
-    oom_score_adj: integer(),
-    shm_size: size,
-    privileged: flag,
-    devices: { type: 'array', description: 'a list of devices', items: device },
-    device_cgroup_rules: texts('a list of rules such as "c 189:* rmw"'),
-    gpus: { type: ['string', 'array'], description: 'all, or a list of devices', items: deviceRequest },
-    security_opt: texts('a list of options such as no-new-privileges'),
-    logging: mapping({ driver: text('a log driver'), options: scalars('options of the log driver') }),
-    memswap_limit: size,
-    mem_swappiness: integer('a whole number from 0 to 100'),
-    depends_on: {
-      type: ['array', 'object'],
-      description: 'a list of services, or a mapping of them to conditions',
-      items: text("a service's name"),
-      additionalProperties: mapping({ condition: choice(...CONDITION_WORDS) }),
-    },
-    deploy,
-    schedule,
+    kind: ['Kind of the document (default Service)', choice('Service')],
+    name: ['Service name', text('a service name')],
+    image: ['Image to run', text('an image reference')],
+    command: ["Override the image's default command", oneOrMore('a command line or a list of arguments')],
+    entrypoint: ["Override the image's entrypoint", oneOrMore('a command line or a list of arguments')],
+    environment: ['Environment variables', pairs()],
+    labels: ['Container labels', pairs()],
+    ports: ['Published ports', list('a list of ports', port)],
+    networks: [
+      'Networks to join',
+      {
+        type: ['array', 'object'],
+        expected: 'a list or mapping of networks',
+        items: text('a network name or ID'),
+        additionalProperties: network,
+      },
+    ],
+    network_mode: ['Predefined network to use instead of networks', choice(...PREDEFINED_NETWORKS)],
+    hostname: ['Container hostname', text('a hostname')],
+    user: ['User or user:group, by name or ID', text('a user name, or a numeric ID in quotes')],
+    group_add: ['Supplementary groups', list('a list of groups')],
+    working_dir: ['Working directory inside the container', text('an absolute path')],
+    tty: ['Allocate a pseudo-TTY', flag],
+    stdin_open: ['Keep stdin open, with nothing attached', flag],
+    read_only: ["Mount the container's root file system as read-only", flag],
+    init: ['Run an init process as PID 1', flag],
+    stop_signal: ['Signal that stops the container', text('a signal such as SIGTERM')],
+    stop_grace_period: ['Time to wait after the stop signal before killing the container (default 10s)', duration],
+    healthcheck: ['Container health check', healthcheck],
+    volumes: ['Bind, volume, tmpfs and cluster volume mounts', list('a list of mounts', volume)],
+    tmpfs: ['Temporary file systems to mount', oneOrMore('/TARGET[:OPTIONS], or a list of them')],
+    secrets: ['Secrets to mount as files', list('a list of secrets', fileReference('secret', '/run/secrets/NAME'))],
+    configs: ['Configs to mount as files', list('a list of configs', fileReference('config', '/NAME'))],
+    extra_hosts: ['Additional /etc/hosts entries', pairs('a mapping, or a list of HOST:IP')],
+    dns: ['DNS servers', oneOrMore('an IP address or a list of them')],
+    dns_search: ['DNS search domains', oneOrMore('a domain or a list of them')],
+    dns_opt: ['DNS resolver options', list('a list of resolver options')],
+    cap_add: ['Linux capabilities to add', list('a list of capabilities')],
+    cap_drop: ['Linux capabilities to drop', list('a list of capabilities')],
+    sysctls: ['Namespaced kernel parameters', pairs()],
+    ulimits: [
+      'Process resource limits',
+      { type: 'object', expected: 'a mapping of limits', additionalProperties: ulimit },
+    ],
+    oom_score_adj: ['OOM killer preference, from -1000 to 1000', integer()],
+    shm_size: ['Size of /dev/shm (default 64m)', size],
+    privileged: ['Give the container all devices and capabilities, if the cluster allows it', flag],
+    devices: ['Node devices to add to the container', list('a list of devices', device)],
+    device_cgroup_rules: [
+      'Rules for the devices that the container may use',
+      list('a list of rules such as "c 189:* rmw"'),
+    ],
+    gpus: ['GPUs to add', { type: ['string', 'array'], expected: 'all, or a list of devices', items: deviceRequest }],
+    security_opt: ['Security options', list('a list of options such as no-new-privileges')],
+    logging: ['Log driver and its options', logging],
+    memswap_limit: ['Limit for memory plus swap; -1 for unlimited swap', size],
+    mem_swappiness: ['Memory swappiness', integer('a whole number from 0 to 100')],
+    depends_on: [
+      'Services that must reach a condition before this one starts or updates',
+      {
+        type: ['array', 'object'],
+        expected: 'a list of services, or a mapping from services to conditions',
+        items: text('a service name'),
+        additionalProperties: mapping({
+          condition: ['State that the dependency must reach (default started)', choice(...CONDITION_WORDS)],
+        }),
+      },
+    ],
+    deploy: ['Replicas, placement, resources and update policy', deploy],
+    schedule: ['Schedule of a job', schedule],
   },
   ['name', 'image'],
 );

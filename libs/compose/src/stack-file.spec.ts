@@ -97,7 +97,7 @@ describe('a Compose file as a stack', () => {
     expect(files).toMatchObject([
       { kind: 'secret', annotations: { name: 'shop_password', labels }, content: { path: './password.txt' } },
     ]);
-    expect(warnings).toEqual(['service web: container_name, restart left out: no meaning in a cluster']);
+    expect(warnings).toEqual(['service web: ignoring keys that do not apply in a cluster: container_name, restart']);
   });
 
   it('names each key that has no effect', () => {
@@ -125,7 +125,7 @@ volumes:
 
   it('warns of variables that are not set', () => {
     expect(mustRead('services: { web: { image: "web:${NONE}1" } }').warnings).toEqual([
-      'variable NONE is not set here; nothing stands in its place',
+      'variable NONE is not set, so an empty string is used.',
     ]);
   });
 
@@ -147,14 +147,16 @@ volumes:
 include: [other.yml]
 `;
     expect(linesOf(content)).toEqual([
-      expect.stringMatching(/^compose\.yml:3:5: unknown key "imag" \(did you mean "image"/),
-      expect.stringMatching(/^compose\.yml:7:15: networks: "front" given, wanted a name under "networks" at the top/),
-      expect.stringMatching(/^compose\.yml:8:15: env_file: "none\.env" given, wanted a file to read: there is no/),
-      expect.stringMatching(/^compose\.yml:9:1: unknown key "include"; allowed: version, name, services/),
+      expect.stringMatching(/^compose\.yml:3:5: unknown key "imag"\. Did you mean "image"/),
+      expect.stringMatching(
+        /^compose\.yml:7:15: networks: "front" is not defined\. Add it under "networks" at the top/,
+      ),
+      expect.stringMatching(/^compose\.yml:8:15: env_file: cannot read "none\.env": there is no/),
+      expect.stringMatching(/^compose\.yml:9:1: unknown key "include"\. Expected one of version, name, services/),
     ]);
     expect(linesOf('services: { web: { image: "${NONE:?which}" } }')).toEqual([
-      'compose.yml:1:27: "${NONE:?which}" given, wanted NONE to be set here (which)',
+      'compose.yml:1:27: invalid value "${NONE:?which}". Expected NONE to be set in the environment (which).',
     ]);
-    expect(linesOf('name: web\nimage: nginx\n')[0]).toMatch(/no services given, wanted a Compose file/);
+    expect(linesOf('name: web\nimage: nginx\n')[0]).toMatch(/no services are defined\. Expected a Compose file/);
   });
 });

@@ -43,7 +43,10 @@ export function readStackFile(file: SourceFile, options: StackOptions): ReadStac
   const [yaml] = documents;
   if (problems.length > 0) return { kind: 'problems', lines: problemLines(file, problems) };
   if (yaml === undefined || documents.length > 1) {
-    return { kind: 'problems', lines: [`${file.name}: ${documents.length} documents given, wanted one`] };
+    return {
+      kind: 'problems',
+      lines: [`${file.name}: found ${documents.length} YAML documents. A Compose file must have exactly one.`],
+    };
   }
   return new StackReading(file, yaml, options).read();
 }
@@ -68,7 +71,7 @@ class StackReading {
     this.problems.push(...this.yaml.replaceTexts(replace));
     // What stands where nothing could be filled in would be wrong once more.
     if (this.problems.length > 0) return this.refusal();
-    for (const name of unset) this.warnings.push(`variable ${name} is not set here; nothing stands in its place`);
+    for (const name of unset) this.warnings.push(`variable ${name} is not set, so an empty string is used.`);
     const root = this.yaml.value;
     this.checkSections(root);
     const names = this.readNames(isMapping(root) ? root : {});
@@ -88,12 +91,16 @@ class StackReading {
   private checkSections(root: unknown): void {
     const services = isMapping(root) ? root['services'] : undefined;
     if (!isMapping(services) || Object.keys(services).length === 0) {
-      this.addProblem(['services'], 'no services given, wanted a Compose file with "services: { NAME: { image: … } }"');
+      this.addProblem(
+        ['services'],
+        'no services are defined. Expected a Compose file with "services: { NAME: { image: … } }".',
+      );
     }
     for (const key of Object.keys(isMapping(root) ? root : {})) {
       const isKnown =
         key === 'version' || key === 'name' || key.startsWith('x-') || SECTIONS.some((one) => one === key);
-      if (!isKnown) this.addProblem([key], `unknown key "${key}"; allowed: version, name, ${SECTIONS.join(', ')}, x-…`);
+      if (!isKnown)
+        this.addProblem([key], `unknown key "${key}". Expected one of version, name, ${SECTIONS.join(', ')}, x-….`);
     }
   }
 
@@ -118,7 +125,7 @@ class StackReading {
   private readSection(root: Mapping, section: Section): ReadonlyMap<string, StackResource> {
     const given = root[section] ?? {};
     if (!isMapping(given)) {
-      this.addProblem([section], `${section}: wanted a mapping from names to what they stand for`);
+      this.addProblem([section], `${section}: invalid value. Expected a mapping from names to definitions.`);
       return new Map();
     }
     const entries = Object.entries(given).filter(([key]) => !key.startsWith('x-'));
@@ -140,7 +147,7 @@ class StackReading {
     const name = `${names.stack}_${key}`;
     const { document, ignored, problems } = prepareService(isMapping(value) ? value : {}, name, this.options);
     if (ignored.length > 0)
-      this.warnings.push(`service ${key}: ${ignored.join(', ')} left out: no meaning in a cluster`);
+      this.warnings.push(`service ${key}: ignoring keys that do not apply in a cluster: ${ignored.join(', ')}`);
     this.problems.push(...valueProblems(yaml, problems));
     const shape = checkServiceShape(document);
     if ('problems' in shape) {

@@ -55,7 +55,9 @@ function ofVolume(place: string, { isExternal, definition }: StackResource): rea
   if (isExternal) return [];
   return entriesOf(definition)
     .filter(([name, value]) => value !== null && VOLUME_KEYS.get(name)?.(value) !== true)
-    .map(([name]) => `${place}.${name} is ignored: a volume takes a driver, and mappings of driver_opts and labels`);
+    .map(
+      ([name]) => `${place}.${name} is ignored: a volume supports only driver, and driver_opts and labels as mappings`,
+    );
 }
 
 /** Without extension keys, which are meant to be ignored. */

@@ -103,7 +103,7 @@ class Scoping {
     if (found !== undefined) return found;
     this.problems.push({
       path: [key],
-      text: `"${name}" given, wanted a name under "${section}" at the top of the file`,
+      text: `"${name}" is not defined. Add it under "${section}" at the top level of the file.`,
     });
     return undefined;
   }

@@ -101,7 +101,7 @@ function withEnvFiles(files: unknown, own: unknown, beside: FileContext, problem
       lines.push(...envFileLines(beside.readText(path.resolve(beside.directory, file))));
     } catch (error) {
       const why = (error as Error).message;
-      problems.push({ path: ['env_file'], text: `"${file}" given, wanted a file to read: ${why}` });
+      problems.push({ path: ['env_file'], text: `cannot read "${file}": ${why}. Specify a readable file.` });
     }
   }
   const ownPairs = isMapping(own) ? Object.entries(own) : listOf(own).map(toPair);

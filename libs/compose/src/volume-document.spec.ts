@@ -52,22 +52,28 @@ describe('a document of a volume', () => {
   });
 
   it.each([
-    [['name: data'], '1:1: key "driver" is missing'],
-    [['name: data', 'driver: a b'], '3:9: driver: "a b" given, wanted the name of a CSI plugin'],
-    [['name: a/b', 'driver: csi.test'], '2:7: name: "a/b" given, wanted 1 to 63 letters'],
-    [['name: data', 'driver: csi.test', 'sharing: some'], '4:10: sharing: "some" given, wanted none, readonly,'],
-    [['name: data', 'driver: csi.test', 'required_bytes: big'], '4:17: required_bytes: "big" given, wanted a size'],
+    [['name: data'], '1:1: required key "driver" is missing'],
+    [['name: data', 'driver: a b'], '3:9: driver: invalid value "a b". Expected the name of a CSI plugin'],
+    [['name: a/b', 'driver: csi.test'], '2:7: name: invalid value "a/b". Expected 1 to 63 letters'],
+    [
+      ['name: data', 'driver: csi.test', 'sharing: some'],
+      '4:10: sharing: invalid value "some". Expected none, readonly,',
+    ],
+    [
+      ['name: data', 'driver: csi.test', 'required_bytes: big'],
+      '4:17: required_bytes: invalid value "big". Expected a size',
+    ],
     [
       ['name: data', 'driver: csi.test', 'required_bytes: 2g', 'limit_bytes: 1g'],
-      '5:14: limit_bytes: "1073741824" given, wanted at least the 2147483648 bytes that are required',
+      '5:14: limit_bytes: invalid value "1073741824". Expected at least the required size of 2147483648 bytes',
     ],
     [
       ['name: data', 'driver: csi.test', 'topology_required: [{ zone: a }, {}]'],
-      '4:34: topology_required[1]: "" given, wanted a place such as zone=a',
+      '4:34: topology_required[1]: missing value. Expected a topology such as zone=a',
     ],
     [
       ['name: data', 'driver: csi.test', '---', 'kind: Volume', 'name: Data', 'driver: csi.test'],
-      '6:7: name: "Data" given, wanted another name than the volume at data.yaml:2:7',
+      '6:7: name: "Data" is already used by the volume at data.yaml:2:7',
     ],
   ])('says where it is wrong: %j', (lines, problem) => {
     const want = expect.stringContaining(`data.yaml:${problem}`) as unknown;

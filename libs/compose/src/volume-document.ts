@@ -1,7 +1,8 @@
 import type { VolumeSpec, VolumeTopology } from '@skep/contracts';
 import { type SpecProblem, validateVolumeSpec } from '@skep/objects';
-import type { DocumentPath, PathProblem } from './document-path.ts';
+import { type DocumentPath, invalidValue, type PathProblem } from './document-path.ts';
 import { parseBytes } from './values/size.ts';
+import { choice, list, mapping, scalars, type Schema, text } from './schema.ts';
 
 type Scalar = string | number | boolean;
 
@@ -25,34 +26,33 @@ export interface VolumeDocument {
   readonly secrets?: Readonly<Record<string, string>>;
 }
 
-const text = { type: 'string' } as const;
-const texts = { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean'] } } as const;
-const size = { type: ['string', 'number'], description: 'a size such as 64k, 512m or 2g' } as const;
-const places = { type: 'array', items: { ...texts, description: 'a place such as { zone: a }' } } as const;
+const size: Schema = { type: ['string', 'number'], expected: 'a size such as 64k, 512m or 2g' };
+const topologies = list('a list of topologies', scalars('a topology such as { zone: a }'));
 
 /** JSON schema of a VolumeDocument. */
-export const volumeSchema = {
-  type: 'object',
-  required: ['kind', 'name', 'driver'],
-  additionalProperties: false,
-  properties: {
-    kind: { enum: ['Volume'] },
-    name: text,
-    driver: text,
-    driver_opts: texts,
-    labels: texts,
-    group: text,
-    type: { enum: ['mount', 'block'] },
-    scope: { enum: ['single', 'multi'] },
-    sharing: { enum: ['none', 'readonly', 'onewriter', 'all'] },
-    availability: { enum: ['active', 'pause', 'drain'] },
-    required_bytes: size,
-    limit_bytes: size,
-    topology_required: places,
-    topology_preferred: places,
-    secrets: { type: 'object', description: 'names of secrets', additionalProperties: text },
+export const volumeSchema: Schema = mapping(
+  {
+    kind: ['Kind of the document', choice('Volume')],
+    name: ['Volume name', text()],
+    driver: ['CSI plugin that provides the volume', text()],
+    driver_opts: ['Plugin options', scalars('a mapping of options')],
+    labels: ['Volume labels', scalars('a mapping of labels')],
+    group: ['Volume group; a mount can request any volume in a group', text()],
+    type: ['Access type: a file system or a device (default mount)', choice('mount', 'block')],
+    scope: ['Whether one node or several can use the volume at a time (default single)', choice('single', 'multi')],
+    sharing: ['How tasks can share the volume (default none)', choice('none', 'readonly', 'onewriter', 'all')],
+    availability: ['Whether tasks can use the volume (default active)', choice('active', 'pause', 'drain')],
+    required_bytes: ['Minimum size of the volume', size],
+    limit_bytes: ['Maximum size of the volume', size],
+    topology_required: ['Topologies the volume must be accessible from; any one is enough', topologies],
+    topology_preferred: ['Preferred topologies of the volume', topologies],
+    secrets: [
+      'Secrets passed to the plugin, by the key it expects',
+      { type: 'object', expected: 'a mapping from keys to secret names', additionalProperties: text() },
+    ],
   },
-};
+  ['kind', 'name', 'driver'],
+);
 
 /** Where the document says what a problem of the spec is about. */
 const DOCUMENT_PATHS: Readonly<Record<string, DocumentPath>> = {
@@ -78,7 +78,7 @@ export function toVolumeSpec(document: VolumeDocument): {
     const given = document[key] ?? 0;
     const parsed = parseBytes(String(given));
     if (parsed.kind === 'value') return parsed.value;
-    unread.push({ path: [key], text: `"${given}" given, wanted ${parsed.wanted}` });
+    unread.push({ path: [key], text: invalidValue(given, parsed.wanted) });
     return 0;
   };
   const spec: VolumeSpec = {
@@ -113,6 +113,6 @@ function toProblem({ path, given, expected: wanted }: SpecProblem): PathProblem 
   const place = DOCUMENT_PATHS[list] ?? [];
   return {
     path: index === undefined ? place : [...place, Number(index)],
-    text: `"${given}" given, wanted ${wanted}`,
+    text: invalidValue(given, wanted),
   };
 }

@@ -1,4 +1,4 @@
-import type { DocumentPath } from './document-path.ts';
+import { type DocumentPath, invalidValue } from './document-path.ts';
 import type { Parsed } from './values/parsed.ts';
 import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseAllDocuments, visit } from 'yaml';
 
@@ -87,7 +87,7 @@ export class YamlDocument {
         if (key === 'key' || typeof scalar.value !== 'string') return;
         const replaced = replace(scalar.value);
         if (replaced.kind === 'problem') {
-          const text = `"${scalar.value}" given, wanted ${replaced.wanted}`;
+          const text = invalidValue(scalar.value, replaced.wanted);
           problems.push({ position: this.position(scalar.range?.[0] ?? 0), text });
         } else if (replaced.value !== scalar.value) {
           scalar.value = plainValue(replaced.value);
@@ -142,6 +142,6 @@ function isNothing(node: unknown): boolean {
 
 function describeYamlError(code: string, message: string, at: string): string {
   if (code === 'DUPLICATE_KEY')
-    return `key "${/^["']?([^\s:"']*)/.exec(at)?.[1] ?? ''}" given again, wanted each key once`;
-  return `not readable as YAML: ${message.replace(/\s*\n[\s\S]*$/, '').replace(/\.$/, '')}`;
+    return `duplicate key "${/^["']?([^\s:"']*)/.exec(at)?.[1] ?? ''}". Specify each key only once.`;
+  return `invalid YAML: ${message.replace(/\s*\n[\s\S]*$/, '').replace(/\.$/, '')}.`;
 }

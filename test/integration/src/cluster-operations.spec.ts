@@ -208,7 +208,9 @@ describe('a backup', () => {
     for (const node of fixture.cluster.managers) rmSync(node.stateDirectory, { recursive: true, force: true });
     const fresh = manager('m4');
     await fresh.start();
-    await inTime('m4 answers', async () => expect((await swarmctl(fresh, 'version')).stdout).toContain('no cluster'));
+    await inTime('m4 answers', async () =>
+      expect((await swarmctl(fresh, 'version')).stdout).toContain('not in a cluster'),
+    );
     const worker = manager('w1');
     expect(identityOf(worker).managerAddresses).not.toContain(addressOf(fresh));
     // Begins before the cluster is back: the node must be found again before it is taken for dead.

@@ -88,7 +88,7 @@ describe.each([
       timeoutMs: 30_000,
       what: 'the manager takes "swarmctl init"',
     });
-    expect(said).toContain('The worker process on this machine has joined too');
+    expect(said).toContain('The worker process on this node has also joined');
     const swarmctl = (line: string) => compose(['exec', '-T', 'manager', 'swarmctl', ...line.split(' ')]);
     await swarmctl('network create --attachable front');
     await swarmctl('secret create skep-settings /usr/lib/skep/package.json');

@@ -282,7 +282,7 @@ describe('a container', () => {
       what: 'the program on the node answers',
     });
     const refused = await cluster.swarmctl(['service', 'create', '--network', 'host', '-p', '80:80', 'skep/web:1']);
-    expect(refused.stderr).toContain('wanted host: the routing mesh does not lead into network host');
+    expect(refused.stderr).toContain('Expected host, because the routing mesh does not reach network host');
     for (const name of ['host', 'bridge', 'none']) await cluster.mustSwarmctl(['service', 'rm', `on-${name}`]);
   });
 

@@ -86,7 +86,7 @@ describe('a machine that leaves', () => {
       expect(await inside('nft', 'list', 'tables')).toContain('table ip skep'),
     );
 
-    expect(await must(worker, 'leave')).toMatch(/^This machine has left the cluster\. It was node \w+\.\n/);
+    expect(await must(worker, 'leave')).toMatch(/^Node \w+ left the cluster\.\n/);
     expect(await networkOf(host)).toEqual(before.network);
     expect(await contentsOf(host.engine)).toEqual(before.engine);
     expect(await inside('nft', 'list', 'tables')).not.toContain('skep');

@@ -79,7 +79,7 @@ describe('a node whose engine is away', () => {
     });
     expect((await fixture.workerOf(successor)).name).toBe('w2');
     const ended = (await fixture.tasks('kept')).find((task) => task.id === second.id);
-    expect(ended?.status.error).toBe('task: its process ended while the container engine was away');
+    expect(ended?.status.error).toBe('task: its process exited while the container engine was unavailable');
 
     await host.startEngine();
     await inTime('the node has its engine again', async () => {

@@ -157,7 +157,7 @@ describe('an autoscaled service', () => {
     const mount = ['--mount', `type=bind,source=${load},target=/load`];
     const image = ['skep/web:1', 'sh', '-c', WORK];
     await cluster.mustSwarmctl(['service', 'create', '--name', 'busy', ...bounds, ...limits, ...mount, ...image]);
-    await becomes('busy', 3, /^CPU is at \d+% of a wanted 50%: \d replicas are needed/);
+    await becomes('busy', 3, /^CPU is at \d+% with a target of 50%: \d replicas are needed/);
     const refused = await cluster.swarmctl(['service', 'scale', 'busy=4']);
     expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining('wanted a number from 1 to 3')]);
     rmSync(`${load}/on`);
@@ -172,7 +172,7 @@ describe('an autoscaled service', () => {
     await cluster.mustSwarmctl(['cluster', 'update', '--prometheus-url', `http://${prometheus}`]);
     const target = ['--autoscale-max', '4', '--autoscale-query', 'vector(250)', '--autoscale-query-target', '100'];
     await cluster.mustSwarmctl(['service', 'create', '--name', 'asked', ...target, ...FAST, 'skep/web:1']);
-    await becomes('asked', 3, /^the query is at 250 with a wanted 100 a replica: 3 replicas are needed$/);
+    await becomes('asked', 3, /^the query value is 250 with a target of 100 per replica: 3 replicas are needed$/);
     await cluster.mustSwarmctl(['service', 'update', '--detach', '--autoscale-query', 'no_such_series', 'asked']);
     await eventually(
       async () => {
@@ -183,6 +183,6 @@ describe('an autoscaled service', () => {
       { timeoutMs: SETTLE_TIMEOUT_MS, what: 'the missing answer is told' },
     );
     await cluster.mustSwarmctl(['service', 'update', '--detach', '--autoscale-query', 'vector(80)', 'asked']);
-    await becomes('asked', 1, /^the query is at 80/);
+    await becomes('asked', 1, /^the query value is 80/);
   });
 });

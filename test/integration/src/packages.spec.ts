@@ -53,7 +53,7 @@ async function expectWorkingPrograms(setup: string, cwd: string, then = '') {
     ${then}`,
     { cwd, prefix: ISOLATED },
   );
-  expect(output).toContain('The worker process on this machine has joined too');
+  expect(output).toContain('The worker process on this node has also joined');
   expect(output).toContain('its Docker Engine is unusable');
   expect(output).toContain('Leader');
   expect(output).toMatch(new RegExp(`Client: +${VERSION}\nManager: +${VERSION} `));

@@ -198,7 +198,7 @@ describe('a machine under systemd', () => {
 
   it('becomes a cluster of one node', () => {
     expect(section('init')).toContain('is now the first manager of a new cluster');
-    expect(section('init')).toContain('The worker process on this machine has joined too');
+    expect(section('init')).toContain('The worker process on this node has also joined');
   });
 
   it('runs a service, and leads to it from outside and from inside', () => {
@@ -250,7 +250,7 @@ describe('a machine under systemd', () => {
   it('leaves its cluster by force alone, being its only manager, with all that was made for it', () => {
     expect(section('left').split('\n')).toEqual([
       expect.stringContaining('it is the only manager'),
-      expect.stringContaining('This machine has left the cluster.'),
+      expect.stringMatching(/Node \w+ left the cluster\./),
       expect.stringContaining('swarmctl node rm --force'),
       'bridge',
       'host',
@@ -259,7 +259,7 @@ describe('a machine under systemd', () => {
   });
 
   it('joins another one, and starts and stops its manager as its role there changes', () => {
-    expect(section('joined-another')).toContain('has joined the cluster as a worker');
+    expect(section('joined-another')).toContain('This node joined the cluster as a worker');
     expect(section('promoted'), section('second-log')).toMatch(
       /(Leader|Reachable)[^]*(Leader|Reachable)[^]*\nactive\nenabled$/,
     );

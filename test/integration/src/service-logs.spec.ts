@@ -89,7 +89,7 @@ describe('service logs', () => {
     for (const line of linesOf(await logs('-t', '--no-task-ids', '--tail', '5', 'counted'))) {
       expect(line).toMatch(/^\d{4}-\d\d-\d\dT[\d:.]+Z counted\.[12]@w[12] {4}\| line \d+$/);
     }
-    expect((await fixture.cluster.swarmctl(['service', 'logs', 'nothing'])).stderr).toContain('no service or task');
+    expect((await fixture.cluster.swarmctl(['service', 'logs', 'nothing'])).stderr).toContain('No service or task');
     await remove('counted');
   });
 

@@ -76,7 +76,7 @@ describe('orchestration and scheduling', () => {
     await fixture.running('high', 1);
     await fixture.running('low', 1);
     const reasons = (await fixture.tasks('low')).flatMap(({ stopReason }) => stopReason ?? []);
-    expect(reasons).toEqual([expect.stringContaining('displaced by a task of service "high"')]);
+    expect(reasons).toEqual([expect.stringContaining('preempted by a task of service "high"')]);
     await remove('high');
     await fixture.running('low', 2);
     await remove('low');
@@ -175,7 +175,7 @@ describe('a worker', () => {
     const ended = (await fixture.tasks('steady')).find(({ id }) => id === before?.id);
     expect([ended?.status.state, ended?.status.error]).toEqual([
       'failed',
-      expect.stringContaining('stopped by someone else'),
+      expect.stringContaining('stopped outside Skep'),
     ]);
     await cluster.mustSwarmctl(['service', 'rm', 'steady']);
   });

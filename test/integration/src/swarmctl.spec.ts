@@ -105,7 +105,7 @@ describe('swarmctl', () => {
       '1s',
       'skep/web:1',
     );
-    expect(created).toMatchObject({ code: 0, stderr: expect.stringContaining('3 of 3 tasks run') as unknown });
+    expect(created).toMatchObject({ code: 0, stderr: expect.stringContaining('3 of 3 tasks running') as unknown });
     const listed = await swarmctl('service', 'ls');
     expect(listed.stdout).toMatch(/ID +NAME +MODE +REPLICAS +IMAGE +PORTS/);
     expect(listed.stdout).toMatch(/web +replicated +3\/3 +skep\/web:1 +\*:8080->80\/tcp/);
@@ -223,7 +223,7 @@ describe('swarmctl', () => {
     expect(stdout).toMatch(/4 \* .*rollback-completed +rolled back to 2: command -false/);
     expect(stdout).toMatch(/\n2 .*completed +image skep\/web:1 -> skep\/web:2/);
     const back = await swarmctl('service', 'rollback', '--to', '1', 'shop');
-    expect(back).toMatchObject({ code: 0, stdout: 'shop: back to version 1\n' });
+    expect(back).toMatchObject({ code: 0, stdout: 'shop: rolling back to version 1\n' });
     expect(await imagesOf('shop', 2)).toEqual(['skep/web:1', 'skep/web:1']);
     await swarmctl('service', 'rm', 'shop');
   });
@@ -250,8 +250,8 @@ describe('swarmctl', () => {
     await swarmctl('service', 'create', '--detach', '--name', 'back', '--replicas', '0', 'skep/web:1');
     const front = ['--name', 'front', '--depends-on', 'back:healthy'];
     await swarmctl('service', 'create', '--detach', ...front, 'skep/web:1');
-    await psShows('loop', 'crash-loop: ended ');
-    await psShows('front', 'dependency: waits for service back to be healthy');
+    await psShows('loop', 'crash-loop: exited ');
+    await psShows('front', 'dependency: waiting for service back to be healthy');
     expect((await swarmctl('service', 'scale', 'back=1')).code).toBe(0);
     await fixture.running('front', 1);
     await swarmctl('service', 'rm', 'front', 'back', 'loop');
@@ -313,7 +313,7 @@ describe('plans', () => {
     await swarmctl('service', 'create', '--detach', ...big, 'skep/web:1');
     await psShows('big', 'no suitable node (');
     const why = await swarmctl('why', 'big.1');
-    expect(why.stdout).toContain('insufficient memory: 900 GiB wanted, at most');
+    expect(why.stdout).toContain('insufficient memory: 900 GiB requested, at most');
     expect(why.stdout).toContain('constraint not met: node.labels.tier exists');
     const answer = await fixture.cluster.swarmctlJson<ExplainTaskResponse>(['why', 'big.1']);
     // The manager's own node takes no tasks.

@@ -30,7 +30,8 @@ export async function writeBackup(
   passphrase: string,
   messages: AsyncIterable<BackUpClusterResponse>,
 ): Promise<{ readonly header: BackupHeader; readonly sizeBytes: number }> {
-  if (await exists(path)) throw new CliError('failed', `Cannot write ${path}: it is there already; name a new file.`);
+  if (await exists(path))
+    throw new CliError('failed', `Cannot write ${path}: the file already exists. Choose another file name.`);
   const unfinished = `${path}.unfinished`;
   await rm(unfinished, { force: true });
   const file = await open(unfinished, 'wx', FILE_MODE);
@@ -68,14 +69,14 @@ async function writeSealed(
     } else {
       const digest = hash.digest();
       if (header === undefined || message.sizeBytes !== sizeBytes || !digest.equals(message.digest)) {
-        throw new CliError('failed', 'The backup did not arrive as the manager sent it; nothing was kept, try again.');
+        throw new CliError('failed', 'The backup was corrupted in transfer and was not saved. Try again.');
       }
       const end = JSON.stringify({ sizeBytes, digest: digest.toString('hex') });
       await file.write(seal.seal(plainOf(KIND_END, Buffer.from(end)), true));
       return { header, sizeBytes };
     }
   }
-  throw new CliError('failed', 'The manager ended the backup before it was complete; nothing was kept, try again.');
+  throw new CliError('failed', 'The manager sent an incomplete backup, so nothing was saved. Try again.');
 }
 
 /** The messages of a backup file, as the manager had sent them. Throws CliError when anything does not check. */
@@ -98,18 +99,18 @@ export async function* readBackup(path: string, passphrase: string): AsyncGenera
       offset += chunk.length;
       isLast = opened.isLast;
       const message = messageOf(opened.plain, place);
-      if (isLast !== (message.kind === 'end')) throw damaged(place, 'the end is not where it is said to be');
+      if (isLast !== (message.kind === 'end')) throw damaged(place, 'the end marker is in the wrong position');
       if (message.kind === 'data') {
         hash.update(message.data);
         sizeBytes += message.data.length;
       }
       if (message.kind === 'end' && (message.sizeBytes !== sizeBytes || !hash.digest().equals(message.digest))) {
-        throw damaged(place, 'the data are not those that the end tells of');
+        throw damaged(place, 'the data does not match the size and checksum in the end marker');
       }
       yield message;
     }
     const { size } = await file.stat();
-    if (size !== offset) throw damaged({ path, offset }, 'something follows the end');
+    if (size !== offset) throw damaged({ path, offset }, 'there is data after the end marker');
   } finally {
     await file.close();
   }
@@ -120,7 +121,7 @@ function messageOf(plain: Buffer, place: { readonly path: string; readonly offse
   const kind = plain[0];
   if (kind === KIND_DATA) return { kind: 'data', data };
   if (kind === KIND_HEADER) return JSON.parse(data.toString()) as BackupHeader;
-  if (kind !== KIND_END) throw damaged(place, `a chunk is of the unknown kind ${kind}`);
+  if (kind !== KIND_END) throw damaged(place, `a chunk has the unknown type ${kind}`);
   const end = JSON.parse(data.toString()) as { readonly sizeBytes: number; readonly digest: string };
   return { kind: 'end', sizeBytes: end.sizeBytes, digest: Buffer.from(end.digest, 'hex') };
 }
@@ -141,7 +142,7 @@ async function readFully(file: FileHandle, position: number, length: number): Pr
 }
 
 function damaged({ path, offset }: { readonly path: string; readonly offset: number }, why: string): CliError {
-  return new CliError('failed', `${path} is damaged at offset ${offset}: ${why}.`);
+  return new CliError('failed', `${path} is corrupt at offset ${offset}: ${why}. Use another copy of the backup.`);
 }
 
 async function exists(path: string): Promise<boolean> {

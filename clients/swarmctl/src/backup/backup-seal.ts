@@ -76,7 +76,10 @@ export class BackupSeal {
   static async open(passphrase: string, parameters: SealParameters, path: string): Promise<BackupSeal> {
     const key = await deriveKey(passphrase, parameters);
     if (Buffer.from(parameters.keyCheck).equals(keyCheckOf(key))) return new BackupSeal(key, parameters);
-    throw new CliError('failed', `${path} is sealed with another passphrase than the one given.`);
+    throw new CliError(
+      'failed',
+      `The passphrase for ${path} is incorrect. Use the passphrase that the backup was created with.`,
+    );
   }
 
   /** The bytes of the next chunk. */
@@ -94,8 +97,11 @@ export class BackupSeal {
   sealedLength(head: Buffer, place: ChunkPosition): number {
     const length = head.length < CHUNK_HEADER_BYTES ? 0 : (head.readUInt32LE(0) & ~LAST_FLAG) >>> 0;
     if (length > TAG_BYTES && length <= SEALED_BYTES_MAX) return length;
-    const why = head.length < CHUNK_HEADER_BYTES ? 'it is cut off' : `a chunk of ${length} bytes is impossible`;
-    throw new CliError('failed', `${place.path} is damaged at offset ${place.offset}: ${why}.`);
+    const why = head.length < CHUNK_HEADER_BYTES ? 'the file is truncated' : `a chunk has the invalid length ${length}`;
+    throw new CliError(
+      'failed',
+      `${place.path} is corrupt at offset ${place.offset}: ${why}. Use another copy of the backup.`,
+    );
   }
 
   /** The plain text of the next chunk. Throws CliError when it is not what was sealed in this place. */
@@ -104,7 +110,11 @@ export class BackupSeal {
     const isLast = chunk.readUInt32LE(0) >= LAST_FLAG;
     const plain = crc32(sealed) === chunk.readUInt32LE(4) ? this.decipher(chunk, sealed, isLast) : undefined;
     if (plain !== undefined) return { plain, isLast };
-    throw new CliError('failed', `${place.path} is damaged at offset ${place.offset}: a chunk does not check.`);
+    throw new CliError(
+      'failed',
+      `${place.path} is corrupt at offset ${place.offset}: a chunk failed its integrity check. ` +
+        'Use another copy of the backup.',
+    );
   }
 
   private decipher(chunk: Buffer, sealed: Buffer, isLast: boolean): Buffer | undefined {
@@ -149,14 +159,15 @@ export function encodeFileHeader({ parameters }: { readonly parameters: SealPara
 /** Throws CliError when it is not the header of a backup that this program reads. */
 export function decodeFileHeader(bytes: Buffer, path: string): SealParameters {
   const refuse = (why: string): never => {
-    throw new CliError('failed', `${path} is no backup that can be read: ${why}.`);
+    throw new CliError('failed', `${path} is not a readable backup: ${why}.`);
   };
   if (bytes.length < FILE_HEADER_BYTES || bytes.toString('latin1', 0, 8) !== MAGIC) {
     return refuse(`it does not start with "${MAGIC}"`);
   }
-  if (crc32(bytes.subarray(0, 60)) !== bytes.readUInt32LE(60)) return refuse('its header at offset 0 is damaged');
+  if (crc32(bytes.subarray(0, 60)) !== bytes.readUInt32LE(60)) return refuse('its header at offset 0 is corrupt');
   const version = bytes.readUInt32LE(8);
-  if (version > FORMAT_VERSION) return refuse(`it has format ${version}, this program reads up to ${FORMAT_VERSION}`);
+  if (version > FORMAT_VERSION)
+    return refuse(`it has format version ${version}, but this swarmctl supports versions up to ${FORMAT_VERSION}`);
   const parameters = {
     costLog2: bytes.readUInt32LE(12),
     blockSize: bytes.readUInt32LE(16),
@@ -164,7 +175,7 @@ export function decodeFileHeader(bytes: Buffer, path: string): SealParameters {
     salt: bytes.subarray(24, 24 + SALT_BYTES),
     keyCheck: bytes.subarray(40, 40 + KEY_CHECK_BYTES),
   };
-  if (memoryOf(parameters) > SCRYPT_BYTES_MAX) return refuse('its key asks for more memory than is allowed');
+  if (memoryOf(parameters) > SCRYPT_BYTES_MAX) return refuse('its key derivation needs more memory than is allowed');
   return parameters;
 }
 

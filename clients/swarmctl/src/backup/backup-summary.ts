@@ -25,7 +25,10 @@ export async function summariseBackup(path: string, passphrase: string): Promise
   }
   const { members, store } = parsed(path, () => reader.finish());
   if (header === undefined || store.cluster()?.id !== header.clusterId) {
-    throw new CliError('failed', `${path} holds another cluster than its header names.`);
+    throw new CliError(
+      'failed',
+      `The cluster in ${path} does not match the file's header. Use another copy of the backup.`,
+    );
   }
   return {
     header,
@@ -39,6 +42,6 @@ function parsed<T>(path: string, parse: () => T): T {
   try {
     return parse();
   } catch (error) {
-    throw new CliError('failed', `${path} holds no state that can be read: ${String(error)}`, { cause: error });
+    throw new CliError('failed', `Cannot read the cluster state in ${path}: ${String(error)}`, { cause: error });
   }
 }

@@ -14,7 +14,7 @@ export function addPassphraseFlag(command: Command): Command {
   return command.addOption(
     new Option(
       '--passphrase-file <file>',
-      `the passphrase is this file's first line (or ${VARIABLE}, else it is asked)`,
+      `Read the passphrase from the first line of a file (default: ${VARIABLE}, or a prompt)`,
     ),
   );
 }
@@ -27,15 +27,15 @@ export async function readPassphrase(
 ): Promise<string> {
   const given = await givenPassphrase(flags, terminal);
   if (given !== undefined) return checked(given);
-  const asked = await terminal.ask('Passphrase of the backup: ', { hidden: true });
+  const asked = await terminal.ask('Backup passphrase: ', { hidden: true });
   if (asked === undefined) {
     throw new CliError(
       'usage',
-      `No passphrase given, and no terminal to ask on: use --passphrase-file or ${VARIABLE}.`,
+      `A passphrase is required, but there is no terminal to prompt on. Use --passphrase-file or ${VARIABLE}.`,
     );
   }
-  if (purpose === 'new' && (await terminal.ask('The same again: ', { hidden: true })) !== asked) {
-    throw new CliError('usage', 'The two passphrases differ; nothing was done.');
+  if (purpose === 'new' && (await terminal.ask('Repeat the passphrase: ', { hidden: true })) !== asked) {
+    throw new CliError('usage', 'The passphrases do not match. Try again.');
   }
   return checked(asked);
 }
@@ -50,5 +50,5 @@ async function givenPassphrase({ passphraseFile }: PassphraseFlags, terminal: Te
 
 function checked(passphrase: string): string {
   if (passphrase !== '') return passphrase;
-  throw new CliError('usage', 'The passphrase is empty: a backup holds the keys of the cluster and must have one.');
+  throw new CliError('usage', 'The passphrase is empty. Backups contain the cluster keys, so enter a passphrase.');
 }

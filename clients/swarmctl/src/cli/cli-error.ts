@@ -26,7 +26,7 @@ export class ContainerExited extends Error {
   readonly exitCode: number;
 
   constructor(exitCode: number) {
-    super(`The container ended with exit code ${exitCode}.`);
+    super(`The container exited with code ${exitCode}.`);
     this.exitCode = exitCode;
   }
 }

@@ -6,6 +6,9 @@ export async function confirm(flags: { readonly yes?: boolean }, terminal: Termi
   if (flags.yes === true) return;
   const answer = await terminal.ask(`${question} [y/N] `);
   if (answer === undefined)
-    throw new CliError('usage', 'There is no terminal to ask on: give --yes; nothing was done.');
-  if (!/^y(es)?$/i.test(answer.trim())) throw new CliError('failed', 'Nothing was done.');
+    throw new CliError(
+      'usage',
+      'Confirmation is required, but there is no terminal to prompt on. Use --yes to confirm.',
+    );
+  if (!/^y(es)?$/i.test(answer.trim())) throw new CliError('failed', 'Cancelled. Nothing was changed.');
 }

@@ -61,6 +61,6 @@ function overridden(flags: readonly GivenFlag[]): readonly string[] {
   return [...OVERRIDES, ofListings].flatMap(([winner, ignored]) =>
     names
       .filter((name) => names.includes(winner) && ignored.test(name))
-      .map((name) => `${name} has no effect together with ${winner}. Give only one of them.`),
+      .map((name) => `${name} has no effect together with ${winner}. Specify only one of them.`),
   );
 }

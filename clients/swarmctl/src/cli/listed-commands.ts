@@ -1,47 +1,44 @@
 import { Command } from 'commander';
 
 /** The group of what concerns no cluster; commands that stand in no other one fall into it. */
-export const OWN_GROUP = 'This program:';
+export const OWN_GROUP = 'Other commands:';
 
 /** What the commands say of themselves, in groups, to be read without loading them; a test compares. */
 const LISTED_COMMANDS = {
-  'Start, join and leave a cluster:': [
-    ['init [options]', 'start a new cluster, with the manager on this machine as its first'],
-    ['join-token [options] <role>', 'show how a worker or a manager joins, or make a new token'],
-    [
-      'join [options] <address...>',
-      'make this machine a node of a cluster; the token says whether as a worker or as a manager',
-    ],
-    ['leave [options]', 'end the part of this machine in its cluster'],
-    ['rejoin [options] <address...>', 'let the worker on this machine find its cluster at other addresses'],
-    ['swarm', 'init, join, join-token, leave and cluster update, under the names that Docker uses'],
+  'Setup commands:': [
+    ['init [options]', 'Create a cluster with this node as its first manager'],
+    ['join-token [options] <role>', 'Show or rotate the join token for workers or managers'],
+    ['join [options] <address...>', 'Join a cluster as a worker or a manager'],
+    ['leave [options]', 'Leave the cluster'],
+    ['rejoin [options] <address...>', 'Reconnect this worker to its cluster at new manager addresses'],
+    ['swarm', 'Docker-compatible aliases for init, join, join-token, leave and cluster update'],
   ],
-  'Say what runs:': [
-    ['service', 'say what the cluster runs'],
-    ['stack', 'deploy Compose files, and see to what they have made'],
-    ['apply [options]', 'create and change services and what they need so that all is as YAML files say'],
-    ['run [options] <image> [args...]', 'run a container once somewhere in the cluster, and show what it prints'],
-    ['job', 'see to jobs: services whose tasks run to their end'],
-    ['task', 'look at single tasks'],
-    ['plan [options]', 'show what changes would do, without making them'],
-    ['why [options] <task>', 'explain where a task is, or why a service has the tasks that it has'],
+  'Workload commands:': [
+    ['service', 'Manage services'],
+    ['stack', 'Manage stacks deployed from Compose files'],
+    ['apply [options]', 'Create or update services and their resources from YAML files'],
+    ['run [options] <image> [args...]', 'Run a one-off container in the cluster and show its output'],
+    ['job', 'Manage jobs'],
+    ['task', 'List and inspect tasks'],
+    ['plan [options]', 'Preview the effect of changes without applying them (dry run)'],
+    ['why [options] <task>', 'Explain the placement of a task or the state of a service'],
   ],
-  'What services use:': [
-    ['network', 'networks that services and containers join'],
-    ['secret', 'what only containers of certain services may know'],
-    ['config', 'files for containers that are no secrets'],
-    ['volume', 'storage that follows tasks from node to node, by CSI plugins'],
+  'Resource commands:': [
+    ['network', 'Manage networks'],
+    ['secret', 'Manage secrets'],
+    ['config', 'Manage configs'],
+    ['volume', 'Manage cluster volumes (CSI)'],
   ],
-  'Look after the cluster:': [
-    ['node', 'look at the machines of the cluster, and change what they are for'],
-    ['cluster', 'look at the cluster, change its settings, rebalance it, back it up, and recover it'],
-    ['info [options]', "show this node's role and, on a manager, the cluster's settings"],
-    ['events [options]', 'show what changes in the cluster, as it does'],
-    ['doctor', 'check the nodes and their network, and suggest remedies'],
+  'Cluster commands:': [
+    ['node', 'Manage nodes'],
+    ['cluster', 'Manage, back up and recover the cluster'],
+    ['info [options]', 'Show information about this node and its cluster'],
+    ['events [options]', 'Stream cluster events'],
+    ['doctor', 'Diagnose node and network problems'],
   ],
   [OWN_GROUP]: [
-    ['version [options]', "show swarmctl's version, and the manager's when one answers"],
-    ['completion <shell>', 'print what makes a shell complete commands and flags'],
+    ['version [options]', 'Show the swarmctl and manager versions'],
+    ['completion <shell>', 'Generate a shell completion script'],
   ],
 } as const;
 

@@ -130,7 +130,8 @@ function socketPathOf(address: string): string {
   if (address.startsWith('unix:///')) return address.slice('unix://'.length);
   throw new CliError(
     'usage',
-    `Cannot use "${address}" as --host: wanted unix:///path of a manager's socket, or ssh://root@HOST for another machine.`,
+    `Invalid value "${address}" for --host. ` +
+      `Expected unix:///path for a manager's socket, or ssh://root@HOST for a remote manager.`,
   );
 }
 
@@ -140,7 +141,7 @@ export async function isListening(address: string): Promise<boolean> {
 }
 
 const START_HINT =
-  'is the manager running? Start it, create a cluster with "swarmctl init", or name a manager with --host or SKEP_HOST.';
+  'Start the manager, create a cluster with "swarmctl init", or select a manager with --host or SKEP_HOST.';
 
 /**
  * Why nobody can be reached at a socket; undefined when somebody listens. Asked beforehand because gRPC would try again
@@ -163,12 +164,12 @@ function connectRefusal(socketPath: string): Promise<string | undefined> {
 function describeRefusal(error: NodeJS.ErrnoException): string {
   switch (error.code ?? '') {
     case 'ENOENT':
-      return `there is no such socket; ${START_HINT}`;
+      return `the socket does not exist. ${START_HINT}`;
     case 'ECONNREFUSED':
-      return `nobody listens on that socket; ${START_HINT}`;
+      return `nothing is listening on the socket. ${START_HINT}`;
     case 'EACCES':
     case 'EPERM':
-      return 'permission denied; only root may use this socket, so run swarmctl with sudo.';
+      return 'permission denied. Only root can use this socket, so run swarmctl with sudo.';
     default:
       return `${error.message}; ${START_HINT}`;
   }

@@ -35,7 +35,7 @@ export async function readEnvFiles(paths: readonly string[]): Promise<readonly s
     } catch (error) {
       throw new CliError(
         'usage',
-        `Cannot use --env-file "${path}": ${(error as Error).message}; wanted a file to read.`,
+        `Cannot read --env-file "${path}": ${(error as Error).message}. Specify a readable file.`,
       );
     }
   }

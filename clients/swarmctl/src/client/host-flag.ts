@@ -5,7 +5,7 @@ import { isRemote, MANAGER_SOCKET, type ManagerEndpoint, managerAddress, WORKER_
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import { warn } from '../cli/warning.ts';
 
-const DESCRIPTION = 'manager to speak to: unix:///path of its socket, or ssh://root@HOST (or SKEP_HOST)';
+const DESCRIPTION = 'Manager to connect to: unix:///path or ssh://root@HOST (or set SKEP_HOST)';
 
 /**
  * Lets a command be told where the manager is, as the root command can be. `short-only` leaves --host to a command for
@@ -40,7 +40,7 @@ export function addressFor(command: Command, terminal: Terminal): ManagerEndpoin
       readStale.add(command);
       printLine(
         terminal.err,
-        `STALE: as node ${nodeId} had it at log index ${appliedIndex}; newer changes may be missing.`,
+        `STALE: read from node ${nodeId} at log index ${appliedIndex}; newer changes may be missing.`,
       );
     },
   };
@@ -59,12 +59,12 @@ export function localManagerAddress(command: Command, terminal: Terminal): strin
 
 function onThisMachine(address: string): string {
   if (!isRemote(address)) return address;
-  throw new CliError('usage', `Cannot use "${address}" here: this is about a machine itself, so run it there.`);
+  throw new CliError('usage', `This command cannot run remotely through "${address}". Run it on the node itself.`);
 }
 
 /** For the root command: every command below it then reads what one manager has, however old. */
 export function addStaleFlag(root: Command): Command {
-  return root.option('--stale', 'read what this manager has, also without a quorum; marked on the error output');
+  return root.option('--stale', "Read this manager's local state, even without a quorum (noted on stderr)");
 }
 
 /** For after a command: warns if --stale was given and the command read nothing that can be stale. */

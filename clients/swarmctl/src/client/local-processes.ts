@@ -68,11 +68,11 @@ export async function joinSibling(
       ),
     );
     printLine(terminal.out);
-    printLine(terminal.out, `The ${process} process on this machine has joined too (${address}).`);
+    printLine(terminal.out, `The ${process} process on this node has also joined (${address}).`);
     printWarnings(joined, terminal);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw halfJoined(process, `The ${process} process on this machine (${address}) has not joined: ${why}`);
+    throw halfJoined(process, `The ${process} process on this node (${address}) did not join: ${why}`);
   }
 }
 

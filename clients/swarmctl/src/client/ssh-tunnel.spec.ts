@@ -52,19 +52,19 @@ describe('a manager on another machine', () => {
   it('that does not answer is told apart from one that does', async () => {
     const { code, err } = await runCommandLine(['--host', 'ssh://root@m1/nowhere/manager.sock', 'node', 'ls']);
     expect(code).toBe(4);
-    expect(err).toMatch(/^Cannot reach ssh:\/\/root@m1\/nowhere\/manager\.sock: nobody answers at its socket there/);
+    expect(err).toMatch(/^Cannot reach ssh:\/\/root@m1\/nowhere\/manager\.sock: the remote socket is not listening/);
   });
 
   it('is not where a machine joins or leaves', async () => {
     const { code, err } = await runCommandLine(['--host', 'ssh://root@m1', 'leave']);
     expect(code).toBe(2);
-    expect(err).toContain('this is about a machine itself, so run it there');
+    expect(err).toContain('Run it on the node itself.');
   });
 
   it.each(['ssh://', 'ssh://-oProxyCommand=x', 'ssh://a b'])('is not %j', async (host) => {
     const { code, err } = await runCommandLine(['--host', host, 'node', 'ls']);
     expect(code).toBe(2);
-    expect(err).toContain('wanted ssh://[user@]host[:port][/path]');
+    expect(err).toContain('Expected ssh://[user@]host[:port][/path]');
   });
 });
 

@@ -39,7 +39,7 @@ export async function throughSsh<T>(
 ): Promise<T> {
   const there = parseSshAddress(address, defaultSocketPath);
   if (there === undefined) {
-    throw new CliError('usage', `Cannot use "${address}" as --host: wanted ssh://[user@]host[:port][/path].`);
+    throw new CliError('usage', `Invalid value "${address}" for --host. Expected ssh://[user@]host[:port][/path].`);
   }
   // Without a port the user's settings for the host say which.
   const target = [...(there.port === '' ? [] : ['-p', there.port]), there.destination];
@@ -65,18 +65,20 @@ export async function throughSsh<T>(
 async function untilAnswered(ssh: ChildProcess, socketPath: string, address: string): Promise<void> {
   let end = '';
   ssh.once('error', (error) => {
-    end = `ssh can't be started (${error.message})`;
+    end = `ssh did not start (${error.message})`;
   });
   ssh.once('exit', (code) => {
-    end ||= `ssh ended with exit code ${code}`;
+    end ||= `ssh exited with code ${code}`;
   });
   const triedUntil = performance.now() + OPEN_TIMEOUT_MS;
   while (end === '') {
     const answer = await firstAnswer(socketPath);
     if (answer === 'answered') return;
     if (answer === 'closed') {
-      end = 'nobody answers at its socket there, or this user may not open it; root may: ssh://root@HOST';
-    } else if (performance.now() > triedUntil) end = 'ssh has not connected in time';
+      end =
+        'the remote socket is not listening, or this user cannot open it. ' +
+        'Start the manager, or connect as ssh://root@HOST';
+    } else if (performance.now() > triedUntil) end = 'ssh did not connect in time';
     else await delay(LOOK_PERIOD_MS);
   }
   throw new CliError('unreachable', `Cannot reach ${address}: ${end}.`);

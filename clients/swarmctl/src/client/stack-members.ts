@@ -13,5 +13,5 @@ export function stackOf({ spec }: { readonly spec: { readonly annotations: Annot
 export async function servicesOfStack({ control }: Connection, stack: string): Promise<readonly ListedService[]> {
   const found = (await listServices(control)).filter(({ service }) => stackOf(service) === stack);
   if (found.length > 0) return found;
-  throw new CliError('failed', `There is no stack "${stack}": no service has its label.`);
+  throw new CliError('failed', `Stack "${stack}" was not found. List stacks with "swarmctl stack ls".`);
 }

@@ -6,8 +6,8 @@ import type { Terminal } from '../cli/terminal.ts';
 export function addCompletion(program: Command, terminal: Terminal): void {
   program
     .command('completion')
-    .description('print what makes a shell complete commands and flags')
-    .addArgument(new Argument('<shell>', 'your shell').choices(SHELLS))
+    .description('Generate a shell completion script')
+    .addArgument(new Argument('<shell>', 'Shell to generate the script for').choices(SHELLS))
     .addHelpText(
       'after',
       `

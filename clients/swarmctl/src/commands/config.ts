@@ -4,6 +4,6 @@ import { addFileCommands } from './file-commands.ts';
 
 /** `swarmctl config …` */
 export function addConfig(program: Command, terminal: Terminal): void {
-  const config = program.command('config').description('files for containers that are no secrets');
+  const config = program.command('config').description('Manage configs');
   addFileCommands(config, terminal, 'config');
 }

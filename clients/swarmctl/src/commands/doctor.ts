@@ -21,11 +21,11 @@ interface DoctorFlags {
 }
 
 const NETWORK_HELP = `
-Between nodes: the tunnels in both directions, with small packets, full packets and TCP; checksums; MTUs; the managers'
-ports; clocks. On each node: its rules, kernel settings, advertised address, firewalls and name server. From inside
-running containers: their peers on other nodes, name resolution, and isolation from other networks.
+Between nodes, checks the tunnels in both directions (small packets, full-size packets and TCP), checksums, MTUs,
+manager ports and clocks. On each node, checks rules, kernel settings, the advertised address, firewalls and the DNS
+server. From running containers, checks peers on other nodes, name resolution and isolation from other networks.
 
-Exit codes: 0 no errors, though there may be warnings; 1 errors were found.
+Exit codes: 0 if no errors were found (warnings are possible), 1 otherwise.
 
 Examples:
   swarmctl doctor network
@@ -33,10 +33,10 @@ Examples:
   swarmctl doctor network --format json | jq '.findings[].remedy'`;
 
 const ALL_HELP = `
-On every node that runs a worker: the Docker Engine and its version, the required programs, kernel modules, disk space
-and certificates, and everything that "swarmctl doctor network" checks.
+On every node that runs a worker, checks the Docker Engine and its version, required programs, kernel modules, disk
+space and certificates. Also runs all checks of "swarmctl doctor network".
 
-Exit codes: 0 no errors, though there may be warnings; 1 errors were found.
+Exit codes: 0 if no errors were found (warnings are possible), 1 otherwise.
 
 Examples:
   swarmctl doctor
@@ -44,9 +44,9 @@ Examples:
 
 /** `swarmctl doctor …` */
 export function addDoctor(program: Command, terminal: Terminal): void {
-  const doctor = program.command('doctor').description('check the nodes and their network, and suggest remedies');
-  const all = doctor.command('all', { isDefault: true }).description('run every check (the default)');
-  const network = doctor.command('network').description('check the network between nodes and between containers');
+  const doctor = program.command('doctor').description('Diagnose node and network problems');
+  const all = doctor.command('all', { isDefault: true }).description('Run all checks (default)');
+  const network = doctor.command('network').description('Check the network between nodes and between containers');
   addChecks(all.addHelpText('after', ALL_HELP), { systemChecks: true }, terminal);
   addChecks(network.addHelpText('after', NETWORK_HELP), {}, terminal);
   doctor.addHelpText('after', ALL_HELP);
@@ -54,9 +54,9 @@ export function addDoctor(program: Command, terminal: Terminal): void {
 
 function addChecks(command: Command, scope: { readonly systemChecks?: true }, terminal: Terminal): void {
   command
-    .addOption(repeatable('--node <node>', 'only these, by host name or id'))
-    .option('--duration <time>', 'how long probes are sent, 500ms to 30s', '3s')
-    .option('--format <format>', 'table or json');
+    .addOption(repeatable('--node <node>', 'Only check this node, by hostname or ID'))
+    .option('--duration <time>', 'How long to send probes, from 500ms to 30s', '3s')
+    .option('--format <format>', 'Output format: table or json');
   addHostFlag(command);
   command.action(async (flags: DoctorFlags) => {
     checkFormat(flags);
@@ -70,7 +70,7 @@ function addChecks(command: Command, scope: { readonly systemChecks?: true }, te
       if (flags.format === 'json') printJson(terminal.out, found);
       else terminal.out.write(describeDiagnosis(found));
       const errors = errorCount(found);
-      if (errors > 0) throw new CliError('failed', errors === 1 ? 'One error found.' : `${errors} errors found.`);
+      if (errors > 0) throw new CliError('failed', errors === 1 ? '1 error found.' : `${errors} errors found.`);
     });
   });
 }

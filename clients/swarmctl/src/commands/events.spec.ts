@@ -97,7 +97,7 @@ describe('events', () => {
     answerWith([opening, created, new RpcError('unavailable', 'The server is stopping.')], [opening]);
     const { code, err } = await events([], () => requests.length === 2);
     expect(requests[1]?.sinceVersion).toBe(12);
-    expect(err).toBe('warning: The server is stopping. Going on after version 12.\n');
+    expect(err).toBe('warning: The server is stopping. Resuming after version 12.\n');
     expect(code).toBe(0);
   });
 
@@ -119,11 +119,14 @@ describe('events', () => {
   });
 
   it.each([
-    { args: ['--filter', 'colour=red'], err: 'Cannot use --filter "colour=red": wanted kind=, id=, name=' },
-    { args: ['--filter', 'kind=gadget'], err: 'wanted kind= and one of node, service, task' },
-    { args: ['--since', 'now'], err: 'Cannot use --since "now": wanted a version' },
-    { args: ['--format', 'yaml'], err: 'Cannot use --format "yaml"' },
-    { args: ['--filter', 'node=a', '--filter', 'node=b'], err: 'Cannot use --filter node= 2 times: wanted once.' },
+    { args: ['--filter', 'colour=red'], err: 'Invalid value "colour=red" for --filter. Expected kind=, id=, name=' },
+    { args: ['--filter', 'kind=gadget'], err: 'Expected kind= followed by one of node, service, task' },
+    { args: ['--since', 'now'], err: 'Invalid value "now" for --since. Expected an event version' },
+    { args: ['--format', 'yaml'], err: 'Invalid value "yaml" for --format' },
+    {
+      args: ['--filter', 'node=a', '--filter', 'node=b'],
+      err: '--filter node= was specified 2 times. Specify it only once.',
+    },
   ])('refuses $args', async ({ args, err }) => {
     const outcome = await runCommandLine(['events', ...args], { environment: { SKEP_HOST: manager.address } });
     expect(outcome.code).toBe(2);

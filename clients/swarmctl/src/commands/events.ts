@@ -28,23 +28,23 @@ const KINDS: readonly ObjectKind[] = ['node', 'service', 'task', 'network', 'clu
 const FILTERS = ['kind', 'id', 'name', 'label', 'service', 'node'] as const;
 
 const EXAMPLES = `
-Filters: kind=KIND, id=ID, name=NAME, label=KEY=VALUE, service=SERVICE (it and its tasks), node=NODE (it and its tasks).
-Of kinds, ids and names any one will do; of labels, all must be there.
+Filters: kind=KIND, id=ID, name=NAME, label=KEY=VALUE, service=SERVICE and node=NODE. The last two include the tasks of
+the service or node. Repeated kind, id and name filters match any of their values. Label filters must all match.
 
 Examples:
-  swarmctl events                                       all that changes from now on
-  swarmctl events --filter kind=task --filter node=w1   the tasks on one node
-  swarmctl events --since 10m                           the last ten minutes, and what follows
-  swarmctl events --since 4211 --format json            what has changed after a version, and what follows`;
+  swarmctl events                                       all new events
+  swarmctl events --filter kind=task --filter node=w1   task events on one node
+  swarmctl events --since 10m                           the last ten minutes, then new events
+  swarmctl events --since 4211 --format json            events after a version, then new events`;
 
 /** `swarmctl events` */
 export function addEvents(program: Command, terminal: Terminal): void {
   const command = program
     .command('events')
-    .description('show what changes in the cluster, as it does')
-    .addOption(repeatable('-f, --filter <filter>', 'only what matches, see below'))
-    .option('--since <when>', 'also earlier changes: since a duration ago (10m), a time, or a version')
-    .option('--format <format>', '"table" for a line each, "json" for an object a line, in full')
+    .description('Stream cluster events')
+    .addOption(repeatable('-f, --filter <filter>', 'Filter events (see below)'))
+    .option('--since <when>', 'Also show past events since a duration (10m), a timestamp or a version')
+    .option('--format <format>', 'Output format: table (one line per event) or json (one full object per line)')
     .addHelpText('after', EXAMPLES);
   addHostFlag(command);
   command.action(async (flags: EventsFlags) => {
@@ -67,8 +67,9 @@ interface Filter {
 function parseFilter(text: string): Parsed<Filter> {
   const [, name = '', rest = ''] = /^(\w+)=(.+)$/s.exec(text) ?? [];
   const found = FILTERS.find((known) => known === name);
-  if (found === undefined) return problem(`${FILTERS.join('=, ')}= and what is to match`);
-  if (found === 'kind' && !KINDS.includes(rest as ObjectKind)) return problem(`kind= and one of ${KINDS.join(', ')}`);
+  if (found === undefined) return problem(`${FILTERS.join('=, ')}= followed by a value`);
+  if (found === 'kind' && !KINDS.includes(rest as ObjectKind))
+    return problem(`kind= followed by one of ${KINDS.join(', ')}`);
   return value({ name: found, text: rest });
 }
 
@@ -79,14 +80,17 @@ function parseStart(text: string, nowMs: number): Parsed<Start> {
   if (/^\d{1,15}$/.test(text)) return value({ sinceVersion: Number(text) });
   const time = parseSince(text, nowMs);
   if (time.kind === 'value' && Number.isSafeInteger(time.value)) return value({ sinceAtMs: time.value });
-  return problem('a version, as the events show it, a duration such as 10m, or a time such as 2026-01-02T13:23:37Z');
+  return problem('an event version, a duration such as 10m, or a timestamp such as 2026-01-02T13:23:37Z');
 }
 
 /** Warns when the stream does not reach back to the time that --since names. */
 function warnOfGap({ sinceAtMs }: Start, { completeSinceAtMs }: WatchResponse, terminal: Terminal): void {
   if (sinceAtMs === undefined) return;
   if (completeSinceAtMs === undefined) {
-    warn(terminal, 'this manager is too old for --since with a time, so only new events are shown. Give a version.');
+    warn(
+      terminal,
+      'this manager is too old for --since with a time, so only new events are shown. Specify a version instead.',
+    );
   } else if (completeSinceAtMs > sinceAtMs) {
     const oldest = new Date(completeSinceAtMs).toISOString();
     warn(terminal, `--since reaches back further than the retained events, which start at ${oldest}.`);
@@ -108,7 +112,8 @@ async function toRequest(control: Connection['control'], filters: readonly Filte
 }
 
 function only(name: string, texts: readonly string[]): string | undefined {
-  if (texts.length > 1) throw new CliError('usage', `Cannot use --filter ${name}= ${texts.length} times: wanted once.`);
+  if (texts.length > 1)
+    throw new CliError('usage', `--filter ${name}= was specified ${texts.length} times. Specify it only once.`);
   return texts[0];
 }
 
@@ -152,7 +157,7 @@ async function follow({ control, request, since, flags, terminal, signal }: Foll
       if (!hasBegun || !isLost(error)) throw error;
       if (!isResuming) {
         const why = error instanceof Error ? error.message : String(error);
-        printLine(terminal.err, `warning: ${why} Going on after version ${sinceVersion}.`);
+        printLine(terminal.err, `warning: ${why} Resuming after version ${sinceVersion}.`);
       }
       isResuming = true;
     }

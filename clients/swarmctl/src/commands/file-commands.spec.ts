@@ -54,10 +54,12 @@ describe('secret create', () => {
 
   it('says what is wrong before it asks a manager, and not what was given', async () => {
     const made = keepSecrets();
-    expect((await swarmctl(['secret', 'create', 'none'])).err).toContain('data: "0 bytes" given, wanted 1 to');
+    expect((await swarmctl(['secret', 'create', 'none'])).err).toContain(
+      'data: invalid value "0 bytes". Expected 1 to',
+    );
     const { code, err } = await swarmctl(['secret', 'create', 'a b'], 'hunter2');
     expect([code, err.includes('hunter2')]).toEqual([2, false]);
-    expect((await swarmctl(['secret', 'create', 'a', join(folder, 'none')])).err).toContain('wanted a file to read');
+    expect((await swarmctl(['secret', 'create', 'a', join(folder, 'none')])).err).toContain('Specify a readable file');
     expect(made).toEqual([]);
   });
 });

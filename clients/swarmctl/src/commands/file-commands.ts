@@ -44,11 +44,14 @@ interface CreateFlags {
 function addCreate(parent: Command, { terminal, kind, withMethods }: Context): Command {
   const command = parent
     .command('create')
-    .description(`keep a file as a ${kind}; prints its id`)
-    .argument('<name>', 'its name')
-    .argument('[file]', 'what it holds; - or nothing for the standard input')
-    .addOption(repeatable('-l, --label <NAME=VALUE>', `label of the ${kind}`))
-    .option('--template-driver <driver>', 'golang: fill in {{.Task.Slot}} and the like for each task')
+    .description(`Create a ${kind} from a file or stdin and print its ID`)
+    .argument('<name>', `Name of the ${kind}`)
+    .argument('[file]', 'File to read, or - for stdin (default: stdin)')
+    .addOption(repeatable('-l, --label <NAME=VALUE>', `Set a label on the ${kind}`))
+    .option(
+      '--template-driver <driver>',
+      'Template driver: golang expands {{.Task.Slot}} and similar fields for each task',
+    )
     .addHelpText('after', EXAMPLES[kind]);
   return command.action(async (name: string, file: string | undefined, flags: CreateFlags) => {
     const labels = changeMap({}, parsePairs('label', flags.label), []);
@@ -71,12 +74,12 @@ export async function readData(path: string | undefined, terminal: Terminal): Pr
   try {
     return await readFile(path, 'base64');
   } catch (error) {
-    throw new CliError('usage', `Cannot read "${path}": ${(error as Error).message}; wanted a file to read.`);
+    throw new CliError('usage', `Cannot read "${path}": ${(error as Error).message}. Specify a readable file.`);
   }
 }
 
 function addLs(parent: Command, { terminal, kind, withMethods }: Context): Command {
-  const command = parent.command('ls').alias('list').description(`list ${kind}s`);
+  const command = parent.command('ls').alias('list').description(`List ${kind}s`);
   addListFlags(command, ANNOTATED_FILTERS);
   return command.action(async (flags: ListFlags) => {
     checkListFormat(flags);
@@ -100,11 +103,11 @@ function addLs(parent: Command, { terminal, kind, withMethods }: Context): Comma
 }
 
 function addInspect(parent: Command, { terminal, kind, withMethods }: Context): Command {
-  const shown = kind === 'secret' ? 'show secrets, but for what they hold' : 'show configs, with what they hold';
+  const content = kind === 'secret' ? 'without' : 'with';
   const command = parent
     .command('inspect')
-    .description(`${shown}, and who uses them`)
-    .argument(`<${kind}...>`, 'names or ids');
+    .description(`Show details of ${kind}s, ${content} their content, and the services that use them`)
+    .argument(`<${kind}...>`, 'Names or IDs');
   addInspectFlags(command);
   return command.action(async (references: readonly string[], flags: InspectFlags) => {
     await withMethods(command, async (methods) => {
@@ -125,10 +128,10 @@ interface UpdateFlags {
 function addUpdate(parent: Command, { terminal, kind, withMethods }: Context): Command {
   const command = parent
     .command('update')
-    .description(`change the labels of a ${kind}; all else stays as it is`)
-    .argument(`<${kind}>`, 'name or id')
-    .addOption(repeatable('--label-add <NAME=VALUE>', 'label to add or change'))
-    .addOption(repeatable('--label-rm <NAME>', 'label to remove'));
+    .description(`Update the labels of a ${kind}`)
+    .argument(`<${kind}>`, 'Name or ID')
+    .addOption(repeatable('--label-add <NAME=VALUE>', 'Add or update a label'))
+    .addOption(repeatable('--label-rm <NAME>', 'Remove a label'));
   return command.action(async (reference: string, flags: UpdateFlags) => {
     const added = parsePairs('label-add', flags.labelAdd);
     await withMethods(command, async (methods) => {
@@ -147,8 +150,8 @@ function addRm(parent: Command, { terminal, kind, withMethods }: Context): Comma
   const command = parent
     .command('rm')
     .alias('remove')
-    .description(`remove ${kind}s that no service uses`)
-    .argument(`<${kind}...>`, 'names or ids');
+    .description(`Remove ${kind}s that no service uses`)
+    .argument(`<${kind}...>`, 'Names or IDs');
   return command.action(async (references: readonly string[]) => {
     await withMethods(command, async (methods) => {
       const refusals: string[] = [];

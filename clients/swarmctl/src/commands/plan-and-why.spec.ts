@@ -75,8 +75,8 @@ describe('plan', () => {
     });
     expect({ code, err }).toEqual({ code: 1, err: '' });
     expect(out).toContain('~ service web: updated\n    task.container.image: "nginx:1" → "nginx:2"\n  ~ web.1');
-    expect(out).toMatch(/\n {2}> web\.2 .* → .* moved +drained\n {2}! web\.3 +without a node +no suitable node\n/);
-    expect(out).toContain('Tasks: 1 updated, 1 moved, 1 without a node (index 4711).');
+    expect(out).toMatch(/\n {2}> web\.2 .* → .* moved +drained\n {2}! web\.3 +unschedulable +no suitable node\n/);
+    expect(out).toContain('Tasks: 1 updated, 1 moved, 1 unschedulable (index 4711).');
     expect(asked).toMatchObject({
       checkIndex: 4711,
       changes: [{ kind: 'node-availability', reference: 'node-1', availability: 'drain' }, { kind: 'service' }],
@@ -147,7 +147,7 @@ describe('plan', () => {
     expect(await swarmctl(['plan'])).toMatchObject({
       code: 2,
       out: '',
-      err: expect.stringContaining('nothing given') as unknown,
+      err: expect.stringContaining('nothing to plan') as unknown,
     });
     expect(await swarmctl(['plan', '--scale', 'web'])).toMatchObject({ code: 2 });
     expect(await swarmctl(['plan', '--remove', 'web', '--check-index', 'x'])).toMatchObject({ code: 2 });

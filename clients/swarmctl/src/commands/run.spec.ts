@@ -85,7 +85,7 @@ describe('run', () => {
     expect(specs).toEqual([300_000, undefined]);
     const { code, err } = await swarmctl(['--remove-after', '5m', 'tool:1']);
     expect(code).toBe(2);
-    expect(err).toContain('wanted it with --detach, and without --keep.');
+    expect(err).toContain('--remove-after requires --detach and conflicts with --keep.');
   });
 
   it('says why no container ever ran', async () => {
@@ -94,7 +94,7 @@ describe('run', () => {
     await endRun('once', 'failed');
     const { code, err } = await running;
     expect(code).toBe(1);
-    expect(err).toContain('The container has not run to its end: task x: no such image.');
+    expect(err).toContain('The container did not run to completion: task x: no such image.');
   });
 
   it('says what it waits for, and stops it all on Ctrl-C', async () => {

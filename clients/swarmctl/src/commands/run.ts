@@ -31,9 +31,9 @@ const EXIT_INTERRUPTED = 130;
 const REMOVE_AFTER_MS = 60 * 60 * 1000;
 
 const EXAMPLES = `
-The command prints what the container prints and ends with its exit code; 1 when it never came to run. The service that
-is made for it is removed after its end, and on Ctrl-C; with --detach an hour after its end. Unless --restart-condition
-on-failure is given, a container that fails is not tried again.
+The command shows the container's output and exits with its exit code, or with 1 if the container never ran. The service
+created for it is removed when the container exits or on Ctrl-C; with --detach, an hour after it exits. A failed
+container is not restarted unless you set --restart-condition on-failure.
 
 Examples:
   swarmctl run alpine:3 sh -c 'df -h / && exit 3'
@@ -44,20 +44,20 @@ Examples:
 export function addRun(program: Command, terminal: Terminal): void {
   const command = program
     .command('run')
-    .description('run a container once somewhere in the cluster, and show what it prints')
+    .description('Run a one-off container in the cluster and show its output')
     .usage('[flags] IMAGE [COMMAND] [ARG...]')
-    .argument('<image>', 'image to run')
-    .argument('[args...]', "command and arguments in place of the image's own")
-    .option('--name <name>', 'name of the service that is made for it (default: one is made up)')
-    .option('-d, --detach', 'print its name and do not wait')
-    .option('--remove-after <duration>', 'with --detach: how long after its end it is removed (default 1h)')
-    .option('--keep', 'keep the service and its container when it has ended')
-    .option('--rm', 'remove them when it has ended (default)');
+    .argument('<image>', 'Image to run')
+    .argument('[args...]', "Override the image's default command and arguments")
+    .option('--name <name>', 'Name of the service created for the container (default: generated)')
+    .option('-d, --detach', 'Print the service name and exit without waiting')
+    .option('--remove-after <duration>', 'With --detach, remove the service this long after it finishes (default 1h)')
+    .option('--keep', 'Keep the service and its container after it exits')
+    .option('--rm', 'Remove the service and its container after it exits (default)');
   // What follows the image belongs to the container, flags included.
   command.passThroughOptions();
   addServiceFlags(command, 'create');
   addImageFlags(command);
-  command.addOption(repeatable('--env-file <path>', 'file of NAME=VALUE lines'));
+  command.addOption(repeatable('--env-file <path>', 'Read environment variables from a file'));
   addHostFlag(command, 'short-only');
   command.addHelpText('after', EXAMPLES);
   command.action(async (image: string, args: readonly string[], flags: RunFlags) => {
@@ -87,7 +87,10 @@ function removeAfterMs(flags: FlagReader): number | undefined {
   const given = flags.durationMs('remove-after');
   if (flags.switch('detach') !== true || flags.switch('keep') === true) {
     if (given === undefined) return undefined;
-    throw new CliError('usage', 'Cannot use --remove-after here: wanted it with --detach, and without --keep.');
+    throw new CliError(
+      'usage',
+      '--remove-after requires --detach and conflicts with --keep. Use it with --detach only.',
+    );
   }
   return given ?? REMOVE_AFTER_MS;
 }

@@ -4,6 +4,6 @@ import { addFileCommands } from './file-commands.ts';
 
 /** `swarmctl secret …` */
 export function addSecret(program: Command, terminal: Terminal): void {
-  const secret = program.command('secret').description('what only containers of certain services may know');
+  const secret = program.command('secret').description('Manage secrets');
   addFileCommands(secret, terminal, 'secret');
 }

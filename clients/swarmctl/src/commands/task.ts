@@ -20,7 +20,7 @@ interface TaskLsFlags extends TaskListFlags {
 
 /** `swarmctl task …` */
 export function addTask(program: Command, terminal: Terminal): void {
-  const task = program.command('task').description('look at single tasks');
+  const task = program.command('task').description('List and inspect tasks');
   addTaskLs(task, terminal);
   addTaskInspect(task, terminal);
 }
@@ -29,10 +29,10 @@ function addTaskLs(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('ls')
     .alias('list')
-    .description('list tasks of all services')
-    .addOption(repeatable('--service <service>', 'only tasks of this service'))
-    .addOption(repeatable('--node <node>', 'only tasks on this node'))
-    .option('-a, --all', 'the ended ones too');
+    .description('List the tasks of all services')
+    .addOption(repeatable('--service <service>', 'Only show tasks of this service'))
+    .addOption(repeatable('--node <node>', 'Only show tasks on this node'))
+    .option('-a, --all', 'Include terminated tasks');
   addTaskListFlags(command);
   addHostFlag(command);
   command.action(async (flags: TaskLsFlags) => {
@@ -51,8 +51,8 @@ function addTaskLs(parent: Command, terminal: Terminal): void {
 function addTaskInspect(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('inspect')
-    .description('show all that is known of tasks')
-    .argument('<task...>', 'ids, or the beginnings of them');
+    .description('Show details of tasks')
+    .argument('<task...>', 'Task IDs or ID prefixes');
   addInspectFlags(command);
   addHostFlag(command);
   command.action(async (references: readonly string[], flags: InspectFlags) => {

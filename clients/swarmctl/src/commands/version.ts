@@ -24,8 +24,8 @@ interface ManagerVersion {
 export function addVersion(program: Command, terminal: Terminal): void {
   const command = program
     .command('version')
-    .description("show swarmctl's version, and the manager's when one answers")
-    .option('--format <format>', 'table or json');
+    .description('Show the swarmctl and manager versions')
+    .option('--format <format>', 'Output format: table or json');
   addHostFlag(command);
   command.action(async (flags: { readonly format?: string }) => {
     checkFormat(flags);
@@ -46,7 +46,7 @@ export function addVersion(program: Command, terminal: Terminal): void {
 }
 
 function describeManager({ version, role, nodeId }: ManagerVersion): string {
-  return `${version} (${role === '' ? 'of no cluster yet' : `${role} ${nodeId}`})`;
+  return `${version} (${role === '' ? 'not in a cluster' : `${role} ${nodeId}`})`;
 }
 
 /** The version this program was released as. */

@@ -77,8 +77,8 @@ describe('volume', () => {
   });
 
   it.each([
-    [['--scope', 'some'], 'Cannot use --scope "some": wanted single or multi.'],
-    [['--type', 'tape'], 'Cannot use --type "tape": wanted mount or block.'],
+    [['--scope', 'some'], 'Invalid value "some" for --scope. Expected single or multi.'],
+    [['--type', 'tape'], 'Invalid value "tape" for --type. Expected mount or block.'],
   ])('create refuses %s', async (flags, complaint) => {
     expect((await swarmctl('create', '-d', 'csi.test', ...flags, 'data')).err).toContain(complaint);
   });
@@ -157,8 +157,8 @@ describe('a file with volumes', () => {
     const { code, err } = await withFile(FILE.replace('drain', 'gone'), 'apply');
     expect([code, err]).toEqual([
       2,
-      'stdin:5:15: availability: "gone" given, wanted active, pause or drain\n' +
-        'Cannot apply: one problem, nothing was changed.\n',
+      'stdin:5:15: availability: invalid value "gone". Expected active, pause or drain.\n' +
+        'Cannot apply: found 1 problem. Nothing was changed.\n',
     ]);
   });
 

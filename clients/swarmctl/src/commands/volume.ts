@@ -34,7 +34,7 @@ const FILTERS = {
 
 /** `swarmctl volume …` */
 export function addVolume(program: Command, terminal: Terminal): void {
-  const volume = program.command('volume').description('storage that follows tasks from node to node, by CSI plugins');
+  const volume = program.command('volume').description('Manage cluster volumes (CSI)');
   addVolumeCreate(volume, terminal);
   addVolumeLs(volume, terminal);
   addVolumeInspect(volume, terminal);
@@ -45,21 +45,26 @@ export function addVolume(program: Command, terminal: Terminal): void {
 function addVolumeCreate(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('create')
-    .description('have a plugin make a volume; prints its id')
-    .argument('<name>', 'its name')
-    .requiredOption('-d, --driver <plugin>', 'CSI plugin that makes it')
-    .addOption(repeatable('-o, --opt <NAME=VALUE>', 'option for the plugin'))
-    .option('--type <type>', 'mount (a directory with a file system) or block (a device)', 'mount')
-    .option('--scope <scope>', 'single (one node at a time) or multi', 'single')
-    .option('--sharing <sharing>', 'none (one task at a time), readonly, onewriter or all', 'none')
-    .option('--availability <availability>', 'active, pause (no new tasks) or drain (no tasks)', 'active')
-    .option('--group <group>', 'its group: mounts may ask for any volume of one')
-    .option('--required-bytes <size>', 'at least this large')
-    .option('--limit-bytes <size>', 'at most this large')
-    .addOption(repeatable('--topology-required <NAME=VALUE,…>', 'place it must be reached from; any of several'))
-    .addOption(repeatable('--topology-preferred <NAME=VALUE,…>', 'place it had best be'))
-    .addOption(repeatable('--secret <NAME=SECRET>', 'secret that the plugin gets to know, by its own name for it'))
-    .addOption(repeatable('--label <NAME=VALUE>', 'label of the volume'));
+    .description('Create a cluster volume and print its ID')
+    .argument('<name>', 'Name of the volume')
+    .requiredOption('-d, --driver <plugin>', 'CSI plugin that provides the volume')
+    .addOption(repeatable('-o, --opt <NAME=VALUE>', 'Set a plugin option'))
+    .option('--type <type>', 'Access type: mount (file system) or block (device)', 'mount')
+    .option('--scope <scope>', 'Access scope: single (one node at a time) or multi', 'single')
+    .option('--sharing <sharing>', 'Sharing mode: none (one task at a time), readonly, onewriter or all', 'none')
+    .option('--availability <availability>', 'Availability: active, pause (no new tasks) or drain (no tasks)', 'active')
+    .option('--group <group>', 'Volume group; a mount can request any volume in a group')
+    .option('--required-bytes <size>', 'Minimum size of the volume')
+    .option('--limit-bytes <size>', 'Maximum size of the volume')
+    .addOption(
+      repeatable(
+        '--topology-required <NAME=VALUE,…>',
+        'Topology the volume must be accessible from; any one of several is enough',
+      ),
+    )
+    .addOption(repeatable('--topology-preferred <NAME=VALUE,…>', 'Preferred topology of the volume'))
+    .addOption(repeatable('--secret <NAME=SECRET>', 'Pass a secret to the plugin under the key NAME'))
+    .addOption(repeatable('--label <NAME=VALUE>', 'Set a label on the volume'));
   addHostFlag(command);
   command.addHelpText(
     'after',
@@ -110,7 +115,7 @@ function pairsOf(flag: string, texts: readonly string[]): Readonly<Record<string
 }
 
 function addVolumeLs(parent: Command, terminal: Terminal): void {
-  const command = parent.command('ls').alias('list').description('list volumes');
+  const command = parent.command('ls').alias('list').description('List volumes');
   addListFlags(command, FILTERS);
   addHostFlag(command);
   command.action(async (flags: ListFlags) => {
@@ -132,8 +137,8 @@ function addVolumeLs(parent: Command, terminal: Terminal): void {
 function addVolumeInspect(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('inspect')
-    .description('show volumes, where they are, and who has them')
-    .argument('<volume...>', 'names or ids');
+    .description('Show details of volumes, their attachments and the tasks that use them')
+    .argument('<volume...>', 'Names or IDs');
   addInspectFlags(command);
   addHostFlag(command);
   command.action(async (references: readonly string[], flags: InspectFlags) => {
@@ -157,11 +162,14 @@ async function nodeNames(control: Connection['control']): Promise<(nodeId: strin
 function addVolumeUpdate(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('update')
-    .description("change a volume's labels and availability")
-    .argument('<volume>', 'name or id')
-    .option('--availability <availability>', 'active, pause (no new tasks) or drain (its tasks are replaced)')
-    .addOption(repeatable('--label-add <NAME=VALUE>', 'label to add or change'))
-    .addOption(repeatable('--label-rm <NAME>', 'label to remove'));
+    .description("Update a volume's labels or availability")
+    .argument('<volume>', 'Name or ID')
+    .option(
+      '--availability <availability>',
+      'Availability: active, pause (no new tasks) or drain (replace the tasks that use it)',
+    )
+    .addOption(repeatable('--label-add <NAME=VALUE>', 'Add or update a label'))
+    .addOption(repeatable('--label-rm <NAME>', 'Remove a label'));
   addHostFlag(command);
   command.action(async (reference: string, flags: Readonly<Record<string, unknown>>) => {
     const reader = new FlagReader(flags, 'update');
@@ -186,9 +194,12 @@ function addVolumeRm(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('rm')
     .alias('remove')
-    .description('delete volumes that nobody uses, with their data')
-    .argument('<volume...>', 'names or ids')
-    .option('-f, --force', 'forget them at once, also in use; what the plugin made stays');
+    .description('Remove unused volumes and delete their data')
+    .argument('<volume...>', 'Names or IDs')
+    .option(
+      '-f, --force',
+      'Remove volumes from the cluster immediately, even if in use, without deleting their storage',
+    );
   addHostFlag(command);
   command.action(async (references: readonly string[], { force }: { readonly force?: boolean }) => {
     await withConnection(addressFor(command, terminal), async ({ control }) => {

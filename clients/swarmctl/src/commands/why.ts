@@ -26,9 +26,9 @@ interface WhyFlags {
 export function addWhy(program: Command, terminal: Terminal): void {
   const command = program
     .command('why')
-    .description('explain where a task is, or why a service has the tasks that it has')
-    .argument('<task>', 'id, the beginning of it, or SERVICE.SLOT; or a service')
-    .option('--format <format>', 'table or json');
+    .description('Explain the placement of a task or the state of a service')
+    .argument('<task>', 'Task ID, ID prefix or SERVICE.SLOT, or a service')
+    .option('--format <format>', 'Output format: table or json');
   addHostFlag(command);
   command.addHelpText('after', HELP);
   command.action(async (reference: string, flags: WhyFlags) => {
@@ -110,9 +110,9 @@ async function explainService({ control }: Connection, service: Service, nowMs: 
 }
 
 const HELP = `
-The answer is about the cluster as it is now: first one sentence, then the grounds on which nodes are refused, then the
-nodes in the order in which they would be chosen. For a service: how many of its tasks run, what the others wait for,
-its last failure, and faults of its nodes.
+The explanation reflects the current cluster state. For a task, it gives a summary, the reasons nodes were rejected, and
+the nodes in order of preference. For a service, it shows how many tasks are running, what the others are waiting for,
+the last failure and any faults on its nodes.
 
 Examples:
   swarmctl why web.3

@@ -14,7 +14,7 @@ export function describeAutoscaling(
   const targets = [
     config.cpuPercent === undefined ? '' : `CPU at ${config.cpuPercent}%`,
     config.memoryPercent === undefined ? '' : `memory at ${config.memoryPercent}%`,
-    query === undefined ? '' : `${query.targetPerReplica} a replica of ${query.query}`,
+    query === undefined ? '' : `${query.targetPerReplica} per replica of ${query.query}`,
   ].filter((target) => target !== '');
   const up = formatDuration(config.scaleUpCooldownMs);
   const down = formatDuration(config.scaleDownCooldownMs);
@@ -22,8 +22,9 @@ export function describeAutoscaling(
   return [
     ['Autoscaling', `${config.minReplicas} to ${config.maxReplicas} replicas, ${targets.join(', ')}`],
     [
-      'Autoscale pace',
-      `every ${formatDuration(config.periodMs)}, up after ${up}, down after ${down}, ${config.tolerancePercent}% tolerated`,
+      'Autoscale timing',
+      `every ${formatDuration(config.periodMs)}, up after ${up}, down after ${down}, ` +
+        `${config.tolerancePercent}% tolerance`,
     ],
     [
       'Autoscale state',
@@ -50,7 +51,7 @@ export function autoscaleMark({ spec }: Service): string {
 export function whyReplicas({ spec, autoscaleStatus }: Service, nowMs: number): string | undefined {
   if (spec.autoscale === undefined || spec.mode.kind !== 'replicated') return undefined;
   const begin = `${spec.annotations.name} (${spec.mode.replicas ?? 1} replicas)`;
-  if (autoscaleStatus === undefined) return `${begin}: nothing was decided yet.`;
+  if (autoscaleStatus === undefined) return `${begin}: the autoscaler has not made a decision yet.`;
   const { outcome, reason, decidedAtMs } = autoscaleStatus;
   return `${begin}: ${outcome} ${describeAge(decidedAtMs, nowMs)}: ${reason}.`;
 }

@@ -7,7 +7,7 @@ import { renderPairs, renderTable } from './table.ts';
 function describeImageCollection({ imageCollection }: ClusterSpec): string {
   const { highPercent, lowPercent, minimumAgeMs } = resolveImageCollection(imageCollection, undefined);
   if (highPercent === 100) return 'never';
-  return `from ${highPercent}% of the disk down to ${lowPercent}%, unused for ${formatDuration(minimumAgeMs)}`;
+  return `from ${highPercent}% disk usage down to ${lowPercent}%, images unused for ${formatDuration(minimumAgeMs)}`;
 }
 
 /** A cluster for people: what it is, and what its managers are to the one that answers. */
@@ -22,12 +22,12 @@ export function describeCluster(
     ['Feature level', String(cluster.featureLevel)],
     ['Address pools', `${cluster.spec.addressPools.join(', ')} in /${cluster.spec.subnetPrefixLength}`],
     ['Subnets', `${addressPools.subnetsFree} of ${addressPools.subnets} free`],
-    ['Not in use for', addressPools.obstacles.join(', ')],
+    ['Excluded ranges', addressPools.obstacles.join(', ')],
     ...addressPools.warnings.map((warning) => ['Warning', warning] as const),
     ['Rebalancing', describeRebalancing(cluster)],
-    ['Task history', `${cluster.spec.taskHistoryLimit} for each slot`],
-    ['Privileged services', cluster.spec.allowPrivileged === true ? 'allowed' : 'refused'],
-    ['Image collection', describeImageCollection(cluster.spec)],
+    ['Task history', `${cluster.spec.taskHistoryLimit} per slot`],
+    ['Privileged services', cluster.spec.allowPrivileged === true ? 'allowed' : 'not allowed'],
+    ['Image cleanup', describeImageCollection(cluster.spec)],
     ['Prometheus', cluster.spec.prometheusUrl],
     ['Log driver', cluster.spec.defaultLogDriver?.name],
     ['Answered by', `${nameOf(status.nodeId)} (${status.role}, ${status.version})`],
@@ -47,6 +47,8 @@ export function describeCluster(
 
 function describeRebalancing({ spec, rebalanceRequestedAtMs }: Cluster): string {
   const { mode, maxMoves, stabilityWindowMs } = resolveRebalance(spec);
-  const asked = rebalanceRequestedAtMs === undefined ? '' : 'under way by request; ';
-  return `${asked}${mode}, ${maxMoves} at a time, a task again after ${formatDuration(stabilityWindowMs)}`;
+  const asked = rebalanceRequestedAtMs === undefined ? '' : 'in progress (requested); ';
+  return (
+    `${asked}${mode}, ${maxMoves} at a time, at least ` + `${formatDuration(stabilityWindowMs)} between moves of a task`
+  );
 }

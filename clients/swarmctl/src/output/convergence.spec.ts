@@ -87,8 +87,8 @@ describe('a replicated service', () => {
   });
 
   it('says for what a task is held back', () => {
-    const held = task(1, { desiredState: 'ready', holdReason: 'crash-loop: ended 4 times in a row' });
-    expect(measure([held]).slots[0]?.error).toBe('crash-loop: ended 4 times in a row');
+    const held = task(1, { desiredState: 'ready', holdReason: 'crash-loop: exited 4 times in a row' });
+    expect(measure([held]).slots[0]?.error).toBe('crash-loop: exited 4 times in a row');
   });
 
   it('says why a slot does not run: its own error, else that of the attempt before', () => {

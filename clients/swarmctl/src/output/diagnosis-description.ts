@@ -46,6 +46,6 @@ export function describeDiagnosis({ nodes, paths, findings }: DiagnoseNetworkRes
     ...(systemRows.length === 0 ? [] : [renderTable(SYSTEM_COLUMNS, systemRows)]),
     renderTable(['NODE', 'ADDRESS', 'ANSWERED', 'CLOCK', 'MTU', 'RULES'], nodeRows),
     ...(pathRows.length === 0 ? [] : [renderTable(['FROM', 'TO', 'SMALL', 'FULL', 'TCP', 'THERE AND BACK'], pathRows)]),
-    found.length === 0 ? 'Nothing is wrong.\n' : found.join(''),
+    found.length === 0 ? 'No problems found.\n' : found.join(''),
   ].join('\n');
 }

@@ -22,5 +22,5 @@ export function describeFile({ id, meta, spec }: FileObject, services: readonly 
   const data = Buffer.from(spec.data, 'base64');
   const text = data.toString('utf8');
   const isText = !text.includes('\0') && Buffer.from(text).equals(data);
-  return `${pairs}\n${isText ? text.replace(/\n?$/, '\n') : `(${data.length} bytes that are no text)\n`}`;
+  return `${pairs}\n${isText ? text.replace(/\n?$/, '\n') : `(${data.length} bytes of binary data)\n`}`;
 }

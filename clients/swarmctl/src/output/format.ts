@@ -15,7 +15,7 @@ export interface ListFlags {
 }
 
 /** What --format of a listing may be, for the help. */
-export const LIST_FORMATS = 'table, json, or fields such as {{.ID}}';
+export const LIST_FORMATS = 'Output format: table, json or a template such as {{.ID}}';
 
 /** A listing: what it shows as a table, what as JSON, and the ids for --quiet. */
 export interface Listing {
@@ -29,7 +29,7 @@ export interface Listing {
 /** Refuses a format nobody knows; to be called before anything is asked of the manager. */
 export function checkFormat(flags: { readonly format?: string }): void {
   if (isWord(flags.format)) return;
-  throw new CliError('usage', `Cannot use --format "${flags.format}": wanted table or json.`);
+  throw new CliError('usage', `Invalid value "${flags.format}" for --format. Expected table or json.`);
 }
 
 /** The same for listings, which can be printed by a template too. */
@@ -85,7 +85,7 @@ function columnOf(header: readonly string[], path: readonly string[]): number {
   });
   if (column !== -1) return column;
   const names = header.map((title) => `.${fieldName(title)}`).join(', ');
-  throw new CliError('usage', `Cannot use "{{.${path.join('.')}}}" in --format: wanted one of ${names}.`);
+  throw new CliError('usage', `Unknown field "{{.${path.join('.')}}}" in --format. Expected one of ${names}.`);
 }
 
 function fieldsOf(header: readonly string[], cells: readonly string[]): Readonly<Record<string, string>> {

@@ -58,5 +58,5 @@ export function historyRows(
 function describeChange({ version, rolledBackTo, changes }: ListedVersion): string {
   if (rolledBackTo !== undefined) return `rolled back to ${rolledBackTo}: ${changes}`;
   if (changes !== '') return changes;
-  return version === 1 ? 'created' : 'the version before is not known any more';
+  return version === 1 ? 'created' : 'the previous version is no longer retained';
 }

@@ -20,9 +20,9 @@ interface ObjectTemplate {
 /** The command's parent is named after the kind of object: `service inspect` shows a Service. */
 export function addInspectFlags(command: Command): void {
   const messageName = capitalise(command.parent?.name() ?? '');
-  command.option('--pretty', 'for people rather than programs');
+  command.option('--pretty', 'Print in a human-friendly format');
   command.addOption(
-    new Option('-f, --format <format>', 'json, or fields of it such as {{.id}} and {{json .spec}}')
+    new Option('-f, --format <format>', 'Output format: json or a template such as {{.id}} or {{json .spec}}')
       .default('json')
       .argParser((format) => (format === 'json' ? format : { template: parseTemplate(format, 'json'), messageName })),
   );

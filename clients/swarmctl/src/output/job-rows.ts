@@ -84,12 +84,12 @@ export function describeJob(
     ['Concurrency', schedule?.concurrency],
     [
       'Missed runs',
-      schedule === undefined ? undefined : `made up within ${formatDuration(schedule.missedRunWindowMs)}`,
+      schedule === undefined ? undefined : `started up to ${formatDuration(schedule.missedRunWindowMs)} late`,
     ],
-    ['History', kept === undefined ? undefined : `${kept.succeeded} that succeeded, ${kept.failed} that failed`],
+    ['History', kept === undefined ? undefined : `${kept.succeeded} succeeded, ${kept.failed} failed`],
     ['Next run', describeNextRun(service, status, nowMs)],
     ['Latest run', latest === undefined ? undefined : describeRun(latest, nowMs)],
-    ['Passed over', describeSkip(service.jobStatus?.schedule)],
+    ['Last skipped', describeSkip(service.jobStatus?.schedule)],
   ];
 }
 
@@ -100,5 +100,5 @@ function describeSkip(schedule: JobScheduleStatus | undefined): string | undefin
 
 function describeRun(run: JobRun, nowMs: number): string {
   const message = run.message === '' ? '' : `: ${run.message}`;
-  return `${run.iteration}, by ${run.cause}, begun ${describeAge(run.startedAtMs, nowMs)}, ${run.state}${message}`;
+  return `${run.iteration}, by ${run.cause}, started ${describeAge(run.startedAtMs, nowMs)}, ${run.state}${message}`;
 }

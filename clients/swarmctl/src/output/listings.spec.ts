@@ -65,13 +65,16 @@ describe('a listing', () => {
   it.each([
     [
       ['service', 'ls', '-f', 'color=red'],
-      /Cannot use --filter "color=red": wanted id=, name=, label=, mode= and what/,
+      /Invalid value "color=red" for --filter. Expected NAME=VALUE, where NAME is one of id, name, label, mode\./,
     ],
     [
       ['service', 'ls', '--format', '{{.Color}}'],
-      /Cannot use "\{\{\.Color\}\}" in --format: wanted one of \.ID, \.Name, /,
+      /Unknown field "\{\{\.Color\}\}" in --format\. Expected one of \.ID, \.Name, /,
     ],
-    [['service', 'ls', '--format', '{{range .}}'], /Cannot use "\{\{range \.\}\}" in --format: wanted \{\{\.FIELD\}\}/],
+    [
+      ['service', 'ls', '--format', '{{range .}}'],
+      /Unsupported expression "\{\{range \.\}\}" in --format\. Expected \{\{\.FIELD\}\}/,
+    ],
   ])('refuses %j', async (args, message) => {
     const { code, out, err } = await swarmctl(...args);
     expect({ code, out }).toEqual({ code: 2, out: '' });

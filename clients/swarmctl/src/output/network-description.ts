@@ -22,7 +22,7 @@ export function describeNetwork(network: Network, use: NetworkUse, nameOf: (node
     ['Attachable', spec.attachable ? 'yes' : 'no'],
     ['Encrypted', resolveNetworkOptions(spec).isEncrypted ? 'yes' : 'no'],
     ['Options', texts(spec.driverOptions)],
-    ['Addresses', `${use.addressesUsed} of ${use.addresses} given, ${free} free`],
+    ['Addresses', `${use.addressesUsed} of ${use.addresses} allocated, ${free} free`],
     ['Services', use.services.join(', ')],
     ['Tasks', String(use.tasks)],
     ...use.warnings.map((warning) => ['Warning', warning] as const),

@@ -50,7 +50,7 @@ function describeDrain({ spec, drainStartedAtMs }: Node, nowMs: number): string 
   if (spec.drainDeadlineMs === undefined) return since;
   const leftMs = drainStartedAtMs + spec.drainDeadlineMs - nowMs;
   const left = formatDuration(Math.ceil(Math.max(0, leftMs) / 1000) * 1000);
-  return `${since}, ${leftMs > 0 ? `${left} until what is left is stopped` : 'the deadline has passed'}`;
+  return `${since}, ${leftMs > 0 ? `${left} until the remaining tasks are stopped` : 'the deadline has passed'}`;
 }
 
 /** Public keys, the newest first; or why there are none. */

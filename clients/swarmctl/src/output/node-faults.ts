@@ -10,7 +10,7 @@ export function faultsOf({ status, description }: Node, nowMs: number): readonly
   const untilMs = description?.certificateExpiresAtMs;
   if (untilMs === undefined || nowMs < untilMs) return [];
   const message =
-    `The last certificate that the node reported expired at ${new Date(untilMs).toISOString()}. ` +
-    'If it does not come back, run "swarmctl leave" there and join again.';
+    `The node's last reported certificate expired at ${new Date(untilMs).toISOString()}. ` +
+    'If the node does not reconnect, run "swarmctl leave" on it and join again.';
   return [{ kind: 'certificate expired', message, blocksTasks: false }];
 }

@@ -16,7 +16,7 @@ const DEEDS: Readonly<Record<PlannedDeed, readonly [mark: string, word: string]>
   remove: ['-', 'removed'],
   move: ['>', 'moved'],
   stop: ['-', 'stopped'],
-  wait: ['!', 'without a node'],
+  wait: ['!', 'unschedulable'],
   affect: [' ', 'affected'],
 };
 
@@ -93,7 +93,7 @@ function summary(plan: PlanChangesResponse): string {
     return count === 0 ? [] : [`${count} ${DEEDS[deed][1]}`];
   });
   const tasks = counted.length === 0 ? 'none affected' : counted.join(', ');
-  const cut = incomplete ? ' The plan ends before the cluster has come to rest.' : '';
+  const cut = incomplete ? ' The plan is incomplete: it stopped before the cluster converged.' : '';
   return `Tasks: ${tasks} (${at}).${cut}`;
 }
 

@@ -14,8 +14,8 @@ const LABELS: ReadonlySet<string> = new Set(['label', 'node.label']);
 export function addListFlags(command: Command, filters: Filters<never>): void {
   const names = Object.keys(filters).map((name) => `${name}=`);
   command
-    .option('-q, --quiet', 'print ids alone')
-    .addOption(repeatable('-f, --filter <name=value>', `only what matches ${names.join(', ')}`))
+    .option('-q, --quiet', 'Only show IDs')
+    .addOption(repeatable('-f, --filter <name=value>', `Filter by ${names.join(', ')}`))
     .option('--format <format>', LIST_FORMATS);
 }
 
@@ -25,8 +25,11 @@ export function readFilters<T>({ filter: texts = [] }: ListFlags, filters: Filte
     const [, name = '', wanted = ''] = /^([\w.-]+)=(.+)$/s.exec(text) ?? [];
     const matches = filters[name];
     if (matches !== undefined) return { name, test: (object: T) => matches(object, wanted) };
-    const names = Object.keys(filters).map((known) => `${known}=`);
-    throw new CliError('usage', `Cannot use --filter "${text}": wanted ${names.join(', ')} and what is to match.`);
+    throw new CliError(
+      'usage',
+      `Invalid value "${text}" for --filter. ` +
+        `Expected NAME=VALUE, where NAME is one of ${Object.keys(filters).join(', ')}.`,
+    );
   });
   const isMetByAnother = (name: string, object: T): boolean =>
     !LABELS.has(name) && given.some((other) => other.name === name && other.test(object));

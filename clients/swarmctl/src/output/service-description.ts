@@ -53,9 +53,12 @@ export function describeService(
     ['Mode', spec.mode.kind],
     ['Tasks', describeTasks(status)],
     ...describeAutoscaling(service, nowMs),
-    ['Tasks at a time', spec.mode.kind === 'replicated-job' ? describeAtATime(spec.mode.maxConcurrent) : undefined],
+    ['Max concurrent', spec.mode.kind === 'replicated-job' ? describeAtATime(spec.mode.maxConcurrent) : undefined],
     ...(isJob(spec.mode) ? describeJob(service, status, nowMs) : []),
-    ['Removed', spec.removeAfterMs === undefined ? undefined : `${formatDuration(spec.removeAfterMs)} after its end`],
+    [
+      'Removed',
+      spec.removeAfterMs === undefined ? undefined : `${formatDuration(spec.removeAfterMs)} after it finishes`,
+    ],
     ['Image', container.image],
     ['Entrypoint', container.command.join(' ')],
     ['Arguments', container.args.join(' ')],
@@ -69,7 +72,7 @@ export function describeService(
     ['Affinities', spec.task.placement?.affinities.map(formatAffinity).join('; ')],
     ['Strategy', spec.task.placement?.strategy],
     ['Priority', spec.task.placement?.priority?.toString()],
-    ['Most unavailable', spec.disruption?.maxUnavailable?.toString()],
+    ['Max unavailable', spec.disruption?.maxUnavailable?.toString()],
     ['Rebalance', spec.rebalance],
     ['Fence after', describeFence(spec.task.fenceAfterMs)],
     ['On node down', spec.onNodeDown === undefined ? undefined : formatNodeDown(spec)],
@@ -88,7 +91,7 @@ export function describeService(
     ...describeFindings(service, nodes),
     ['Endpoint mode', spec.endpoint?.mode],
     ['Balancing', describeBalancing(service)],
-    ['Virtual addresses', service.endpoint.virtualIps.map(({ address }) => address).join(', ')],
+    ['Virtual IPs', service.endpoint.virtualIps.map(({ address }) => address).join(', ')],
     ['Created', describeAge(service.meta.createdAtMs, nowMs)],
     ['Changed', describeAge(service.meta.updatedAtMs, nowMs)],
   ]);
@@ -106,8 +109,8 @@ function describeFence(fenceAfterMs: number | undefined): string | undefined {
 }
 
 function describeTasks({ runningTasks, desiredTasks, completedTasks }: ServiceStatus): string {
-  if (completedTasks === undefined) return `${runningTasks} of ${desiredTasks} run`;
-  return `${completedTasks} of ${desiredTasks} completed, ${runningTasks} run`;
+  if (completedTasks === undefined) return `${runningTasks} of ${desiredTasks} running`;
+  return `${completedTasks} of ${desiredTasks} completed, ${runningTasks} running`;
 }
 
 function describeAtATime(maxConcurrent: number | undefined): string {
@@ -130,7 +133,7 @@ function describeNodeAccess({ container, logDriver }: TaskSpec): readonly (reado
         ...(devices?.cgroupRules ?? []),
       ].join(', '),
     ],
-    ['Confinement', formatSecurity(container.security)],
+    ['Security options', formatSecurity(container.security)],
     ['Sysctls', describeLabels(container.sysctls)],
     ['Log driver', logDriver === undefined ? '' : `${logDriver.name} ${describeLabels(logDriver.options)}`.trim()],
   ];
@@ -138,7 +141,7 @@ function describeNodeAccess({ container, logDriver }: TaskSpec): readonly (reado
 
 function describeSwap(resources: ResourceRequirements | undefined): string {
   const { swapBytes, swappiness } = resources ?? {};
-  const amount = swapBytes === undefined ? '' : swapBytes === -1 ? 'without limit' : formatBytes(swapBytes);
+  const amount = swapBytes === undefined ? '' : swapBytes === -1 ? 'unlimited' : formatBytes(swapBytes);
   const readiness = swappiness === undefined ? '' : `swappiness ${swappiness}`;
   return [amount, readiness].filter((part) => part !== '').join(', ');
 }
@@ -172,18 +175,18 @@ function describeUpdateConfig(config: UpdateConfig | undefined): string {
   const { parallelism, delayMs, failureAction, monitorMs, maxFailureRatio, order, progressDeadlineMs, canary } =
     resolved;
   const batch = parallelism === 0 ? 'all at once' : `${parallelism} at a time`;
-  const ratio = maxFailureRatio === 0 ? '' : ` above ${maxFailureRatio} failed`;
-  const rest = `each watched for ${formatDuration(monitorMs)}, ${failureAction} on failure${ratio}`;
+  const ratio = maxFailureRatio === 0 ? '' : ` above a failure ratio of ${maxFailureRatio}`;
+  const rest = `each monitored for ${formatDuration(monitorMs)}, ${failureAction} on failure${ratio}`;
   const canaries = canary === 0 ? '' : `, ${canary} as canary first`;
   const deadline =
-    progressDeadlineMs === 0 ? '' : `, fails when nothing moves for ${formatDuration(progressDeadlineMs)}`;
+    progressDeadlineMs === 0 ? '' : `, fails after ${formatDuration(progressDeadlineMs)} without progress`;
   return `${batch}, ${formatDuration(delayMs)} apart, ${order}${canaries}, ${rest}${deadline}`;
 }
 
 function describeVersion({ history }: Service): string {
   if (history === undefined) return '1';
   const origin = history.rolledBackTo === undefined ? '' : `, rolled back to ${history.rolledBackTo}`;
-  return `${history.version}${origin}; ${history.former.length} former to roll back to`;
+  return `${history.version}${origin}; ${history.former.length} earlier available for rollback`;
 }
 
 function describeDependencies({ spec }: Service): string {
@@ -200,7 +203,7 @@ function describePort(port: PortConfig): string {
 function describeBalancing({ spec }: Service): string {
   const { sessionAffinity, weightLabel, canaryPercent } = spec.endpoint ?? {};
   const parts = [
-    sessionAffinity === 'client-address' ? 'clients stay with their replica' : '',
+    sessionAffinity === 'client-address' ? 'session affinity by client address' : '',
     weightLabel === undefined ? '' : `weights by node label ${weightLabel}`,
     canaryPercent === undefined ? '' : `${canaryPercent}% to the newest tasks`,
   ];

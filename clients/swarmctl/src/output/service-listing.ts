@@ -18,7 +18,7 @@ const FILTERS = {
 
 export function addServiceListFlags(command: Command): void {
   addListFlags(command, FILTERS);
-  command.option('--no-trunc', 'print whole ids');
+  command.option('--no-trunc', 'Do not truncate output');
 }
 
 /** Refuses flags that make no sense; to be called before anything is asked of the manager. */

@@ -18,7 +18,7 @@ describe('what a spec changes', () => {
     ],
     ['words', container({ args: ['serve'] }), container({ args: ['serve', '--fast'] }), 'args +--fast'],
     ['a label', spec(), container({ labels: { team: 'blue' } }), 'labels.team (none) -> blue'],
-    ['force', spec(), spec({ task: { forceUpdate: 1 } }), 'tasks replaced by force'],
+    ['force', spec(), spec({ task: { forceUpdate: 1 } }), 'forced update'],
     ['a limit that was not there', spec(), spec({ task: { resources: { limits: { pids: 5 } } } }), 'resources changed'],
     [
       'several things',

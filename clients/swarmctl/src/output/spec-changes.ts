@@ -22,7 +22,7 @@ function collect(path: readonly string[], before: unknown, after: unknown, chang
   if (deepEqual(before, after)) return;
   const [name] = path;
   if (name === 'task' && path.at(-1) === 'forceUpdate') {
-    changes.push('tasks replaced by force');
+    changes.push('forced update');
   } else if (isRecord(before) && isRecord(after)) {
     // In the order in which the newer one has them; what it lost comes last.
     for (const key of new Set([...Object.keys(after), ...Object.keys(before)])) {

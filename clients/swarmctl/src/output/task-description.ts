@@ -18,7 +18,7 @@ export function describeTask(task: Task, nodeName: string, nowMs: number): strin
     ['Message', status.message],
     ['Error', status.error],
     ['Warning', status.warning],
-    ['Held back', task.holdReason],
+    ['Blocked', task.holdReason],
     ...refusals(task),
     ['Stopped', task.stopReason],
     ['Generic resources', describeGeneric(task.assignedResources?.items ?? [])],
@@ -34,7 +34,7 @@ export function describeTask(task: Task, nodeName: string, nowMs: number): strin
 /** Why nodes were refused, one line for each reason. */
 function refusals({ status }: Task): readonly (readonly [string, string])[] {
   return (status.explanation?.reasons ?? []).map(({ nodeCount, text }, index) => [
-    index === 0 ? 'Refused by' : ' ',
+    index === 0 ? 'Rejected by' : ' ',
     `${nodeCount} ${nodeCount === 1 ? 'node' : 'nodes'}: ${text}`,
   ]);
 }

@@ -27,7 +27,7 @@ const FILTERS = {
 
 export function addTaskListFlags(command: Command): void {
   addListFlags(command, FILTERS);
-  command.option('--no-trunc', 'print whole ids and errors').option('--no-resolve', 'print ids in place of names');
+  command.option('--no-trunc', 'Do not truncate output').option('--no-resolve', 'Do not map IDs to names');
 }
 
 /** Refuses flags that make no sense; to be called before anything is asked of the manager. */

@@ -13,7 +13,10 @@ const FIELD = /^\{\{\s*(json\s+)?\.([\w.]*)\s*\}\}$/;
 /** Throws CliError `usage` for what is no template, and for one that needs more of Go's than fields. */
 export function parseTemplate(format: string, words: string): Template {
   if (!format.includes('{{')) {
-    throw new CliError('usage', `Cannot use --format "${format}": wanted ${words}, or fields such as {{.ID}}.`);
+    throw new CliError(
+      'usage',
+      `Invalid value "${format}" for --format. Expected ${words}, or a template such as {{.ID}}.`,
+    );
   }
   // As Docker does, since few shells pass on a real tab.
   const text = format.replaceAll('\\t', '\t').replaceAll('\\n', '\n');
@@ -21,7 +24,10 @@ export function parseTemplate(format: string, words: string): Template {
     if (!part.includes('{{')) return { kind: 'text', text: part };
     const [, json, path] = FIELD.exec(part) ?? [];
     if (path === undefined) {
-      throw new CliError('usage', `Cannot use "${part}" in --format: wanted {{.FIELD}} or {{json .FIELD}}.`);
+      throw new CliError(
+        'usage',
+        `Unsupported expression "${part}" in --format. Expected {{.FIELD}} or {{json .FIELD}}.`,
+      );
     }
     return { kind: 'field', path: path.split('.').filter((step) => step !== ''), isJson: json !== undefined };
   });

@@ -33,12 +33,12 @@ export function describeVolume(volume: Volume, users: readonly string[], nameOf:
     ['Access', `${spec.access ?? 'mount'}, scope ${spec.scope}, sharing ${spec.sharing}`],
     ['Availability', spec.availability],
     ['Status', statusOf(volume, nameOf)],
-    ['Plugin calls it', pluginVolume?.handle],
+    ['Plugin volume ID', pluginVolume?.handle],
     [
       'Capacity',
       pluginVolume === undefined || pluginVolume.capacityBytes === 0 ? '' : `${pluginVolume.capacityBytes} B`,
     ],
-    ['Reached from', places(pluginVolume?.accessibleTopologies ?? [])],
+    ['Accessible from', places(pluginVolume?.accessibleTopologies ?? [])],
     ['Used by', users.join(', ')],
     ['Problem', volume.problem],
   ]);
@@ -48,8 +48,8 @@ export function describeVolume(volume: Volume, users: readonly string[], nameOf:
 
 function statusOf({ removing, pluginVolume, attachments }: Volume, nameOf: NameOf): string {
   if (removing) return 'being removed';
-  if (pluginVolume === undefined) return 'being made';
-  if (attachments.length === 0) return 'made';
+  if (pluginVolume === undefined) return 'being created';
+  if (attachments.length === 0) return 'created';
   return attachments.map(({ nodeId, state }) => `${state} ${nameOf(nodeId)}`).join(', ');
 }
 

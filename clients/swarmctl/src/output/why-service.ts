@@ -47,7 +47,7 @@ export function faultLines(faults: readonly FaultOnNode[]): readonly string[] {
 export function taskLines({ nodeId, status, holdReason }: Task): readonly string[] {
   return [
     ...(nodeId === '' || status.state === 'pending' || status.error === '' ? [] : [`Error: ${status.error}`]),
-    ...(holdReason === undefined ? [] : [`Held back: ${holdReason}`]),
+    ...(holdReason === undefined ? [] : [`Blocked: ${holdReason}`]),
     ...(status.warning === undefined ? [] : [`Warning: ${status.warning}`]),
   ];
 }
@@ -64,7 +64,7 @@ export function serviceLines(answer: ServiceExplanation, nowMs: number): readonl
       ...(task.status.state === 'pending' || task.status.message === '' ? [] : [`  Status: ${task.status.message}`]),
       ...taskLines(task).map((line) => `  ${line}`),
     ]),
-    ...(more > 0 ? [`${more} more tasks do not run yet.`] : []),
+    ...(more > 0 ? [`${more} more tasks are not running yet.`] : []),
     ...(failed === undefined
       ? []
       : [`Last failure: ${nameOf(failed)}, ${describeAge(failed.status.timestampMs, nowMs)}: ${failed.status.error}`]),

@@ -99,7 +99,7 @@ esac
   });
 
   it('are refused without a word of what they hold when the settings are not JSON', async () => {
-    await expect(read('r', '{"auths": s3cret')).rejects.toThrow(/it is not JSON/);
+    await expect(read('r', '{"auths": s3cret')).rejects.toThrow(/it is not valid JSON/);
     await expect(read('r', '{"auths": s3cret')).rejects.not.toThrow(/s3cret/);
   });
 

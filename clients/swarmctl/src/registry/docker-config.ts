@@ -64,12 +64,15 @@ async function readConfig(path: string): Promise<DockerConfig> {
     return typeof parsed === 'object' && parsed !== null ? parsed : {};
   } catch {
     // Not the parser's words: they quote what may be a password.
-    throw unreadable(path, 'it is not JSON');
+    throw unreadable(path, 'it is not valid JSON');
   }
 }
 
 function unreadable(path: string, reason: string): CliError {
-  return new CliError('usage', `Cannot read registry credentials from "${path}": ${reason}; wanted Docker's settings.`);
+  return new CliError(
+    'usage',
+    `Cannot read registry credentials from "${path}": ${reason}. Fix this Docker configuration file.`,
+  );
 }
 
 /** `auth` holds "user:password" in base64. Undefined for an entry that says nothing. */
@@ -105,7 +108,11 @@ async function askHelper(helper: string, server: string, environment: Environmen
   const status = await new Promise<number | null>((resolve, reject) => {
     child.once('error', (cause) => {
       reject(
-        new CliError('usage', `Cannot run ${program}: ${cause.message}; wanted the helper Docker's settings name.`),
+        new CliError(
+          'usage',
+          `Cannot run ${program}: ${cause.message}. ` +
+            'Install the credential helper that your Docker configuration names.',
+        ),
       );
     });
     child.once('close', resolve);
@@ -118,6 +125,9 @@ async function askHelper(helper: string, server: string, environment: Environmen
     if (said.Username === '<token>') return { identitytoken: said.Secret };
     return { username: said.Username ?? '', password: said.Secret };
   } catch {
-    throw new CliError('usage', `Cannot use what ${program} says: it is not JSON; wanted Username and Secret.`);
+    throw new CliError(
+      'usage',
+      `The output of ${program} is not valid JSON. Expected an object with Username and Secret.`,
+    );
   }
 }

@@ -19,8 +19,8 @@ export interface ImageFlags {
 
 /** How a command deals with the registry of an image. */
 export function addImageFlags(command: Command): void {
-  command.option('--with-registry-auth', 'let the nodes pull with what "docker login" has left here');
-  command.option('--no-resolve-image', 'do not ask the registry which image the tag stands for now');
+  command.option('--with-registry-auth', 'Send registry credentials from "docker login" to the nodes');
+  command.option('--no-resolve-image', 'Do not query the registry to resolve the image digest');
 }
 
 /** What the nodes are to pull with; undefined when that was not asked for. */
@@ -33,7 +33,7 @@ export async function readImageCredentials(
   const registry = registryOf(image);
   const registryAuth = await readRegistryAuth(registry, terminal.environment);
   if (registryAuth !== undefined) return { registryAuth, registry };
-  printLine(terminal.err, `No credentials for ${registry} here; its nodes pull ${image} without.`);
+  printLine(terminal.err, `No credentials were found for ${registry}, so nodes will pull ${image} anonymously.`);
   return undefined;
 }
 
@@ -73,7 +73,7 @@ export async function resolveSpecImage(
 }
 
 function reasonOf(error: unknown): string {
-  if (failedWith(error, 'unimplemented')) return 'the managers are too old to ask a registry, so upgrade them';
+  if (failedWith(error, 'unimplemented')) return 'the managers are too old to query a registry, so upgrade them';
   return (error as Error).message.replace(/\.$/, '');
 }
 

@@ -52,14 +52,14 @@ describe('flags of autoscaling', () => {
   });
 
   it.each([
-    [{ autoscaleCpu: '70' }, 'Cannot use --autoscale-cpu without a maximum: wanted --autoscale-max as well.'],
-    [{ autoscaleMax: '3', autoscaleQuery: 'up' }, 'wanted --autoscale-query-target as well.'],
-    [{ autoscaleMax: '3', autoscaleQueryTarget: '2' }, 'wanted --autoscale-query as well.'],
+    [{ autoscaleCpu: '70' }, '--autoscale-cpu requires a maximum number of replicas. Add --autoscale-max.'],
+    [{ autoscaleMax: '3', autoscaleQuery: 'up' }, 'Add --autoscale-query-target.'],
+    [{ autoscaleMax: '3', autoscaleQueryTarget: '2' }, 'Add --autoscale-query.'],
     [
       { autoscaleMax: '3', autoscaleQuery: 'up', autoscaleQueryTarget: '0' },
-      'Cannot use --autoscale-query-target "0": wanted a number above 0.',
+      'Invalid value "0" for --autoscale-query-target. Expected a number greater than 0.',
     ],
-    [{ autoscaleMax: '3', autoscaleCpu: '70' }, 'wanted a reservation or a limit of CPU, which it is a share of.'],
+    [{ autoscaleMax: '3', autoscaleCpu: '70' }, 'Expected a CPU reservation or limit for this percentage to refer to.'],
   ])('%j are refused', (flags, message) => {
     expect(() => changed(flags)).toThrow(message);
   });
@@ -90,14 +90,17 @@ describe('autoscaling in YAML', () => {
     ['{ autoscale: { cpu: 70 } }', [/key "max" is missing/]],
     [
       '{ replicas: 2, autoscale: { max: 3, query: up, query_target: 1 } }',
-      [/:3:\d+: deploy.replicas: "2" given, wanted none/],
+      [/:3:\d+: deploy.replicas: "2" does not apply to an autoscaled service/],
     ],
-    ['{ autoscale: { max: 3, query: up } }', [/deploy.autoscale.query: given alone/]],
+    ['{ autoscale: { max: 3, query: up } }', [/deploy.autoscale.query: a query requires a target/]],
     [
       '{ autoscale: { max: 3, cpu: 70 } }',
-      [/:3:\d+: deploy.autoscale.cpu: "70" given, wanted a reservation or a limit/],
+      [/:3:\d+: deploy.autoscale.cpu: invalid value "70". Expected a CPU reservation or limit/],
     ],
-    ['{ mode: global, autoscale: { max: 3, cpu: 70 } }', [/deploy.autoscale: "one" given, wanted none/]],
+    [
+      '{ mode: global, autoscale: { max: 3, cpu: 70 } }',
+      [/deploy.autoscale: invalid value "global". Expected a replicated service/],
+    ],
   ])('%s is refused', (deploy, lines) => {
     expect(read(deploy)).toEqual(lines.map((line) => expect.stringMatching(line) as unknown));
   });

@@ -23,7 +23,7 @@ export function changeAutoscale(before: AutoscaleConfig | undefined, flags: Flag
   if (given === undefined) return before;
   const maxReplicas = flags.integer('autoscale-max') ?? before?.maxReplicas;
   if (maxReplicas === undefined) {
-    throw new CliError('usage', `Cannot use --${given} without a maximum: wanted --autoscale-max as well.`);
+    throw new CliError('usage', `--${given} requires a maximum number of replicas. Add --autoscale-max.`);
   }
   const query = changeQuery(before?.query, flags);
   return {
@@ -44,20 +44,14 @@ function changeQuery(before: AutoscaleQuery | undefined, flags: FlagReader): Aut
   const targetPerReplica = flags.parse('autoscale-query-target', parseTarget) ?? before?.targetPerReplica;
   if (query === '') {
     if (flags.text('autoscale-query-target') === undefined) return undefined;
-    throw new CliError(
-      'usage',
-      'Cannot use --autoscale-query-target without a query: wanted --autoscale-query as well.',
-    );
+    throw new CliError('usage', '--autoscale-query-target requires a query. Add --autoscale-query.');
   }
   if (targetPerReplica !== undefined) return { query, targetPerReplica };
-  throw new CliError(
-    'usage',
-    'Cannot use --autoscale-query without what one replica should carry: wanted --autoscale-query-target as well.',
-  );
+  throw new CliError('usage', '--autoscale-query requires a target value per replica. Add --autoscale-query-target.');
 }
 
 function parseTarget(text: string): Parsed<number> {
-  return /^\d*\.?\d+$/.test(text) && Number(text) > 0 ? value(Number(text)) : problem('a number above 0');
+  return /^\d*\.?\d+$/.test(text) && Number(text) > 0 ? value(Number(text)) : problem('a number greater than 0');
 }
 
 /** Zero takes a target back. */

@@ -111,7 +111,7 @@ function changeCapabilities(
   const drop = read('cap-drop', container.capabilityDrop);
   const both = add.names.find((name) => drop.names.includes(name));
   if (both !== undefined)
-    throw new CliError('usage', `Cannot both --cap-add and --cap-drop ${both}: wanted one of them.`);
+    throw new CliError('usage', `Capability ${both} is in both --cap-add and --cap-drop. Specify only one of them.`);
   return {
     capabilityAdd: changeTexts(add.before, add.names, drop.names),
     capabilityDrop: changeTexts(drop.before, drop.names, add.names),
@@ -157,10 +157,7 @@ function changeHealth(before: HealthConfig | undefined, flags: FlagReader): Heal
   };
   if (isOff) {
     if (!flags.hasAny(HEALTH_FLAGS)) return { ...nothing, test: ['NONE'] };
-    throw new CliError(
-      'usage',
-      'Cannot use --no-healthcheck together with another --health flag: wanted one or the other.',
-    );
+    throw new CliError('usage', '--no-healthcheck cannot be combined with --health-* flags. Specify one or the other.');
   }
   // Whoever says how to check wants it checked.
   const base = before === undefined || before.test[0] === 'NONE' ? nothing : before;

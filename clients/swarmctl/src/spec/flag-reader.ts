@@ -53,7 +53,7 @@ export class FlagReader {
     return this.parse(name, (text) =>
       /^\d*\.?\d+$/.test(text) && Number(text) <= 1
         ? { kind: 'value', value: Number(text) }
-        : { kind: 'problem', wanted: 'a share from 0 to 1' },
+        : { kind: 'problem', wanted: 'a ratio from 0 to 1' },
     );
   }
 
@@ -103,7 +103,7 @@ export class FlagReader {
 /** The value of a flag, or the end of the command. */
 export function accept<T>(flag: string, text: string, parsed: Parsed<T>): T {
   if (parsed.kind === 'value') return parsed.value;
-  throw new CliError('usage', `Cannot use --${flag} "${text}": wanted ${parsed.wanted}.`);
+  throw new CliError('usage', `Invalid value "${text}" for --${flag}. Expected ${parsed.wanted}.`);
 }
 
 export function parseInteger(text: string): Parsed<number> {

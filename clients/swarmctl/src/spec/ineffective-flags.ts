@@ -58,7 +58,7 @@ function replacedValues(flags: FlagReader, trial: Trial): readonly string[] {
     const flag = flags.addedFlag(name);
     const result = trial(flag, texts);
     const replaced = texts.filter((text) => !deepEqual(trial(flag, [...texts, text]), result));
-    return replaced.map((text) => `--${flag} "${text}" is overridden by a later --${flag}. Give only one of them.`);
+    return replaced.map((text) => `--${flag} "${text}" is overridden by a later --${flag}. Specify only one of them.`);
   });
 }
 

@@ -12,7 +12,10 @@ export function changeMode(before: ServiceMode, flags: FlagReader): ServiceMode 
   const replicas = flags.integer('replicas');
   const maxConcurrent = flags.integer('max-concurrent');
   if (maxConcurrent !== undefined && kind !== 'replicated-job') {
-    throw new CliError('usage', `Cannot use --max-concurrent with a ${kind} service: only a replicated-job has it.`);
+    throw new CliError(
+      'usage',
+      `--max-concurrent does not apply to a ${kind} service. Use it only with a replicated-job.`,
+    );
   }
   switch (kind) {
     case 'global':
@@ -20,7 +23,7 @@ export function changeMode(before: ServiceMode, flags: FlagReader): ServiceMode 
       if (replicas === undefined) return { kind };
       throw new CliError(
         'usage',
-        `Cannot use --replicas with a ${kind} service: it has one task on every node that qualifies.`,
+        `--replicas does not apply to a ${kind} service, which runs one task on every eligible node. Remove the flag.`,
       );
     case 'replicated-job': {
       const old = before.kind === kind ? before : undefined;
@@ -48,12 +51,12 @@ export function changeSchedule(
   if (cron === undefined) {
     const detail = DETAILS.find((name) => flags.hasAny([name]));
     if (detail === undefined) return undefined;
-    throw new CliError('usage', `Cannot use --${detail} without a schedule: wanted --schedule as well.`);
+    throw new CliError('usage', `--${detail} requires a schedule. Add --schedule.`);
   }
   if (!isJob(mode)) {
     throw new CliError(
       'usage',
-      `Cannot use --schedule with a ${mode.kind} service: wanted --mode replicated-job or global-job.`,
+      `--schedule does not apply to a ${mode.kind} service. Use --mode replicated-job or global-job.`,
     );
   }
   const base = before ?? { cron, timeZone: '', suspend: false };

@@ -12,7 +12,10 @@ export function parseScaling(text: string): Scaling {
   const found = /^([^=]+)=(\d+)$/.exec(text);
   const replicas = Number(found?.[2]);
   if (found?.[1] === undefined || replicas > REPLICAS_MAX) {
-    throw new CliError('usage', `Cannot use "${text}": wanted SERVICE=REPLICAS with 0 to ${REPLICAS_MAX} replicas.`);
+    throw new CliError(
+      'usage',
+      `Invalid argument "${text}". Expected SERVICE=REPLICAS with 0 to ${REPLICAS_MAX} replicas.`,
+    );
   }
   return { reference: found[1], replicas };
 }

@@ -189,19 +189,19 @@ describe('flags of service create', () => {
   });
 
   it.each([
-    [{ mode: 'global', replicas: '2' }, /Cannot use --replicas with a global service/],
-    [{ mode: 'global-job', replicas: '2' }, /Cannot use --replicas with a global-job service/],
-    [{ maxConcurrent: '2' }, /Cannot use --max-concurrent with a replicated service/],
-    [{ schedule: '0 3 * * *' }, /Cannot use --schedule with a replicated service/],
-    [{ mode: 'global-job', timeZone: 'UTC' }, /Cannot use --time-zone without a schedule/],
-    [{ mode: 'global-job', schedule: '0 25 * * *' }, /schedule\.cron: "0 25 \* \* \*" given/],
-    [{ mode: 'global-job', schedule: '0 3 * * *', timeZone: 'Mars' }, /schedule\.timeZone: "Mars" given/],
-    [{ healthcheck: false, healthCmd: 'true' }, /Cannot use --no-healthcheck together with another --health flag/],
-    [{ capAdd: ['ALL'], capDrop: ['all'] }, /Cannot both --cap-add and --cap-drop ALL/],
-    [{ rollbackFailureAction: 'rollback' }, /--rollback-failure-action "rollback": wanted pause or continue/],
-    [{ restartDelay: '5' }, /--restart-delay "5": wanted a duration/],
-    [{ updateMaxFailureRatio: '2' }, /--update-max-failure-ratio "2": wanted a share from 0 to 1/],
-    [{ label: ['=x'] }, /--label "=x": wanted NAME=VALUE/],
+    [{ mode: 'global', replicas: '2' }, /--replicas does not apply to a global service/],
+    [{ mode: 'global-job', replicas: '2' }, /--replicas does not apply to a global-job service/],
+    [{ maxConcurrent: '2' }, /--max-concurrent does not apply to a replicated service/],
+    [{ schedule: '0 3 * * *' }, /--schedule does not apply to a replicated service/],
+    [{ mode: 'global-job', timeZone: 'UTC' }, /--time-zone requires a schedule/],
+    [{ mode: 'global-job', schedule: '0 25 * * *' }, /schedule\.cron: invalid value "0 25 \* \* \*"/],
+    [{ mode: 'global-job', schedule: '0 3 * * *', timeZone: 'Mars' }, /schedule\.timeZone: invalid value "Mars"/],
+    [{ healthcheck: false, healthCmd: 'true' }, /--no-healthcheck cannot be combined with --health-\* flags/],
+    [{ capAdd: ['ALL'], capDrop: ['all'] }, /Capability ALL is in both --cap-add and --cap-drop/],
+    [{ rollbackFailureAction: 'rollback' }, /"rollback" for --rollback-failure-action\. Expected pause or continue/],
+    [{ restartDelay: '5' }, /"5" for --restart-delay\. Expected a duration/],
+    [{ updateMaxFailureRatio: '2' }, /"2" for --update-max-failure-ratio\. Expected a ratio from 0 to 1/],
+    [{ label: ['=x'] }, /"=x" for --label\. Expected NAME=VALUE/],
   ])('%j are refused', (flags, message) => {
     expect(() => created(flags)).toThrow(message);
   });

@@ -51,7 +51,7 @@ export interface FlagContext {
 export function changeServiceSpec(spec: ServiceSpec, flags: FlagReader, outside: FlagContext): ServiceSpec {
   const changed = applyServiceFlags(spec, flags, outside);
   const problems = validateServiceSpec(changed);
-  if (problems.length > 0) throw new CliError('usage', `Cannot use this service spec: ${describeProblems(problems)}`);
+  if (problems.length > 0) throw new CliError('usage', `Invalid service spec: ${describeProblems(problems)}`);
   return changed;
 }
 

@@ -1,6 +1,6 @@
 import { type Parsed, parseDuration, problem, value } from '@skep/compose/values';
 
-const WANTED = 'a time such as 2026-01-02T13:23:37Z, seconds since 1970, or a duration before now such as 42m';
+const WANTED = 'a timestamp such as 2026-01-02T13:23:37Z, a Unix time in seconds, or a duration such as 42m';
 
 /** A point in time as Docker's --since takes it, in milliseconds since the epoch. A time without a zone is local. */
 export function parseSince(text: string, nowMs: number): Parsed<number> {

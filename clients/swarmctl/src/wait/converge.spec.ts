@@ -50,7 +50,7 @@ describe('the monitor period', () => {
     async (line) => {
       await run('service create -d --name web --update-monitor 1h --restart-condition none nginx');
       manager.taskOf = justStarted;
-      const { code, err } = await runAndAct(line, 'checking that tasks stay up for 1h', () => {
+      const { code, err } = await runAndAct(line, 'verifying that tasks are stable for 1h', () => {
         manager.tasks = manager.tasks.map(failed);
       });
       expect(code).toBe(3);

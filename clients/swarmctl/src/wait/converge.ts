@@ -150,7 +150,7 @@ class Waiting {
     if (this.stableAtMs - nowMs > STABLE_MS && !this.isMonitoringAnnounced) {
       this.isMonitoringAnnounced = true;
       this.options.display.note(
-        `${nameOf(this.service)}: checking that tasks stay up for ${formatDuration(monitorMs)}`,
+        `${nameOf(this.service)}: verifying that tasks are stable for ${formatDuration(monitorMs)}`,
       );
     }
     return nowMs >= this.stableAtMs;
@@ -188,7 +188,7 @@ class Waiting {
     const { iteration } = this.options;
     const name = nameOf(service);
     if (iteration === undefined && service.spec.schedule !== undefined) {
-      this.options.display.note(`${name}: runs by its schedule; look with "swarmctl job ls"`);
+      this.options.display.note(`${name}: scheduled; see "swarmctl job ls"`);
       return true;
     }
     const { specVersion } = this.service;
@@ -201,11 +201,11 @@ class Waiting {
     this.options.display.show(progress);
     if (run === undefined) {
       if ((service.jobStatus?.iteration ?? 0) > (iteration ?? Number.POSITIVE_INFINITY)) {
-        this.end(`run ${iteration} is no longer kept`);
+        this.end(`run ${iteration} is no longer retained`);
       }
       return false;
     }
-    if (run.state === 'failed') this.end(`run ${run.iteration} has failed: ${run.message}`);
+    if (run.state === 'failed') this.end(`run ${run.iteration} failed: ${run.message}`);
     if (run.state === 'replaced') this.end(`run ${run.iteration} was stopped: ${run.message}`);
     if (run.state === 'running') return false;
     // More was asked of it just now, and it goes on as soon as the orchestrator has seen that.
@@ -234,7 +234,7 @@ class Waiting {
   }
 
   private endWhenStalled(nowMs: number): void {
-    if (nowMs >= this.stalledAtMs()) this.end(`nothing has moved for ${formatDuration(this.options.stallMs)}`);
+    if (nowMs >= this.stalledAtMs()) this.end(`no progress for ${formatDuration(this.options.stallMs)}`);
   }
 
   /** The monitor period does not count as a standstill. */
@@ -253,13 +253,13 @@ class Waiting {
       throw new CliError(
         'not-converged',
         `Job ${name} has not completed: ${reason}${describeLack(this.progress)}. ` +
-          `Look with "swarmctl service ps ${name}" and "swarmctl service logs ${name}".`,
+          `See "swarmctl service ps ${name}" and "swarmctl service logs ${name}".`,
       );
     }
     throw new CliError(
       'not-converged',
-      `Service ${name} is accepted, but has not converged: ${reason}${describeLack(this.progress)}. ` +
-        `The cluster keeps trying; look with "swarmctl service ps ${name}".`,
+      `Service ${name} was accepted but has not converged: ${reason}${describeLack(this.progress)}. ` +
+        `The cluster keeps trying. See "swarmctl service ps ${name}".`,
     );
   }
 
@@ -274,7 +274,7 @@ class Waiting {
       ]);
       return { service, tasks, nodes };
     } catch (error) {
-      if (failedWith(error, 'not-found')) this.end('it was removed meanwhile');
+      if (failedWith(error, 'not-found')) this.end('it was removed');
       if (isFailedCall(error) && PASSING_FAILURES.has(error.code)) return undefined;
       throw error;
     }
@@ -288,10 +288,13 @@ function nameOf(service: Service): string {
 function describeSuccess(service: Service, { settledCount, desiredCount }: ServiceProgress): string {
   const name = nameOf(service);
   if (service.updateStatus?.state === 'canary') {
-    return `${name}: its canaries run; go on with "swarmctl service update --promote ${name}", or go back with --abort`;
+    return (
+      `${name}: canary tasks are running. ` +
+      `Continue with "swarmctl service update --promote ${name}", or roll back with --abort.`
+    );
   }
   const paused = isPaused(service.updateStatus) ? '; its update is still paused' : '';
-  return `${name}: converged, ${settledCount} of ${desiredCount} tasks run${paused}`;
+  return `${name}: converged, ${settledCount} of ${desiredCount} tasks running${paused}`;
 }
 
 function isPaused(status: UpdateStatus | undefined): boolean {
@@ -310,7 +313,7 @@ function describeLack(progress: ServiceProgress | undefined): string {
   const reasons = [...new Set(lacking.map((place) => place.error || `${place.label} is ${describeState(place)}`))];
   const shown = reasons.slice(0, REASONS_MAX).map((reason) => `; ${reason.replace(/\.$/, '')}`);
   const more = reasons.length > REASONS_MAX ? `; and ${reasons.length - REASONS_MAX} more` : '';
-  const done = progress.kind === 'job' ? 'completed' : 'run';
+  const done = progress.kind === 'job' ? 'completed' : 'running';
   return `; ${progress.settledCount} of ${progress.desiredCount} tasks ${done}${shown.join('')}${more}`;
 }
 

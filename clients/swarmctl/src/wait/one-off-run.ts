@@ -123,5 +123,5 @@ function exitCodeOf(run: JobRun, tasks: readonly Task[]): number {
   const last = tasks.find(({ status }) => status.state === 'failed' || status.state === 'rejected');
   const exitCode = last?.status.container?.exitCode;
   if (exitCode !== undefined && exitCode !== 0) return exitCode;
-  throw new CliError('failed', `The container has not run to its end: ${run.message}.`);
+  throw new CliError('failed', `The container did not run to completion: ${run.message}.`);
 }

@@ -22,7 +22,7 @@ export function resolveEnv(line: string, environment: Environment): Parsed<strin
   if (line.includes('=')) return value(line);
   const inherited = environment[name];
   return inherited === undefined
-    ? problem('NAME=VALUE, or the name of a variable that is set here')
+    ? problem('NAME=VALUE, or the name of a variable that is set in the environment')
     : value(`${name}=${inherited}`);
 }
 

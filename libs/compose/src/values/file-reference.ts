@@ -28,7 +28,7 @@ export function parseReferenceMode(text: string): Parsed<number> {
 
 /** An owner or group. Names would mean nothing: they are the image's. */
 export function parseOwner(text: string): Parsed<number> {
-  return /^\d{1,10}$/.test(text) ? value(Number(text)) : problem('the number of a user or group');
+  return /^\d{1,10}$/.test(text) ? value(Number(text)) : problem('a numeric user or group ID');
 }
 
 /** One field in its place; undefined when there is no such field, or its value is no good. */

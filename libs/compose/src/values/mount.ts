@@ -13,7 +13,7 @@ export const MOUNT_PROPAGATIONS: readonly MountPropagation[] = [
 ];
 
 const WANTED =
-  'type=bind|volume|tmpfs|cluster,source=SOURCE,target=PATH[,readonly] and options of the type: bind-propagation, ' +
+  'type=bind|volume|tmpfs|cluster,source=SOURCE,target=PATH[,readonly] and type-specific options: bind-propagation, ' +
   'bind-recursive, bind-create-src, volume-driver, volume-opt, volume-label, volume-nocopy, volume-subpath, ' +
   'volume-existing, ' +
   'tmpfs-size, tmpfs-mode, tmpfs-opt';

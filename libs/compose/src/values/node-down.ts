@@ -3,7 +3,7 @@ import { type Parsed, problem, value } from './parsed.ts';
 import type { NodeDownPolicy, ServiceSpec } from '@skep/contracts';
 import { resolveNodeDownPolicy } from '@skep/objects';
 
-const NODE_DOWN_WANTED = 'replace-at-once, never, or replace-after and a duration, such as "replace-after 5m"';
+const NODE_DOWN_WANTED = 'replace-at-once, never, or replace-after with a duration, such as "replace-after 5m"';
 
 /** What a service wants of a node that is down, as flags and files give it. */
 export function parseNodeDown(text: string): Parsed<NodeDownPolicy> {

@@ -85,6 +85,6 @@ function parseSeccomp(given: string): Parsed<Confinement> {
   try {
     return value(toConfinement(readFileSync(given, 'utf8')));
   } catch {
-    return problem('unconfined, default, or a file with a seccomp profile to read');
+    return problem('unconfined, default, or the path of a readable seccomp profile');
   }
 }

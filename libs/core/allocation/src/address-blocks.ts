@@ -62,7 +62,7 @@ function blocksFor(
   const [first = ''] = without;
   const others = without.length === 1 ? '' : ` and ${without.length - 1} more`;
   const allocationError =
-    `no ${nodeAddresses} addresses in a row are left for node ${first}${others}: ` +
-    'containers that are not tasks cannot join there';
+    `no block of ${nodeAddresses} consecutive addresses is left for node ${first}${others}: ` +
+    'standalone containers cannot attach there';
   return { addressBlocks: blocks, allocationError };
 }

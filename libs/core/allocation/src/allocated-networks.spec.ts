@@ -25,13 +25,13 @@ describe('subnets and the machines around', () => {
     expect(world.network('front')).toMatchObject({
       subnet: '',
       allocationError:
-        'network "front" asks for the subnet 192.168.7.0/24, which overlaps the route 192.168.0.0/16 of node n1 (eth1)',
+        'network "front" requests the subnet 192.168.7.0/24, which overlaps the route 192.168.0.0/16 of node n1 (eth1)',
     });
   });
 
   it('say what is in the way when a pool is used up, and are there when it has gone', () => {
     const world = new World(theCluster, node('n1', route('10.0.0.0/8')), network('front')).settle();
-    expect(world.network('front')?.allocationError).toContain('in the way: the route 10.0.0.0/8 of node n1 (eth1)');
+    expect(world.network('front')?.allocationError).toContain('blocked by the route 10.0.0.0/8 of node n1 (eth1)');
     const present = world.store.get('node', anId('n1'));
     const object = {
       ...aNode(),
@@ -53,7 +53,7 @@ describe('subnets and the machines around', () => {
       network('three', { spec: { ...asks(''), annotations: { name: 'three' } } }),
     ).settle();
     expect(world.network('one')?.allocationError).toBe(
-      'network "one" asks for the subnet fd12:0:0:7::/64, which overlaps the route fd12::/48 of node n1 (eth1)',
+      'network "one" requests the subnet fd12:0:0:7::/64, which overlaps the route fd12::/48 of node n1 (eth1)',
     );
     expect(world.network('two')?.allocationError).toContain(
       "which overlaps every node's data plane (fd7c:51a4:c09e::/48)",
@@ -75,7 +75,7 @@ describe('subnets and the machines around', () => {
     world.apply(names.map((name) => network(name, { spec: { annotations: { name }, ipv6: { subnet: '' } } })));
     const fill = computeIpv6PoolFill(world.settle().store, cluster);
     expect(fill).toMatchObject({ total: 15, used: 12 });
-    expect(fill.warnings.join()).toContain('3 of 15 subnets of the IPv6 address pools (fd12:0:0:10::/60) are left');
+    expect(fill.warnings.join()).toContain('3 of 15 subnets are left in the IPv6 address pools (fd12:0:0:10::/60)');
   });
 
   it('are told of with network, route and node when the route came later', () => {
@@ -131,7 +131,7 @@ describe('an attachable network', () => {
   it('names the node for which nothing is left, and gives it the block of one that leaves', () => {
     const world = new World(theCluster, node('n1'), node('n2'), node('n3'), attachable('10.9.0.0/26')).settle();
     expect(world.network('front')?.addressBlocks).toHaveLength(1);
-    expect(world.network('front')?.allocationError).toContain('no 16 addresses in a row are left for node');
+    expect(world.network('front')?.allocationError).toContain('no block of 16 consecutive addresses is left for node');
     world.apply([{ action: 'remove', kind: 'node', id: anId('n1') }]);
     expect(
       world

@@ -48,7 +48,7 @@ describe('networks', () => {
     expect(world.network('asks')?.vni).toBe(0);
     expect(world.task('t')?.status).toMatchObject({
       state: 'new',
-      error: 'network "asks" asks for the subnet 10.64.1.0/24, which overlaps network "skep" (10.64.0.0/20)',
+      error: 'network "asks" requests the subnet 10.64.1.0/24, which overlaps network "skep" (10.64.0.0/20)',
     });
   });
 
@@ -77,7 +77,7 @@ describe('networks', () => {
     const world = new World(theCluster, theNetwork, wants, service('web'), inWants).settle();
     expect(world.network('wants')).toMatchObject(UNALLOCATED);
     expect(world.task('t')?.status.error).toBe(
-      'network "wants" asks for IPv6, and the cluster has no IPv6 address pool',
+      'network "wants" requests IPv6, but the cluster has no IPv6 address pool',
     );
   });
 

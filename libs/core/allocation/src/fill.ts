@@ -26,8 +26,9 @@ function computeNetworkFill(network: Network, holderCount: number): Fill {
   const warnings = [...errorOf(network)];
   if (used >= book.capacity * NEARLY_FULL_SHARE) {
     warnings.push(
-      `network "${network.spec.annotations.name}" (${network.subnet}) has ${book.capacity - used} of ${book.capacity} ` +
-        'addresses left: move services to another network, or make one with a larger subnet',
+      `network "${network.spec.annotations.name}" (${network.subnet}) has ` +
+        `${book.capacity - used} of ${book.capacity} ` +
+        'addresses left. Move services to another network, or create one with a larger subnet.',
     );
   }
   return { total: book.capacity, used, warnings };
@@ -84,8 +85,8 @@ export function computeIpv6PoolFill(view: StoreView, cluster: Cluster): Fill {
 
 function poolWarnings({ total, used }: { readonly total: number; readonly used: number }, pools: string): string[] {
   if (total === 0 || used < total * NEARLY_FULL_SHARE) return [];
-  const remedy = 'add a pool with "swarmctl cluster update --default-addr-pool"';
-  return [`${total - used} of ${total} subnets of the ${pools} are left: ${remedy}`];
+  const remedy = 'Add a pool with "swarmctl cluster update --default-addr-pool".';
+  return [`${total - used} of ${total} subnets are left in the ${pools}. ${remedy}`];
 }
 
 function errorOf(network: Network): string[] {

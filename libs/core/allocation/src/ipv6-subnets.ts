@@ -47,15 +47,15 @@ export class Ipv6Subnets {
 
   private checked(name: string, asked: string): Ipv6Range | string {
     const range = parseIpv6Range(asked);
-    if (range === undefined) return `network "${name}" asks for the subnet "${asked}", which is not an IPv6 CIDR`;
+    if (range === undefined) return `network "${name}" requests the subnet "${asked}", which is not an IPv6 CIDR`;
     const rival = this.taken.find((other) => ipv6RangesOverlap(other, range));
     if (rival === undefined) return range;
-    return `network "${name}" asks for the subnet ${asked}, which overlaps ${rival.owner}`;
+    return `network "${name}" requests the subnet ${asked}, which overlaps ${rival.owner}`;
   }
 
   private firstFree(name: string): Ipv6Range | string {
     const pools = this.cluster?.spec.ipv6AddressPools ?? [];
-    if (pools.length === 0) return `network "${name}" asks for IPv6, and the cluster has no IPv6 address pool`;
+    if (pools.length === 0) return `network "${name}" requests IPv6, but the cluster has no IPv6 address pool`;
     const obstacles = [...this.taken, ...this.reserved].sort((a, b) => (a.base < b.base ? -1 : 1));
     for (const text of pools) {
       const pool = parseIpv6Range(text);
@@ -63,7 +63,10 @@ export class Ipv6Subnets {
       const base = firstFreeBase(pool, obstacles);
       if (base !== undefined) return { base, prefixLength: SUBNET_PREFIX_LENGTH };
     }
-    return `network "${name}" finds no free /${SUBNET_PREFIX_LENGTH} in the IPv6 address pools (${pools.join(', ')})`;
+    return (
+      `no free /${SUBNET_PREFIX_LENGTH} is left for network "${name}" in the IPv6 address ` +
+      `pools (${pools.join(', ')})`
+    );
   }
 }
 

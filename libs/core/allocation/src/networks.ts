@@ -132,12 +132,12 @@ function findSubnet(
   const asked = network.spec.subnet;
   if (asked !== undefined && asked !== '') {
     const subnet = parseSubnet(asked);
-    if (subnet === undefined) return `network "${name}" asks for the subnet "${asked}", which is not a CIDR`;
+    if (subnet === undefined) return `network "${name}" requests the subnet "${asked}", which is not a CIDR`;
     const rival = taken.find((other) => subnetsOverlap(other, subnet));
     if (rival === undefined) return subnet;
-    return `network "${name}" asks for the subnet ${asked}, which overlaps ${rival.owner}`;
+    return `network "${name}" requests the subnet ${asked}, which overlaps ${rival.owner}`;
   }
-  if (cluster === undefined) return 'there is no cluster object to take address pools from';
+  if (cluster === undefined) return 'the cluster object that defines the address pools does not exist';
   // Subnets that others ask for by name are left to them even before they have them.
   const reserved = waiting.flatMap((other) => takenSubnet(other, other.spec.subnet));
   const obstacles = [...taken, ...reserved].sort((a, b) => a.base - b.base);
@@ -149,8 +149,11 @@ function findSubnet(
   }
   const pools = cluster.spec.addressPools.join(', ');
   const routes = routesInPools(cluster.spec.addressPools, taken);
-  const inTheWay = routes.length === 0 ? '' : `; in the way: ${routes.slice(0, OBSTACLES_NAMED_MAX).join(', ')}`;
-  return `network "${name}" finds no free /${cluster.spec.subnetPrefixLength} in the address pools (${pools})${inTheWay}`;
+  const inTheWay = routes.length === 0 ? '' : `; blocked by ${routes.slice(0, OBSTACLES_NAMED_MAX).join(', ')}`;
+  return (
+    `no free /${cluster.spec.subnetPrefixLength} is left for network "${name}" in the address ` +
+    `pools (${pools})${inTheWay}`
+  );
 }
 
 /** Routes of nodes that lie in a pool, for people. */

@@ -52,7 +52,7 @@ function computeTask(context: TaskContext, task: Task): Change | undefined {
   const result = attach(context, task);
   if (result.kind === 'later') return undefined;
   if (result.kind === 'blocked') return explain(task, result.reason);
-  const status = { timestampMs: context.now, appliedAtMs: context.now, message: 'has its addresses', error: '' };
+  const status = { timestampMs: context.now, appliedAtMs: context.now, message: 'addresses allocated', error: '' };
   const pending: Task = {
     ...task,
     networks: result.networks,

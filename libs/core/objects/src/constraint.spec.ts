@@ -26,13 +26,13 @@ describe('parseConstraint', () => {
   });
 
   it.each([
-    ['', 'a key that is', 1],
+    ['', 'one of the keys', 1],
     ['node.role = worker', '==, !=, in (…), not in (…), exists, !exists, > or <', 11],
     ['node.role', '==, !=', 10],
     ['node.role ==', 'a value after ==', 13],
     ['node.role == boss', 'worker or manager as the role', 14],
-    ['node.labels. == x', 'a key that is', 1],
-    ['  node.colour == red', 'a key that is', 3],
+    ['node.labels. == x', 'one of the keys', 1],
+    ['  node.colour == red', 'one of the keys', 3],
     ['node.labels.speed >= 2', '==, !=', 19],
     ['node.labels.speed > fast', 'a number after >', 21],
     ['node.hostname < 2', 'a label before <', 17],
@@ -41,7 +41,7 @@ describe('parseConstraint', () => {
     ['node.role in (worker, boss)', 'worker or manager as the role', 23],
     ['node.labels.a in (x,,y)', 'a value between the commas', 21],
     ['node.labels.a exists yes', 'nothing after exists', 22],
-    ['node.ip == 10.0.0.0/33', 'an IP address or a network in CIDR form', 12],
+    ['node.ip == 10.0.0.0/33', 'an IP address or a network in CIDR format', 12],
   ])('refuses %j and says what is wanted and where', (text, wanted, position) => {
     expect(parseConstraint(text)).toEqual({
       kind: 'problem',

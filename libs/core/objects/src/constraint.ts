@@ -47,7 +47,8 @@ const PLAIN_KEYS: ReadonlySet<string> = new Set([
 ]);
 const LABEL_KEYS = ['node.labels', 'engine.labels'] as const;
 const WANTED_KEYS =
-  'a key that is node.id, node.hostname, node.ip, node.role, node.platform.os, node.platform.arch, node.labels.NAME ' +
+  'one of the keys node.id, node.hostname, node.ip, node.role, node.platform.os, ' +
+  'node.platform.arch, node.labels.NAME ' +
   'or engine.labels.NAME';
 const WANTED_OPERATORS = '==, !=, in (…), not in (…), exists, !exists, > or <';
 
@@ -125,11 +126,12 @@ function splitValues(text: string, at: number, operator: ConstraintOperator): Va
 /** What a value should have been; undefined when it will do. */
 function wantedValue(key: ConstraintKey, operator: ConstraintOperator, value: string): string | undefined {
   if (operator === '>' || operator === '<') {
-    if (key !== 'node.labels' && key !== 'engine.labels') return `a label before ${operator}, as ${key} is no number`;
+    if (key !== 'node.labels' && key !== 'engine.labels')
+      return `a label before ${operator}, because ${key} is not a number`;
     return NUMBER.test(value) ? undefined : `a number after ${operator}`;
   }
   if (key === 'node.role' && !/^(worker|manager)$/i.test(value)) return 'worker or manager as the role';
-  if (key === 'node.ip' && parseIpRange(value) === undefined) return 'an IP address or a network in CIDR form';
+  if (key === 'node.ip' && parseIpRange(value) === undefined) return 'an IP address or a network in CIDR format';
   return undefined;
 }
 

@@ -46,7 +46,7 @@ export type ParsedSchedule =
   | { readonly kind: 'problem'; readonly field: 'cron' | 'timeZone'; readonly wanted: string };
 
 const WANTED_CRON =
-  'five fields of a cron pattern (minute, hour, day of month, month, day of week), or six with seconds in front, ' +
+  'a cron expression with five fields (minute, hour, day of month, month, day of week), or six with seconds first, ' +
   'such as "*/5 * * * *"';
 
 /**
@@ -62,7 +62,7 @@ export function parseJobSchedule(given: Pick<JobSchedule, 'cron' | 'timeZone'>):
     return {
       kind: 'problem',
       field: 'timeZone',
-      wanted: 'a name of the IANA time zone database, such as Europe/Berlin',
+      wanted: 'an IANA time zone, such as Europe/Berlin',
     };
   }
   // "?" stands for the present time and a colon for a date: a pattern must mean the same whenever it is read.

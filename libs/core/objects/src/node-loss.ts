@@ -24,7 +24,7 @@ export function resolveNodeDownPolicy(spec: ServiceSpec): ResolvedNodeDownPolicy
 export function checkNodeLoss(list: ProblemList, { onNodeDown, task }: ServiceSpec): void {
   if (onNodeDown?.delayMs !== undefined) {
     list.integer('onNodeDown.delayMs', onNodeDown.delayMs, { low: 0, high: WAIT_MS_MAX });
-    list.check(onNodeDown.action === 'replace', 'onNodeDown.delayMs', onNodeDown.delayMs, 'none with "never"');
+    list.check(onNodeDown.action === 'replace', 'onNodeDown.delayMs', onNodeDown.delayMs, 'no delay with "never"');
   }
   if (task.fenceAfterMs !== undefined) {
     list.integer('task.fenceAfterMs', task.fenceAfterMs, { low: FENCE_AFTER_MS_MIN, high: WAIT_MS_MAX });

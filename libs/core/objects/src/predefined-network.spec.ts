@@ -23,14 +23,30 @@ describe("an engine's own network", () => {
   });
 
   it.each([
-    [['skep', 'host'], [], 'task.networks[1].target: "host" given, wanted it alone: who is in network host'],
-    [['none'], [hostPort], 'endpoint.ports[0]: "80" given, wanted no published port: nothing leads into network none.'],
-    [['host'], [meshPort], '"ingress" given, wanted host: the routing mesh does not lead into network host.'],
-    [['bridge'], [meshPort], '"ingress" given, wanted host: the routing mesh does not lead into network bridge.'],
-    [['host'], [{ ...hostPort, publishedPort: 8080 }], '"8080" given, wanted 80: in network host a program has'],
+    [
+      ['skep', 'host'],
+      [],
+      'task.networks[1].target: invalid value "host". Expected no other networks, because network host',
+    ],
+    [
+      ['none'],
+      [hostPort],
+      'endpoint.ports[0]: invalid value "80". Expected no published port, because network none has no connectivity.',
+    ],
+    [
+      ['host'],
+      [meshPort],
+      'invalid value "ingress". Expected host, because the routing mesh does not reach network host.',
+    ],
+    [
+      ['bridge'],
+      [meshPort],
+      'invalid value "ingress". Expected host, because the routing mesh does not reach network bridge.',
+    ],
+    [['host'], [{ ...hostPort, publishedPort: 8080 }], 'invalid value "8080". Expected 80, because network host uses'],
   ])('%j with the ports %j is refused in one sentence', (targets, ports, want) => {
     expect(problemsOf(targets, ports)).toContain(want);
-    expect(problemsOf(targets, ports).match(/given, wanted/g)).toHaveLength(1);
+    expect(problemsOf(targets, ports).match(/\. Expected /g)).toHaveLength(1);
   });
 
   it('is told from networks of the cluster', () => {

@@ -29,15 +29,26 @@ export function checkPredefinedNetwork(list: ProblemList, { task, endpoint }: Se
   if (network === undefined) return;
   const { target: name, aliases } = network;
   const path = `task.networks[${index}]`;
-  list.check(networks.length === 1, `${path}.target`, name, `it alone: who is in network ${name} can be in no other`);
-  list.check(aliases.length === 0, `${path}.aliases`, aliases[0], `no alias: nobody asks for names in network ${name}`);
+  list.check(
+    networks.length === 1,
+    `${path}.target`,
+    name,
+    `no other networks, because network ${name} cannot be combined with them`,
+  );
+  list.check(
+    aliases.length === 0,
+    `${path}.aliases`,
+    aliases[0],
+    `no alias, because network ${name} has no service discovery`,
+  );
   (endpoint?.ports ?? []).map(resolvePort).forEach((port, at) => {
     const portPath = `endpoint.ports[${at}]`;
-    if (name === 'none') list.add(portPath, port.targetPort, 'no published port: nothing leads into network none');
+    if (name === 'none')
+      list.add(portPath, port.targetPort, 'no published port, because network none has no connectivity');
     else if (port.publishMode === 'ingress') {
-      list.add(`${portPath}.publishMode`, 'ingress', `host: the routing mesh does not lead into network ${name}`);
+      list.add(`${portPath}.publishMode`, 'ingress', `host, because the routing mesh does not reach network ${name}`);
     } else if (name === 'host' && port.publishedPort !== port.targetPort) {
-      const wanted = `${port.targetPort}: in network host a program has the node's ports itself, and none is mapped`;
+      const wanted = `${port.targetPort}, because network host uses the node's ports directly, without mapping`;
       list.add(`${portPath}.publishedPort`, port.publishedPort, wanted);
     }
   });

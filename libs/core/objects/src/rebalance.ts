@@ -35,5 +35,5 @@ export function checkRebalance(list: ProblemList, { rebalance }: ClusterSpec): v
 /** Tasks of other services are bound to nodes, or run to their end. */
 export function checkServiceRebalance(list: ProblemList, { mode, rebalance }: ServiceSpec): void {
   const isFit = rebalance === undefined || rebalance === 'off' || mode.kind === 'replicated';
-  list.check(isFit, 'rebalance', rebalance, 'none: only replicated services are rebalanced');
+  list.check(isFit, 'rebalance', rebalance, 'no value, because only replicated services are rebalanced');
 }

@@ -38,7 +38,7 @@ describe('expandTemplate', () => {
 
   it('refuses a label that must be there and is not', () => {
     const act = () => expandTemplate('{{.Service.Labels.none}}', context);
-    expect(act).toThrow(new TemplateError('A template asks for the label "none", which service web has not.'));
+    expect(act).toThrow(new TemplateError('A template refers to the label "none", which service web does not have.'));
   });
 
   it('tells secrets and configs of variables and of each other', () => {
@@ -50,7 +50,7 @@ describe('expandTemplate', () => {
     expect(findTemplateProblem(text, 'file')).toBeUndefined();
     expect(expandTemplate(text, { ...context, container })).toBe('psql://db:hunter2');
     expect(() => expandTemplate('{{config "none"}}', { ...context, container })).toThrow(
-      new TemplateError('A template asks for the config "none", which its service does not have.'),
+      new TemplateError('A template refers to the config "none", which its service does not have.'),
     );
   });
 

@@ -88,9 +88,9 @@ const VOCABULARIES = {
 
 /** Describes a valid template, for error messages. */
 export const TEMPLATE_EXPECTED =
-  `placeholders of ${[...FIELDS.keys()].map((field) => `{{${field}}}`).join(', ')}, ` +
+  `a template with the placeholders ${[...FIELDS.keys()].map((field) => `{{${field}}}`).join(', ')}, ` +
   `{{index .Service.Labels "NAME"}}, the functions ${[...FUNCTIONS.keys()].join(', ')} (in secrets and configs also ` +
-  'env, secret and config), {{if}}, {{else}} and {{end}}, or {{"{{"}} for the braces themselves';
+  'env, secret and config), {{if}}, {{else}} and {{end}}, or {{"{{"}} for literal braces';
 
 /** What templates may ask about a task. */
 export function templateContextOf(
@@ -166,7 +166,7 @@ function evaluate(expression: TemplateExpression, context: TemplateContext): Val
       const label = context.service.label(name);
       if (label !== undefined || !expression.isRequired) return label ?? '';
       throw new TemplateError(
-        `A template asks for the label "${name}", which service ${context.service.name} has not.`,
+        `A template refers to the label "${name}", which service ${context.service.name} does not have.`,
       );
     }
     case 'call': {
@@ -190,7 +190,7 @@ function mustHave(
 ): string {
   const content = read?.(String(target));
   if (content !== undefined) return content;
-  throw new TemplateError(`A template asks for the ${kind} "${target}", which its service does not have.`);
+  throw new TemplateError(`A template refers to the ${kind} "${target}", which its service does not have.`);
 }
 
 /** A context whose every value is a plain word, to see whether what a template gives can be what it should be. */

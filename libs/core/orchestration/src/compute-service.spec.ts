@@ -214,7 +214,7 @@ describe('a prepared task', () => {
   const waiting: GivenTask = { on: 'n2', desiredState: 'ready', status: { state: 'ready' }, createdAtMs: NOW - 5_000 };
   check([
     {
-      name: 'starts when its predecessor has ended',
+      name: 'starts when the previous task has stopped',
       given: { nodes, tasks: { a: ended('shutdown', gone), b: waiting } },
       want: ['b: running'],
     },
@@ -234,7 +234,7 @@ describe('a prepared task', () => {
       want: [],
     },
     {
-      name: 'starts all the same when its predecessor takes too long to stop',
+      name: 'starts all the same when the previous task is taking too long to stop',
       given: {
         nodes,
         tasks: { a: { on: 'n1', ...gone }, b: { ...waiting, createdAtMs: NOW - PREDECESSOR_WAIT_MAX_MS - 10_000 } },

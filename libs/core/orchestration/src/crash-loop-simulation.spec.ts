@@ -59,6 +59,6 @@ describe('a service that can not work', () => {
     const id = world.addService({ spec: { task: { container: { image: BROKEN_IMAGE }, restart } } });
     world.run(TICKS);
     const [youngest] = world.tasks(id).toSorted((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
-    expect(youngest?.holdReason).toMatch(/^crash-loop: ended \d+ times in a row; the next start waits for 4m/);
+    expect(youngest?.holdReason).toMatch(/^crash-loop: exited \d+ times in a row; backing off for 4m/);
   });
 });

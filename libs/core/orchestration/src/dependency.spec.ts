@@ -63,12 +63,12 @@ const updating = { updateStatus: { state: 'updating', startedAtMs: 1, message: '
 
 describe('the first task of a service that depends on another', () => {
   it.each<{ name: string; context: Situation; want?: string }>([
-    { name: 'waits for one that is not there', context: {}, want: 'waits for service db, which is not there' },
-    { name: 'waits for one without tasks', context: { db: {} }, want: 'waits for service db to be healthy' },
+    { name: 'waits for one that is not there', context: {}, want: 'waiting for service db, which does not exist' },
+    { name: 'waits for one without tasks', context: { db: {} }, want: 'waiting for service db to be healthy' },
     {
       name: 'waits while it starts',
       context: { db: {}, dbTasks: [{ status: { state: 'starting' } }] },
-      want: 'waits for service db to be healthy',
+      want: 'waiting for service db to be healthy',
     },
     { name: 'starts once it is healthy', context: { db: {}, dbTasks: [running] } },
     {
@@ -78,12 +78,12 @@ describe('the first task of a service that depends on another', () => {
     {
       name: 'waits while it is updated',
       context: { db: updating, dbTasks: [running] },
-      want: 'waits for service db to be healthy',
+      want: 'waiting for service db to be healthy',
     },
     {
       name: 'waits while its update is paused, though a task of the new spec runs for a moment',
       context: { db: { updateStatus: { ...updating.updateStatus, state: 'paused' } }, dbTasks: [running] },
-      want: 'waits for service db to be healthy, whose update is paused',
+      want: 'waiting for service db to be healthy, whose update is paused',
     },
     {
       name: 'waits while no more than its canaries are changed',
@@ -92,12 +92,12 @@ describe('the first task of a service that depends on another', () => {
         db: { updateStatus: { ...updating.updateStatus, state: 'canary' } },
         dbTasks: [running],
       },
-      want: 'waits for service db to be started, whose update waits to be promoted',
+      want: 'waiting for service db to start, whose update is waiting for promotion',
     },
     {
       name: 'waits while only its former spec runs',
       context: { db: { specVersion: 2, spec: { task: { container: { image: 'db:2' } } } }, dbTasks: [running] },
-      want: 'waits for service db to be healthy',
+      want: 'waiting for service db to be healthy',
     },
     {
       name: 'waits for all of its tasks to complete',
@@ -106,7 +106,7 @@ describe('the first task of a service that depends on another', () => {
         db: { spec: { mode: { kind: 'replicated', replicas: 2 } } },
         dbTasks: [{ status: { state: 'complete' } }, running],
       },
-      want: 'waits for service db to complete',
+      want: 'waiting for service db to complete',
     },
     {
       name: 'starts once all of its tasks have completed',
@@ -123,7 +123,7 @@ describe('the first task of a service that depends on another', () => {
         db: {},
         dbTasks: [{ status: { state: 'complete' } }, { slot: 1, status: { state: 'failed' } }],
       },
-      want: 'waits for service db to complete',
+      want: 'waiting for service db to complete',
     },
     {
       name: 'starts once a job has succeeded',
@@ -159,14 +159,16 @@ describe('a task that waits for another service', () => {
   const held: DeepPartial<Task> = {
     desiredState: 'ready',
     status: { state: 'ready' },
-    holdReason: 'dependency: waits for service db, which is not there',
+    holdReason: 'dependency: waiting for service db, which does not exist',
   };
 
   it('says anew for what, and starts when it holds, without its reason', () => {
     expect(planOf({ webTasks: [held] }).changes).toEqual([]);
     expect(planOf({ db: {}, webTasks: [held] }).changes).toMatchObject([
       {
-        actions: [{ object: { desiredState: 'ready', holdReason: 'dependency: waits for service db to be healthy' } }],
+        actions: [
+          { object: { desiredState: 'ready', holdReason: 'dependency: waiting for service db to be healthy' } },
+        ],
       },
     ]);
     const [action] = planOf({ db: {}, dbTasks: [running], webTasks: [held] }).changes[0]?.actions ?? [];
@@ -179,7 +181,7 @@ describe('a task that waits for another service', () => {
     const plan = computeService(store, WEB, NOW, () => anId('made'));
     expect(summarise(plan)).toEqual(['w1: shutdown', 'slot 1: create ready']);
     expect(plan.changes[0]?.actions[1]).toMatchObject({
-      object: { holdReason: 'dependency: waits for service db to be healthy' },
+      object: { holdReason: 'dependency: waiting for service db to be healthy' },
     });
   });
 
@@ -205,14 +207,14 @@ describe('an update of a service that depends on another', () => {
   };
 
   it('says for what it waits, from its start on, and replaces nothing', () => {
-    const waits = 'dependency: waits for service db to be healthy';
+    const waits = 'dependency: waiting for service db to be healthy';
     expect(messageOf({ db: {}, web, webTasks: [running] })).toBe(waits);
     expect(planOf({ db: {}, web: stages(waits), webTasks: [running] }).changes).toEqual([]);
     expect(messageOf({ db: {}, web: stages('update in progress'), webTasks: [running] })).toBe(waits);
   });
 
   it('goes on once that holds', () => {
-    const waits = stages('dependency: waits for service db to be healthy');
+    const waits = stages('dependency: waiting for service db to be healthy');
     expect(messageOf({ db: {}, dbTasks: [running], web: waits, webTasks: [running] })).toBe('update in progress');
     const plan = planOf({ db: {}, dbTasks: [running], web: stages('update in progress'), webTasks: [running] });
     expect(summarise(plan)).toEqual(['w1: shutdown', 'slot 1: create ready']);

@@ -11,14 +11,14 @@ import { holdReason } from './hold.ts';
 import { compareByYouth, isOrderedToStop } from './task-condition.ts';
 
 const WANTED_WORDS: Readonly<Record<DependencyCondition, string>> = {
-  started: 'to be started',
+  started: 'to start',
   healthy: 'to be healthy',
   completed: 'to complete',
 };
 
 /** Updates that are not over, and go no further by themselves. What they have changed may be of no use yet. */
 const STANDSTILL_WORDS: Readonly<Partial<Record<UpdateState, string>>> = {
-  canary: 'update waits to be promoted',
+  canary: 'update is waiting for promotion',
   paused: 'update is paused',
   'rollback-paused': 'rollback is paused',
 };
@@ -34,8 +34,8 @@ export function computeDependencyHold(view: StoreView, service: Service): string
 
 function lackOf(view: StoreView, { service: name, condition }: ResolvedDependency): string | undefined {
   const other = view.byName('service', name);
-  if (other === undefined) return `waits for service ${name}, which is not there`;
-  const wanted = `waits for service ${name} ${WANTED_WORDS[condition]}`;
+  if (other === undefined) return `waiting for service ${name}, which does not exist`;
+  const wanted = `waiting for service ${name} ${WANTED_WORDS[condition]}`;
   const standstill = STANDSTILL_WORDS[other.updateStatus?.state ?? 'completed'];
   if (condition !== 'completed' && standstill !== undefined) return `${wanted}, whose ${standstill}`;
   return holds(view, other, condition) ? undefined : wanted;

@@ -43,7 +43,7 @@ describe('a task on a node that is drained', () => {
       want: ['slot 1: create ready', 'slot 2: create ready'],
     },
     {
-      name: 'is stopped when its successor is prepared, as far as may be missing',
+      name: 'is stopped when its replacement is prepared, as far as may be missing',
       given: { service: web(2, 1), nodes, tasks: { ...two, c: prepared(1), d: prepared(2) } },
       want: ['a: shutdown'],
     },

@@ -70,7 +70,7 @@ function beginMove(context: ServiceContext, { condition, leaving }: Move, plan: 
   if (youngest !== undefined && youngest.replacesTaskId === leaving.id) {
     // It has been tried.
     if (relocation !== undefined && departure.nodeId !== '') {
-      draft.keepWhereItIs(leaving, `its successor is ${youngest.status.state}`);
+      draft.keepWhereItIs(leaving, `its replacement is ${youngest.status.state}`);
       return false;
     }
     const verdict = computeRestart(context, [youngest], spec?.version ?? context.service.specVersion);
@@ -101,7 +101,7 @@ function changePlaces(context: ServiceContext, move: Move, successor: Task, allo
   if (departure === undefined || successor.desiredState !== 'ready') return;
   if (departure.nodeId !== '' && isUnassigned(successor) && successor.status.error !== '') {
     // The room that was seen there is gone; where the task is it runs.
-    draft.stop(successor, 'there is no room for it any more').keepWhereItIs(leaving, successor.status.error);
+    draft.stop(successor, 'there is no longer room for it').keepWhereItIs(leaving, successor.status.error);
     return;
   }
   if (compareTaskStates(successor.status.state, 'ready') < 0) return;

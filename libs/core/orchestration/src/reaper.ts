@@ -39,9 +39,9 @@ function reapable(context: ServiceContext, place: Slot): { readonly task: Task; 
   for (const task of place.tasks) {
     const ended = isTerminal(task.status.state);
     if (isOrderedToStop(task) && isUnassigned(task)) {
-      found.push({ task, reason: 'it was stopped before it had a node' });
+      found.push({ task, reason: 'it was stopped before it was scheduled' });
     } else if (task.desiredState === 'remove') {
-      if (ended || context.hasLostNode(task)) found.push({ task, reason: 'it was to be forgotten' });
+      if (ended || context.hasLostNode(task)) found.push({ task, reason: 'it was marked for removal' });
     } else if (ended && isOrderedToStop(task)) {
       history.push(task);
     }
@@ -52,7 +52,7 @@ function reapable(context: ServiceContext, place: Slot): { readonly task: Task; 
   const kept = Math.max(limit, restartHistoryNeeded(context), isNeeded ? 1 : 0);
   const failure = history.find((task) => isFailure(context, task));
   for (const task of history.slice(kept)) {
-    if (task !== failure) found.push({ task, reason: 'the history of its place is long enough' });
+    if (task !== failure) found.push({ task, reason: 'its slot exceeds the task history limit' });
   }
   return found;
 }

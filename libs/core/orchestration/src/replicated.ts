@@ -38,7 +38,7 @@ export function replicatedSlots(context: ServiceContext): Slot[] {
       return { slot, nodeId: '', tasks: bySlot.get(slot) ?? [], purpose: 'fill', reason: '', updatable: true };
     });
   const vacated = unwanted.map((slot): Slot => {
-    const reason = 'the service has fewer replicas';
+    const reason = 'the service was scaled down';
     return { slot, nodeId: '', tasks: bySlot.get(slot) ?? [], purpose: 'forget', reason, updatable: false };
   });
   return [...filled, ...vacated];

@@ -31,10 +31,10 @@ export type RestartVerdict =
  */
 export function computeRestart(context: ServiceContext, history: readonly Task[], specVersion: number): RestartVerdict {
   const [youngest] = history;
-  if (youngest === undefined) return { kind: 'start', notBeforeMs: context.now, reason: 'the place is empty' };
+  if (youngest === undefined) return { kind: 'start', notBeforeMs: context.now, reason: 'the slot is empty' };
   if (!endedByItself(youngest)) {
     // Stopped by order or lost with its node: no fault of the task, so no delay and no count.
-    const reason = context.evictionReason(youngest) ?? 'the former task was stopped';
+    const reason = context.evictionReason(youngest) ?? 'the previous task was stopped';
     const restarts = inheritedRecord(youngest, specVersion);
     return { kind: 'start', notBeforeMs: context.now, reason, ...(restarts === undefined ? {} : { restarts }) };
   }
@@ -48,7 +48,7 @@ export function computeRestart(context: ServiceContext, history: readonly Task[]
     return { kind: 'rest', reason: `the task was restarted ${policy.maxAttempts} times, which is the limit` };
   }
   const sinceMs = stateSinceMs(youngest, context.now);
-  const reason = `the former task is ${state}`;
+  const reason = `the previous task is ${state}`;
   // A new spec may well be the cure: it is not made to wait for the failures of the old one.
   if (youngest.specVersion !== specVersion) {
     return { kind: 'start', notBeforeMs: sinceMs + policy.delayMs, reason };
@@ -56,7 +56,7 @@ export function computeRestart(context: ServiceContext, history: readonly Task[]
   const { waitMs, record, isCrashLoop } = computeBackOff(youngest, policy, context.now);
   const verdict = { kind: 'start', notBeforeMs: sinceMs + waitMs, reason, restarts: record } as const;
   if (!isCrashLoop) return verdict;
-  const sentence = `ended ${record.inARow} times in a row; the next start waits for ${durationText(waitMs)}`;
+  const sentence = `exited ${record.inARow} times in a row; backing off for ${durationText(waitMs)}`;
   return { ...verdict, holdReason: holdReason('crash-loop', sentence) };
 }
 

@@ -84,7 +84,7 @@ export class Rollout {
     // A roll-back waits for no other service, and nor does a task that the update has made.
     const waitsForOthers = stuck.length === 0 && !this.isRollback;
     const what = (waitsForOthers ? this.context.dependencyHold : undefined) ?? describeStuck(stuck[0]);
-    return `since nothing moved for ${durationText(progressDeadlineMs)}${what === '' ? '' : `: ${what}`}`;
+    return `after no progress for ${durationText(progressDeadlineMs)}${what === '' ? '' : `: ${what}`}`;
   }
 
   /** How many places wait for their new task; so many fewer may be changed at the same time. */

@@ -121,7 +121,7 @@ function tend(context: ServiceContext, place: Slot, live: readonly Task[], draft
     // If the copy that stays should fail meanwhile, this one must not stop on its account.
     const staying = current ?? bestOutdated;
     if (staying !== undefined) draft.restsOnTask(staying);
-    draft.stop(task, context.departureOf(task)?.reason ?? 'another task has its place');
+    draft.stop(task, context.departureOf(task)?.reason ?? 'another task occupies its slot');
   }
   const waitUntilMs: number[] = [];
   for (const task of kept) {
@@ -169,7 +169,10 @@ function maybePromote(context: ServiceContext, place: Slot, task: Task, draft: C
   const graceMs = Math.max(0, ...stopping.map((other) => resolveStopGracePeriodMs(other.spec)));
   const waitEndMs = notBeforeMs + graceMs + PREDECESSOR_WAIT_MAX_MS;
   if (stopping.length > 0 && context.now < waitEndMs) return waitEndMs;
-  draft.promote(task, stopping.length > 0 ? 'its predecessor takes too long to stop' : 'its predecessor has ended');
+  draft.promote(
+    task,
+    stopping.length > 0 ? 'the previous task is taking too long to stop' : 'the previous task has stopped',
+  );
   return undefined;
 }
 

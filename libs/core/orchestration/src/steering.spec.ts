@@ -37,7 +37,7 @@ describe('steering an update', () => {
       const want = state === undefined ? undefined : wants[state];
       expect(verdict.kind === 'steered' ? verdict.service.updateStatus?.state : undefined, state).toBe(want);
       if (verdict.kind === 'refused')
-        expect(verdict.reason).toMatch(/^The update of service web can't be .*, wanted is /);
+        expect(verdict.reason).toMatch(/^The update of service web cannot be .*\. The state must be /);
     }
   });
 
@@ -58,7 +58,7 @@ describe('steering an update', () => {
     const { history: _, ...service } = serviceIn('updating');
     expect(steerUpdate(service, 'abort', NOW)).toMatchObject({
       kind: 'refused',
-      reason: expect.stringContaining('pause it instead') as unknown,
+      reason: expect.stringContaining('Pause the update instead') as unknown,
     });
   });
 });

@@ -56,7 +56,7 @@ export function steerUpdate(service: Service, steering: UpdateSteering, now: num
 function abort(service: Service, now: number): SteeringVerdict {
   const target = rollbackTarget(service, { replacesTasks: true });
   if (target === undefined) {
-    const reason = `Service ${nameOf(service)} has no version that its update could go back to; pause it instead.`;
+    const reason = `Service ${nameOf(service)} has no earlier version to roll back to. Pause the update instead.`;
     return { kind: 'refused', reason };
   }
   const message = `update aborted by an operator; rolled back to version ${target.version}`;
@@ -65,9 +65,12 @@ function abort(service: Service, now: number): SteeringVerdict {
 
 function describeMisfit(service: Service, steering: UpdateSteering): string {
   const state = service.updateStatus?.state;
-  const found = state === undefined ? 'it has none under way' : `its state is ${state}`;
+  const found = state === undefined ? 'no update is in progress' : `its state is ${state}`;
   const wanted = FITTING_STATES[steering].join(' or ');
-  return `The update of service ${nameOf(service)} can't be ${DONE_WORDS[steering]}: ${found}, wanted is ${wanted}.`;
+  return (
+    `The update of service ${nameOf(service)} cannot be ${DONE_WORDS[steering]}: ${found}. ` +
+    `The state must be ${wanted}.`
+  );
 }
 
 function nameOf(service: Service): string {

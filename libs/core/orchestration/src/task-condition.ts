@@ -185,7 +185,7 @@ export class ServiceContext {
       return 'its node no longer meets its constraints';
     }
     if (task.spec.resources?.reservations !== undefined && this.lacksRoom(task, node)) {
-      return 'its node no longer has what it reserves';
+      return 'its node no longer has the resources it reserves';
     }
     return lostVolumeReason(this.view, task);
   }

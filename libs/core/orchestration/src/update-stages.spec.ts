@@ -225,16 +225,16 @@ describe('an update that gets no further', () => {
 
   it('says what held it up', () => {
     expect(messageOf({ service: service(deadline, {}), tasks: stuck })).toMatch(
-      /^update paused since nothing moved for 30s: task n0+ is pending \(no suitable node\)$/,
+      /^update paused after no progress for 30s: task n0+ is pending \(no suitable node\)$/,
     );
   });
 
   it('blames no other service for what holds up a task of its own', () => {
     const spec = { dependsOn: { services: [{ service: 'gone', condition: 'healthy' }] } };
     const given = { service: service(deadline, {}, spec), tasks: stuck };
-    expect(messageOf(given)).toMatch(/^update paused since nothing moved for 30s: task n0+ is pending/);
+    expect(messageOf(given)).toMatch(/^update paused after no progress for 30s: task n0+ is pending/);
     const waiting = { service: service(deadline, {}, spec), tasks: allOld };
-    expect(messageOf(waiting)).toMatch(/30s: dependency: waits for service gone, which is not there$/);
+    expect(messageOf(waiting)).toMatch(/30s: dependency: waiting for service gone, which does not exist$/);
   });
 
   it('is looked at again when the deadline is over', () => {

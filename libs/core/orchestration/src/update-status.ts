@@ -7,7 +7,7 @@ import { rollbackTarget, withRollback } from './service-versions.ts';
 export function inProgressMessage(service: Service): string {
   const isForced = resolveUpdateConfig(service.spec.update).order === 'start-first' && hasHostPorts(service.spec);
   return isForced
-    ? 'update in progress, stop-first: its tasks bind ports on their nodes, where two of them have no room'
+    ? 'update in progress, stop-first: its tasks bind host ports, so two cannot run on the same node'
     : 'update in progress';
 }
 

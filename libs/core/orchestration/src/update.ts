@@ -57,7 +57,7 @@ export function stepUpdate(
   }
   if (!rollout.isWatchedToTheEnd()) return undefined;
   if (rollout.isCanary && rollout.filled.length > 0) {
-    return moveUpdate(service, now, 'canary', 'the canaries run; the update waits to be promoted');
+    return moveUpdate(service, now, 'canary', 'canary tasks are running; the update is waiting for promotion');
   }
   return isRollback
     ? moveUpdate(service, now, 'rollback-completed', 'rollback completed')

@@ -68,10 +68,10 @@ export function decodeConfChange(data: Uint8Array): ConfChange {
 export function parseConfChange(data: Uint8Array): ConfChange | string {
   const { 0: format, 1: kindNumber, 2: memberLength } = data;
   if (format !== FORMAT) return `has format ${format}, wanted ${FORMAT}: it was written by another version`;
-  if (kindNumber === undefined || memberLength === undefined) return 'is cut off';
+  if (kindNumber === undefined || memberLength === undefined) return 'is truncated';
   const kind = KINDS[kindNumber];
   if (kind === undefined) return `has unknown kind ${kindNumber}`;
-  if (data.length < 3 + memberLength) return 'is cut off';
+  if (data.length < 3 + memberLength) return 'is truncated';
   const codes: number[] = [];
   for (let i = 0; i < memberLength; i++) codes.push(data[3 + i] as number);
   const member = String.fromCharCode(...codes);

@@ -124,7 +124,7 @@ describe('a task that waits', () => {
       want: [],
     },
     {
-      name: 'is left alone until it has its addresses',
+      name: 'is left alone until it addresses allocated',
       nodes: { n1: {} },
       tasks: { t: { status: { state: 'new' } } },
       want: [],

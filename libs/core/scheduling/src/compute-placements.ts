@@ -204,7 +204,7 @@ class SchedulingRun {
     const victims = displacement?.victims ?? [];
     if (victims.length === 0 && task.status.error === explanation.summary) return;
     const status = { ...task.status, error: explanation.summary, explanation };
-    const stopReason = `displaced by a task of service "${task.serviceName}", which has priority ${priorityOf(task)}`;
+    const stopReason = `preempted by a task of service "${task.serviceName}", which has priority ${priorityOf(task)}`;
     this.changes.push({
       preconditions: [task, ...victims].map((one) => precondition('task', one)),
       actions: [
@@ -232,7 +232,10 @@ function mayDisplace({ relocation, holdReason }: Task): boolean {
 function describeDisplacement({ candidate, victims, stoppingCount }: PreemptionChoice): string {
   const name = candidate.node.description?.hostname ?? candidate.node.id;
   const count = victims.length + stoppingCount;
-  return `waits for room on node ${name}, where ${count === 1 ? '1 task has' : `${count} tasks have`} to stop first`;
+  return (
+    `waiting for resources on node ${name}, where ` +
+    `${count === 1 ? '1 task has' : `${count} tasks have`} to stop first`
+  );
 }
 
 function allOf({ ofNode, ofRoom }: Filters) {

@@ -19,7 +19,7 @@ describe('tasks that would be better off elsewhere', () => {
     {
       name: 'move to the node with the fewest of their service',
       given: { cluster: continuous, nodes: idle, services: full },
-      want: ['web3: a → c (0 others of its service there rather than 2)'],
+      want: ['web3: a → c (0 other tasks of its service there rather than 2)'],
     },
     {
       name: 'go only where their service wants them now, whatever they were made from',
@@ -35,12 +35,12 @@ describe('tasks that would be better off elsewhere', () => {
         },
         tasks: { web1: { spec: {} }, web2: { spec: {} }, web3: { spec: {} }, web4: { spec: {} } },
       },
-      want: ['web3: a → b (1 others of its service there rather than 2)'],
+      want: ['web3: a → b (1 other tasks of its service there rather than 2)'],
     },
     {
       name: 'stay where a move would only change two nodes over',
       given: { cluster: continuous, nodes: idle, services: { web: { on: ['a', 'a', 'b'] } } },
-      want: ['web2: a → c (0 others of its service there rather than 1)'],
+      want: ['web2: a → c (0 other tasks of its service there rather than 1)'],
     },
     {
       name: 'stay when all is even',
@@ -72,7 +72,7 @@ describe('tasks that would be better off elsewhere', () => {
           },
         },
       },
-      want: ['web2: b → c (0 others of its service at "y" rather than 1)'],
+      want: ['web2: b → c (0 other tasks of its service at "y" rather than 1)'],
     },
     {
       name: 'move towards what they like',
@@ -99,7 +99,7 @@ describe('tasks that would be better off elsewhere', () => {
         nodes: { a: { description: big() }, b: { description: big() } },
         services: { x: { on: ['a'], ...reserving(1) }, y: { on: ['b'], ...reserving(2) } },
       },
-      want: ['x1: a → b (the node is fuller)'],
+      want: ['x1: a → b (the node is more fully used)'],
     },
     {
       name: 'stay where a filter would refuse the other node',
@@ -120,8 +120,8 @@ describe('tasks that would be better off elsewhere', () => {
         },
       },
       want: [
-        'app3: a → b (0 others of its service there rather than 2)',
-        'app2: a → c (0 others of its service there rather than 1)',
+        'app3: a → b (0 other tasks of its service there rather than 2)',
+        'app2: a → c (0 other tasks of its service there rather than 1)',
       ],
     },
     {
@@ -152,8 +152,8 @@ describe('tasks that would be better off elsewhere', () => {
         },
       },
       want: [
-        'xen3: a → b (0 others of its service there rather than 2)',
-        'xen2: a → c (0 others of its service there rather than 1)',
+        'xen3: a → b (0 other tasks of its service there rather than 2)',
+        'xen2: a → c (0 other tasks of its service there rather than 1)',
       ],
     },
     {
@@ -167,7 +167,7 @@ describe('tasks that would be better off elsewhere', () => {
           web2: { relocation: { nodeId: anId('a'), atMs: NOW - 601_000, reason: '' } },
         },
       },
-      want: ['web2: a → b (0 others of its service there rather than 1)'],
+      want: ['web2: a → b (0 other tasks of its service there rather than 1)'],
     },
     {
       name: 'stay on a node that is paused',
@@ -185,7 +185,7 @@ describe('tasks that would be better off elsewhere', () => {
         nodes: { a: {}, b: { usableSinceAtMs: NOW - JOIN_WINDOW_MS }, c: { usableSinceAtMs: NOW - 1 } },
         services: { web: { on: ['a', 'a', 'a'] } },
       },
-      want: ['web3: a → c (0 others of its service there rather than 2)'],
+      want: ['web3: a → c (0 other tasks of its service there rather than 2)'],
     },
   ])('$name', ({ given, want }) => {
     expect(new World(given).moves()).toEqual(want);

@@ -194,8 +194,8 @@ class RebalanceRun {
     return {
       code: 'not-ready',
       accepts: ({ node }) => this.isFresh(node),
-      explain: (count) => `${count} nodes not new`,
-      detail: () => 'not new',
+      explain: (count) => `${count} nodes not recently joined`,
+      detail: () => 'not recently joined',
     };
   }
 
@@ -204,7 +204,7 @@ class RebalanceRun {
   }
 
   private mark(task: Task, node: Node, reason: string): void {
-    const relocation = { nodeId: node.id, atMs: this.now, reason: `a better place: ${reason}` };
+    const relocation = { nodeId: node.id, atMs: this.now, reason: `a better node: ${reason}` };
     this.changes.push({
       preconditions: [
         { kind: 'task', id: task.id, versionIndex: task.meta.versionIndex },

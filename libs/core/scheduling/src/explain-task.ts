@@ -125,24 +125,30 @@ function summarise(facts: {
 }): string {
   const { view, task, own, chosen, all, candidates } = facts;
   const { state } = task.status;
-  if (isTerminal(state)) return `the task is ${state} and needs no node any more`;
-  if (!isDesired(task)) return `the task is to stop${task.stopReason === undefined ? '' : `: ${task.stopReason}`}`;
+  if (isTerminal(state)) return `the task is ${state} and no longer needs a node`;
+  if (!isDesired(task))
+    return `the task is being stopped${task.stopReason === undefined ? '' : `: ${task.stopReason}`}`;
   if (state === 'new') {
-    return task.status.error === '' ? 'the task waits for its addresses' : `the task waits: ${task.status.error}`;
+    return task.status.error === ''
+      ? 'the task is waiting for address allocation'
+      : `the task is blocked: ${task.status.error}`;
   }
   const of = `${facts.fittingCount} of ${candidates.length} ${candidates.length === 1 ? 'node' : 'nodes'}`;
   if (state === 'pending') return summarisePending(task, own, { all, candidates, chosen });
   if (own === undefined) return explainGoneNode(task.nodeId).summary;
   const isGlobal = view.get('service', task.serviceId)?.spec.mode.kind.startsWith('global') === true;
-  if (isGlobal) return `it is on ${nameOf(own)} because its service has a task on every node that qualifies`;
+  if (isGlobal) return `it is on ${nameOf(own)} because its service runs a task on every eligible node`;
   const refuser = all.find((filter) => !filter.accepts(own));
   if (refuser !== undefined) {
-    return `it is on ${nameOf(own)} and stays there, though it would not be placed there now: ${refuser.detail([own])}`;
+    return `it remains on ${nameOf(own)}, although it would not be scheduled there now: ${refuser.detail([own])}`;
   }
   if (chosen === undefined || chosen.node.id === own.node.id) {
     return `it is on ${nameOf(own)}, the best of the nodes that fit (${of})`;
   }
-  return `it is on ${nameOf(own)}, which fits as ${of} do; now ${nameOf(chosen)} would be chosen, but tasks stay where they are`;
+  return (
+    `it is on ${nameOf(own)}, one of the nodes that fit (${of}); ${nameOf(chosen)} would be chosen now, but ` +
+    'running tasks stay where they are'
+  );
 }
 
 function summarisePending(
@@ -156,9 +162,9 @@ function summarisePending(
 ): string {
   if (task.nodeId !== '') {
     if (own === undefined) return explainGoneNode(task.nodeId).summary;
-    return passesAll(facts.all, own) ? 'it is about to get its node' : explainRefusal(facts.all, [own]).summary;
+    return passesAll(facts.all, own) ? 'it is about to be scheduled' : explainRefusal(facts.all, [own]).summary;
   }
-  if (facts.chosen !== undefined) return `it is about to get its node: ${nameOf(facts.chosen)}`;
+  if (facts.chosen !== undefined) return `it is about to be scheduled on ${nameOf(facts.chosen)}`;
   // What the scheduler wrote may say more: that it makes room.
   return task.status.error === '' ? explainRefusal(facts.all, facts.candidates).summary : task.status.error;
 }

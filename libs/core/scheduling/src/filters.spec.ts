@@ -34,7 +34,7 @@ it('keep tasks of a network off a node whose own address lies in its subnet', ()
     [anId('inside')]: anId('n2'),
     [anId('elsewhere')]: anId('n1'),
   });
-  const reason = 'own address in the subnet of a network of the task';
+  const reason = "node address inside one of the task's subnets";
   expect(explanations.get(anId('global'))).toMatchObject({
     summary: `no suitable node (${reason} on 1 node)`,
     reasons: [{ code: 'network', text: `${reason}: 10.64.3.4 (1)` }],

@@ -140,7 +140,7 @@ const hasPlatform: FilterMaker = (task) => {
       );
     },
     explain: (count) => `unsupported platform on ${nodes(count)}`,
-    detail: () => `unsupported platform: ${wanted.map((one) => `${one.os}/${one.architecture}`).join(' or ')} wanted`,
+    detail: () => `unsupported platform: ${wanted.map((one) => `${one.os}/${one.architecture}`).join(' or ')} required`,
   };
 };
 
@@ -185,7 +185,7 @@ const hasVolumes: FilterMaker = (task) => {
     code: 'volume',
     accepts: ({ node }) => wanted.every((name) => node.description?.volumes?.names.includes(name) === true),
     explain: (count) => `volume not present on ${nodes(count)}`,
-    detail: () => `volume not present: ${wanted.join(', ')} wanted`,
+    detail: () => `volume not present: ${wanted.join(', ')} required`,
   };
 };
 
@@ -195,7 +195,7 @@ const takesFiles: FilterMaker = ({ spec }) => {
     code: 'files',
     accepts: ({ node }) => node.description?.takesFiles === true,
     explain: (count) => `worker too old for secrets and configs on ${nodes(count)}`,
-    detail: () => 'worker too old for secrets and configs: it has to be upgraded',
+    detail: () => 'worker too old for secrets and configs: upgrade it',
   };
 };
 
@@ -208,7 +208,7 @@ const hasCpu: FilterMaker = (task) => {
     accepts: (candidate) => free(candidate) >= wanted,
     explain: (count) => `insufficient CPU on ${nodes(count)}`,
     detail: (refused) =>
-      `insufficient CPU: ${formatCores(wanted)} wanted, at most ${formatCores(most(refused, free))} unreserved`,
+      `insufficient CPU: ${formatCores(wanted)} requested, at most ${formatCores(most(refused, free))} unreserved`,
   };
 };
 
@@ -222,7 +222,7 @@ const hasMemory: FilterMaker = (task) => {
     accepts: (candidate) => free(candidate) >= wanted,
     explain: (count) => `insufficient memory on ${nodes(count)}`,
     detail: (refused) =>
-      `insufficient memory: ${formatBytes(wanted)} wanted, at most ${formatBytes(most(refused, free))} unreserved`,
+      `insufficient memory: ${formatBytes(wanted)} requested, at most ${formatBytes(most(refused, free))} unreserved`,
   };
 };
 
@@ -237,7 +237,7 @@ const hasPids: FilterMaker = (task) => {
     code: 'pids',
     accepts: (candidate) => free(candidate) >= wanted,
     explain: (count) => `insufficient pids on ${nodes(count)}`,
-    detail: (refused) => `insufficient pids: ${wanted} wanted, at most ${most(refused, free)} unreserved`,
+    detail: (refused) => `insufficient pids: ${wanted} requested, at most ${most(refused, free)} unreserved`,
   };
 };
 
@@ -254,7 +254,7 @@ const hasGeneric: FilterMaker = (task) => {
       const [first] = refused.flatMap((candidate) => lacking(candidate) ?? []);
       if (first === undefined) return 'insufficient generic resources';
       const free = most(refused, ({ node, usage }) => freeGeneric(node, usage, first.kind));
-      return `insufficient ${first.kind}: ${first.count} wanted, at most ${free} free`;
+      return `insufficient ${first.kind}: ${first.count} requested, at most ${free} free`;
     },
   };
 };
@@ -266,7 +266,7 @@ const hasFreePorts: FilterMaker = (task) => {
     code: 'host-port',
     accepts: ({ usage }) => usage.hostPorts === undefined || wanted.every((key) => !usage.hostPorts?.has(key)),
     explain: (count) => `host-mode port already in use on ${nodes(count)}`,
-    detail: () => `host-mode port already in use: ${wanted.join(', ')} wanted`,
+    detail: () => `host-mode port already in use: ${wanted.join(', ')} requested`,
   };
 };
 
@@ -293,10 +293,10 @@ const isOutsideNetworks: FilterMaker = (task, { nodesInside }) => {
   return {
     code: 'network',
     accepts: (candidate) => !isInside(candidate),
-    explain: (count) => `own address in the subnet of a network of the task on ${nodes(count)}`,
+    explain: (count) => `node address inside one of the task's subnets on ${nodes(count)}`,
     detail: (refused) => {
       const addresses = refused.map(({ node }) => node.status.address);
-      return `own address in the subnet of a network of the task: ${tally(addresses)}`;
+      return `node address inside one of the task's subnets: ${tally(addresses)}`;
     },
   };
 };
@@ -307,10 +307,10 @@ const canHaveClusterVolumes: FilterMaker = (_task, { volumes }) => {
   return {
     code: 'cluster-volume',
     accepts: ({ node }) => volumes.on(node).kind === 'chosen',
-    explain: (count) => `cluster volume not to be had on ${nodes(count)}`,
+    explain: (count) => `cluster volume unavailable on ${nodes(count)}`,
     detail: (refused) => {
       const choices = refused.map(({ node }) => volumes.on(node));
-      return tally(choices.map((choice) => (choice.kind === 'refused' ? choice.reason : 'to be had again')));
+      return tally(choices.map((choice) => (choice.kind === 'refused' ? choice.reason : 'available again')));
     },
   };
 };

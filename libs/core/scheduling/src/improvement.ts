@@ -30,9 +30,9 @@ export function improvementOf(own: Candidate, other: Candidate, measures: Measur
     [notedFailures(a.failures), notedFailures(b.failures), 'fewer of its tasks failed there'],
     [-a.affinity, -b.affinity, `affinity ${b.affinity} rather than ${a.affinity}`],
     ...(wishes.strategy === 'binpack'
-      ? ([[emptinessPermille(own), emptinessPermille(other), 'the node is fuller']] as const)
+      ? ([[emptinessPermille(own), emptinessPermille(other), 'the node is more fully used']] as const)
       : ([
-          [a.copies, b.copies, `${b.copies} others of its service there rather than ${a.copies}`],
+          [a.copies, b.copies, `${b.copies} other tasks of its service there rather than ${a.copies}`],
           [own.usage.taskCount, other.usage.taskCount, moreRoom(own, other)],
         ] as const)),
   ];
@@ -72,7 +72,7 @@ export class SpreadCounts {
     if (at === -1) return undefined;
     const [a, b] = [this.under(mine, at + 1) - 1, this.under(theirs, at + 1)];
     const value = theirs[at] === '' ? 'nodes without the label' : `"${theirs[at] ?? ''}"`;
-    return { reason: b < a ? `${b} others of its service at ${value} rather than ${a}` : undefined };
+    return { reason: b < a ? `${b} other tasks of its service at ${value} rather than ${a}` : undefined };
   }
 
   private under(path: readonly string[], depth: number): number {

@@ -128,8 +128,8 @@ describe('priorities', () => {
   it('displace the least important tasks that make room, and no more', () => {
     const situation = full().task('top-1', { memory: 4, priority: 20 });
     expect(situation.run()).toEqual([
-      'top01: waits for room on node node-1, where 1 task has to stop first',
-      'low02: displaced by a task of service "top", which has priority 20',
+      'top01: waiting for resources on node node-1, where 1 task has to stop first',
+      'low02: preempted by a task of service "top", which has priority 20',
     ]);
     expect(situation.store.get('task', anId('low-2'))?.desiredState).toBe('shutdown');
     // The victim has not stopped yet: nothing more is done.
@@ -144,19 +144,19 @@ describe('priorities', () => {
   });
 
   it('displace nobody for a task that is held back, before it may start', () => {
-    const held = { desiredState: 'ready', holdReason: 'crash-loop: ended 4 times in a row' } as const;
+    const held = { desiredState: 'ready', holdReason: 'crash-loop: exited 4 times in a row' } as const;
     const situation = full().task('top-1', { memory: 4, priority: 20, task: held });
     expect(situation.run()).toEqual(['top01: no suitable node (insufficient memory on 2 nodes)']);
     const { holdReason: _, ...task } = mustExist(situation.store.get('task', anId('top-1')), 'the task');
     situation.apply([{ action: 'update', kind: 'task', object: { ...task, desiredState: 'running' } }]);
-    expect(situation.run()).toContain('low02: displaced by a task of service "top", which has priority 20');
+    expect(situation.run()).toContain('low02: preempted by a task of service "top", which has priority 20');
   });
 
   it('never displace what is as important, or of the same service', () => {
     expect(full().task('top-1', { memory: 8, priority: 10 }).run()).toEqual([
-      'top01: waits for room on node node-1, where 2 tasks have to stop first',
-      'low01: displaced by a task of service "top", which has priority 10',
-      'low02: displaced by a task of service "top", which has priority 10',
+      'top01: waiting for resources on node node-1, where 2 tasks have to stop first',
+      'low01: preempted by a task of service "top", which has priority 10',
+      'low02: preempted by a task of service "top", which has priority 10',
     ]);
     expect(full().task('mid-2', { memory: 8, priority: 0 }).run()).toEqual([
       'mid02: no suitable node (insufficient memory on 2 nodes)',
@@ -173,7 +173,7 @@ describe('priorities', () => {
       situation.task(`top-${n}x`, { ...wanted, priority: 100, task: { nodeId: nodeOf(n) } });
     }
     situation.task('mid-1', { memory: 4, priority: 50 });
-    expect(situation.run()).toContain('mid01: waits for room on node node-1, where 1 task has to stop first');
+    expect(situation.run()).toContain('mid01: waiting for resources on node node-1, where 1 task has to stop first');
   });
 
   it('count as the service says now, whatever its running tasks were made from', () => {
@@ -185,7 +185,7 @@ describe('priorities', () => {
       'low01: no suitable node (insufficient memory on 1 node)',
     ]);
     expect(situation.task('top-1', { memory: 4, priority: 5 }).run()).toContain(
-      'old01: displaced by a task of service "top", which has priority 5',
+      'old01: preempted by a task of service "top", which has priority 5',
     );
   });
 
@@ -206,7 +206,7 @@ describe('priorities', () => {
     });
     easier.task('two-1', { on: 'n1', memory: 4 }).task('two-2', { on: 'n1', memory: 4 });
     easier.task('top-1', { memory: 3, priority: 1 }).task('top-2', { memory: 3, priority: 1 });
-    expect(easier.run().filter((line) => line.includes('displaced'))).toHaveLength(1);
+    expect(easier.run().filter((line) => line.includes('preempted'))).toHaveLength(1);
   });
 });
 
@@ -350,18 +350,18 @@ describe('explainTask', () => {
     situation
       .task('a-1', { on: 'n1' })
       .task('web-1', {})
-      .task('stop-1', { on: 'n1', task: { desiredState: 'shutdown', stopReason: 'displaced' } });
+      .task('stop-1', { on: 'n1', task: { desiredState: 'shutdown', stopReason: 'preempted' } });
     const task = situation.store.get('task', anId('web-1'));
     const stopping = situation.store.get('task', anId('stop-1'));
     if (task === undefined || stopping === undefined) throw new Error('the tasks are there');
     const { summary, nodes, nodeCount } = explainTask(situation.store, task, NOW);
-    expect({ summary, nodeCount }).toEqual({ summary: 'it is about to get its node: node-1', nodeCount: 3 });
+    expect({ summary, nodeCount }).toEqual({ summary: 'it is about to be scheduled on node-1', nodeCount: 3 });
     expect(nodes.map(({ nodeId, fits }) => [short(nodeId), fits])).toEqual([
       ['n2', true],
       ['n1', true],
       ['n3', false],
     ]);
     expect(nodes[2]).toMatchObject({ code: 'not-ready', reason: 'not ready and active: down (1)' });
-    expect(explainTask(situation.store, stopping, NOW).summary).toBe('the task is to stop: displaced');
+    expect(explainTask(situation.store, stopping, NOW).summary).toBe('the task is being stopped: preempted');
   });
 });

@@ -58,7 +58,7 @@ describe('a task with a cluster volume', () => {
       name: 'does not write beside the one writer',
       volume: { spec: { sharing: 'onewriter' } },
       held: 'to write',
-      want: 'written to by another task (1)',
+      want: 'mounted read-write by another task (1)',
     },
     {
       name: 'reads beside the one writer',
@@ -75,14 +75,14 @@ describe('a task with a cluster volume', () => {
     {
       name: 'waits until it is made',
       volume: { pluginVolume: undefined, problem: 'no room' },
-      want: 'is not made yet: no room (1)',
+      want: 'has not been created yet: no room (1)',
     },
     { name: 'does not get a paused one', volume: { spec: { availability: 'pause' } }, want: 'is paused (1)' },
     { name: 'does not get one that is being removed', volume: { removing: true }, want: 'is being removed (1)' },
     {
       name: 'needs a node that reaches it',
       volume: { pluginVolume: { accessibleTopologies: [{ segments: { zone: 'a' } }] } },
-      want: 'is not reached from the node (1)',
+      want: 'is not accessible from the node (1)',
     },
   ])('$name', ({ volume: over, held, readOnly = false, want }) => {
     const situation = new Scenario().node('n1', PLUGIN).create(volume('data', over));
@@ -102,7 +102,7 @@ describe('a task with a cluster volume', () => {
     situation.task('old', { on: 'n1', maxReplicasPerNode: 1, task: has('data') });
     situation.task('old-2', { ...wants(mount('data')), maxReplicasPerNode: 1 });
     expect(situation.run()).toEqual([
-      'old02: no suitable node (cluster volume not to be had on 2 nodes; max replicas per node limit exceeded on 1 node)',
+      'old02: no suitable node (cluster volume unavailable on 2 nodes; max replicas per node limit exceeded on 1 node)',
     ]);
   });
 
@@ -115,7 +115,7 @@ describe('a task with a cluster volume', () => {
     situation.task('one', wants(mount('a'), mount('b', false, '/two'))).task('two', wants(mount('c')));
     expect(situation.run()).toContain('one → n1');
     const [reason] = situation.store.get('task', anId('two'))?.status.explanation?.reasons ?? [];
-    expect(reason?.text).toBe('the node takes 2 volumes of csi.test, and has them (1)');
+    expect(reason?.text).toBe('the node has reached its limit of 2 volumes of csi.test (1)');
   });
 
   it('goes to a zone of the volume', () => {
@@ -130,7 +130,7 @@ describe('a task with a cluster volume', () => {
     const situation = new Scenario().node('n1', PLUGIN).task('new', wants(mount('nothing')));
     situation.run();
     const [reason] = situation.store.get('task', anId('new'))?.status.explanation?.reasons ?? [];
-    expect(reason).toMatchObject({ code: 'cluster-volume', text: 'there is no volume "nothing" (1)' });
+    expect(reason).toMatchObject({ code: 'cluster-volume', text: 'volume "nothing" does not exist (1)' });
   });
 
   it('gets one of its own out of a group, as long as there are any', () => {

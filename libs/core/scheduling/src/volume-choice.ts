@@ -48,7 +48,7 @@ export class VolumeChooser {
     for (const { mount, volumes } of this.demands) {
       if (volumes.length === 0) return { kind: 'refused', reason: absenceOf(mount) };
       const obstacles = volumes.map((volume) => {
-        if (taken.has(volume.id)) return `${nameOf(volume)} is for another mount`;
+        if (taken.has(volume.id)) return `${nameOf(volume)} is used by another mount`;
         return this.obstacle(volume, mount, node) ?? this.lackOfRoom(volume, node, taken);
       });
       const free = volumes.filter((_, at) => obstacles[at] === undefined);
@@ -66,13 +66,13 @@ export class VolumeChooser {
     if (volume.removing) return `${name} is being removed`;
     if (spec.availability !== 'active') return `${name} is ${spec.availability === 'pause' ? 'paused' : 'drained'}`;
     if (pluginVolume === undefined) {
-      return `${name} is not made yet${volume.problem === '' ? '' : `: ${volume.problem}`}`;
+      return `${name} has not been created yet${volume.problem === '' ? '' : `: ${volume.problem}`}`;
     }
     const plugin = pluginOn(node, volume);
     if (plugin === undefined) return `${name} needs the plugin ${spec.driver} on the node`;
     const { accessibleTopologies: places } = pluginVolume;
     if (places.length > 0 && !places.some((place) => isWithin(plugin.topology, place))) {
-      return `${name} is not reached from the node`;
+      return `${name} is not accessible from the node`;
     }
     return this.conflict(volume, mount, node);
   }
@@ -86,7 +86,7 @@ export class VolumeChooser {
     if (scope === 'single' && uses.size > (uses.has(node.id) ? 1 : 0)) return `${name} is in use on another node`;
     if (sharing === 'none' && uses.size > 0) return `${name} is in use by another task`;
     const isWritten = [...uses.values()].some(({ writers }) => writers > 0);
-    if (sharing === 'onewriter' && !readOnly && isWritten) return `${name} is written to by another task`;
+    if (sharing === 'onewriter' && !readOnly && isWritten) return `${name} is mounted read-write by another task`;
     return undefined;
   }
 
@@ -98,7 +98,7 @@ export class VolumeChooser {
     const others = new Set([...this.uses.on(node.id), ...taken.keys()]);
     if (others.has(volume.id)) return undefined;
     const count = [...others].filter((id) => this.view.get('volume', id)?.spec.driver === driver).length;
-    return count < limit ? undefined : `the node takes ${limit} volumes of ${driver}, and has them`;
+    return count < limit ? undefined : `the node has reached its limit of ${limit} volumes of ${driver}`;
   }
 
   private countOf({ id }: Volume): number {
@@ -120,7 +120,7 @@ export function pluginOn(node: Node, { spec }: Volume): VolumePlugin | undefined
 
 function absenceOf({ source }: Mount): string {
   const group = groupOfMount(source);
-  return group === undefined ? `there is no volume "${source}"` : `no volume is in the group "${group}"`;
+  return group === undefined ? `volume "${source}" does not exist` : `no volume is in the group "${group}"`;
 }
 
 /** A node that has not said where it is, is nowhere. */

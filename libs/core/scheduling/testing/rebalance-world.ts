@@ -70,7 +70,10 @@ export class World {
   moves(now = NOW): string[] {
     return this.marked(now).map(({ id, nodeId, relocation }) => {
       const to = relocation?.nodeId ?? '';
-      return `${short(id)}: ${short(nodeId)} → ${short(to)} (${relocation?.reason.replace('a better place: ', '') ?? ''})`;
+      return (
+        `${short(id)}: ${short(nodeId)} → ${short(to)} ` +
+        `(${relocation?.reason.replace('a better node: ', '') ?? ''})`
+      );
     });
   }
 

@@ -55,8 +55,8 @@ export class FeatureLevelError extends Error {
 
   constructor(inUse: number, supported: number) {
     super(
-      `The cluster is at feature level ${inUse}, and this program supports ${supported} at most: ` +
-        'a program as new as that of the other managers is wanted.',
+      `The cluster is at feature level ${inUse}, but this version supports at most ${supported}. ` +
+        'Upgrade Skep to the version of the other managers.',
     );
   }
 }

@@ -94,8 +94,8 @@ describe('a transaction in the log', () => {
     };
     expect(oversize(big(1_000, 'a'))).toBeUndefined();
     expect(oversize(big(600_000, 'a'), big(600_000, 'b'))).toBeUndefined();
-    expect(oversize(big(OBJECT_BYTES_MAX, 'a'))).toContain(`at most ${OBJECT_BYTES_MAX}`);
-    expect(oversize(big(900_000, 'a'), big(900_000, 'b'))).toContain(`at most ${TRANSACTION_BYTES_MAX}`);
+    expect(oversize(big(OBJECT_BYTES_MAX, 'a'))).toContain(`exceeds the limit of ${OBJECT_BYTES_MAX}`);
+    expect(oversize(big(900_000, 'a'), big(900_000, 'b'))).toContain(`exceeds the limit of ${TRANSACTION_BYTES_MAX}`);
   });
 
   it('has room for a config of 1000 KiB', () => {

@@ -106,10 +106,7 @@ export class HistoryReader {
 
   private eventOf({ action, kind, id, before, after, changes }: WrittenEvent): ChangeEvent {
     if (!isObjectKind(kind)) {
-      throw new StoreFormatError(
-        'unknown-kind',
-        `A change in the snapshot is of kind "${String(kind)}", which this program does not know.`,
-      );
+      throw new StoreFormatError('unknown-kind', `A change in the snapshot has the unknown kind "${String(kind)}".`);
     }
     const key = `${kind}/${id}`;
     const previous = this.told.get(key) ?? before;

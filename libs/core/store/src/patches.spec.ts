@@ -128,7 +128,7 @@ describe('an update in the log', () => {
       expect(store.apply(versionIndex + 1, decodeTransaction(text)).kind).toBe('applied');
       sizes.noteApplied(transaction, text, versionIndex + 1);
     }
-    expect(refusal).toContain(`at most ${OBJECT_BYTES_MAX}`);
+    expect(refusal).toContain(`exceeds the limit of ${OBJECT_BYTES_MAX}`);
     expect(steps).toBe(4);
   });
 

@@ -122,13 +122,19 @@ export class SnapshotReader {
     const { versionIndex, objectCount, history } = this.header;
     if (this.objectCount !== objectCount) {
       const found = this.objectCount;
-      throw new StoreFormatError('malformed', `The snapshot holds ${found} objects, its header says ${objectCount}.`);
+      throw new StoreFormatError(
+        'malformed',
+        `The snapshot contains ${found} objects, but its header says ${objectCount}.`,
+      );
     }
     if (history === undefined) return { versionIndex };
     const commits = this.changes.finish();
     if (commits.length !== history.count) {
       const found = commits.length;
-      throw new StoreFormatError('malformed', `The snapshot holds ${found} changes, its header says ${history.count}.`);
+      throw new StoreFormatError(
+        'malformed',
+        `The snapshot contains ${found} changes, but its header says ${history.count}.`,
+      );
     }
     return { versionIndex, history: { floor: history.floor, commits } };
   }
@@ -139,8 +145,8 @@ function parseHeader(line: string): Header {
   if (format !== FORMAT_OF_OBJECTS && format !== FORMAT_WITH_HISTORY && format !== FORMAT_WITH_PATCHES) {
     throw new StoreFormatError(
       'unknown-format',
-      `The snapshot has format ${String(format)}; this program reads formats ${FORMAT_OF_OBJECTS} to ` +
-        `${FORMAT_WITH_PATCHES}: a program as new as the one that wrote it is wanted.`,
+      `The snapshot has format ${String(format)}, but this version reads formats ${FORMAT_OF_OBJECTS} to ` +
+        `${FORMAT_WITH_PATCHES}. Upgrade Skep to the version that wrote it.`,
     );
   }
   if (!Number.isSafeInteger(versionIndex) || !Number.isSafeInteger(objectCount)) {
@@ -150,7 +156,7 @@ function parseHeader(line: string): Header {
   if (format === FORMAT_OF_OBJECTS) return header;
   const { changesAfter: floor, changeCount: count } = rest;
   if (!Number.isSafeInteger(floor) || !Number.isSafeInteger(count)) {
-    throw new StoreFormatError('malformed', "The snapshot's header lacks where its changes begin, or their count.");
+    throw new StoreFormatError('malformed', "The snapshot's header lacks the start or count of its changes.");
   }
   return { ...header, history: { floor: floor as number, count: count as number } };
 }
@@ -160,12 +166,12 @@ function parseLine(line: string, number: number): StoredObject {
   if (!isObjectKind(kind)) {
     throw new StoreFormatError(
       'unknown-kind',
-      `Line ${number} of the snapshot holds an object of kind "${String(kind)}", which this program does not know.`,
+      `Line ${number} of the snapshot contains an object of the unknown kind "${String(kind)}".`,
     );
   }
   const id = (object as { readonly id?: unknown } | undefined | null)?.id;
   if (typeof id !== 'string' || id === '') {
-    throw new StoreFormatError('malformed', `Line ${number} of the snapshot holds a ${kind} without an id.`);
+    throw new StoreFormatError('malformed', `Line ${number} of the snapshot contains a ${kind} without an ID.`);
   }
   return { kind, object } as StoredObject;
 }

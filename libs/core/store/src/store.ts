@@ -217,7 +217,7 @@ export class Store implements StoreView {
   private take({ kind, object }: StoredObject, former?: AnyObject): void {
     const table = this.tables[kind] as ObjectTable<AnyObject>;
     if (table.get(object.id) !== undefined || table.holderOfName(object) !== undefined) {
-      throw new StoreFormatError('malformed', `The snapshot holds the ${kind} ${object.id}, or its name, twice.`);
+      throw new StoreFormatError('malformed', `The snapshot contains the ${kind} ${object.id}, or its name, twice.`);
     }
     if (isWrittenAlike(former, object)) return void this.replace(kind, undefined, former);
     if (kind !== 'task') return void this.replace(kind, undefined, object);

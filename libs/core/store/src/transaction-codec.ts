@@ -26,8 +26,8 @@ export function decodeTransaction(text: string): Transaction {
   if (format !== TRANSACTION_FORMAT) {
     throw new StoreFormatError(
       'unknown-format',
-      `A transaction has format ${String(format)}; this program reads format ${TRANSACTION_FORMAT}: ` +
-        'a program as new as the one that wrote it is wanted.',
+      `A transaction has format ${String(format)}, but this version reads format ${TRANSACTION_FORMAT}. ` +
+        'Upgrade Skep to the version that wrote it.',
     );
   }
   if (typeof atMs !== 'number' || !Array.isArray(preconditions) || !Array.isArray(actions)) {
@@ -46,7 +46,7 @@ function checkKind(item: unknown): void {
   if (!isObjectKind(kind)) {
     throw new StoreFormatError(
       'unknown-kind',
-      `A transaction names an object of kind "${String(kind)}", which this program does not know.`,
+      `A transaction refers to an object of the unknown kind "${String(kind)}".`,
     );
   }
 }
@@ -73,10 +73,10 @@ function checkAction(action: Readonly<Record<string, unknown>>): void {
     default:
       throw new StoreFormatError(
         'unknown-kind',
-        `A transaction holds the action "${String(action['action'])}", which this program does not know.`,
+        `A transaction contains the unknown action "${String(action['action'])}".`,
       );
   }
-  throw new StoreFormatError('malformed', 'A transaction holds an action without an id.');
+  throw new StoreFormatError('malformed', 'A transaction contains an action without an ID.');
 }
 
 /** As ObjectSizes.findOversize, for a transaction of whole objects. */
@@ -84,7 +84,10 @@ export function findOversize(change: Change, encoded: string): string | undefine
   if (isSurelyWithin(encoded, OBJECT_BYTES_MAX)) return undefined;
   const bytes = utf8Length(encoded);
   if (bytes > TRANSACTION_BYTES_MAX) {
-    return `The change is ${bytes} bytes long, at most ${TRANSACTION_BYTES_MAX} are wanted.`;
+    return (
+      `The change is ${bytes} bytes, which exceeds the limit of ${TRANSACTION_BYTES_MAX}. ` +
+      'Split it into smaller changes.'
+    );
   }
   // No object is longer than the transaction it is in.
   if (bytes <= OBJECT_BYTES_MAX) return undefined;
@@ -99,7 +102,10 @@ export function describeOversize(action: StoreAction): string | undefined {
   if (isSurelyWithin(text, bytesMax)) return undefined;
   const bytes = utf8Length(text);
   if (bytes <= bytesMax) return undefined;
-  return `The ${action.kind} ${action.object.id} is ${bytes} bytes long, at most ${bytesMax} are wanted.`;
+  return (
+    `The ${action.kind} ${action.object.id} is ${bytes} bytes, which exceeds the limit of ${bytesMax}. ` +
+    'Reduce its size.'
+  );
 }
 
 /** A unit of UTF-16 takes at most three bytes: most texts need no counting. */

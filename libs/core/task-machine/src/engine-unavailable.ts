@@ -39,21 +39,21 @@ export function judgeWithoutEngine(task: TaskInProgress, facts: EngineUnavailabl
   const isOver = facts.process === 'ended' || !hasBegun;
   if (mustStop(desired)) {
     if (!isOver) return status;
-    const message = task.stopReason ?? 'ended while the container engine was away';
+    const message = task.stopReason ?? 'exited while the container engine was unavailable';
     return moveTo(status, { state: 'shutdown', message, error: '', nowMs });
   }
   const isGraceOver = facts.unavailableMs >= ENGINE_GRACE_MS;
   const mayStillSay = facts.isJob || facts.problem !== undefined;
   if (facts.process === 'ended' && (!mayStillSay || isGraceOver)) {
-    const error = 'task: its process ended while the container engine was away';
+    const error = 'task: its process exited while the container engine was unavailable';
     return moveTo(status, { state: 'failed', message: 'ended', error, nowMs });
   }
   if (!isGraceOver || (hasBegun && facts.isSingle)) return status;
   const grace = `${ENGINE_GRACE_MS / 1000} s`;
   const error =
     facts.problem === undefined
-      ? `the container engine has been away for ${grace}`
-      : `the container engine could not look at the container for ${grace}: ${facts.problem}`;
+      ? `the container engine has been unavailable for ${grace}`
+      : `the container engine could not inspect the container for ${grace}: ${facts.problem}`;
   const message = hasBegun ? 'could not be started' : 'could not be prepared';
   return moveTo(status, { state: hasBegun ? 'failed' : 'rejected', message, error, nowMs });
 }

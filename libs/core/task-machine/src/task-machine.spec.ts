@@ -116,7 +116,7 @@ describe('the status after a step', () => {
       'running',
       status('running'),
       { kind: 'observed', container: { ...exited, wasStopped: true } },
-      { state: 'failed', error: 'task: its container was stopped by someone else' },
+      { state: 'failed', error: 'task: its container was stopped outside Skep' },
     ],
     [
       'is failed after another exit code, and says which',
@@ -137,7 +137,7 @@ describe('the status after a step', () => {
       'running',
       status('running'),
       { kind: 'observed', container: undefined },
-      { state: 'failed', error: 'task: its container was removed by someone else' },
+      { state: 'failed', error: 'task: its container was removed outside Skep' },
     ],
     [
       'is shut down after a stop on order, with the exit code',

@@ -118,7 +118,7 @@ function lostOrNotYet(task: TaskInProgress, container: ContainerFacts | undefine
   const position = { desired: task.desired, observed: status.state };
   const lost = container === undefined ? hasBegunToStart(position) : status.state === 'running';
   if (!lost) return status;
-  const error = 'task: its container was removed by someone else';
+  const error = 'task: its container was removed outside Skep';
   return moveTo(status, { state: 'failed', message: 'container lost', error, nowMs });
 }
 
@@ -126,7 +126,7 @@ function ended(status: TaskStatus, container: ContainerFacts, nowMs: number): Ta
   const seen = containerStatus(container);
   const endedWell = container.exitCode === 0 && container.error === '' && !container.oomKilled;
   if (endedWell && container.wasStopped) {
-    const error = 'task: its container was stopped by someone else';
+    const error = 'task: its container was stopped outside Skep';
     return moveTo(status, { state: 'failed', message: 'ended', error, nowMs, container: seen });
   }
   if (endedWell) {

@@ -78,8 +78,8 @@ describe('a cluster whose managers are upgraded one by one', () => {
     );
     await cluster.stop(older);
     await expect(cluster.restart(older, { featureLevel: 1 })).rejects.toThrow(
-      'The cluster is at feature level 2, and this program supports 1 at most: ' +
-        'a program as new as that of the other managers is wanted.',
+      'The cluster is at feature level 2, but this version supports at most 1. ' +
+        'Upgrade Skep to the version of the other managers.',
     );
     const back = await cluster.restart(older, { featureLevel: 2 });
     await back.node.readBarrier(DEADLINE);

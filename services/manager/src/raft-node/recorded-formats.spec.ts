@@ -62,7 +62,7 @@ describe('what programs have written', () => {
       'a transaction',
       () => decodeTransactionEntry(Buffer.from('\u0001{"format":9}')),
       StoreFormatError,
-      'A transaction has format 9; this program reads format 1: a program as new as the one that wrote it is wanted.',
+      'A transaction has format 9, but this version reads format 1. Upgrade Skep to the version that wrote it.',
     ],
     ['a change of members', () => decodeConfChange(new Uint8Array([9])), Error, 'has format 9, wanted 1'],
     [
@@ -75,7 +75,7 @@ describe('what programs have written', () => {
       "a snapshot's objects",
       () => new StateReader().push(Buffer.from('{"format":1,"members":[]}\n{"format":9}\n')),
       StoreFormatError,
-      'The snapshot has format 9; this program reads formats 1 to 3',
+      'The snapshot has format 9, but this version reads formats 1 to 3',
     ],
   ])('of a later format is refused with a sentence: %s', (_what, read, type, message) => {
     expect(read).toThrow(type);

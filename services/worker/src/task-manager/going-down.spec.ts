@@ -3,7 +3,7 @@ import { endWorlds, task, World } from '../../testing/executor-world.ts';
 
 afterEach(endWorlds);
 
-const STOPPED = 'failed: task: its container was stopped by someone else';
+const STOPPED = 'failed: task: its container was stopped outside Skep';
 
 describe('an engine that goes down with its containers', () => {
   it('has stopped a service, and ended a job', async () => {

@@ -66,7 +66,7 @@ describe('a new assignment', () => {
   it('is rejected when a template asks for what is not there', async () => {
     const world = await World.create();
     await world.assign(task('t1', {}, { env: ['TIER={{.Service.Labels.tier}}'] }));
-    expect(world.state('t1')).toBe('rejected: A template asks for the label "tier", which service web has not.');
+    expect(world.state('t1')).toBe('rejected: A template refers to the label "tier", which service web does not have.');
   });
 
   it('is prepared but not started while it is ordered to wait', async () => {
@@ -264,11 +264,11 @@ describe('an engine that is away', () => {
     await world.clock.advance(10 * 60_000);
     expect([world.state('t1'), world.state('t3')]).toEqual([
       'running',
-      'rejected: the container engine has been away for 120 s',
+      'rejected: the container engine has been unavailable for 120 s',
     ]);
     world.haveProcesses = false;
     await world.clock.advance(1_000);
-    expect(world.state('t2')).toBe('failed: task: its process ended while the container engine was away');
+    expect(world.state('t2')).toBe('failed: task: its process exited while the container engine was unavailable');
   });
 
   it('is asked again after a while that grows', async () => {

@@ -27,7 +27,7 @@ export async function readFiles(wanted: readonly DesiredFile[], terminal: Termin
     const spec = { annotations, data, ...present('templateDriver', templateDriver) };
     const problems = kind === 'secret' ? validateSecretSpec(spec) : validateConfigSpec(spec);
     if (problems.length > 0) {
-      throw new CliError('usage', `Cannot use the ${kind} "${annotations.name}": ${describeProblems(problems)}`);
+      throw new CliError('usage', `Invalid ${kind} "${annotations.name}": ${describeProblems(problems)}`);
     }
     read.push({ kind, spec });
   }

@@ -32,9 +32,9 @@ interface Applied {
 export function addApply(program: Command, terminal: Terminal): void {
   const command = program
     .command('apply')
-    .description('create and change services and what they need so that all is as YAML files say')
-    .addOption(repeatable('-f, --file <file>', 'file to read, - for the standard input').makeOptionMandatory());
-  command.option('--check-index <index>', 'only if nothing has changed since the plan of this index');
+    .description('Create or update services and their resources from YAML files')
+    .addOption(repeatable('-f, --file <file>', 'YAML file to read, or - for stdin').makeOptionMandatory());
+  command.option('--check-index <index>', 'Apply only if the cluster is unchanged since the plan with this index');
   addProgressFlags(command);
   addImageFlags(command);
   addHostFlag(command);
@@ -84,7 +84,7 @@ export async function applyDesiredState(connection: Connection, order: Order, te
 }
 
 const EXAMPLES = `
-A file holds one service, or several separated by "---". Keys are those of a service in a Compose file, with its name:
+A file contains one or more documents separated by "---". A service uses the keys of a Compose service, plus "name":
 
   name: web
   image: nginx:1.27
@@ -97,9 +97,9 @@ A file holds one service, or several separated by "---". Keys are those of a ser
     resources: { limits: { cpus: 0.5, memory: 256m } }
     update_config: { order: start-first }
 
-Services are applied after those they depend on (depends_on: { db: { condition: healthy } }).
+Services are applied after their dependencies (depends_on: { db: { condition: healthy } }).
 
-A document with "kind: Network" is a network, with the keys of one in a Compose file:
+"kind: Network" defines a network, using the keys of a Compose network:
 
   kind: Network
   name: front
@@ -107,20 +107,20 @@ A document with "kind: Network" is a network, with the keys of one in a Compose 
   driver_opts: { mtu: 1400 }
   ipam: { config: [{ subnet: 10.70.0.0/24 }] }
 
-One with "kind: Volume" is a cluster volume, with the flags of "volume create" as keys:
+"kind: Volume" defines a cluster volume, using the flags of "volume create" as keys:
 
   kind: Volume
   name: data
   driver: csi.example.org
   required_bytes: 10g
 
-One with "kind: Secret" or "kind: Config" is a secret or config, which holds a file, a variable or a text:
+"kind: Secret" or "kind: Config" defines a secret or config from a file, an environment variable or inline text:
 
   kind: Secret
   name: db-password
   file: ./password.txt          # or environment: VARIABLE, or content: TEXT
 
-When anything in any file is wrong, all of it is reported, and nothing is changed.
+If any file is invalid, all problems are reported and nothing is changed.
 
 Examples:
   swarmctl apply -f web.yaml
@@ -161,7 +161,7 @@ export async function toDesiredState(read: ReadServices, verb: Verb): Promise<De
   if ('ordered' in order) {
     return { networks: read.networks, volumes: read.volumes, files: read.files, services: order.ordered };
   }
-  const line = `depends_on: ${order.circle.join(' needs ')}; wanted no services that wait for each other`;
+  const line = `depends_on: circular dependency (${order.circle.join(' needs ')}). Remove one of these dependencies.`;
   throw new CliError('usage', [line, nothingChanged(1, verb)].join('\n'));
 }
 
@@ -169,11 +169,14 @@ export async function toDesiredState(read: ReadServices, verb: Verb): Promise<De
 export function readCheckIndex({ checkIndex }: { readonly checkIndex?: string }): number | undefined {
   if (checkIndex === undefined) return undefined;
   if (/^\d{1,15}$/.test(checkIndex)) return Number(checkIndex);
-  throw new CliError('usage', `Cannot use --check-index "${checkIndex}": wanted the index of a plan.`);
+  throw new CliError(
+    'usage',
+    `Invalid value "${checkIndex}" for --check-index. Expected the index printed by "swarmctl plan".`,
+  );
 }
 
 function nothingChanged(problemCount: number, verb: Verb): string {
-  return `Cannot ${verb}: ${problemCount === 1 ? 'one problem' : `${problemCount} problems`}, nothing was changed.`;
+  return `Cannot ${verb}: found ${problemCount === 1 ? '1 problem' : `${problemCount} problems`}. Nothing was changed.`;
 }
 
 export async function readSource(path: string, terminal: Terminal, verb: Verb): Promise<SourceFile> {
@@ -181,7 +184,7 @@ export async function readSource(path: string, terminal: Terminal, verb: Verb): 
   try {
     return { name: path, content: await readFile(path, 'utf8') };
   } catch (error) {
-    throw new CliError('usage', `Cannot ${verb} "${path}": ${(error as Error).message}; wanted a file to read.`);
+    throw new CliError('usage', `Cannot ${verb} "${path}": ${(error as Error).message}. Specify a readable file.`);
   }
 }
 
@@ -230,7 +233,10 @@ function refuseModeChanges(wanted: readonly DesiredService[], present: ReadonlyM
   const lines = wanted.flatMap(({ spec, modePlace }) => {
     const before = present.get(spec.annotations.name.toLowerCase())?.spec.mode.kind;
     if (before === undefined || before === spec.mode.kind) return [];
-    return [`${modePlace}: deploy.mode: "${spec.mode.kind}" given, wanted ${before}: a service keeps its mode`];
+    return [
+      `${modePlace}: deploy.mode: cannot change the mode from ${before} to ${spec.mode.kind}. ` +
+        'Keep the mode, or remove the service first.',
+    ];
   });
   if (lines.length > 0) throw new CliError('usage', [...lines, nothingChanged(lines.length, 'apply')].join('\n'));
 }

@@ -33,18 +33,18 @@ export const PLAN_DEADLINE_MS = 2 * REQUEST_DEADLINE_MS;
 export function addPlan(program: Command, terminal: Terminal): void {
   const command = program
     .command('plan')
-    .description('show what changes would do, without making them')
-    .addOption(repeatable('-f, --file <file>', 'services as in "apply", - for the standard input'))
-    .addOption(repeatable('--scale <service=n>', 'a service with so many replicas'))
-    .addOption(repeatable('--remove <service>', 'without the service'))
-    .addOption(repeatable('--drain <node>', 'with the node drained'))
-    .addOption(repeatable('--pause <node>', 'with the node paused'))
-    .addOption(repeatable('--activate <node>', 'with the node active'))
-    .addOption(repeatable('--lose <node>', 'with the node lost'))
-    .option('--rebalance', 'with running tasks moved to better places, as "cluster rebalance" does it')
-    .option('--no-resolve-image', 'do not ask the registry which image a tag stands for now')
-    .option('--check-index <index>', 'only if nothing has changed since the plan of this index')
-    .option('--format <format>', 'table or json');
+    .description('Preview the effect of changes without applying them (dry run)')
+    .addOption(repeatable('-f, --file <file>', 'YAML file as for "apply", or - for stdin'))
+    .addOption(repeatable('--scale <service=n>', 'Simulate scaling a service'))
+    .addOption(repeatable('--remove <service>', 'Simulate removing a service'))
+    .addOption(repeatable('--drain <node>', 'Simulate draining a node'))
+    .addOption(repeatable('--pause <node>', 'Simulate pausing a node'))
+    .addOption(repeatable('--activate <node>', 'Simulate activating a node'))
+    .addOption(repeatable('--lose <node>', 'Simulate the failure of a node'))
+    .option('--rebalance', 'Simulate "cluster rebalance"')
+    .option('--no-resolve-image', 'Do not query the registry to resolve image digests')
+    .option('--check-index <index>', 'Plan only if the cluster is unchanged since the plan with this index')
+    .option('--format <format>', 'Output format: table or json');
   addHostFlag(command);
   command.addHelpText('after', HELP);
   command.action(async (flags: PlanFlags) => {
@@ -71,13 +71,13 @@ export function addPlan(program: Command, terminal: Terminal): void {
 }
 
 const HELP = `
-Marks: + created, ~ replaced on its node, > moved, - stopped, ! without a node. The same decisions are taken as for the
-changes themselves, on a copy of what the cluster holds; tasks are taken to start and stop without trouble.
+Symbols: + created, ~ replaced on the same node, > moved, - stopped, ! unschedulable. The plan runs the real scheduler
+on a copy of the cluster state, and assumes that tasks start and stop successfully.
 
 Exit codes:
-  0  nothing would change
-  1  something would
-  2  no plan could be made
+  0  Nothing would change
+  1  Something would change
+  2  The plan failed
 
 Examples:
   swarmctl plan -f web.yaml
@@ -120,10 +120,7 @@ async function readChanges(flags: PlanFlags, terminal: Terminal): Promise<readon
     ...(flags.scale ?? []).map((text): HypotheticalChange => ({ kind: 'service-scaling', ...parseScaling(text) })),
   ];
   if (changes.length > 0) return changes;
-  throw new CliError(
-    'usage',
-    'Cannot plan: nothing given, wanted a file or a change such as --drain NODE; see --help.',
-  );
+  throw new CliError('usage', 'There is nothing to plan. Specify a file with -f, or a change such as --drain NODE.');
 }
 
 /** Images and replica counts as `apply` would set them. */
@@ -157,5 +154,8 @@ export async function printPlan({ control }: Connection, plan: PlanChangesRespon
 /** A plan that was cut off before it came to anything is no answer. */
 export function rejectIncompletePlan(plan: PlanChangesResponse): void {
   if (verdictOf(plan) !== 'unknown') return;
-  throw new CliError('failed', 'Cannot tell what would change: the plan reached its time limit before anything did.');
+  throw new CliError(
+    'failed',
+    'The plan reached its time limit before finding any change, so the result is unknown. Plan fewer changes at once.',
+  );
 }

@@ -14,16 +14,16 @@ const BACKUP_DEADLINE_MS = 30 * 60_000;
 export function addClusterBackup(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('backup')
-    .description('save everything the cluster knows, keys included, to a file sealed with a passphrase')
+    .description('Save the cluster state, including its keys, to a passphrase-encrypted file')
     .usage('[options] FILE | verify FILE')
-    .argument('<file>', 'a new file');
+    .argument('<file>', 'File to create');
   addPassphraseFlag(command);
   addHostFlag(command);
   command.addHelpText(
     'after',
     `
-The backup is of one moment and holds every change acknowledged before it. Any manager can take it, while all run.
-Without a quorum "swarmctl --stale cluster backup FILE" saves what one manager has.
+A backup is a consistent snapshot that includes every change acknowledged before it. Take it on any running manager.
+Without a quorum, "swarmctl --stale cluster backup FILE" saves the local state of one manager.
 
 Examples:
   swarmctl cluster backup --passphrase-file /root/passphrase cluster.backup
@@ -36,7 +36,8 @@ Examples:
       const { header, sizeBytes } = await writeBackup(file, passphrase, messages);
       const which = `cluster ${header.clusterId} at log index ${header.appliedIndex}`;
       printLine(terminal.out, `Saved ${which} to ${file}: ${sizeBytes} bytes of state.`);
-      if (header.stale) printLine(terminal.err, 'Taken without a quorum: it may lack the newest changes.');
+      if (header.stale)
+        printLine(terminal.err, 'This backup was taken without a quorum and may lack the latest changes.');
     });
   });
   addVerify(command, terminal);
@@ -45,9 +46,9 @@ Examples:
 function addVerify(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('verify')
-    .description('read a backup as a whole and check it; needs no manager')
-    .argument('<file>', 'what "cluster backup" has written')
-    .option('--format <format>', 'table or json');
+    .description('Verify the integrity of a backup (no manager needed)')
+    .argument('<file>', 'File created by "cluster backup"')
+    .option('--format <format>', 'Output format: table or json');
   addPassphraseFlag(command);
   command.action(async (file: string, flags: PassphraseFlags & { readonly format?: string }) => {
     checkFormat(flags);
@@ -62,11 +63,11 @@ function addVerify(parent: Command, terminal: Terminal): void {
     }
     terminal.out.write(
       renderPairs([
-        ['Backup', `${file} is whole`],
+        ['Backup', `${file} is valid`],
         ['Cluster', `${header.clusterName} (${header.clusterId})`],
         ['Log index', `${header.appliedIndex} of term ${header.term}`],
         ['Taken', `${new Date(header.takenAtMs).toISOString()} by ${header.nodeId}, version ${header.version}`],
-        ['Managers then', summary.managerAddresses.join(', ')],
+        ['Managers', summary.managerAddresses.join(', ')],
         ['Size', `${summary.sizeBytes} bytes`],
         [
           'Objects',
@@ -76,6 +77,7 @@ function addVerify(parent: Command, terminal: Terminal): void {
         ],
       ]),
     );
-    if (header.stale) printLine(terminal.err, 'Taken without a quorum: it may lack the newest changes.');
+    if (header.stale)
+      printLine(terminal.err, 'This backup was taken without a quorum and may lack the latest changes.');
   });
 }

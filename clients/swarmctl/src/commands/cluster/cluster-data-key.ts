@@ -11,28 +11,25 @@ const ROTATE_DEADLINE_MS = 10 * 60_000;
 export function addClusterDataKey(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('rotate-data-key')
-    .description('give the manager on this machine a new key for its log and snapshots')
-    .option('--format <format>', 'table or json');
+    .description("Rotate the key that encrypts this manager's log and snapshots")
+    .option('--format <format>', 'Output format: table or json');
   addHostFlag(command);
   command.addHelpText(
     'after',
     `
-Every manager has a data key of its own, in raft/data.key of its state directory. From the rotation on everything is
-written with the new key, while the manager goes on working. Files written before are named as long as they are kept;
-with the last of them the earlier key is forgotten.`,
+Each manager has its own data key, stored in raft/data.key in its state directory. The manager keeps running during the
+rotation and encrypts all new data with the new key. The command lists the files that still use an older key. That key
+is deleted with the last of those files.`,
   );
   command.action(async (flags: { readonly format?: string }) => {
     checkFormat(flags);
     await withConnection(addressFor(command, terminal), async ({ recovery }) => {
       const done = await recovery.rotateDataKey({}, { deadlineMs: ROTATE_DEADLINE_MS });
       if (flags.format === 'json') return printJson(terminal.out, done);
-      printLine(terminal.out, `The manager on node ${done.nodeId} seals its log with key ${done.keyCheck} now.`);
+      printLine(terminal.out, `The manager on node ${done.nodeId} now encrypts its log with key ${done.keyCheck}.`);
       const { filesWithEarlierKeys: files } = done;
-      if (files.length === 0) return printLine(terminal.out, 'Nothing on its disk needs an earlier key.');
-      printLine(
-        terminal.out,
-        `Still sealed with an earlier key, until newer snapshots replace them: ${files.join(', ')}.`,
-      );
+      if (files.length === 0) return printLine(terminal.out, 'No files use an older key.');
+      printLine(terminal.out, `These files use an older key until newer snapshots replace them: ${files.join(', ')}.`);
     });
   });
 }

@@ -17,9 +17,9 @@ interface RebalanceFlags {
 export function addClusterRebalance(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('rebalance')
-    .description('move running tasks to better places, once; shows the moves first')
-    .option('--yes', 'do not ask')
-    .option('--format <format>', 'table or json, for the moves');
+    .description('Rebalance running tasks once, after showing the planned moves')
+    .option('--yes', 'Do not prompt for confirmation')
+    .option('--format <format>', 'Output format for the planned moves: table or json');
   addHostFlag(command);
   command.addHelpText('after', HELP);
   command.action(async (flags: RebalanceFlags) => {
@@ -34,16 +34,17 @@ export function addClusterRebalance(parent: Command, terminal: Terminal): void {
       if (moves === 0) return;
       await confirm(flags, terminal, `Move ${moves === 1 ? 'this task' : `these ${moves} tasks`}?`);
       await control.rebalanceCluster({}, READ);
-      if (flags.format !== 'json') printLine(terminal.out, 'The managers move them now; swarmctl service ps shows it.');
+      if (flags.format !== 'json')
+        printLine(terminal.out, 'Rebalancing has started. Follow it with "swarmctl service ps".');
     });
   });
 }
 
 const HELP = `
-Tasks go where they would be placed now, if that is better than where they are: a few at a time (cluster update
---rebalance-max-moves), in the order of their service's updates, each once its successor is prepared there, and of a
-service no more than its disruption policy allows. Services with --rebalance off are left alone, and so are those that
-are being updated. What is done is decided anew at each step, so it may differ from the plan if the cluster changes.
+A task moves if the scheduler would now place it on a better node. Tasks move a few at a time (see "cluster update
+--rebalance-max-moves"), each after its replacement is prepared, and follow their service's update order and disruption
+policy. Services that have --rebalance off or are being updated are skipped. Each step is re-evaluated, so the result
+can differ from the plan if the cluster changes.
 
 Examples:
   swarmctl plan --rebalance

@@ -22,18 +22,18 @@ interface RestoreFlags extends PassphraseFlags {
 export function addClusterRestore(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('restore')
-    .description('start the cluster of a backup again, with the manager on this machine as its only one; asks first')
-    .argument('<file>', 'what "cluster backup" has written')
-    .option('--advertise-addr <address>', 'host or host:port at which other nodes reach this one')
-    .option('--listen-addr <address>', 'host:port to listen on (default 0.0.0.0:2377)')
-    .option('--yes', 'do not ask');
+    .description('Restore a cluster from a backup, with this node as its only manager')
+    .argument('<file>', 'File created by "cluster backup"')
+    .option('--advertise-addr <address>', 'Address advertised to other nodes, as host or host:port')
+    .option('--listen-addr <address>', 'Listen address, as host:port (default 0.0.0.0:2377)')
+    .option('--yes', 'Do not prompt for confirmation');
   addPassphraseFlag(command);
   addHostFlag(command);
   command.addHelpText(
     'after',
     `
-For a manager that is in no cluster. Nodes, services, tasks, join tokens and the root certificate are those of the
-backup; the former managers' nodes become workers. Be sure that no former manager still runs: both clusters would be obeyed.
+Run this on a manager that is not part of a cluster. Nodes, services, tasks, join tokens and the root certificate come
+from the backup. The former managers become workers. Stop them first, or two clusters will control the same nodes.
 
 Example:
   swarmctl cluster restore --advertise-addr 192.168.1.20 cluster.backup`,
@@ -45,20 +45,20 @@ Example:
     const backup = await summariseBackup(file, passphrase);
     const { header, managerAddresses } = backup;
     for (const line of describeRestore(backup)) printLine(terminal.out, line);
-    await confirm(flags, terminal, 'Restore this cluster here?');
+    await confirm(flags, terminal, 'Restore this cluster on this node?');
     const endpoint = addressFor(command, terminal);
     const isLocal = !isRemote(endpoint.address);
     if (isLocal) await startLocalManager(endpoint.address);
     await withConnection(endpoint, async (connection) => {
       const restored = await send(connection, readBackup(file, passphrase), flags);
-      printLine(terminal.out, `Cluster ${restored.clusterId} goes on from log index ${header.appliedIndex}.`);
-      printLine(
-        terminal.out,
-        `This machine is its only manager: node ${restored.nodeId}, ${restored.advertiseAddress}.`,
-      );
+      printLine(terminal.out, `Restored cluster ${restored.clusterId} at log index ${header.appliedIndex}.`);
+      printLine(terminal.out, `This node is its only manager: node ${restored.nodeId}, ${restored.advertiseAddress}.`);
       printLine(terminal.out);
       if (!managerAddresses.includes(restored.advertiseAddress)) {
-        printLine(terminal.out, `The workers know the managers at ${managerAddresses.join(', ')}. On each, run:`);
+        printLine(
+          terminal.out,
+          `The workers still expect managers at ${managerAddresses.join(', ')}. On each worker, run:`,
+        );
         printLine(terminal.out);
         printLine(terminal.out, `    swarmctl rejoin ${restored.advertiseAddress}`);
         printLine(terminal.out);
@@ -66,7 +66,7 @@ Example:
       if (restored.formerManagerIds.length > 0) {
         printLine(terminal.out, `Former managers, now workers: ${restored.formerManagerIds.join(', ')}.`);
       }
-      printLine(terminal.out, 'To add managers, run "swarmctl join-token manager" here and do as it says.');
+      printLine(terminal.out, 'To add a manager, run "swarmctl join-token manager" and follow the instructions.');
       if (isLocal) await joinSibling(connection, 'worker', [restored.advertiseAddress], terminal);
     });
   });
@@ -76,11 +76,11 @@ Example:
 function describeRestore({ header, managerAddresses }: BackupSummary): readonly string[] {
   const { clusterName, clusterId, appliedIndex, takenAtMs } = header;
   return [
-    `This machine will be the only manager of cluster ${clusterName} (${clusterId}).`,
+    `This node will be the only manager of cluster ${clusterName} (${clusterId}).`,
     `  Kept: everything in the backup (log index ${appliedIndex}, taken ${new Date(takenAtMs).toISOString()}).`,
-    '  Lost: all changes that were made after it.',
-    `  No managers any more: those at ${managerAddresses.join(', ')}.`,
-    '  One of them that still runs would go on as a second cluster that the nodes obey as well: stop them first.',
+    '  Lost: all changes made after the backup.',
+    `  Dropped: the managers at ${managerAddresses.join(', ')}.`,
+    '  Stop the dropped managers first. If they keep running, they form a second cluster that also controls the nodes.',
   ];
 }
 

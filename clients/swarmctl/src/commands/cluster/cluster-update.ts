@@ -24,34 +24,37 @@ import { warn } from '../../cli/warning.ts';
 export function addClusterUpdate(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('update')
-    .description('change settings of the cluster')
+    .description('Update the cluster settings')
     .addOption(
       repeatable(
         '--default-addr-pool <cidr>',
-        'where new networks get their subnets from; replaces all pools of its kind, IPv4 or IPv6',
+        'Address pool for new networks; replaces all pools of the same family, IPv4 or IPv6',
       ),
     )
-    .option('--default-addr-pool-mask-length <bits>', 'prefix length of those subnets')
-    .option('--placement-strategy <strategy>', 'spread or binpack, for services that choose none (default spread)')
-    .option('--rebalance <mode>', 'move running tasks to better places: off, on-join or continuous (default off)')
-    .option('--rebalance-max-moves <n>', 'moves under way at the same time (default 2)')
-    .option('--rebalance-window <duration>', 'a task that was moved stays for so long (default 10m)')
-    .option('--task-history-limit <n>', 'ended tasks kept for each slot (default 5)')
-    .option('--heartbeat-period <duration>', 'how often a worker makes itself heard (default 1s)')
-    .option('--node-down-grace <duration>', 'silence after which a node is down (default 4s)')
-    .option('--certificate-validity <duration>', 'how long a node certificate is valid (default 90 days: 2160h)')
-    .option('--allow-privileged', 'let services ask for privileged containers')
-    .option('--no-allow-privileged', 'refuse them; those that run go on')
-    .option('--prometheus-url <url>', "where queries of autoscaled services are answered; '' for nowhere")
-    .option('--log-driver <name>', "for tasks that name none; '' for the engine's")
-    .addOption(repeatable('--log-opt <NAME=VALUE>', "log driver's option"));
+    .option('--default-addr-pool-mask-length <bits>', 'Prefix length of subnets allocated from the pools')
+    .option('--placement-strategy <strategy>', 'Default placement strategy: spread or binpack (default spread)')
+    .option('--rebalance <mode>', 'Automatic rebalancing: off, on-join or continuous (default off)')
+    .option('--rebalance-max-moves <n>', 'Maximum number of tasks moved at the same time (default 2)')
+    .option('--rebalance-window <duration>', 'Minimum time before a moved task is moved again (default 10m)')
+    .option('--task-history-limit <n>', 'Number of terminated tasks retained per slot (default 5)')
+    .option('--heartbeat-period <duration>', 'Interval between worker heartbeats (default 1s)')
+    .option('--node-down-grace <duration>', 'Time without a heartbeat before a node is marked down (default 4s)')
+    .option('--certificate-validity <duration>', 'Validity period of node certificates (default 2160h, or 90 days)')
+    .option('--allow-privileged', 'Allow privileged services')
+    .option('--no-allow-privileged', 'Reject privileged services; running containers are not affected')
+    .option('--prometheus-url <url>', "Prometheus server for autoscaling queries; '' to unset")
+    .option('--log-driver <name>', "Default log driver for tasks; '' for the engine's default")
+    .addOption(repeatable('--log-opt <NAME=VALUE>', 'Log driver option'));
   addImageCollectionFlags(command);
   addHostFlag(command);
   command.addHelpText('after', EXAMPLES);
   command.action(async (flags: Readonly<Record<string, unknown>>) => {
     const reader = new FlagReader(flags, 'update');
     if (!reader.hasAny(NAMES)) {
-      throw new CliError('usage', 'Cannot update the cluster: no setting given, wanted at least one; see --help.');
+      throw new CliError(
+        'usage',
+        'No setting was specified. See "swarmctl cluster update --help" for the available flags.',
+      );
     }
     warn(terminal, ...malformedLogOptions(reader));
     await withConnection(addressFor(command, terminal), async (connection) => {
@@ -81,7 +84,7 @@ const NAMES = [
 ];
 
 const EXAMPLES = `
-Networks that are there keep their subnets, and privileged containers that run go on.
+Existing networks keep their subnets, and running privileged containers keep running.
 
 Examples:
   swarmctl cluster update --default-addr-pool 10.64.0.0/10 --default-addr-pool 172.20.0.0/14
@@ -94,9 +97,12 @@ Examples:
 
 /** Flags that say when images are removed, for the cluster and for one node. */
 export function addImageCollectionFlags(command: Command): void {
-  command.option('--image-high <percent>', 'remove unused images when the disk is this full (default 85; 100 never)');
-  command.option('--image-low <percent>', 'until it is less full than this (default 75)');
-  command.option('--image-age <duration>', 'but none pulled or used more recently (default 10m)');
+  command.option(
+    '--image-high <percent>',
+    'Disk usage that triggers removal of unused images; 100 to disable (default 85)',
+  );
+  command.option('--image-low <percent>', 'Disk usage at which image removal stops (default 75)');
+  command.option('--image-age <duration>', 'Keep images that were pulled or used within this time (default 10m)');
 }
 
 /** What the flags say of that; undefined when nothing was said, ever. */

@@ -113,9 +113,9 @@ describe('cluster backup', () => {
   it('keeps nothing of a backup that is cut off, and never replaces a file', async () => {
     await serveBackup((await aBackup()).slice(0, 3));
     const cutOff = await swarmctl(['cluster', 'backup', '--passphrase-file', passphraseFile, inDirectory('new')]);
-    expect(cutOff).toMatchObject({ code: 1, err: expect.stringContaining('before it was complete') as unknown });
+    expect(cutOff).toMatchObject({ code: 1, err: expect.stringContaining('sent an incomplete backup') as unknown });
     const again = await swarmctl(['cluster', 'backup', '--passphrase-file', passphraseFile, passphraseFile]);
-    expect(again).toMatchObject({ code: 1, err: expect.stringContaining('is there already') as unknown });
+    expect(again).toMatchObject({ code: 1, err: expect.stringContaining('already exists') as unknown });
     expect(await readdir(directory)).toEqual(['passphrase']);
   });
 });
@@ -124,23 +124,23 @@ describe('cluster backup verify', () => {
   it('says that the passphrase is wrong, as opposed to the file', async () => {
     const file = await written();
     const refused = await swarmctl(['cluster', 'backup', 'verify', file], { answers: ['battery staple'] });
-    expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('another passphrase') as unknown });
+    expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('is incorrect') as unknown });
   });
 
   it.each<[string, (bytes: Buffer) => Buffer, RegExp]>([
     [
       'a flipped bit',
       (bytes) => (bytes.writeUInt8(bytes.readUInt8(bytes.length - 40) ^ 1, bytes.length - 40), bytes),
-      /damaged at offset \d+/,
+      /corrupt at offset \d+/,
     ],
     [
       'a flipped bit in the header',
       (bytes) => (bytes.writeUInt8(bytes.readUInt8(13) ^ 1, 13), bytes),
       /header at offset 0/,
     ],
-    ['a lost end', (bytes) => bytes.subarray(0, -1), /damaged at offset \d+/],
-    ['a lost last chunk', (bytes) => bytes.subarray(0, lastChunk(bytes)), /cut off/],
-    ['something behind the end', (bytes) => Buffer.concat([bytes, Buffer.alloc(1)]), /follows the end/],
+    ['a lost end', (bytes) => bytes.subarray(0, -1), /corrupt at offset \d+/],
+    ['a lost last chunk', (bytes) => bytes.subarray(0, lastChunk(bytes)), /truncated/],
+    ['something behind the end', (bytes) => Buffer.concat([bytes, Buffer.alloc(1)]), /data after the end marker/],
   ])('finds %s and says where', async (_name, spoil, message) => {
     const file = await written();
     await writeFile(file, spoil(await readFile(file)));
@@ -263,13 +263,16 @@ describe('cluster recover', () => {
 
 describe('cluster rotate-data-key', () => {
   it.each<[string, readonly string[], RegExp]>([
-    ['nothing', [], /Nothing on its disk needs an earlier key/],
-    ['a file', ['snapshot-1.snapshot'], /Still sealed with an earlier key, .*: snapshot-1.snapshot\./],
+    ['nothing', [], /No files use an older key/],
+    ['a file', ['snapshot-1.snapshot'], /These files use an older key .*: snapshot-1.snapshot\./],
   ])('tells the new key, and that %s needs an earlier one', async (_what, files, told) => {
     const answer = { nodeId: anId('manager1'), keyCheck: '00112233aabbccdd', filesWithEarlierKeys: files };
     manager.recovery = { rotateDataKey: async () => answer };
     const done = await swarmctl(['cluster', 'rotate-data-key']);
-    expect(done).toMatchObject({ code: 0, out: expect.stringContaining('with key 00112233aabbccdd now') as unknown });
+    expect(done).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('now encrypts its log with key 00112233aabbccdd') as unknown,
+    });
     expect(done.out).toMatch(told);
     const json = await swarmctl(['cluster', 'rotate-data-key', '--format', 'json']);
     expect(JSON.parse(json.out)).toEqual(answer);

@@ -14,9 +14,7 @@ import { addClusterUpdate } from './cluster-update.ts';
 
 /** `swarmctl cluster …` */
 export function addCluster(program: Command, terminal: Terminal): void {
-  const cluster = program
-    .command('cluster')
-    .description('look at the cluster, change its settings, rebalance it, back it up, and recover it');
+  const cluster = program.command('cluster').description('Manage, back up and recover the cluster');
   addClusterInspect(cluster, terminal);
   addClusterUpdate(cluster, terminal);
   addClusterRebalance(cluster, terminal);
@@ -27,7 +25,7 @@ export function addCluster(program: Command, terminal: Terminal): void {
 }
 
 function addClusterInspect(parent: Command, terminal: Terminal): void {
-  const command = parent.command('inspect').description("show the cluster's settings and its managers");
+  const command = parent.command('inspect').description('Show the cluster settings and managers');
   addInspectFlags(command);
   addHostFlag(command);
   command.action(async (flags: InspectFlags) => {

@@ -12,8 +12,8 @@ import type { Terminal } from '../../cli/terminal.ts';
 export function addInfo(program: Command, terminal: Terminal): void {
   const command = program
     .command('info')
-    .description("show this node's role and, on a manager, the cluster's settings")
-    .option('--format <format>', 'table or json');
+    .description('Show information about this node and its cluster')
+    .option('--format <format>', 'Output format: table or json');
   addHostFlag(command);
   command.action(async (flags: { readonly format?: string }) => {
     checkFormat(flags);

@@ -23,21 +23,25 @@ interface InitFlags {
 export function addInit(program: Command, terminal: Terminal): void {
   const command = program
     .command('init')
-    .description('start a new cluster, with the manager on this machine as its first')
+    .description('Create a cluster with this node as its first manager')
     .option(
       '--advertise-addr <address>',
-      'host or host:port at which other nodes reach this one (default: its only address)',
+      "Address advertised to other nodes, as host or host:port (default: this node's only address)",
     )
-    .option('--listen-addr <address>', 'host:port to listen on (default 0.0.0.0:2377)')
+    .option('--listen-addr <address>', 'Listen address, as host:port (default 0.0.0.0:2377)')
     .addOption(
       repeatable(
         '--address-pool <cidr>',
-        'where networks get their subnets from (default 10.64.0.0/10, and for IPv6 a random fd00::/8 prefix)',
+        'Address pool for network subnets (default 10.64.0.0/10, and a random fd00::/8 prefix for IPv6)',
       ),
     )
-    .addOption(repeatable('--default-addr-pool <cidr>', 'the same, by the name that Docker has for it').hideHelp())
-    .addOption(new Option('--default-addr-pool-mask-length <bits>', 'the same as --subnet-size').hideHelp())
-    .addOption(new Option('--subnet-size <bits>', 'prefix length of the IPv4 ones (default 20); IPv6 ones have 64'));
+    .addOption(repeatable('--default-addr-pool <cidr>', 'Docker-compatible alias for --address-pool').hideHelp())
+    .addOption(
+      new Option('--default-addr-pool-mask-length <bits>', 'Docker-compatible alias for --subnet-size').hideHelp(),
+    )
+    .addOption(
+      new Option('--subnet-size <bits>', 'Prefix length of IPv4 subnets (default 20); IPv6 subnets are always /64'),
+    );
   addHostFlag(command);
   command.addHelpText(
     'after',
@@ -64,11 +68,11 @@ Examples:
       );
       printLine(terminal.out, `Node ${made.nodeId} is now the first manager of a new cluster.`);
       printLine(terminal.out);
-      printLine(terminal.out, 'To add a worker, run on its machine:');
+      printLine(terminal.out, 'To add a worker, run this command on it:');
       printLine(terminal.out);
       printLine(terminal.out, `    swarmctl join --token ${made.workerJoinToken} ${made.advertiseAddress}`);
       printLine(terminal.out);
-      printLine(terminal.out, 'To add a manager, run "swarmctl join-token manager" here and do as it says.');
+      printLine(terminal.out, 'To add a manager, run "swarmctl join-token manager" and follow the instructions.');
       await joinSibling(connection, 'worker', [made.advertiseAddress], terminal);
     });
   });

@@ -13,10 +13,10 @@ interface JoinTokenFlags {
 export function addJoinToken(program: Command, terminal: Terminal): void {
   const command = program
     .command('join-token')
-    .description('show how a worker or a manager joins, or make a new token')
-    .addArgument(new Argument('<role>', 'role of the node that is to join').choices(['worker', 'manager']))
-    .option('-q, --quiet', 'print the token alone')
-    .option('--rotate', 'make a new token; the old one is dead at once, nodes that have joined stay');
+    .description('Show or rotate the join token for workers or managers')
+    .addArgument(new Argument('<role>', 'Role of the joining node').choices(['worker', 'manager']))
+    .option('-q, --quiet', 'Only show the token')
+    .option('--rotate', 'Create a new token and invalidate the old one; existing nodes are not affected');
   addHostFlag(command);
   command.action(async (role: 'worker' | 'manager', flags: JoinTokenFlags) => {
     await withConnection(addressFor(command, terminal), async ({ control }) => {
@@ -27,8 +27,9 @@ export function addJoinToken(program: Command, terminal: Terminal): void {
         printLine(terminal.out, token);
         return;
       }
-      if (flags.rotate === true) terminal.out.write(`The ${role} token is a new one; the old one is dead.\n\n`);
-      printLine(terminal.out, `To add a ${role}, run on its machine:`);
+      if (flags.rotate === true)
+        terminal.out.write(`Rotated the ${role} join token. The old token is no longer valid.\n\n`);
+      printLine(terminal.out, `To add a ${role}, run this command on it:`);
       printLine(terminal.out);
       printLine(terminal.out, `    swarmctl join --token ${token} ${managerAddresses.join(' ')}`);
     });

@@ -27,16 +27,22 @@ interface JoinFlags {
 export function addJoin(program: Command, terminal: Terminal): void {
   const command = program
     .command('join')
-    .description('make this machine a node of a cluster; the token says whether as a worker or as a manager')
-    .argument('<address...>', 'host or host:port of managers (default port 2377); any that answers will do')
-    .option('--token <token>', `from "swarmctl join-token worker" or "… manager" on a manager (or ${TOKEN_VARIABLE})`)
-    .option('--advertise-addr <address>', 'host or host:port at which other nodes reach this one')
-    .option('--listen-addr <address>', 'host:port to listen on, for a manager (default 0.0.0.0:2377)');
+    .description('Join a cluster as a worker or a manager')
+    .argument(
+      '<address...>',
+      'Manager addresses, as host or host:port (default port 2377); one reachable manager is enough',
+    )
+    .option(
+      '--token <token>',
+      `Join token from "swarmctl join-token", which determines the role (or set ${TOKEN_VARIABLE})`,
+    )
+    .option('--advertise-addr <address>', 'Address advertised to other nodes, as host or host:port')
+    .option('--listen-addr <address>', 'Listen address of a manager, as host:port (default 0.0.0.0:2377)');
   addHostFlag(command);
   command.addHelpText(
     'after',
     `
-Without --host or SKEP_HOST it speaks to ${WORKER_SOCKET} when that is there, else to the manager's socket.
+Without --host or SKEP_HOST, the command uses ${WORKER_SOCKET} if it exists, or else the manager's socket.
 
 Examples:
   swarmctl join --token SWMTKN-1-… 192.168.1.10
@@ -44,7 +50,7 @@ Examples:
   );
   command.action(async (addresses: readonly string[], flags: JoinFlags) => {
     const token = flags.token ?? terminal.environment[TOKEN_VARIABLE];
-    if (token === undefined) throw new CliError('usage', `No token given: use --token or ${TOKEN_VARIABLE}.`);
+    if (token === undefined) throw new CliError('usage', `A join token is required. Use --token or ${TOKEN_VARIABLE}.`);
     await untilDaemonListens(localManagerAddress(command, terminal));
     await withConnection(machineAddress(command, terminal), async (connection) => {
       const joined = await connection.localNode.join(
@@ -56,14 +62,14 @@ Examples:
         },
         { deadlineMs: JOIN_DEADLINE_MS },
       );
-      printLine(terminal.out, `This machine has joined the cluster as a ${joined.role}: node ${joined.nodeId}.`);
+      printLine(terminal.out, `This node joined the cluster as a ${joined.role}: node ${joined.nodeId}.`);
       printWarnings(joined, terminal);
       await joinSibling(connection, 'worker', addresses, terminal);
       if (joined.role !== 'manager') return;
       await joinSibling(connection, 'manager', addresses, terminal);
       const didNotStart = joined.warnings.some((warning) => warning.startsWith(MANAGER_DID_NOT_START));
       if (didNotStart && siblingSocket(connection.address, 'manager') === undefined) {
-        throw halfJoined('manager', 'The manager process on this machine has not joined.');
+        throw halfJoined('manager', 'The manager process on this node did not join.');
       }
     });
   });

@@ -10,18 +10,18 @@ const LEAVE_DEADLINE_MS = 10 * 60_000;
 export function addLeave(program: Command, terminal: Terminal): void {
   const command = program
     .command('leave')
-    .description('end the part of this machine in its cluster')
-    .option('-f, --force', 'also when it is a manager, whatever that costs the cluster');
+    .description('Leave the cluster')
+    .option('-f, --force', 'Leave even if this node is a manager, which can break the quorum');
   addHostFlag(command);
   command.addHelpText(
     'after',
     `
-Stops and removes the containers of its tasks and takes back what was made for them: networks, devices, routes, rules.
-Named volumes, images, and whatever others made stay. The machine can then join again, this cluster or another. The
-cluster sees the node go down, and replaces its tasks as their services want; to lose no request, drain it first. A
-manager is to be demoted first.
+Stops and removes the node's task containers, and removes their networks, devices, routes and rules. Named volumes,
+images and anything Skep did not create are kept. The node can then join any cluster. The cluster marks the node as down
+and replaces its tasks according to their services' policies. Drain the node first to avoid dropping requests. Demote a
+manager before it leaves.
 
-Without --host or SKEP_HOST it speaks to ${WORKER_SOCKET} when that is there, else to the manager's socket.
+Without --host or SKEP_HOST, the command uses ${WORKER_SOCKET} if it exists, or else the manager's socket.
 
 Examples:
   swarmctl node update --availability drain w3     (on a manager)
@@ -33,9 +33,12 @@ Examples:
     // The worker has the manager process beside it leave as well; the other way round its containers would stay.
     await withConnection(siblingSocket(given, 'worker') ?? given, async ({ localNode }) => {
       const left = await localNode.leave({ force: force === true }, { deadlineMs: LEAVE_DEADLINE_MS });
-      printLine(terminal.out, `This machine has left the cluster. It was node ${left.nodeId}.`);
+      printLine(terminal.out, `Node ${left.nodeId} left the cluster.`);
       const flag = left.role === 'manager' ? '--force ' : '';
-      printLine(terminal.out, `To forget the node, run "swarmctl node rm ${flag}${left.nodeId}" on a manager.`);
+      printLine(
+        terminal.out,
+        `To remove it from the node list, run "swarmctl node rm ${flag}${left.nodeId}" on a manager.`,
+      );
     });
   });
 }

@@ -10,19 +10,22 @@ const REJOIN_DEADLINE_MS = 5 * 60_000 + 5_000;
 export function addRejoin(program: Command, terminal: Terminal): void {
   const command = program
     .command('rejoin')
-    .description('let the worker on this machine find its cluster at other addresses')
-    .argument('<address...>', 'host or host:port of managers (default port 2377); any that answers will do');
+    .description('Reconnect this worker to its cluster at new manager addresses')
+    .argument(
+      '<address...>',
+      'Manager addresses, as host or host:port (default port 2377); one reachable manager is enough',
+    );
   addHostFlag(command);
   command.addHelpText(
     'after',
     `
-For a worker that knew only managers that are gone, as after "swarmctl cluster restore" on another machine. It stays the
-node that it is, and its containers run on. It waits for five minutes until a manager answers: begin before the restore,
-and the node is back before it is taken for dead and its tasks are replaced.
+Use this when all managers that the worker knows are gone, such as after "swarmctl cluster restore" on another machine.
+The node keeps its identity, and its containers keep running. The command waits up to five minutes for a manager. Start
+it before the restore, so that the node reconnects before it is marked down and its tasks are replaced.
 
-A manager is made a member anew with "swarmctl cluster rejoin".
+To rejoin a manager, use "swarmctl cluster rejoin".
 
-Without --host or SKEP_HOST it speaks to ${WORKER_SOCKET}.
+Without --host or SKEP_HOST, the command uses ${WORKER_SOCKET}.
 
 Example:
   swarmctl rejoin 192.168.1.20:2377`,
@@ -34,7 +37,7 @@ Example:
         { managerAddresses: addresses },
         { deadlineMs: REJOIN_DEADLINE_MS },
       );
-      printLine(terminal.out, `Node ${nodeId} goes on with its cluster at ${managerAddresses.join(', ')}.`);
+      printLine(terminal.out, `Node ${nodeId} reconnected to its cluster at ${managerAddresses.join(', ')}.`);
     });
   });
 }

@@ -10,6 +10,6 @@ import { addLeave } from './leave.ts';
 export function addSwarm(program: Command, terminal: Terminal): void {
   const swarm = program
     .command('swarm')
-    .description('init, join, join-token, leave and cluster update, under the names that Docker uses');
+    .description('Docker-compatible aliases for init, join, join-token, leave and cluster update');
   for (const add of [addInit, addJoin, addJoinToken, addLeave, addClusterUpdate]) add(swarm, terminal);
 }

@@ -11,9 +11,9 @@ import type { Terminal } from '../../cli/terminal.ts';
 export function addJobHistory(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('history')
-    .description('list the runs of a job that are kept, the latest first')
-    .argument('<job>', 'name or id')
-    .option('-q, --quiet', 'print the numbers of the runs alone')
+    .description('List the retained runs of a job, newest first')
+    .argument('<job>', 'Name or ID')
+    .option('-q, --quiet', 'Only show run numbers')
     .option('--format <format>', LIST_FORMATS);
   addHostFlag(command);
   command.action(async (reference: string, flags: ListFlags) => {

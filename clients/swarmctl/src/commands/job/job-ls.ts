@@ -13,8 +13,8 @@ export function addJobLs(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('ls')
     .alias('list')
-    .description('list jobs: when they run, and what came of it')
-    .option('--no-trunc', 'print whole ids');
+    .description('List jobs with their schedules and results')
+    .option('--no-trunc', 'Do not truncate output');
   addListFlags(command, ANNOTATED_FILTERS);
   addHostFlag(command);
   command.action(async (flags: ListFlags & { readonly trunc: boolean }) => {

@@ -10,15 +10,15 @@ import { type ProgressFlags, readProgressFlags, waitForAll } from '../../wait/wa
 export function addJobRun(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('run')
-    .description('run a job once more, now, and wait until it has completed')
-    .argument('<job>', 'name or id');
+    .description('Run a job now and wait for it to complete')
+    .argument('<job>', 'Name or ID');
   addProgressFlags(command);
   addHostFlag(command);
   command.addHelpText(
     'after',
     `
-A run that is under way is met as the job's schedule says: allow, forbid or replace; without a schedule it is forbid.
-The schedule goes on as before; a job that is suspended can be run too.`,
+If a run is in progress, the job's concurrency policy applies: allow, forbid or replace. A job without a schedule uses
+forbid. The schedule is not affected, and suspended jobs can be run too.`,
   );
   command.action(async (reference: string, flags: ProgressFlags) => {
     const waiting = readProgressFlags(flags);

@@ -11,8 +11,8 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 export function addJobSuspend(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('suspend')
-    .description('begin no more runs of jobs by their schedule; those under way go on')
-    .argument('<job...>', 'names or ids');
+    .description('Suspend the schedules of jobs; runs in progress continue')
+    .argument('<job...>', 'Names or IDs');
   addHostFlag(command);
   command.action((references: readonly string[]) => setSuspended(command, references, true, terminal));
 }
@@ -21,8 +21,8 @@ export function addJobSuspend(parent: Command, terminal: Terminal): void {
 export function addJobResume(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('resume')
-    .description('run jobs by their schedule again, from now on')
-    .argument('<job...>', 'names or ids');
+    .description('Resume the schedules of suspended jobs')
+    .argument('<job...>', 'Names or IDs');
   addHostFlag(command);
   command.action((references: readonly string[]) => setSuspended(command, references, false, terminal));
 }
@@ -47,7 +47,11 @@ async function writeSuspended({ control }: Connection, reference: string, suspen
   requireJob(service, action);
   const { schedule, annotations } = service.spec;
   if (schedule === undefined) {
-    throw new CliError('failed', `Cannot ${action} job ${annotations.name}: it has no schedule, wanted one.`);
+    throw new CliError(
+      'failed',
+      `Cannot ${action} job ${annotations.name}: it has no schedule. ` +
+        'Add one with "swarmctl service update --schedule".',
+    );
   }
   const spec = { ...service.spec, schedule: { ...schedule, suspend } };
   await control.updateService({ serviceId: service.id, versionIndex: service.meta.versionIndex, spec }, READ);

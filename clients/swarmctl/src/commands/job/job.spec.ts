@@ -78,7 +78,7 @@ describe('job', () => {
 
   it.each([
     ['succeeded', 0, 'run 3 succeeded, 2 of 2 tasks completed'],
-    ['failed', 3, 'Job import has not completed: run 3 has failed: all tasks completed'],
+    ['failed', 3, 'Job import has not completed: run 3 failed: all tasks completed'],
     ['replaced', 3, 'run 3 was stopped'],
   ] as const)('run starts a run and waits for it; %s ends with %i', async (state, exitCode, said) => {
     const service = put({ jobStatus: { iteration: 3, runs: [{ ...run, state }] } });
@@ -98,8 +98,11 @@ describe('job', () => {
   });
 
   it.each([
-    [['suspend', 'import'], 'Cannot suspend job import: it has no schedule, wanted one.'],
-    [['resume', 'web'], 'Cannot resume service web: it is replicated, wanted a job'],
+    [
+      ['suspend', 'import'],
+      'Cannot suspend job import: it has no schedule. Add one with "swarmctl service update --schedule".',
+    ],
+    [['resume', 'web'], 'Cannot resume service web: its mode is replicated. Specify a job'],
     [['history', 'web'], 'Cannot list the runs of service web'],
   ])('%j says what is wrong, and ends with 1', async (args, message) => {
     put({});
@@ -115,7 +118,7 @@ describe('a job in other commands', () => {
     put({ spec: { schedule }, jobStatus: { iteration: 3, runs: [run] } });
     const { out } = await swarmctl('service', 'inspect', '--pretty', 'import');
     expect(out).toMatch(/Schedule: +0 3 \* \* \* \(Europe\/Berlin\)/);
-    expect(out).toMatch(/Latest run: +3, by schedule, begun 30 seconds ago, succeeded: all tasks completed/);
+    expect(out).toMatch(/Latest run: +3, by schedule, started 30 seconds ago, succeeded: all tasks completed/);
     expect(out).toMatch(/Concurrency: +forbid/);
     expect(out).not.toContain('Rollback');
   });
@@ -133,6 +136,6 @@ describe('a job in other commands', () => {
     ];
     const { code, err } = await swarmctl('service', 'create', ...args);
     expect(code).toBe(0);
-    expect(err).toContain('tick: runs by its schedule');
+    expect(err).toContain('tick: scheduled');
   });
 });

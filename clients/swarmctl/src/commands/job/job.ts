@@ -13,6 +13,6 @@ const COMMANDS: CommandTable = [
 
 /** `swarmctl job …` */
 export async function addJob(program: Command, terminal: Terminal, words: readonly string[]): Promise<void> {
-  const job = program.command('job').description('see to jobs: services whose tasks run to their end');
+  const job = program.command('job').description('Manage jobs');
   await addCommands(job, terminal, COMMANDS, words);
 }

@@ -8,6 +8,7 @@ export function requireJob(service: Service, action: string): void {
   if (isJob(mode)) return;
   throw new CliError(
     'failed',
-    `Cannot ${action} service ${annotations.name}: it is ${mode.kind}, wanted a job (replicated-job or global-job).`,
+    `Cannot ${action} service ${annotations.name}: its mode is ${mode.kind}. ` +
+      'Specify a job (replicated-job or global-job).',
   );
 }

@@ -10,18 +10,18 @@ import type { Terminal } from '../../cli/terminal.ts';
 export function addNetworkRotateKeys(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('rotate-keys')
-    .description('have nodes change their keys for encrypted networks, without a packet lost')
-    .argument('[node...]', 'names or ids (default: every node)')
-    .option('-q, --quiet', 'print ids alone')
+    .description("Rotate the nodes' keys for encrypted networks without packet loss")
+    .argument('[node...]', 'Node names or IDs (default: all nodes)')
+    .option('-q, --quiet', 'Only show IDs')
     .option('--format <format>', LIST_FORMATS);
   addHostFlag(command);
   command.addHelpText(
     'after',
     `
-Nodes change their keys every 12 hours by themselves. A node takes packets for both keys until all others use the new
-one, which takes a minute or two; "swarmctl node inspect" shows its keys.
+Nodes rotate their keys automatically every 12 hours. A node accepts packets for both keys until all other nodes use the
+new one, which takes a minute or two. "swarmctl node inspect" shows a node's keys.
 
-Exit codes: 0 every node changes its key; 1 one does not, and says why.
+Exit codes: 0 if every node is rotating its key, 1 otherwise (the reason is shown).
 
 Examples:
   swarmctl network rotate-keys
@@ -46,7 +46,7 @@ Examples:
         ids: answers.map(({ nodeId }) => nodeId),
       });
       const refused = answers.filter(({ error }) => error !== '').length;
-      if (refused > 0) throw new CliError('failed', `${refused} of ${answers.length} nodes keep their keys.`);
+      if (refused > 0) throw new CliError('failed', `${refused} of ${answers.length} nodes did not rotate their keys.`);
     });
   });
 }

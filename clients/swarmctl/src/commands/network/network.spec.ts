@@ -67,7 +67,7 @@ describe('network', () => {
       [undefined, { subnet: 'fd00:70::/64' }],
       ['10.70.0.0/24', { subnet: 'fd00:70::/64' }],
     ]);
-    expect((await swarmctl('network', 'create', ...ipv6, 'none')).err).toContain('wanted IPv6 asked for');
+    expect((await swarmctl('network', 'create', ...ipv6, 'none')).err).toContain('Expected IPv6 to be enabled');
     expect((await swarmctl('network', 'create', ...ipv4, ...ipv4, 'none')).err).toContain('one IPv4 and one IPv6');
     expect(requests).toHaveLength(2);
   });
@@ -80,7 +80,7 @@ describe('network', () => {
     manager.operations = { ...manager.operations, getNetwork: async () => ({ network: aNetwork(), use: USE }) };
     expect((await swarmctl('network', 'ls')).out).toMatch(/skep\s+10\.64\.0\.0\/20\s+-\s+4097/);
     const { out } = await swarmctl('network', 'inspect', '--pretty', 'skep');
-    expect(out).toMatch(/Addresses: +250 of 253 given, 3 free/);
+    expect(out).toMatch(/Addresses: +250 of 253 allocated, 3 free/);
     expect(out).toMatch(/Warning: +nearly full/);
     const json = JSON.parse((await swarmctl('network', 'inspect', 'skep')).out) as unknown;
     expect(json).toMatchObject([{ use: { services: ['web'] } }]);
@@ -112,7 +112,7 @@ describe('network rotate-keys', () => {
     };
     expect(await swarmctl('network', 'rotate-keys', 'one')).toMatchObject({ code: 0 });
     const { code: exitCode, out, err } = await swarmctl('network', 'rotate-keys');
-    expect([exitCode, err]).toEqual([1, expect.stringContaining('1 of 2 nodes keep their keys') as unknown]);
+    expect([exitCode, err]).toEqual([1, expect.stringContaining('1 of 2 nodes did not rotate their keys') as unknown]);
     expect(out).toMatch(/changes\n.*stays: a change of keys is under way/);
     expect(JSON.parse((await swarmctl('network', 'rotate-keys', 'one', '--format', 'json')).out)).toEqual([nodes[0]]);
   });

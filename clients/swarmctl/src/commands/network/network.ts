@@ -18,7 +18,7 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 
 /** `swarmctl network …` */
 export function addNetwork(program: Command, terminal: Terminal): void {
-  const network = program.command('network').description('networks that services and containers join');
+  const network = program.command('network').description('Manage networks');
   addNetworkCreate(network, terminal);
   addNetworkLs(network, terminal);
   addNetworkInspect(network, terminal);
@@ -31,24 +31,27 @@ export function addNetwork(program: Command, terminal: Terminal): void {
 function addNetworkCreate(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('create')
-    .description('make a network that spans all nodes; prints its id')
-    .argument('<name>', 'its name')
-    .option('-d, --driver <driver>', 'overlay, which is what all networks are')
+    .description('Create a cluster-wide network and print its ID')
+    .argument('<name>', 'Name of the network')
+    .option('-d, --driver <driver>', 'Network driver; only overlay is supported')
     .addOption(
-      repeatable('--subnet <cidr>', 'its addresses, with --ipv6 also an IPv6 one (default: from the address pools)'),
+      repeatable(
+        '--subnet <cidr>',
+        'Subnet in CIDR format; with --ipv6, also an IPv6 subnet (default: from the address pools)',
+      ),
     )
-    .option('--gateway <address>', "the nodes' address in it (default: the subnet's first)")
-    .option('--ip-range <cidr>', 'part of the subnet that addresses are given from')
-    .option('--internal', 'no way out: containers reach each other alone')
-    .option('--attachable', 'containers that are not tasks may join: docker run --network NAME')
-    .option('--ipv6', 'IPv6 addresses beside the IPv4 ones')
+    .option('--gateway <address>', 'Gateway address (default: the first address of the subnet)')
+    .option('--ip-range <cidr>', 'Allocate addresses from this range of the subnet')
+    .option('--internal', 'Block egress, so that containers can only reach each other')
+    .option('--attachable', 'Allow standalone containers to attach (docker run --network NAME)')
+    .option('--ipv6', 'Enable IPv6 in addition to IPv4')
     .addOption(
       repeatable(
         '-o, --opt <NAME=VALUE>',
-        'encrypted (between nodes, by WireGuard), mtu (bytes), or node-addresses (each node’s share, default 16)',
+        'Driver option: encrypted (WireGuard between nodes), mtu (bytes) or node-addresses (per node, default 16)',
       ),
     )
-    .addOption(repeatable('--label <NAME=VALUE>', 'label of the network'));
+    .addOption(repeatable('--label <NAME=VALUE>', 'Set a label on the network'));
   addHostFlag(command);
   command.addHelpText(
     'after',
@@ -94,7 +97,7 @@ function readSpec(name: string, flags: Readonly<Record<string, unknown>>): Netwo
 }
 
 function addNetworkLs(parent: Command, terminal: Terminal): void {
-  const command = parent.command('ls').alias('list').description('list networks');
+  const command = parent.command('ls').alias('list').description('List networks');
   addListFlags(command, ANNOTATED_FILTERS);
   addHostFlag(command);
   command.action(async (flags: ListFlags) => {
@@ -107,7 +110,7 @@ function addNetworkLs(parent: Command, terminal: Terminal): void {
         rows: networks.map(({ id, spec, subnet, vni }) => [
           shortId(id),
           spec.annotations.name,
-          subnet === '' ? '(waits for addresses)' : subnet,
+          subnet === '' ? '(pending allocation)' : subnet,
           [
             ...(spec.internal ? ['internal'] : []),
             ...(spec.attachable ? ['attachable'] : []),
@@ -125,8 +128,8 @@ function addNetworkLs(parent: Command, terminal: Terminal): void {
 function addNetworkInspect(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('inspect')
-    .description('show networks, who is in them, and how full they are')
-    .argument('<network...>', 'names or ids');
+    .description('Show details of networks, their members and address usage')
+    .argument('<network...>', 'Names or IDs');
   addInspectFlags(command);
   addHostFlag(command);
   command.action(async (references: readonly string[], flags: InspectFlags) => {
@@ -147,8 +150,8 @@ function addNetworkRm(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('rm')
     .alias('remove')
-    .description('remove networks that nobody is in')
-    .argument('<network...>', 'names or ids');
+    .description('Remove unused networks')
+    .argument('<network...>', 'Names or IDs');
   addHostFlag(command);
   command.action(async (references: readonly string[]) => {
     await withConnection(addressFor(command, terminal), async ({ control }) => {
@@ -173,16 +176,16 @@ interface ConnectionFlags {
   readonly alias?: readonly string[];
 }
 
-const NODE_FLAG = ['--node <node>', 'take the second word for a container of this node that is not a task'] as const;
+const NODE_FLAG = ['--node <node>', 'Treat the target as a standalone container on this node'] as const;
 
 function addNetworkConnect(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('connect')
-    .description('let a service join a network: its tasks are replaced; or a container, at once')
-    .argument('<network>', 'name or id; for a container, of an attachable network')
-    .argument('<target>', 'a service; with --node, a container of that node')
+    .description('Connect a service (replacing its tasks) or a standalone container to a network')
+    .argument('<network>', 'Network name or ID; must be attachable for a container')
+    .argument('<target>', 'Service, or a container when used with --node')
     .option(...NODE_FLAG)
-    .addOption(repeatable('--alias <name>', 'another name for it in the network'));
+    .addOption(repeatable('--alias <name>', 'Add a network-scoped alias'));
   addHostFlag(command);
   command.addHelpText(
     'after',
@@ -202,9 +205,9 @@ Examples:
 function addNetworkDisconnect(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('disconnect')
-    .description('take a service, or a container, out of a network')
-    .argument('<network>', 'name or id')
-    .argument('<target>', 'a service; with --node, a container of that node')
+    .description('Disconnect a service or a standalone container from a network')
+    .argument('<network>', 'Name or ID')
+    .argument('<target>', 'Service, or a container when used with --node')
     .option(...NODE_FLAG);
   addHostFlag(command);
   command.action(async (network: string, target: string, flags: ConnectionFlags) => {

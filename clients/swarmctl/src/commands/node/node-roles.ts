@@ -11,22 +11,22 @@ type Control = Connection['control'];
 export function addNodeRoles(node: Command, terminal: Terminal): void {
   addNodeCommand(node, terminal, {
     name: 'promote',
-    description: 'make workers managers; their machines start the manager process by themselves',
+    description: 'Promote workers to managers; each node starts its manager process automatically',
     act: (control, reference) => control.promoteNode({ reference }, READ),
   });
   addNodeCommand(node, terminal, {
     name: 'demote',
-    description: 'make managers workers; refused when those left would be no majority',
+    description: 'Demote managers to workers, unless the cluster would lose its quorum',
     // A leader that is demoted hands over first, and says so: the next one is asked.
     act: (control, reference) => withFreshRead(() => control.demoteNode({ reference }, READ)),
   });
   const remove = addNodeCommand(node, terminal, {
     name: 'rm',
-    description: 'forget nodes that are down; their tasks run elsewhere, their certificates are refused',
+    description: 'Remove nodes that are down, reschedule their tasks and revoke their certificates',
     act: (control, reference, { force }) =>
       withFreshRead(() => control.removeNode({ reference, force: force === true }, READ)),
   });
-  remove.alias('remove').option('-f, --force', 'also nodes that are up, and managers');
+  remove.alias('remove').option('-f, --force', 'Also remove managers and nodes that are up');
 }
 
 interface NodeCommand {
@@ -36,7 +36,7 @@ interface NodeCommand {
 }
 
 function addNodeCommand(parent: Command, terminal: Terminal, { name, description, act }: NodeCommand): Command {
-  const command = parent.command(name).description(description).argument('<node...>', 'host names or ids');
+  const command = parent.command(name).description(description).argument('<node...>', 'Node hostnames or IDs');
   addHostFlag(command);
   command.action(async (references: readonly string[], flags: { readonly force?: boolean }) => {
     await withConnection(addressFor(command, terminal), async ({ control }) => {

@@ -34,7 +34,7 @@ const FILTERS = {
 
 /** `swarmctl node …` */
 export function addNode(program: Command, terminal: Terminal): void {
-  const node = program.command('node').description('look at the machines of the cluster, and change what they are for');
+  const node = program.command('node').description('Manage nodes');
   addNodeLs(node, terminal);
   addNodePs(node, terminal);
   addNodeInspect(node, terminal);
@@ -43,7 +43,7 @@ export function addNode(program: Command, terminal: Terminal): void {
 }
 
 function addNodeLs(parent: Command, terminal: Terminal): void {
-  const command = parent.command('ls').alias('list').description('list nodes; * is the one that answers');
+  const command = parent.command('ls').alias('list').description('List nodes; * marks the current node');
   addListFlags(command, FILTERS);
   addHostFlag(command);
   command.action(async (flags: ListFlags) => {
@@ -65,8 +65,8 @@ function addNodeLs(parent: Command, terminal: Terminal): void {
 function addNodePs(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('ps')
-    .description("list nodes' tasks, the ended ones included")
-    .argument('[node...]', 'host names or ids (default: the node that answers)');
+    .description('List the tasks on nodes, including terminated tasks')
+    .argument('[node...]', 'Node hostnames or IDs (default: the current node)');
   addTaskListFlags(command);
   addHostFlag(command);
   command.action(async (references: readonly string[], flags: TaskListFlags) => {
@@ -81,8 +81,8 @@ function addNodePs(parent: Command, terminal: Terminal): void {
 function addNodeInspect(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('inspect')
-    .description('show all that is known of nodes')
-    .argument('<node...>', 'host names or ids; self is the node that answers');
+    .description('Show details of nodes')
+    .argument('<node...>', 'Node hostnames or IDs, or self for the current node');
   addInspectFlags(command);
   addHostFlag(command);
   command.action(async (references: readonly string[], flags: InspectFlags) => {
@@ -98,16 +98,19 @@ function addNodeInspect(parent: Command, terminal: Terminal): void {
 function addNodeUpdate(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('update')
-    .description("change a node's labels, availability, role and image marks")
-    .argument('<node>', 'host name or id; self is the node that answers')
-    .option('--availability <availability>', 'active, pause (no new tasks) or drain (its tasks move elsewhere)')
-    .option('--role <role>', 'manager or worker, as "node promote" and "node demote" do')
+    .description("Update a node's labels, availability, role or image cleanup thresholds")
+    .argument('<node>', 'Node hostname or ID, or self for the current node')
+    .option(
+      '--availability <availability>',
+      'Availability: active, pause (no new tasks) or drain (move tasks to other nodes)',
+    )
+    .option('--role <role>', 'Role: manager or worker (same as "node promote" and "node demote")')
     .option(
       '--drain-deadline <duration>',
-      'with drain: time for its tasks to leave, none before its successor is prepared',
+      'Time allowed for a drain; until then, each task stays until its replacement is prepared',
     )
-    .addOption(repeatable('--label-add <NAME=VALUE>', 'label to add or change'))
-    .addOption(repeatable('--label-rm <NAME>', 'label to remove'));
+    .addOption(repeatable('--label-add <NAME=VALUE>', 'Add or update a label'))
+    .addOption(repeatable('--label-rm <NAME>', 'Remove a label'));
   addImageCollectionFlags(command);
   addHostFlag(command);
   command.addHelpText(
@@ -152,10 +155,7 @@ function updateNode({ control }: Connection, reference: string, change: NodeChan
     const availability = change.availability ?? rest.availability;
     const deadlineMs = change.flags.durationMs('drain-deadline');
     if (deadlineMs !== undefined && availability !== 'drain') {
-      throw new CliError(
-        'usage',
-        'Cannot use --drain-deadline without --availability drain on a node that is not drained.',
-      );
+      throw new CliError('usage', '--drain-deadline only applies to a drained node. Add --availability drain.');
     }
     // A drain that is ordered anew without a deadline has none.
     const kept = change.availability === undefined ? deadlineBefore : undefined;

@@ -24,20 +24,25 @@ interface CreateFlags extends ProgressFlags, ImageFlags {
 export function addServiceCreate(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('create')
-    .description('create a service and wait until it runs')
+    .description('Create a service and wait for it to converge')
     .usage('[flags] IMAGE [COMMAND] [ARG...]')
-    .argument('<image>', 'image to run')
-    .argument('[args...]', "command and arguments in place of the image's own")
-    .option('--name <name>', 'name of the service (default: one is made up)')
-    .addOption(new Option('--mode <mode>', 'replicated, global, replicated-job or global-job (default replicated)'))
-    .addOption(new Option('--replicas <n>', 'tasks to keep running, or of a job to complete (default 1)'));
+    .argument('<image>', 'Image to run')
+    .argument('[args...]', "Override the image's default command and arguments")
+    .option('--name <name>', 'Service name (default: generated)')
+    .addOption(
+      new Option(
+        '--mode <mode>',
+        'Service mode: replicated, global, replicated-job or global-job (default replicated)',
+      ),
+    )
+    .addOption(new Option('--replicas <n>', 'Number of tasks, or of completions for a job (default 1)'));
   // What follows the image belongs to the container, flags included.
   command.passThroughOptions();
   addProgressFlags(command);
   addServiceFlags(command, 'create');
   addImageFlags(command);
   addJobFlags(command, 'create');
-  command.addOption(repeatable('--env-file <path>', 'file of NAME=VALUE lines'));
+  command.addOption(repeatable('--env-file <path>', 'Read environment variables from a file'));
   addHostFlag(command, 'short-only');
   command.addHelpText('after', EXAMPLES);
   command.action(async (image: string, args: readonly string[], flags: CreateFlags) => {

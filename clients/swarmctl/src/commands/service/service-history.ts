@@ -10,10 +10,10 @@ import type { Terminal } from '../../cli/terminal.ts';
 export function addServiceHistory(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('history')
-    .description('list the versions of a service, and what each changed; * marks the present one')
-    .argument('<service>', 'name or id')
-    .option('-q, --quiet', 'print version numbers alone')
-    .option('--no-trunc', 'print whole changes')
+    .description('List the versions of a service and their changes; * marks the current version')
+    .argument('<service>', 'Name or ID')
+    .option('-q, --quiet', 'Only show version numbers')
+    .option('--no-trunc', 'Do not truncate output')
     .option('--format <format>', LIST_FORMATS);
   addHostFlag(command);
   command.action(async (reference: string, flags: ListFlags & { readonly trunc: boolean }) => {

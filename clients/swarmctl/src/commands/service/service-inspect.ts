@@ -10,8 +10,8 @@ import type { Terminal } from '../../cli/terminal.ts';
 export function addServiceInspect(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('inspect')
-    .description('show all that is known of services')
-    .argument('<service...>', 'names or ids');
+    .description('Show details of services')
+    .argument('<service...>', 'Names or IDs');
   addInspectFlags(command);
   addHostFlag(command);
   command.action(async (references: readonly string[], flags: InspectFlags) => {

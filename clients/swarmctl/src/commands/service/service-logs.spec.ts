@@ -127,9 +127,21 @@ describe('service logs', () => {
   });
 
   it.each([
-    { args: ['nothing'], code: 1, err: 'There is no service or task "nothing".' },
-    { args: ['--tail', '-1', 'web'], code: 2, err: 'Cannot use --tail "-1": wanted "all" or a number of lines.' },
-    { args: ['--since', 'soon', 'web'], code: 2, err: 'Cannot use --since "soon": wanted a time such as' },
+    {
+      args: ['nothing'],
+      code: 1,
+      err: 'No service or task "nothing" was found. List services with "swarmctl service ls".',
+    },
+    {
+      args: ['--tail', '-1', 'web'],
+      code: 2,
+      err: 'Invalid value "-1" for --tail. Expected "all" or a number of lines.',
+    },
+    {
+      args: ['--since', 'soon', 'web'],
+      code: 2,
+      err: 'Invalid value "soon" for --since. Expected a timestamp such as',
+    },
   ])('refuses $args', async ({ args, code, err }) => {
     const outcome = await logs(args);
     expect(outcome.code).toBe(code);

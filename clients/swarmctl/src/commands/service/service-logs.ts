@@ -25,25 +25,25 @@ interface LogsFlags {
 
 const EXAMPLES = `
 Examples:
-  swarmctl service logs web                    what the tasks of web have printed so far
-  swarmctl service logs -f --tail 20 web db    the last 20 lines of each task, and what follows
-  swarmctl service logs --since 10m -t web     of the last ten minutes, with times`;
+  swarmctl service logs web                    all logs of web so far
+  swarmctl service logs -f --tail 20 web db    the last 20 lines of each task, then new lines
+  swarmctl service logs --since 10m -t web     the last ten minutes, with timestamps`;
 
 /** `swarmctl service logs` */
 export function addServiceLogs(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('logs')
-    .description('show what the containers of services or tasks print')
-    .argument('<service|task...>', 'names or ids of services, ids of tasks')
-    .option('-f, --follow', 'go on with what is printed from now on, also by tasks that start later')
-    .option('-n, --tail <lines>', "so many lines from the end of each task's log", 'all')
-    .option('--since <time>', 'lines since a time (2026-01-02T13:23:37Z) or for so long (42m)')
-    .option('-t, --timestamps', 'show when each line was printed')
-    .option('--details', 'show the attributes that the log options labels, env and tag add')
-    .option('--raw', 'print the lines alone')
-    .option('--no-task-ids', 'leave the ids of tasks out')
-    .option('--no-trunc', 'print whole ids')
-    .option('--no-resolve', 'print ids in place of names')
+    .description('Fetch the logs of services or tasks')
+    .argument('<service|task...>', 'Service names or IDs, or task IDs')
+    .option('-f, --follow', 'Follow log output, including that of tasks started later')
+    .option('-n, --tail <lines>', "Number of lines to show from the end of each task's log", 'all')
+    .option('--since <time>', 'Show logs since a timestamp (2026-01-02T13:23:37Z) or a duration (42m)')
+    .option('-t, --timestamps', 'Show timestamps')
+    .option('--details', 'Show the attributes added by the labels, env and tag log options')
+    .option('--raw', 'Show log lines without a prefix')
+    .option('--no-task-ids', 'Do not include task IDs')
+    .option('--no-trunc', 'Do not truncate output')
+    .option('--no-resolve', 'Do not map IDs to names')
     .addHelpText('after', EXAMPLES);
   addHostFlag(command);
   command.action(async (references: readonly string[], flags: LogsFlags) => {
@@ -133,6 +133,9 @@ async function taskIdOf(control: Connection['control'], reference: string): Prom
     return (await control.getTask({ reference }, READ)).task.id;
   } catch (error) {
     if (!failedWith(error, 'not-found')) throw error;
-    throw new CliError('failed', `There is no service or task "${reference}".`);
+    throw new CliError(
+      'failed',
+      `No service or task "${reference}" was found. List services with "swarmctl service ls".`,
+    );
   }
 }

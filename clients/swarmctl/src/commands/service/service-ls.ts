@@ -12,7 +12,7 @@ import type { Terminal } from '../../cli/terminal.ts';
 
 /** `swarmctl service ls` */
 export function addServiceLs(parent: Command, terminal: Terminal): void {
-  const command = parent.command('ls').alias('list').description('list services');
+  const command = parent.command('ls').alias('list').description('List services');
   addServiceListFlags(command);
   addHostFlag(command);
   command.action(async (flags: ServiceListFlags) => {

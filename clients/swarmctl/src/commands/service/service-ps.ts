@@ -9,8 +9,8 @@ import type { Terminal } from '../../cli/terminal.ts';
 export function addServicePs(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('ps')
-    .description("list services' tasks, the ended ones included")
-    .argument('<service...>', 'names or ids');
+    .description('List the tasks of services, including terminated tasks')
+    .argument('<service...>', 'Names or IDs');
   addTaskListFlags(command);
   addHostFlag(command);
   command.action(async (references: readonly string[], flags: TaskListFlags) => {

@@ -10,8 +10,8 @@ export function addServiceRm(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('rm')
     .alias('remove')
-    .description('remove services; their tasks are stopped')
-    .argument('<service...>', 'names or ids');
+    .description('Remove services and stop their tasks')
+    .argument('<service...>', 'Names or IDs');
   addHostFlag(command);
   command.action(async (references: readonly string[]) => {
     await withConnection(addressFor(command, terminal), async ({ control }) => {

@@ -15,9 +15,9 @@ interface RollbackFlags extends ProgressFlags {
 export function addServiceRollback(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('rollback')
-    .description('give a service the spec of a former version, and wait until its tasks run so')
-    .argument('<service>', 'name or id')
-    .option('--to <version>', 'one of those that "service history" lists; else the last that was good');
+    .description('Roll a service back to an earlier version and wait for it to converge')
+    .argument('<service>', 'Name or ID')
+    .option('--to <version>', 'Version from "service history" (default: the last good version)');
   addProgressFlags(command);
   addHostFlag(command);
   command.addHelpText('after', EXAMPLES);
@@ -29,7 +29,7 @@ export function addServiceRollback(parent: Command, terminal: Terminal): void {
       const { service } = await connection.control.rollBackService(request, READ);
       printLine(
         terminal.out,
-        `${service.spec.annotations.name}: back to version ${service.history?.rolledBackTo ?? ''}`,
+        `${service.spec.annotations.name}: rolling back to version ${service.history?.rolledBackTo ?? ''}`,
       );
       await waitUnlessDetached(connection, service, waiting, terminal);
     });
@@ -37,8 +37,8 @@ export function addServiceRollback(parent: Command, terminal: Terminal): void {
 }
 
 const EXAMPLES = `
-The number of replicas stays as it is. What was good is what had been brought to all tasks, so a version that was itself
-rolled back is passed over; name it with --to to try it again.
+The number of replicas does not change. A good version is one that was rolled out to all tasks, so a version that was
+itself rolled back is skipped. Select it with --to to try it again.
 
 Examples:
   swarmctl service rollback web
@@ -48,5 +48,5 @@ Examples:
 function parseVersion(text: string): number {
   const version = Number(text);
   if (/^\d+$/.test(text) && Number.isSafeInteger(version) && version > 0) return version;
-  throw new CliError('usage', `Cannot use --to "${text}": wanted the number of a version, such as 3.`);
+  throw new CliError('usage', `Invalid value "${text}" for --to. Expected a version number, such as 3.`);
 }

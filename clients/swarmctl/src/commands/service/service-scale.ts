@@ -14,9 +14,9 @@ import { type ProgressFlags, readProgressFlags, waitForAll } from '../../wait/wa
 export function addServiceScale(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('scale')
-    .description('set how many tasks services run, or jobs complete')
+    .description('Scale replicated services or replicated jobs')
     .usage('[flags] SERVICE=REPLICAS...')
-    .argument('<service=replicas...>', 'such as web=3 api=0');
+    .argument('<service=replicas...>', 'Services and their replica counts, such as web=3 api=0');
   addProgressFlags(command);
   addHostFlag(command);
   command.action(async (texts: readonly string[], flags: ProgressFlags) => {
@@ -46,7 +46,8 @@ function scale({ control }: Connection, { reference, replicas }: Scaling): Promi
       const name = service.spec.annotations.name;
       throw new CliError(
         'failed',
-        `Cannot scale service ${name}: it is ${service.spec.mode.kind}, wanted a replicated service or a replicated-job.`,
+        `Cannot scale service ${name}: its mode is ${service.spec.mode.kind}. ` +
+          'Specify a replicated service or a replicated-job.',
       );
     }
     const spec = { ...service.spec, mode };

@@ -20,13 +20,13 @@ import { warn } from '../../cli/warning.ts';
 export function addServiceUpdate(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('update')
-    .description('change a service and wait until its tasks run as changed')
+    .description('Update a service and wait for it to converge')
     .usage('[flags] SERVICE')
-    .argument('<service>', 'name or id')
-    .option('--image <image>', 'image to run')
-    .option('--args <line>', "arguments in place of the image's own")
-    .option('--force', 'replace every task although nothing else changes; a job without a schedule runs again')
-    .addOption(new Option('--replicas <n>', 'tasks to keep running, or of a job to complete'));
+    .argument('<service>', 'Name or ID')
+    .option('--image <image>', 'Image to run')
+    .option('--args <line>', "Override the image's default arguments")
+    .option('--force', 'Replace all tasks even if nothing changed; runs an unscheduled job again')
+    .addOption(new Option('--replicas <n>', 'Number of tasks, or of completions for a job'));
   addProgressFlags(command);
   addServiceFlags(command, 'update');
   addImageFlags(command);

@@ -53,7 +53,7 @@ describe('service rollback', () => {
     manager.operations = { rollBackService };
     const status = { startedAtMs: 2_000, message: '' };
     const { out, err, code } = await run('service', 'rollback', '--to', '1', 'web');
-    expect({ out, code }).toEqual({ out: 'web: back to version 1\n', code: 0 });
+    expect({ out, code }).toEqual({ out: 'web: rolling back to version 1\n', code: 0 });
     expect(err).toContain('converged');
     expect(asked).toEqual([{ reference: 'web', toVersion: 1 }]);
   });
@@ -61,7 +61,7 @@ describe('service rollback', () => {
   it('wants a number', async () => {
     expect(await run('service', 'rollback', '--to', 'last', 'web')).toMatchObject({
       code: 2,
-      err: expect.stringContaining('wanted the number of a version') as unknown,
+      err: expect.stringContaining('Expected a version number') as unknown,
     });
   });
 });
@@ -83,7 +83,7 @@ describe('service update of an update', () => {
   it('takes no other change along', async () => {
     const { code, err } = await run('service', 'update', '--pause', '--image', 'web:3', 'web');
     expect(code).toBe(2);
-    expect(err).toContain('Cannot use --pause with --image');
+    expect(err).toContain('--pause cannot be combined with --image');
     expect((await run('service', 'update', '--pause', '--resume', 'web')).code).toBe(2);
   });
 
@@ -109,7 +109,7 @@ describe('an update with canaries', () => {
     manager.services.set(service.id, { ...service, updateStatus: { state: 'canary', startedAtMs: 5, message: '' } });
     const { code, err } = await done;
     expect(code).toBe(0);
-    expect(err).toContain('go on with "swarmctl service update --promote web"');
+    expect(err).toContain('Continue with "swarmctl service update --promote web"');
     expect(service.spec.update?.canary).toBe(1);
   });
 });

@@ -18,6 +18,6 @@ const COMMANDS: CommandTable = [
 
 /** `swarmctl service …` */
 export async function addService(program: Command, terminal: Terminal, words: readonly string[]): Promise<void> {
-  const service = program.command('service').description('say what the cluster runs');
+  const service = program.command('service').description('Manage services');
   await addCommands(service, terminal, COMMANDS, words);
 }

@@ -9,11 +9,11 @@ type Steering = UpdateSteering | 'rollback';
 
 /** What each flag is for, in the order of the help. */
 const STEERINGS: Readonly<Record<Steering, string>> = {
-  pause: 'change no further tasks; what runs stays as it is',
-  resume: 'go on with a paused update or rollback; failures so far count no more',
-  abort: 'roll back to the version before the update',
-  promote: 'the canaries are good: change the other tasks too',
-  rollback: 'go back to the last good version, as "service rollback" does',
+  pause: 'Pause the update, leaving running tasks as they are',
+  resume: 'Resume a paused update or rollback and reset its failure count',
+  abort: 'Abort the update and roll back to the previous version',
+  promote: 'Accept the canary tasks and update the remaining tasks',
+  rollback: 'Roll back to the last good version (same as "service rollback")',
 };
 
 /** Flags that go along with any of these. */
@@ -22,7 +22,7 @@ const OTHER_FLAGS: ReadonlySet<string> = new Set(['detach', 'quiet', 'timeout', 
 export function addSteeringFlags(command: Command): void {
   for (const [name, description] of Object.entries(STEERINGS)) {
     const option = command.createOption(`--${name}`, description);
-    command.addOption(option.helpGroup('An update under way:'));
+    command.addOption(option.helpGroup('Update control:'));
   }
 }
 
@@ -38,7 +38,7 @@ export function readSteering(command: Command): Steering | undefined {
   if (steering === undefined) return undefined;
   const surplus = given.find((name) => name !== steering && !OTHER_FLAGS.has(name));
   if (surplus === undefined) return steering;
-  throw new CliError('usage', `Cannot use --${steering} with --${surplus}: wanted one of them alone.`);
+  throw new CliError('usage', `--${steering} cannot be combined with --${surplus}. Specify only one of them.`);
 }
 
 export async function steer({ control }: Connection, reference: string, steering: Steering): Promise<Service> {

@@ -19,9 +19,9 @@ interface DeployFlags extends ProgressFlags, ImageFlags {
 }
 
 const EXAMPLES = `
-Services are called STACK_NAME, and reach each other by NAME. So are networks, volumes, secrets and configs, unless the
-file says "external" or has a name of its own for them. Variables (\${TAG:-latest}) are those that are set here.
-Deployed again, only what differs is changed. A service without deploy.replicas keeps its number of replicas.
+Services are named STACK_NAME and reach each other by NAME. Networks, volumes, secrets and configs get the same prefix
+unless they are external or set their own name. Variables such as \${TAG:-latest} come from the current environment.
+Redeploying changes only what differs. A service without deploy.replicas keeps its current number of replicas.
 
 Examples:
   swarmctl stack deploy -c compose.yml shop
@@ -32,14 +32,14 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('deploy')
     .alias('up')
-    .description('create and change services and what they need as a Compose file says, and wait until they run')
-    .argument('<stack>', 'name of the stack')
+    .description('Deploy or update a stack from a Compose file and wait for it to converge')
+    .argument('<stack>', 'Stack name')
     .addOption(
-      new Option('-c, --compose-file <file>', 'file to read, - for the standard input')
+      new Option('-c, --compose-file <file>', 'Compose file to read, or - for stdin')
         .argParser((file: string, before: readonly string[] | undefined) => [...(before ?? []), file])
         .makeOptionMandatory(),
     )
-    .option('--prune', 'remove services of the stack that are not in the file');
+    .option('--prune', 'Remove services that are no longer in the file');
   addProgressFlags(command);
   addImageFlags(command);
   addHostFlag(command);
@@ -47,7 +47,7 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
   command.action(async (stack: string, flags: DeployFlags) => {
     const waiting = readProgressFlags(flags);
     if (!/^[a-z0-9][\w-]*$/i.test(stack)) {
-      throw new CliError('usage', `Cannot use "${stack}" as a stack: wanted a name of letters, digits, "-" and "_".`);
+      throw new CliError('usage', `Invalid stack name "${stack}". Use only letters, digits, "-" and "_".`);
     }
     const wanted = await readStack(stack, onlyFile(flags.composeFile), terminal);
     const files = await readFiles(wanted.files, terminal);
@@ -64,8 +64,8 @@ function onlyFile(given: readonly string[]): string {
   const flags = [file, ...others].map((name) => `-c ${name}`).join(' ');
   throw new CliError(
     'usage',
-    `Cannot deploy several Compose files (${flags}); nothing was changed. ` +
-      'Merge them with "docker compose config", and give -c (--compose-file) once.',
+    `Cannot deploy multiple Compose files (${flags}). Nothing was changed. ` +
+      'Merge them with "docker compose config", and specify -c (--compose-file) once.',
   );
 }
 

@@ -19,8 +19,8 @@ export function addStackLs(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('ls')
     .alias('list')
-    .description('list stacks')
-    .option('-q, --quiet', 'print names alone')
+    .description('List stacks')
+    .option('-q, --quiet', 'Only show names')
     .option('--format <format>', LIST_FORMATS);
   addHostFlag(command);
   command.action(async (flags: ListFlags) => {
@@ -46,8 +46,8 @@ export function addStackLs(parent: Command, terminal: Terminal): void {
 export function addStackServices(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('services')
-    .description('list the services of a stack')
-    .argument('<stack>', 'its name');
+    .description('List the services in a stack')
+    .argument('<stack>', 'Stack name');
   addServiceListFlags(command);
   addHostFlag(command);
   command.action(async (stack: string, flags: ServiceListFlags) => {
@@ -62,8 +62,8 @@ export function addStackServices(parent: Command, terminal: Terminal): void {
 export function addStackPs(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('ps')
-    .description("list a stack's tasks, the ended ones included")
-    .argument('<stack>', 'its name');
+    .description('List the tasks in a stack, including terminated tasks')
+    .argument('<stack>', 'Stack name');
   addTaskListFlags(command);
   addHostFlag(command);
   command.action(async (stack: string, flags: TaskListFlags) => {

@@ -18,8 +18,8 @@ export function addStackRm(parent: Command, terminal: Terminal): void {
     .command('rm')
     .alias('remove')
     .alias('down')
-    .description('remove stacks: services, then their networks, secrets and configs; volumes stay')
-    .argument('<stack...>', 'their names');
+    .description('Remove stacks with their services, networks, secrets and configs; volumes are kept')
+    .argument('<stack...>', 'Stack names');
   addHostFlag(command);
   command.action(async (stacks: readonly string[]) => {
     await withConnection(addressFor(command, terminal), async (connection) => {

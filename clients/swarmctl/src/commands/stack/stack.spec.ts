@@ -68,7 +68,7 @@ describe('stack deploy', () => {
     await deploy(COMPOSE, '-d');
     const second = await deploy(COMPOSE, '--prune', '-c', 'more.yml');
     expect(second.code).toBe(2);
-    expect(second.err).toContain('Cannot deploy several Compose files (-c - -c more.yml)');
+    expect(second.err).toContain('Cannot deploy multiple Compose files (-c - -c more.yml)');
     expect((await deploy('services: { db: { image: "db:1", deploy: { mode: global } } }', '--prune')).code).toBe(2);
     expect(manager.services.size).toBe(2);
   });
@@ -76,13 +76,13 @@ describe('stack deploy', () => {
   it('changes nothing when anything is wrong', async () => {
     const { code, out, err } = await deploy(COMPOSE.replace('image: "db:1"', 'imag: "db:1"'));
     expect({ code, out }).toEqual({ code: 2, out: '' });
-    expect(err).toMatch(/^stdin:3:(.|\n)*unknown key "imag"(.|\n)*Cannot deploy: .* nothing was changed\.\n$/);
+    expect(err).toMatch(/^stdin:3:(.|\n)*unknown key "imag"(.|\n)*Cannot deploy: .* Nothing was changed\.\n$/);
   });
 
   it('is what "apply" names for a Compose file', async () => {
     const { code, err } = await runCommandLine(['--host', manager.address, 'apply', '-f', '-'], { input: COMPOSE });
     expect(code).toBe(2);
-    expect(err).toMatch(/^stdin:1:1: a Compose file given, .*"swarmctl stack deploy" takes Compose files/);
+    expect(err).toMatch(/^stdin:1:1: this is a Compose file\. Deploy it with "swarmctl stack deploy"/);
   });
 });
 
@@ -96,7 +96,7 @@ describe('a stack', () => {
     expect((await stack('ps', 'shop', '--format', '{{.Name}}')).out).toBe('shop_db.1\nshop_db.2\nshop_web.1\n');
     expect(await stack('ps', 'shoe')).toMatchObject({
       code: 1,
-      err: 'There is no stack "shoe": no service has its label.\n',
+      err: 'Stack "shoe" was not found. List stacks with "swarmctl stack ls".\n',
     });
   });
 

@@ -13,6 +13,6 @@ const COMMANDS: CommandTable = [
 
 /** `swarmctl stack …` */
 export async function addStack(program: Command, terminal: Terminal, words: readonly string[]): Promise<void> {
-  const stack = program.command('stack').description('deploy Compose files, and see to what they have made');
+  const stack = program.command('stack').description('Manage stacks deployed from Compose files');
   await addCommands(stack, terminal, COMMANDS, words);
 }

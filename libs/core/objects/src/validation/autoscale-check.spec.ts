@@ -25,27 +25,42 @@ describe('the settings of an autoscaled service', () => {
   });
 
   it.each<[string, AutoscaleConfig, DeepPartial<ServiceSpec>, string]>([
-    ['no maximum', { maxReplicas: 0, query }, {}, 'autoscale.maxReplicas: "0" given, wanted a whole number from 1'],
-    ['no replicas as a minimum', { maxReplicas: 2, minReplicas: 0, query }, {}, 'autoscale.minReplicas: "0" given'],
+    [
+      'no maximum',
+      { maxReplicas: 0, query },
+      {},
+      'autoscale.maxReplicas: invalid value "0". Expected a whole number from 1',
+    ],
+    [
+      'no replicas as a minimum',
+      { maxReplicas: 2, minReplicas: 0, query },
+      {},
+      'autoscale.minReplicas: invalid value "0"',
+    ],
     [
       'a maximum below the minimum',
       { maxReplicas: 2, minReplicas: 3, query },
       {},
-      'autoscale.maxReplicas: "2" given, wanted at least the 3 of autoscale.minReplicas.',
+      'autoscale.maxReplicas: invalid value "2". Expected at least autoscale.minReplicas (3).',
     ],
-    ['no target', { maxReplicas: 2 }, {}, 'autoscale: nothing given, wanted a target: autoscale.cpuPercent,'],
+    ['no target', { maxReplicas: 2 }, {}, 'autoscale: missing value. Expected a target: autoscale.cpuPercent,'],
     [
       'a share of nothing',
       { maxReplicas: 2, memoryPercent: 70 },
       { task: { resources: { reservations: reserved } } },
-      'autoscale.memoryPercent: "70" given, wanted a reservation or a limit of memory, which it is a share of.',
+      'autoscale.memoryPercent: invalid value "70". Expected a memory reservation or limit for this percentage to refer to.',
     ],
-    ['an empty query', { maxReplicas: 2, query: { ...query, query: ' ' } }, {}, 'autoscale.query.query: " " given'],
+    [
+      'an empty query',
+      { maxReplicas: 2, query: { ...query, query: ' ' } },
+      {},
+      'autoscale.query.query: invalid value " "',
+    ],
     [
       'a target of nothing',
       { maxReplicas: 2, query: { ...query, targetPerReplica: 0 } },
       {},
-      'autoscale.query.targetPerReplica: "0" given, wanted a number above 0.',
+      'autoscale.query.targetPerReplica: invalid value "0". Expected a number greater than 0.',
     ],
     [
       'a cooldown of a day',
@@ -53,14 +68,19 @@ describe('the settings of an autoscaled service', () => {
       {},
       'autoscale.scaleDownCooldownMs',
     ],
-    ['a period too short', { maxReplicas: 2, query, periodMs: 999 }, {}, 'autoscale.periodMs: "999" given'],
+    ['a period too short', { maxReplicas: 2, query, periodMs: 999 }, {}, 'autoscale.periodMs: invalid value "999"'],
     [
       'a global service',
       { maxReplicas: 2, query },
       { mode: { kind: 'global' } },
-      'autoscale: "one" given, wanted none',
+      'autoscale: invalid value "global". Expected a replicated service',
     ],
-    ['a job', { maxReplicas: 2, query }, { mode: { kind: 'replicated-job' } }, 'autoscale: "one" given, wanted none'],
+    [
+      'a job',
+      { maxReplicas: 2, query },
+      { mode: { kind: 'replicated-job' } },
+      'autoscale: invalid value "replicated-job". Expected a replicated service',
+    ],
   ])('may not be %s', (_what, autoscale, more, problem) => {
     expect(problemsOf(autoscale, more)).toEqual([expect.stringContaining(problem)]);
   });

@@ -57,13 +57,13 @@ export function checkAutoscale(list: ProblemList, spec: ServiceSpec): void {
   const { autoscale: given, mode } = spec;
   if (given === undefined) return;
   if (mode.kind !== 'replicated') {
-    list.add('autoscale', 'one', `none for a ${mode.kind} service: only a replicated one has a number to be changed`);
+    list.add('autoscale', mode.kind, 'a replicated service, because only those can be autoscaled');
     return;
   }
   const config = resolveAutoscale(given);
   list.integer('autoscale.minReplicas', config.minReplicas, { low: 1, high: REPLICAS_MAX });
   list.integer('autoscale.maxReplicas', config.maxReplicas, { low: 1, high: REPLICAS_MAX });
-  const wanted = `at least the ${config.minReplicas} of autoscale.minReplicas`;
+  const wanted = `at least autoscale.minReplicas (${config.minReplicas})`;
   const isRange = config.maxReplicas < 1 || config.maxReplicas >= config.minReplicas;
   list.check(isRange, 'autoscale.maxReplicas', config.maxReplicas, wanted);
   checkTargets(list, spec, config);
@@ -84,12 +84,17 @@ function checkTargets(list: ProblemList, spec: ServiceSpec, config: ResolvedAuto
   if (cpuPercent !== undefined) {
     list.integer('autoscale.cpuPercent', cpuPercent, bounds);
     const hasBase = autoscaleBase(resources, 'nanoCpus') > 0;
-    list.check(hasBase, 'autoscale.cpuPercent', cpuPercent, 'a reservation or a limit of CPU, which it is a share of');
+    list.check(
+      hasBase,
+      'autoscale.cpuPercent',
+      cpuPercent,
+      'a CPU reservation or limit for this percentage to refer to',
+    );
   }
   if (memoryPercent !== undefined) {
     list.integer('autoscale.memoryPercent', memoryPercent, bounds);
     const hasBase = autoscaleBase(resources, 'memoryBytes') > 0;
-    const base = 'a reservation or a limit of memory, which it is a share of';
+    const base = 'a memory reservation or limit for this percentage to refer to';
     list.check(hasBase, 'autoscale.memoryPercent', memoryPercent, base);
   }
   if (query === undefined) return;
@@ -98,5 +103,10 @@ function checkTargets(list: ProblemList, spec: ServiceSpec, config: ResolvedAuto
   const text = `a PromQL query of at most ${PROMETHEUS_QUERY_LENGTH_MAX} characters`;
   list.check(isQuery, 'autoscale.query.query', query.query, text);
   const target = query.targetPerReplica;
-  list.check(Number.isFinite(target) && target > 0, 'autoscale.query.targetPerReplica', target, 'a number above 0');
+  list.check(
+    Number.isFinite(target) && target > 0,
+    'autoscale.query.targetPerReplica',
+    target,
+    'a number greater than 0',
+  );
 }

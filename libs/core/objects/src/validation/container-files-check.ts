@@ -14,11 +14,11 @@ export function checkContainerFiles(list: ProblemList, path: string, container: 
     container.files?.[`${kind}s`].forEach((reference, index) => {
       const at = `${path}.files.${kind}s[${index}]`;
       const { source, uid, gid, mode } = reference;
-      list.check(source !== '', `${at}.source`, source, `a ${kind}'s name or id`);
+      list.check(source !== '', `${at}.source`, source, `a ${kind} name or ID`);
       const place = containerPath(kind, reference);
       const isPath = place.split('/').every((part, depth) => depth === 0 || !['', '.', '..'].includes(part));
-      list.check(isPath, `${at}.target`, reference.target, 'the path of a file, without "." and ".."');
-      list.check(!taken.has(place), `${at}.target`, place, 'a path that no other secret, config or mount has');
+      list.check(isPath, `${at}.target`, reference.target, 'a file path without "." or ".."');
+      list.check(!taken.has(place), `${at}.target`, place, 'a path that no other secret, config or mount uses');
       const above = parentsOf(place).find((parent) => files.has(parent));
       list.check(above === undefined, `${at}.target`, place, `a path that is not below the file ${above ?? ''}`);
       taken.add(place);

@@ -18,8 +18,8 @@ export function checkDependencies(list: ProblemList, ownName: string, dependenci
   services.forEach(({ service }, index) => {
     const path = `dependsOn.services[${index}].service`;
     list.check(service !== '', path, service, "a service's name");
-    list.check(service !== ownName, path, service, 'another service: none can wait for itself');
-    list.check(!seen.has(service), path, service, 'each service once');
+    list.check(service !== ownName, path, service, 'another service, because a service cannot depend on itself');
+    list.check(!seen.has(service), path, service, 'each service only once');
     seen.add(service);
   });
 }

@@ -21,14 +21,10 @@ export function checkEndpoint(list: ProblemList, spec: ServiceSpec, endpoint: En
     list.integer(`${path}.publishedPort`, port.publishedPort, { low: 0, high: PORT_MAX });
     const key = `${port.publishedPort}/${port.protocol}`;
     // The routing mesh takes an ingress port on every node, so it also meets a host port of the same service.
-    list.check(!published.has(key), `${path}.publishedPort`, key, 'each published port and protocol once');
+    list.check(!published.has(key), `${path}.publishedPort`, key, 'each published port and protocol only once');
     if (port.publishedPort !== 0) published.add(key);
     if (isRoundRobin && port.publishMode === 'ingress') {
-      list.add(
-        `${path}.publishMode`,
-        'ingress',
-        'host: with endpoint mode dnsrr there is no address to balance behind',
-      );
+      list.add(`${path}.publishMode`, 'ingress', 'host, because endpoint mode dnsrr has no virtual IP to load-balance');
     }
     checkBinding(list, path, port);
   });
@@ -47,20 +43,24 @@ function checkBinding(list: ProblemList, path: string, port: ResolvedPort): void
   }
   if (hostInterface !== undefined) {
     const isName = INTERFACE_NAME.test(hostInterface);
-    list.check(isName, `${path}.hostInterface`, hostInterface, 'the name of a network device, such as eth0');
+    list.check(isName, `${path}.hostInterface`, hostInterface, 'the name of a network interface, such as eth0');
   }
   if (hostAddress !== undefined && hostInterface !== undefined) {
     list.add(`${path}.hostInterface`, hostInterface, 'an address or an interface, not both');
   }
   if (proxyProtocol !== undefined && (port.protocol !== 'tcp' || port.publishMode !== 'ingress')) {
     const given = `${port.protocol} in mode ${port.publishMode}`;
-    list.add(`${path}.proxyProtocol`, given, 'a tcp port in mode ingress: only there a relay writes the header');
+    list.add(
+      `${path}.proxyProtocol`,
+      given,
+      'a tcp port in mode ingress, because only those support the PROXY protocol',
+    );
   }
 }
 
 function checkBalancing(list: ProblemList, endpoint: EndpointSpec, isRoundRobin: boolean): void {
   const { sessionAffinity, weightLabel, canaryPercent } = endpoint;
-  const wanted = 'endpoint mode vip: with dnsrr the clients choose';
+  const wanted = 'endpoint mode vip, because with dnsrr the client chooses the task';
   if (isRoundRobin && sessionAffinity === 'client-address') {
     list.add('endpoint.sessionAffinity', sessionAffinity, wanted);
   }

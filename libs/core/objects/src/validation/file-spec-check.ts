@@ -40,7 +40,7 @@ function checkFile(kind: FileKind, spec: SecretSpec | ConfigSpec): readonly Spec
   const isDriver = templateDriver === undefined || templateDriver === TEMPLATE_DRIVER;
   list.check(isDriver, 'templateDriver', templateDriver, TEMPLATE_DRIVER);
   if (data.length % 4 !== 0 || !BASE64.test(data)) {
-    list.add('data', 'something else', 'Base64, with padding');
+    list.add('data', '(not Base64)', 'Base64, with padding');
     return list.problems;
   }
   const bytes = base64Bytes(data);

@@ -16,7 +16,9 @@ describe('the IPv6 subnet of a network', () => {
   it.each(['fd00::/47', 'fd00::/97', 'fd00::', '10.0.0.0/24', 'fe80::/64', 'ff02::/64', '::/64', '::ffff:0:0/96'])(
     'may not be %s',
     (subnet) => {
-      expect(problemsOf(subnet)).toMatch(/^ipv6.subnet: ".*" given, wanted an IPv6 network in CIDR form with a prefix/);
+      expect(problemsOf(subnet)).toMatch(
+        /^ipv6.subnet: invalid value ".*". Expected an IPv6 network in CIDR format with a prefix/,
+      );
     },
   );
 });

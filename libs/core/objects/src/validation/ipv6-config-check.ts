@@ -15,7 +15,8 @@ const RESERVED = ['::/8', 'fe80::/10', 'ff00::/8'].map(parseIpv6Range);
 export function checkIpv6Config(list: ProblemList, path: string, config: Ipv6Config | undefined): void {
   if (config?.subnet === undefined) return;
   const range = parseIpv6Range(config.subnet);
-  const wanted = `an IPv6 network in CIDR form with a prefix of ${PREFIX_LENGTH.low} to ${PREFIX_LENGTH.high}`;
+  const wanted =
+    `an IPv6 network in CIDR format with a prefix length from ${PREFIX_LENGTH.low} ` + `to ${PREFIX_LENGTH.high}`;
   const isOk = range !== undefined && isAssignable(range);
   list.check(isOk, `${path}.subnet`, config.subnet, wanted);
 }

@@ -12,11 +12,15 @@ export function checkJob(list: ProblemList, spec: ServiceSpec): void {
   const { removeAfterMs } = spec;
   list.durationMs('removeAfterMs', removeAfterMs);
   if (removeAfterMs !== undefined && (!isJob(mode) || schedule !== undefined)) {
-    list.add('removeAfterMs', removeAfterMs, 'none: only a job without a schedule comes to an end');
+    list.add(
+      'removeAfterMs',
+      removeAfterMs,
+      'no value, because only a job without a schedule can be removed automatically',
+    );
   }
   if (!isJob(mode)) {
     if (schedule !== undefined) {
-      list.add('schedule', schedule.cron, `none for a ${mode.kind} service: only jobs are run by a schedule`);
+      list.add('schedule', schedule.cron, `no schedule on a ${mode.kind} service, because only jobs can be scheduled`);
     }
     return;
   }
@@ -26,10 +30,11 @@ export function checkJob(list: ProblemList, spec: ServiceSpec): void {
     if (mode.maxConcurrent !== undefined) list.integer('mode.maxConcurrent', mode.maxConcurrent, bounds);
   }
   if (spec.task.restart?.condition === 'any') {
-    list.add('task.restart.condition', 'any', 'on-failure or none: a task of a job that has completed is done');
+    list.add('task.restart.condition', 'any', 'on-failure or none, because a completed job task is never restarted');
   }
   for (const field of ['update', 'rollback'] as const) {
-    if (spec[field] !== undefined) list.add(field, 'one', 'none: a new spec is for the next run of a job');
+    if (spec[field] !== undefined)
+      list.add(field, `${field} settings`, 'none, because changes to a job apply to its next run');
   }
   if (schedule !== undefined) checkSchedule(list, schedule);
 }

@@ -19,7 +19,7 @@ export function checkMounts(list: ProblemList, path: string, mounts: readonly Mo
     const given = sampleOf(list, `${at}.target`, mount.target);
     const target = given.replace(/\/+/g, '/').replace(/(?<=.)\/$/, '');
     list.check(target.startsWith('/') && target !== '/', `${at}.target`, mount.target, 'an absolute path other than /');
-    list.check(!targets.has(target), `${at}.target`, mount.target, 'each target once');
+    list.check(!targets.has(target), `${at}.target`, mount.target, 'each target only once');
     targets.add(target);
     checkSource(list, at, mount);
     checkExisting(list, `${at}.existingVolume`, mount);
@@ -47,7 +47,7 @@ function checkSource(list: ProblemList, path: string, mount: Mount): void {
       list.check(/^([a-zA-Z0-9][\w.-]+)?$/.test(given), `${path}.source`, mount.source, "a volume's name");
       break;
     case 'tmpfs':
-      list.check(given === '', `${path}.source`, mount.source, 'nothing: tmpfs has no source');
+      list.check(given === '', `${path}.source`, mount.source, 'no source for a tmpfs mount');
       break;
     case 'cluster':
       // The scheduler looks for it as it is, before a node could fill in any placeholder.
@@ -59,7 +59,12 @@ function checkSource(list: ProblemList, path: string, mount: Mount): void {
 /** The scheduler looks for the name as it is, before a node could fill in any placeholder. */
 function checkExisting(list: ProblemList, path: string, { type, source, existingVolume }: Mount): void {
   const isNamed = type === 'volume' && source !== '' && !source.includes('{{');
-  list.check(existingVolume !== true || isNamed, path, 'true', 'it for volumes with a plain name only');
+  list.check(
+    existingVolume !== true || isNamed,
+    path,
+    'true',
+    'false, unless the mount is a named volume without template placeholders',
+  );
 }
 
 function checkTmpfs(list: ProblemList, path: string, mount: Mount): void {
@@ -67,7 +72,7 @@ function checkTmpfs(list: ProblemList, path: string, mount: Mount): void {
   if (mount.type === 'tmpfs') {
     list.integer(`${path}.tmpfsSizeBytes`, tmpfsSizeBytes, { low: 0, high: Number.MAX_SAFE_INTEGER });
     for (const option of tmpfsOptions?.split(',') ?? []) {
-      const wanted = 'an option of tmpfs such as exec, uid=1000 or nr_inodes=1k';
+      const wanted = 'a tmpfs option such as exec, uid=1000 or nr_inodes=1k';
       const isOne = TMPFS_FLAG.test(option) || TMPFS_SETTING.test(option);
       list.check(isOne, `${path}.tmpfsOptions`, option, wanted);
     }
@@ -76,16 +81,36 @@ function checkTmpfs(list: ProblemList, path: string, mount: Mount): void {
     list.check(isMode, `${path}.tmpfsMode`, tmpfsMode.toString(8), 'permission bits in octal, such as 1770');
     return;
   }
-  list.check(tmpfsSizeBytes === 0, `${path}.tmpfsSizeBytes`, tmpfsSizeBytes, '0: only tmpfs has a size');
-  list.check(tmpfsMode === undefined, `${path}.tmpfsMode`, tmpfsMode, 'nothing: only tmpfs has a mode');
-  list.check(tmpfsOptions === undefined, `${path}.tmpfsOptions`, tmpfsOptions, 'nothing: only tmpfs has these options');
+  list.check(
+    tmpfsSizeBytes === 0,
+    `${path}.tmpfsSizeBytes`,
+    tmpfsSizeBytes,
+    '0, because only tmpfs mounts have a size',
+  );
+  list.check(
+    tmpfsMode === undefined,
+    `${path}.tmpfsMode`,
+    tmpfsMode,
+    'no value, because only tmpfs mounts have a mode',
+  );
+  list.check(
+    tmpfsOptions === undefined,
+    `${path}.tmpfsOptions`,
+    tmpfsOptions,
+    'no value, because only tmpfs mounts have these options',
+  );
 }
 
 function checkBind(list: ProblemList, path: string, mount: Mount): void {
   if (mount.type === 'bind') return;
   for (const field of ['propagation', 'nonRecursive', 'createSource'] as const) {
     const given = mount[field];
-    list.check(given === undefined, `${path}.${field}`, String(given), 'nothing: only bind mounts have it');
+    list.check(
+      given === undefined,
+      `${path}.${field}`,
+      String(given),
+      'no value, because only bind mounts have this option',
+    );
   }
 }
 
@@ -93,13 +118,13 @@ function checkVolume(list: ProblemList, path: string, mount: Mount): void {
   const { volume } = mount;
   if (volume === undefined) return;
   if (mount.type !== 'volume') {
-    list.add(`${path}.volume`, mount.type, 'type volume: only volumes have these options');
+    list.add(`${path}.volume`, mount.type, 'type volume, because only volumes have these options');
     return;
   }
   checkLabels(list, `${path}.volume.labels`, volume.labels);
   for (const value of Object.values(volume.labels)) sampleOf(list, `${path}.volume.labels`, value);
   for (const [name, value] of Object.entries(volume.driverOptions)) {
-    list.check(name !== '', `${path}.volume.driverOptions`, name, "names of the driver's options");
+    list.check(name !== '', `${path}.volume.driverOptions`, name, 'a name for each driver option');
     sampleOf(list, `${path}.volume.driverOptions`, value);
   }
   checkSubpath(list, path, mount, volume);
@@ -108,6 +133,6 @@ function checkVolume(list: ProblemList, path: string, mount: Mount): void {
 function checkSubpath(list: ProblemList, path: string, mount: Mount, { subpath }: VolumeOptions): void {
   if (subpath === '') return;
   const isInside = !subpath.startsWith('/') && !subpath.split('/').includes('..');
-  list.check(isInside, `${path}.volume.subpath`, subpath, 'a path within the volume, relative and without ".."');
-  list.check(mount.source !== '', `${path}.source`, '', "a volume's name: a new volume has nothing below it");
+  list.check(isInside, `${path}.volume.subpath`, subpath, 'a relative path within the volume, without ".."');
+  list.check(mount.source !== '', `${path}.source`, '', 'a volume name, because an anonymous volume has no subpaths');
 }

@@ -32,7 +32,7 @@ export function validateNetworkSpec(spec: NetworkSpec): readonly SpecProblem[] {
     !ENGINE_NETWORK_NAMES.includes(name.toLowerCase()),
     'annotations.name',
     name,
-    `a name that no engine has for a network of its own (${ENGINE_NETWORK_NAMES.join(', ')})`,
+    `a name that Docker Engine does not reserve (${ENGINE_NETWORK_NAMES.join(', ')})`,
   );
   checkLabels(list, 'annotations.labels', spec.annotations.labels);
   checkAddresses(list, spec);
@@ -61,25 +61,25 @@ function checkAddresses(list: ProblemList, spec: NetworkSpec): void {
   const { low, high } = SUBNET_PREFIX_BOUNDS;
   const subnet = spec.subnet === undefined ? undefined : parseCidr(spec.subnet);
   if (spec.subnet !== undefined) {
-    const wanted = `an IPv4 network in CIDR form with a prefix from ${low} to ${high}, as 10.64.0.0/20`;
+    const wanted = `an IPv4 network in CIDR format with a prefix length from ${low} to ${high}, such as 10.64.0.0/20`;
     const isOk = subnet !== undefined && subnet.prefix >= low && subnet.prefix <= high;
     list.check(isOk, 'subnet', spec.subnet, wanted);
-    if (isOk) list.check(subnet.isBase, 'subnet', spec.subnet, 'a network without bits beyond its prefix');
+    if (isOk) list.check(subnet.isBase, 'subnet', spec.subnet, 'a network address with no host bits set');
   }
   if (spec.gateway !== undefined) {
     const gateway = parseCidr(`${spec.gateway}/32`);
-    list.check(subnet !== undefined, 'gateway', spec.gateway, 'a subnet with it');
+    list.check(subnet !== undefined, 'gateway', spec.gateway, 'a subnet to be set as well');
     if (subnet !== undefined) {
       const isInside = gateway !== undefined && gateway.first > subnet.first && gateway.last < subnet.last;
-      list.check(isInside, 'gateway', spec.gateway, `an address of a host in ${spec.subnet ?? ''}`);
+      list.check(isInside, 'gateway', spec.gateway, `a host address in ${spec.subnet ?? ''}`);
     }
   }
   if (spec.ipRange === undefined) return;
   const range = parseCidr(spec.ipRange);
-  list.check(subnet !== undefined, 'ipRange', spec.ipRange, 'a subnet with it');
+  list.check(subnet !== undefined, 'ipRange', spec.ipRange, 'a subnet to be set as well');
   if (subnet === undefined) return;
   const isInside = range?.isBase === true && range.first >= subnet.first && range.last <= subnet.last;
-  list.check(isInside, 'ipRange', spec.ipRange, `a network in CIDR form within ${spec.subnet ?? ''}`);
+  list.check(isInside, 'ipRange', spec.ipRange, `a network in CIDR format within ${spec.subnet ?? ''}`);
 }
 
 function checkDriverOptions(list: ProblemList, spec: NetworkSpec): void {
@@ -95,7 +95,7 @@ function checkDriverOptions(list: ProblemList, spec: NetworkSpec): void {
   list.check(isPower, 'driverOptions.node-addresses', given, `a power of two from ${low} to ${high}`);
   const encrypted = spec.driverOptions['encrypted'];
   const isWord = encrypted === undefined || ENCRYPTED_VALUES.includes(encrypted);
-  list.check(isWord, 'driverOptions.encrypted', encrypted, 'true, false, or nothing for true');
+  list.check(isWord, 'driverOptions.encrypted', encrypted, 'true, false, or an empty value for true');
   if (given !== undefined) list.check(spec.attachable, 'driverOptions.node-addresses', given, 'an attachable network');
 }
 

@@ -24,7 +24,7 @@ export function validateNodeSpec(spec: NodeSpec): readonly SpecProblem[] {
   if (spec.drainDeadlineMs !== undefined) {
     list.integer('drainDeadlineMs', spec.drainDeadlineMs, { low: 0, high: DRAIN_DEADLINE_MS_MAX });
     const isDrained = spec.availability === 'drain';
-    list.check(isDrained, 'drainDeadlineMs', spec.drainDeadlineMs, 'none with an availability other than drain');
+    list.check(isDrained, 'drainDeadlineMs', spec.drainDeadlineMs, 'no deadline unless the availability is drain');
   }
   return list.problems;
 }
@@ -61,7 +61,7 @@ const URL_LENGTH_MAX = 2_048;
 function checkPrometheusUrl(list: ProblemList, url: string | undefined): void {
   if (url === undefined || url === '') return;
   const isUrl = /^https?:\/\/[^\s/?#@]+(\/[^\s?#]*)?$/.test(url) && url.length <= URL_LENGTH_MAX;
-  list.check(isUrl, 'prometheusUrl', url, 'http:// or https:// with a host and maybe a path, and no more');
+  list.check(isUrl, 'prometheusUrl', url, 'an http:// or https:// URL with only a host and an optional path');
 }
 
 function checkImageCollection(list: ProblemList, path: string, given: ImageCollection | undefined): void {
@@ -69,26 +69,31 @@ function checkImageCollection(list: ProblemList, path: string, given: ImageColle
   if (highPercent !== undefined) list.integer(`${path}.highPercent`, highPercent, { low: 1, high: 100 });
   if (lowPercent !== undefined) list.integer(`${path}.lowPercent`, lowPercent, { low: 0, high: 99 });
   if (highPercent !== undefined && lowPercent !== undefined) {
-    const wanted = `less than the high mark of ${highPercent}`;
+    const wanted = `less than the high threshold of ${highPercent}`;
     list.check(lowPercent < highPercent, `${path}.lowPercent`, lowPercent, wanted);
   }
   list.durationMs(`${path}.minimumAgeMs`, given?.minimumAgeMs);
 }
 
 function checkAddressPools(list: ProblemList, spec: ClusterSpec): void {
-  list.check(spec.addressPools.length > 0, 'addressPools', undefined, 'at least one network in CIDR form');
+  list.check(spec.addressPools.length > 0, 'addressPools', undefined, 'at least one network in CIDR format');
   list.integer('subnetPrefixLength', spec.subnetPrefixLength, { low: 8, high: 29 });
   spec.addressPools.forEach((pool, index) => {
     const [address = '', prefix = '', ...rest] = pool.split('/');
     const isCidr = isIpv4(address) && /^[0-9]{1,2}$/.test(prefix) && Number(prefix) <= 32 && rest.length === 0;
-    list.check(isCidr, `addressPools[${index}]`, pool, 'an IPv4 network in CIDR form');
+    list.check(isCidr, `addressPools[${index}]`, pool, 'an IPv4 network in CIDR format');
     if (!isCidr) return;
-    const wanted = `a prefix of at most ${spec.subnetPrefixLength}, the length of the subnets cut from it`;
+    const wanted = `a prefix length of at most ${spec.subnetPrefixLength}, which is that of the pool's subnets`;
     list.check(Number(prefix) <= spec.subnetPrefixLength, `addressPools[${index}]`, pool, wanted);
   });
   spec.ipv6AddressPools.forEach((pool, index) => {
     const range = parseIpv6Range(pool);
     const isOk = range !== undefined && range.prefixLength <= 64;
-    list.check(isOk, `ipv6AddressPools[${index}]`, pool, 'an IPv6 network in CIDR form with a prefix of at most 64');
+    list.check(
+      isOk,
+      `ipv6AddressPools[${index}]`,
+      pool,
+      'an IPv6 network in CIDR format with a prefix length of at most 64',
+    );
   });
 }

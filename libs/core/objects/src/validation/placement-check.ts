@@ -41,7 +41,7 @@ function checkAffinity(list: ProblemList, path: string, { weight, node, service,
     Number.isInteger(weight) && weight !== 0 && Math.abs(weight) <= AFFINITY_WEIGHT_MAX,
     `${path}.weight`,
     weight,
-    `a whole number from -${AFFINITY_WEIGHT_MAX} to ${AFFINITY_WEIGHT_MAX}, and not 0`,
+    `a whole number from -${AFFINITY_WEIGHT_MAX} to ${AFFINITY_WEIGHT_MAX}, other than 0`,
   );
   if (node === '' && service === '') list.add(path, undefined, 'a node constraint or a service');
   if (node !== '' && service !== '') list.add(path, `${node}, ${service}`, 'a node constraint or a service, not both');

@@ -18,7 +18,7 @@ export function checkResources(list: ProblemList, path: string, resources: Resou
   if (swapBytes !== undefined) {
     list.integer(`${path}.swapBytes`, swapBytes, { low: -1, high: Number.MAX_SAFE_INTEGER });
     const hasLimit = (resources?.limits?.memoryBytes ?? 0) > 0;
-    list.check(hasLimit, `${path}.swapBytes`, swapBytes, 'a memory limit with it');
+    list.check(hasLimit, `${path}.swapBytes`, swapBytes, 'a memory limit to be set as well');
   }
   if (swappiness !== undefined) list.integer(`${path}.swappiness`, swappiness, { low: 0, high: 100 });
   checkGeneric(list, `${path}.reservations.generic`, resources?.reservations?.generic);
@@ -26,7 +26,7 @@ export function checkResources(list: ProblemList, path: string, resources: Resou
     resources?.limits?.generic === undefined,
     `${path}.limits.generic`,
     'generic resources',
-    'them as reservations: a node has them or has them not',
+    'them under reservations, because they cannot be limited',
   );
 }
 
@@ -36,10 +36,15 @@ function checkGeneric(list: ProblemList, path: string, generic: GenericResources
   const kinds = new Set<string>();
   items.forEach(({ kind, count, values }, index) => {
     list.check(GENERIC_KIND.test(kind), `${path}[${index}].kind`, kind, 'letters, digits, "-" and "_"');
-    list.check(!kinds.has(kind), `${path}[${index}].kind`, kind, 'each kind once');
+    list.check(!kinds.has(kind), `${path}[${index}].kind`, kind, 'each kind only once');
     kinds.add(kind);
     list.integer(`${path}[${index}].count`, count, { low: 1, high: Number.MAX_SAFE_INTEGER });
-    list.check(values.length === 0, `${path}[${index}].values`, values.join(','), 'a count: the managers choose which');
+    list.check(
+      values.length === 0,
+      `${path}[${index}].values`,
+      values.join(','),
+      'a count, because the scheduler selects the values',
+    );
   });
 }
 

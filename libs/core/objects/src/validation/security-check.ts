@@ -42,7 +42,7 @@ export function checkLogDriver(list: ProblemList, path: string, driver: LogDrive
   const isName = driver.name === '' || /^[\w./:-]+$/.test(driver.name);
   list.check(isName, `${path}.name`, driver.name, 'a log driver such as json-file, local or journald');
   for (const name of Object.keys(driver.options)) {
-    list.check(/^[^\s=]+$/.test(name), `${path}.options`, name, 'names of options, such as max-size');
+    list.check(/^[^\s=]+$/.test(name), `${path}.options`, name, 'option names such as max-size');
   }
 }
 
@@ -51,7 +51,7 @@ function checkUlimits(list: ProblemList, container: string, ulimits: readonly Ul
   ulimits.forEach((ulimit, index) => {
     const path = `${container}.ulimits[${index}]`;
     list.check(/^[a-z]+$/.test(ulimit.name), `${path}.name`, ulimit.name, 'a limit such as nofile');
-    list.check(!names.has(ulimit.name), `${path}.name`, ulimit.name, 'each limit once');
+    list.check(!names.has(ulimit.name), `${path}.name`, ulimit.name, 'each limit only once');
     names.add(ulimit.name);
     // -1 stands for no limit.
     list.integer(`${path}.soft`, ulimit.soft, { low: -1, high: Number.MAX_SAFE_INTEGER });
@@ -67,11 +67,16 @@ function checkDevices(list: ProblemList, path: string, devices: DeviceConfig | u
   devices.mappings.forEach(({ source, target, permissions }, index) => {
     const at = `${path}.mappings[${index}]`;
     list.check(source.startsWith('/'), `${at}.source`, source, 'the absolute path of a device on the node');
-    list.check(/^(\/|$)/.test(target), `${at}.target`, target, 'an absolute path, or nothing for the same');
+    list.check(
+      /^(\/|$)/.test(target),
+      `${at}.target`,
+      target,
+      'an absolute path, or an empty value to use the source path',
+    );
     const isSet = /^[rwm]{0,3}$/.test(permissions) && new Set(permissions).size === permissions.length;
-    list.check(isSet, `${at}.permissions`, permissions, 'of r, w and m, each once');
+    list.check(isSet, `${at}.permissions`, permissions, 'a combination of r, w and m, each at most once');
     const inside = target === '' ? source : target;
-    list.check(!targets.has(inside), `${at}.target`, inside, 'each device once');
+    list.check(!targets.has(inside), `${at}.target`, inside, 'each device only once');
     targets.add(inside);
   });
   devices.requests.forEach((request, index) => checkDeviceRequest(list, `${path}.requests[${index}]`, request));
@@ -84,7 +89,7 @@ function checkDevices(list: ProblemList, path: string, devices: DeviceConfig | u
 function checkDeviceRequest(list: ProblemList, path: string, request: DeviceRequest): void {
   const { count, deviceIds } = request;
   list.integer(`${path}.count`, count, { low: -1, high: 0x7fff_ffff });
-  list.check((count === 0) !== (deviceIds.length === 0), `${path}.count`, count, 'either a count or device ids');
+  list.check((count === 0) !== (deviceIds.length === 0), `${path}.count`, count, 'either a count or device IDs');
   const isNamed = request.driver !== '' || request.capabilities.length > 0;
   list.check(isNamed, `${path}.capabilities`, undefined, 'a driver, or capabilities such as gpu');
 }
@@ -99,7 +104,7 @@ function checkConfinement(
   if (confinement === undefined) return;
   const { mode, profile } = confinement;
   if (mode === 'custom') list.check(isProfile(profile), `${path}.profile`, profile, wanted);
-  else list.check(profile === '', `${path}.profile`, profile, `nothing in mode ${mode}`);
+  else list.check(profile === '', `${path}.profile`, profile, `no profile in mode ${mode}`);
 }
 
 function isSeccompProfile(text: string): boolean {

@@ -394,8 +394,8 @@ describe('validateServiceSpec', () => {
       spec: { annotations: { name: '-' }, task: { container: { image: 'x y', env: [' TOKEN=hunter2'] } } },
     });
     const text = describeProblems(validateServiceSpec(spec));
-    expect(text).toContain('annotations.name: "-" given, wanted 1 to 63 letters');
-    expect(text).toContain('task.container.image: "x y" given, wanted an image reference');
+    expect(text).toContain('annotations.name: invalid value "-". Expected 1 to 63 letters');
+    expect(text).toContain('task.container.image: invalid value "x y". Expected an image reference');
     expect(text).not.toContain('hunter2');
   });
 });

@@ -33,10 +33,10 @@ export function validateServiceSpec(spec: ServiceSpec): readonly SpecProblem[] {
   checkUpdateConfig(list, 'update', spec.update);
   checkUpdateConfig(list, 'rollback', spec.rollback);
   if (spec.rollback?.failureAction === 'rollback') {
-    list.add('rollback.failureAction', 'rollback', 'pause or continue: a rollback is not itself rolled back');
+    list.add('rollback.failureAction', 'rollback', 'pause or continue, because a rollback cannot be rolled back');
   }
   const rollbackCanary = spec.rollback?.canary ?? 0;
-  list.check(rollbackCanary === 0, 'rollback.canary', rollbackCanary, '0: a rollback waits for no promotion');
+  list.check(rollbackCanary === 0, 'rollback.canary', rollbackCanary, '0, because a rollback has no canary phase');
   checkDependencies(list, spec.annotations.name, spec.dependsOn);
   if (spec.disruption?.maxUnavailable !== undefined) {
     list.integer('disruption.maxUnavailable', spec.disruption.maxUnavailable, { low: 0, high: REPLICAS_MAX });
@@ -56,8 +56,8 @@ function checkTask(list: ProblemList, task: TaskSpec): void {
   const targets = new Set<string>();
   task.networks.forEach((network, index) => {
     const path = `task.networks[${index}]`;
-    list.check(network.target !== '', `${path}.target`, network.target, "a network's name or id");
-    list.check(!targets.has(network.target), `${path}.target`, network.target, 'each network once');
+    list.check(network.target !== '', `${path}.target`, network.target, 'a network name or ID');
+    list.check(!targets.has(network.target), `${path}.target`, network.target, 'each network only once');
     targets.add(network.target);
     checkAliases(list, `${path}.aliases`, network.aliases);
   });
@@ -81,5 +81,5 @@ function checkUpdateConfig(list: ProblemList, path: string, config: UpdateConfig
   list.durationMs(`${path}.progressDeadlineMs`, config.progressDeadlineMs);
   if (config.canary !== undefined) list.integer(`${path}.canary`, config.canary, { low: 0, high: REPLICAS_MAX });
   const ratio = config.maxFailureRatio;
-  list.check(ratio >= 0 && ratio <= 1, `${path}.maxFailureRatio`, ratio, 'a share from 0 to 1');
+  list.check(ratio >= 0 && ratio <= 1, `${path}.maxFailureRatio`, ratio, 'a ratio from 0 to 1');
 }

@@ -15,8 +15,8 @@ const PROBLEMS_DESCRIBED_MAX = 20;
 /** One sentence: where, what was given, what is wanted. */
 export function describeProblem(problem: SpecProblem): string {
   const text = problem.given.replaceAll('\n', '\\n');
-  const given = text === '' ? 'nothing given' : `"${text}" given`;
-  return `${problem.path}: ${given}, wanted ${problem.expected}.`;
+  const given = text === '' ? 'missing value' : `invalid value "${text}"`;
+  return `${problem.path}: ${given}. Expected ${problem.expected}.`;
 }
 
 /** The first problems in one text, in the order in which they were found, and the number of the others. */

@@ -21,7 +21,7 @@ export function checkName(list: ProblemList, path: string, name: string): void {
 /** Labels may hold any value; a name must be there, and without blanks. */
 export function checkLabels(list: ProblemList, path: string, labels: Readonly<Record<string, string>>): void {
   for (const name of Object.keys(labels)) {
-    list.check(/^[^\s=]+$/.test(name), path, name, 'label names without blanks and "="');
+    list.check(/^[^\s=]+$/.test(name), path, name, 'label names without whitespace or "="');
   }
 }
 

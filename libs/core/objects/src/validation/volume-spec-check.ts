@@ -29,16 +29,16 @@ export function validateVolumeSpec(spec: VolumeSpec): readonly SpecProblem[] {
   checkLabels(list, 'annotations.labels', spec.annotations.labels);
   if (spec.group !== '') checkName(list, 'group', spec.group);
   list.check(DRIVER.test(spec.driver), 'driver', spec.driver, 'the name of a CSI plugin, such as csi.example.org');
-  list.check(!('' in spec.driverOptions), 'driverOptions', '', "names of the driver's options");
+  list.check(!('' in spec.driverOptions), 'driverOptions', '', 'a name for each driver option');
   const { requiredBytes, limitBytes } = spec;
   list.integer('requiredBytes', requiredBytes, { low: 0, high: Number.MAX_SAFE_INTEGER });
   list.integer('limitBytes', limitBytes, { low: 0, high: Number.MAX_SAFE_INTEGER });
   const fits = limitBytes === 0 || requiredBytes <= limitBytes;
-  list.check(fits, 'limitBytes', limitBytes, `at least the ${requiredBytes} bytes that are required`);
+  list.check(fits, 'limitBytes', limitBytes, `at least the required size of ${requiredBytes} bytes`);
   const secrets = Object.entries(spec.secrets?.items ?? {});
-  list.check(secrets.length <= SECRETS_MAX, 'secrets', secrets.length, `${SECRETS_MAX} at most`);
+  list.check(secrets.length <= SECRETS_MAX, 'secrets', secrets.length, `at most ${SECRETS_MAX} secrets`);
   for (const [key, secret] of secrets) {
-    list.check(key !== '' && secret !== '', 'secrets', `${key}=${secret}`, "the plugin's name for it, and a secret");
+    list.check(key !== '' && secret !== '', 'secrets', `${key}=${secret}`, 'both a key for the plugin and a secret');
   }
   checkTopologies(list, 'requiredTopologies', spec.requiredTopologies);
   checkTopologies(list, 'preferredTopologies', spec.preferredTopologies);
@@ -46,9 +46,9 @@ export function validateVolumeSpec(spec: VolumeSpec): readonly SpecProblem[] {
 }
 
 function checkTopologies(list: ProblemList, path: string, topologies: readonly VolumeTopology[]): void {
-  list.check(topologies.length <= TOPOLOGIES_MAX, path, topologies.length, `${TOPOLOGIES_MAX} places at most`);
+  list.check(topologies.length <= TOPOLOGIES_MAX, path, topologies.length, `at most ${TOPOLOGIES_MAX} topologies`);
   topologies.forEach(({ segments }, index) => {
     const isNamed = Object.keys(segments).length > 0 && !('' in segments);
-    list.check(isNamed, `${path}[${index}]`, '', 'a place such as zone=a');
+    list.check(isNamed, `${path}[${index}]`, '', 'a topology such as zone=a');
   });
 }

@@ -124,7 +124,7 @@ function decide(
     return {
       outcome: current < min ? 'scaled-up' : 'scaled-down',
       replicas,
-      reason: `${bound}, and it had ${current}`,
+      reason: `${bound}, but the service had ${current}`,
     };
   }
   const settled = settledReplicas(memory, current);
@@ -134,7 +134,7 @@ function decide(
   if (replicas === current) return stay(config, current, wished, { isLimited: settled > allowed });
   const needs = `${text}: ${countText(wished.replicas)} needed`;
   if (replicas < current) return { outcome: 'scaled-down', replicas, reason: needs };
-  const limit = replicas === allowed && replicas < Math.min(settled, max) ? `, ${allowed} may be reached for now` : '';
+  const limit = replicas === allowed && replicas < Math.min(settled, max) ? `, rate-limited to ${allowed}` : '';
   return { outcome: 'scaled-up', replicas, reason: `${needs}${limit}` };
 }
 
@@ -157,9 +157,9 @@ function stay(
   if (wanted < current && current === config.minReplicas) {
     return said('at-minimum', `${needs}, the minimum is ${current}`);
   }
-  if (isLimited) return said('cooling-down', `${needs}, but as many were added in the last 15s as may be`);
+  if (isLimited) return said('cooling-down', `${needs}, but the scale-up limit for the last 15s was reached`);
   const cooldownMs = wanted > current ? config.scaleUpCooldownMs : config.scaleDownCooldownMs;
-  return said('cooling-down', `${needs}, once it has been so for ${durationText(cooldownMs)}`);
+  return said('cooling-down', `${needs}, waiting for the cooldown of ${durationText(cooldownMs)}`);
 }
 
 function countText(replicas: number): string {

@@ -57,7 +57,7 @@ function verdictOnUse(groups: ReplicaGroups, amount: Amount, targetPercent: numb
     const text = all === 0 ? 'no replica has run long enough' : `none of ${all} running replicas was measured`;
     return { kind: 'unmeasured', text: `${name} is unknown because ${text}` };
   }
-  const text = `${name} is at ${percentText(share)} of a wanted ${targetPercent}%`;
+  const text = `${name} is at ${percentText(share)} with a target of ${targetPercent}%`;
   const ratio = (share * 100) / targetPercent;
   const idle = ratio > 1 ? unmeasured + groups.unready.length : 0;
   if (ratio < 1 && unmeasured > 0 && !isWithinTolerance(ratio, aim)) {
@@ -75,11 +75,13 @@ function verdictOnUse(groups: ReplicaGroups, amount: Amount, targetPercent: numb
 
 function verdictOnQuery(query: AutoscaleQuery, answer: QueryAnswer | undefined, aim: Aim): Verdict {
   if (answer === undefined) {
-    return { kind: 'unmeasured', text: 'the query is unknown because it has not been answered yet' };
+    return { kind: 'unmeasured', text: 'the query value is unknown because there is no result yet' };
   }
-  if (answer.kind === 'failed') return { kind: 'unmeasured', text: `the query is unknown because ${answer.reason}` };
+  if (answer.kind === 'failed')
+    return { kind: 'unmeasured', text: `the query value is unknown because ${answer.reason}` };
   const { targetPerReplica } = query;
-  const text = `the query is at ${numberText(answer.value)} with a wanted ${numberText(targetPerReplica)} a replica`;
+  const text =
+    `the query value is ${numberText(answer.value)} with a target of ` + `${numberText(targetPerReplica)} per replica`;
   const isSteady = isWithinTolerance(answer.value / (targetPerReplica * aim.current), aim);
   return { kind: 'measured', replicas: isSteady ? aim.current : ceiling(answer.value / targetPerReplica), text };
 }

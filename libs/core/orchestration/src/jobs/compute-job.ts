@@ -48,7 +48,7 @@ export function computeJob(context: ServiceContext): ServicePlan {
   }
   const removeAtMs = removalTime(context, status);
   if (removeAtMs !== undefined && removeAtMs <= context.now) {
-    plan.add(new ChangeDraft().removeService(service, 'its last run has ended, and its time to be kept is over'));
+    plan.add(new ChangeDraft().removeService(service, 'its retention period after the last run has expired'));
     return plan.build();
   }
   if (removeAtMs !== undefined) plan.requeueAt(removeAtMs);
@@ -152,7 +152,7 @@ function retireRuns(context: ServiceContext, status: JobStatus, plan: PlanBuilde
 }
 
 function forget(context: ServiceContext, task: Task, draft: ChangeDraft): void {
-  const reason = 'its run is no longer kept';
+  const reason = 'its run is no longer retained';
   if (isTerminal(task.status.state) || context.hasLostNode(task)) draft.delete(task, reason);
   else if (task.desiredState !== 'remove') draft.forget(task, reason);
 }

@@ -166,7 +166,7 @@ describe('the runs that a schedule begins', () => {
     for (const minute of [0, 1, 2]) chronicle.look(NOON + minute * MINUTE_MS);
     expect(chronicle.service.jobStatus?.schedule).toMatchObject({
       skippedAtMs: NOON + 2 * MINUTE_MS,
-      skipReason: 'run 1 is under way',
+      skipReason: 'run 1 is in progress',
     });
   });
 

@@ -8,7 +8,7 @@ import { NO_RUNS, startRun } from './job-status.ts';
  */
 export const LATENESS_MS = 5_000;
 
-const UNREADABLE = 'the manager that leads does not know its pattern or its time zone';
+const UNREADABLE = 'the leader does not recognise its cron expression or time zone';
 
 /** What the schedule wants done now, and when it is to be asked again. */
 export interface ScheduleStep {
@@ -39,7 +39,7 @@ export function stepSchedule(service: Service, schedule: JobSchedule, now: numbe
   const done = { ...settled, settledUntilMs: dueAtMs };
   const windowMs = Math.max(LATENESS_MS, resolveJobSchedule(schedule).missedRunWindowMs);
   if (now - dueAtMs > windowMs) {
-    const skipReason = 'it was missed for longer than the window for missed runs';
+    const skipReason = 'it was later than the missed run window allows';
     return { status: withSchedule(status, { ...done, skippedAtMs: dueAtMs, skipReason }), ...next };
   }
   const started = startRun(service, { kind: 'schedule', scheduledAtMs: dueAtMs }, now);

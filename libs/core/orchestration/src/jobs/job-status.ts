@@ -42,10 +42,10 @@ export function startRun(service: Service, cause: RunCause, now: number): Starte
   const active = activeRuns(status);
   const concurrency = concurrencyOf(service, cause);
   if (active.length > 0 && concurrency === 'forbid') {
-    return { kind: 'refused', reason: `run ${active[0]?.iteration} is under way` };
+    return { kind: 'refused', reason: `run ${active[0]?.iteration} is in progress` };
   }
   if (active.length >= RUNS_AT_ONCE_MAX && concurrency === 'allow') {
-    return { kind: 'refused', reason: `${active.length} runs are under way, which is the limit` };
+    return { kind: 'refused', reason: `${active.length} runs are in progress, which is the limit` };
   }
   const iteration = status.iteration + 1;
   const run: JobRun = {
@@ -70,7 +70,7 @@ function concurrencyOf(service: Service, cause: RunCause): 'allow' | 'forbid' | 
 }
 
 function replaceActive(status: JobStatus, by: number, now: number): JobStatus {
-  const end: RunEnd = { state: 'replaced', message: `run ${by} took its place`, completedTasks: 0, desiredTasks: 0 };
+  const end: RunEnd = { state: 'replaced', message: `replaced by run ${by}`, completedTasks: 0, desiredTasks: 0 };
   return activeRuns(status).reduce((so, run) => endRun(so, run.iteration, end, now), status);
 }
 

@@ -78,7 +78,7 @@ function slotPlaces(tasks: readonly Task[], count: number): Slot[] {
     places.push({ slot, nodeId: '', tasks: own, purpose: 'fill', reason: '', updatable: false });
   }
   for (const [slot, own] of bySlot) {
-    const reason = 'the job has fewer completions';
+    const reason = 'the job was scaled down';
     places.push({ slot, nodeId: '', tasks: own, purpose: 'forget', reason, updatable: false });
   }
   return places;

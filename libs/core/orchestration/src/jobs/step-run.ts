@@ -35,7 +35,7 @@ function tend(context: ServiceContext, { place, standing, live }: RunSlot, plan:
       else retire(task, standing, draft);
     } else if (!isOrderedToStop(task) && task !== live) {
       const eviction = place.purpose === 'stop' ? place.reason : context.evictionReason(task);
-      draft.restsOnNode(task.nodeId, context.nodeOf(task)).stop(task, eviction ?? 'another task has its place');
+      draft.restsOnNode(task.nodeId, context.nodeOf(task)).stop(task, eviction ?? 'another task occupies its slot');
     }
     // The service may have been told to do otherwise meanwhile.
     if (!draft.isEmpty) plan.add(draft.restsOnService(context.service));
@@ -54,7 +54,7 @@ function retire(task: Task, standing: SlotState, draft: ChangeDraft): void {
 function tendUnstarted(context: ServiceContext, task: Task, live: Task | undefined, draft: ChangeDraft): void {
   if (task === live) return;
   const isGone = isTerminal(task.status.state) || isUnassigned(task) || context.hasLostNode(task);
-  if (isGone) draft.delete(task, 'it is of no more use');
+  if (isGone) draft.delete(task, 'it is no longer needed');
 }
 
 function dismiss(context: ServiceContext, task: Task, reason: string, draft: ChangeDraft): void {
@@ -70,7 +70,7 @@ function reapAttempts(context: ServiceContext, history: readonly Task[], plan: P
   const kept = Math.max(1, limit, restartHistoryNeeded(context));
   const attempts = history.filter((task) => task.status.state !== 'complete');
   for (const task of attempts.slice(kept)) {
-    plan.add(new ChangeDraft().delete(task, 'the history of its place is long enough'));
+    plan.add(new ChangeDraft().delete(task, 'its slot exceeds the task history limit'));
   }
 }
 

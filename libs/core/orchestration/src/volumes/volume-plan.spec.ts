@@ -52,7 +52,7 @@ describe('what is done about a volume', () => {
       name: 'whose plugin no node has',
       volume: fresh,
       nodes: [plain],
-      want: `(no node that is ready has the plugin ${DRIVER} with its controller)`,
+      want: `(no ready node runs the controller of plugin ${DRIVER})`,
     },
     { name: 'that nobody needs', want: 'nothing' },
     { name: 'that a node needs', needed: ['w2'], want: 'note creating, attaching w2' },
@@ -85,7 +85,7 @@ describe('what is done about a volume', () => {
       name: 'on a node that is down: it may still write',
       volume: { attachments: [at('w2', 'unmounting')] },
       nodes: [w1, down],
-      want: '(node w2 has it and is down)',
+      want: '(node w2 still has it attached and is down)',
     },
     {
       name: 'on a node that was removed',

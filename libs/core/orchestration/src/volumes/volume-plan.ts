@@ -111,7 +111,10 @@ function computeSteps(volume: Volume, controller: Node | undefined, nodes: reado
       const node = nodes.find(({ id }) => id === nodeId);
       if (node?.status.state === 'ready')
         steps.push({ action: 'unmount', nodeId, targetNodeId: nodeId, pluginNodeId: '' });
-      else problems.push(`node ${nodeNameOf(node) ?? nodeId} has it and is ${node?.status.state ?? 'gone'}`);
+      else
+        problems.push(
+          `node ${nodeNameOf(node) ?? nodeId} still has it attached and is ${node?.status.state ?? 'gone'}`,
+        );
     } else if (controller === undefined) problems.push(missingController(volume));
     else {
       const deed = state === 'attaching' ? 'attach' : 'detach';
@@ -130,7 +133,7 @@ function findController(volume: Volume, nodes: readonly Node[]): Node | undefine
 }
 
 function missingController({ spec }: Volume): string {
-  return `no node that is ready has the plugin ${spec.driver} with its controller`;
+  return `no ready node runs the controller of plugin ${spec.driver}`;
 }
 
 function nodeNameOf(node: Node | undefined): string | undefined {

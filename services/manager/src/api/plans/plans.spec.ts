@@ -298,7 +298,7 @@ describe('explainTask', () => {
       {
         code: 'memory',
         nodeCount: 3,
-        text: 'insufficient memory: 9 GiB wanted, at most 8 GiB unreserved',
+        text: 'insufficient memory: 9 GiB requested, at most 8 GiB unreserved',
         nodeIds: [anId('self'), anId('w1'), anId('w2')],
       },
     ]);
@@ -327,7 +327,7 @@ describe('a plan to rebalance', () => {
     );
     const plan = await handlers.planChanges({ changes: [{ kind: 'rebalancing' }] }, call);
     expect(summarise(plan)).toEqual(['web: affect', '1 move w1>w3']);
-    expect(plan.services[0]?.tasks[0]?.reason).toBe('a better place: 0 other tasks there rather than 1');
+    expect(plan.services[0]?.tasks[0]?.reason).toBe('a better node: 0 other tasks there rather than 1');
     expect(store.view.cluster()?.rebalanceRequestedAtMs).toBeUndefined();
     expect(await handlers.planChanges({ changes: [] }, call)).toMatchObject({ services: [] });
   });

@@ -101,7 +101,7 @@ describe('steerUpdate', () => {
     expect(await failureOf(handlers.steerUpdate({ reference: 'web', steering: 'pause' }, call))).toEqual({
       code: 'failed-precondition',
       message:
-        "The update of service web can't be paused: it has none under way, wanted is updating or canary or " +
+        'The update of service web cannot be paused: no update is in progress. The state must be updating or canary or ' +
         'rollback-started.',
     });
     const updateStatus = { state: 'canary', startedAtMs: 1, message: '' } as const;

@@ -112,7 +112,7 @@ describe('createService', () => {
       'a spec with several mistakes',
       { annotations: { name: '' }, task: { container: { image: 'A' } } },
       'invalid-argument',
-      'task.container.image: "A" given',
+      'task.container.image: invalid value "A"',
     ],
     [
       'a network that is not there',
@@ -156,7 +156,7 @@ describe('createService', () => {
       'an object over the size limit',
       { annotations: { name: 'b', labels: { x: 'y'.repeat(1_100_000) } } },
       'invalid-argument',
-      'bytes long',
+      'exceeds the limit',
     ],
   ])('refuses %s and changes nothing', async (_situation, spec, code, message) => {
     const { handlers, store } = await withService({ endpoint: { ports: [port] } });

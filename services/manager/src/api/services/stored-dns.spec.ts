@@ -17,6 +17,6 @@ it('accepts a line break in a DNS option only while the stored service has the s
   const store = new MemoryReplicatedStore();
   store.seed({ action: 'create', kind: 'service', object: service });
   expect(prepareSpec(store.view, service.spec, service.id).task.container.dns?.options).toEqual(['a\nb']);
-  expect(() => prepareSpec(store.view, withOption('a\nc'), service.id)).toThrow(/"a\\nc" given/);
+  expect(() => prepareSpec(store.view, withOption('a\nc'), service.id)).toThrow(/invalid value "a\\nc"/);
   expect(() => prepareSpec(store.view, service.spec, '')).toThrow(/line breaks/);
 });

@@ -102,7 +102,9 @@ describe('the autoscaler', () => {
     });
     await eventually(
       async () =>
-        expect(web().autoscaleStatus?.reason).toBe('the query is unknown because the cluster has no prometheus-url'),
+        expect(web().autoscaleStatus?.reason).toBe(
+          'the query value is unknown because the cluster has no prometheus-url',
+        ),
       within,
     );
     const changed = { ...web().spec, autoscale: { maxReplicas: 4, minReplicas: 2, cpuPercent: 50, periodMs: 60_000 } };
