@@ -1,7 +1,7 @@
-/** How an inspection can end; the words stand for the exit codes that `--help` lists. */
+/** Exit codes by outcome, as listed in `--help`. */
 export const EXIT_CODES = { sound: 0, damaged: 1, usage: 2 } as const;
 
-/** Ends the program with an exit code and a sentence. */
+/** An error that ends the program with an exit code and a message. */
 export class InspectError extends Error {
   override readonly name = 'InspectError';
   readonly code: 'damaged' | 'usage';

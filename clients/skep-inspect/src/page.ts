@@ -1,9 +1,9 @@
 import { InspectError } from './inspect-error.ts';
 
-/** Rows that are listed when nobody says how many. */
+/** Default number of rows to list. */
 export const LIMIT = 1_000;
 
-/** Which part of a long list is wanted: the last rows before `before`, or the first ones from `from` on. */
+/** The requested page of a list: the last rows before `before`, or the first rows starting at `from`. */
 export interface PageRequest {
   readonly from: number | undefined;
   /** Not included. */
@@ -17,7 +17,7 @@ interface Page<T> {
   readonly hints: readonly string[];
 }
 
-/** The flags as they were given. Throws InspectError on what is no whole number. */
+/** Parses the paging flags. Throws InspectError if a value is not a whole number. */
 export function parsePageRequest(flags: {
   readonly from?: string | undefined;
   readonly before?: string | undefined;

@@ -4,7 +4,7 @@ import type { ObjectKind } from '@skep/store';
 const SECRET_FIELDS: ReadonlySet<string> = new Set(['privateKey', 'joinTokens', 'registryAuth']);
 const REDACTED = '(redacted)';
 
-/** An object as it may be shown: without private keys, join tokens, registry credentials, and what secrets hold. */
+/** A copy of the object without private keys, join tokens, registry credentials or secret data. */
 export function redact(kind: ObjectKind, object: unknown): unknown {
   return withoutFields(object, kind === 'secret' ? new Set([...SECRET_FIELDS, 'data']) : SECRET_FIELDS);
 }

@@ -11,7 +11,7 @@ import {
 import { Store } from '@skep/store';
 import { InspectError } from './inspect-error.ts';
 
-/** What a log comes to at one index. */
+/** The state produced by replaying the log up to one index. */
 export interface ReplayedState {
   readonly index: LogIndex;
   readonly store: Store;
@@ -22,12 +22,12 @@ export interface ReplayedState {
 /** What a log without a snapshot begins with. */
 const NOTHING: { readonly members: readonly MemberAddress[]; readonly store?: Store } = { members: [] };
 
-/** False when damage has left entries without the state that they change. */
+/** False if corruption has left entries without the state that they apply to. */
 export function hasState({ replay: { base }, snapshot }: LogDirectory): boolean {
   return base.index <= (snapshot?.meta.index ?? 0);
 }
 
-/** Applies the snapshot and the entries behind it up to `through`, as a restart would. Throws on what it can't read. */
+/** Applies the snapshot and later entries up to `through`, as a restart would. Throws on unreadable data. */
 export async function replay(found: LogDirectory, keys: KeyRing, through: LogIndex): Promise<ReplayedState> {
   const { snapshot } = found;
   if (!hasState(found)) {

@@ -8,7 +8,7 @@ import { describeEntry, hasState, type ReplayedState, replay } from './replayed-
 import { requireKeys, type StateFiles } from './state-files.ts';
 import { verify } from './verification.ts';
 
-/** What a command found: for programs, and for people as lines or a table. */
+/** The result of a command, as JSON and as tables. */
 export interface Report {
   readonly json: unknown;
   readonly tables: readonly Table[];
@@ -20,7 +20,7 @@ interface Table {
   readonly rows: readonly (readonly string[])[];
 }
 
-/** Who and where this is, and how much there is of everything. */
+/** The node's identity, log position and object counts. */
 export async function summary(files: StateFiles, found: LogDirectory): Promise<Report> {
   const { hardState, snapshot } = found;
   const keys = requireKeys(files);
@@ -97,7 +97,7 @@ export async function listFiles(files: StateFiles, found: LogDirectory): Promise
   };
 }
 
-/** Records as they stand in their files. */
+/** Records in file order. */
 export function listRecords(found: LogDirectory, wish: PageRequest): Report {
   const all = found.segments
     .flatMap(({ path, records = [] }) =>
@@ -116,7 +116,7 @@ export function listRecords(found: LogDirectory, wish: PageRequest): Report {
   };
 }
 
-/** Entries behind the snapshot, the newest last. */
+/** Entries after the snapshot, oldest first. */
 export function listEntries(found: LogDirectory, wish: PageRequest): Report {
   const page = cutPage(found.replay.entries, wish);
   const entries = page.rows.map((entry) => ({
@@ -167,7 +167,7 @@ export async function listMembers(files: StateFiles, found: LogDirectory): Promi
   };
 }
 
-/** Counts by kind; the objects of one kind; or one object, by its id or the beginning of it. */
+/** Counts by kind, the objects of one kind, or one object by ID or ID prefix. */
 export async function listObjects(
   files: StateFiles,
   found: LogDirectory,
@@ -185,7 +185,7 @@ export async function listObjects(
   return id === undefined ? objectsOf(store, kind) : oneObject(store, kind, id);
 }
 
-/** What is good and what is not; `isSound` is false when something is damaged. */
+/** The verification results; `isSound` is false if anything is corrupt. */
 export async function listVerification(files: StateFiles): Promise<Report & { readonly isSound: boolean }> {
   const found = await verify(files);
   const rows = [

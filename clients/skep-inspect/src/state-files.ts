@@ -14,7 +14,7 @@ import {
 import { LogStoreError } from '@skep/ports';
 import { InspectError } from './inspect-error.ts';
 
-/** What a manager's state directory holds, as far as it can be read without trusting the log. */
+/** The parts of a manager's state directory that can be read without trusting the log. */
 export interface StateFiles {
   readonly raftDirectory: string;
   readonly logDirectory: string;
@@ -50,7 +50,7 @@ interface StateFile {
   readonly sizeBytes: number;
 }
 
-/** Reads what is around the log. `directory` is a state directory, or a raft directory that was set aside. */
+/** Reads everything but the log. `directory` is a state directory, or a raft directory that was moved aside. */
 export async function readStateFiles(directory: string): Promise<StateFiles> {
   const isRaft = await exists(join(directory, 'log'));
   const { raftDirectory, leftover } = isRaft
@@ -103,7 +103,7 @@ async function readMember(path: string, keys: KeyRing | undefined): Promise<Memb
   }
 }
 
-/** Reads and checks the log and its newest snapshot. Rejects with LogStoreError when they can't be vouched for. */
+/** Reads and checks the log and its newest snapshot. Rejects with LogStoreError if they fail the checks. */
 export async function readLog(files: StateFiles, onDamage?: OnDamage): Promise<LogDirectory> {
   const { logDirectory } = files;
   if (files.files.length === 0) {
@@ -119,7 +119,7 @@ export interface ReadableLog {
   readonly damage: LogStoreError | undefined;
 }
 
-/** Reads the log up to its damage, if it has any. Rejects with LogStoreError when nothing lies before that. */
+/** Reads the log up to the first corruption. Rejects with LogStoreError if nothing before it is readable. */
 export async function readUpToDamage(files: StateFiles): Promise<ReadableLog> {
   let damage: LogStoreError | undefined;
   const log = await readLog(files, (found) => {
@@ -130,7 +130,7 @@ export async function readUpToDamage(files: StateFiles): Promise<ReadableLog> {
   return { log, damage };
 }
 
-/** What opens the files of the log. */
+/** The keys that decrypt the log files. Throws InspectError if they are missing. */
 export function requireKeys({ keys, raftDirectory }: StateFiles): KeyRing {
   if (keys !== undefined) return keys;
   throw new InspectError(

@@ -6,7 +6,7 @@ import { InspectError } from './inspect-error.ts';
 import { replay } from './replayed-state.ts';
 import { requireKeys, readLog, type StateFiles } from './state-files.ts';
 
-/** What a restart on this directory would come to. */
+/** The predicted outcome of a restart on this directory. */
 export interface Verification {
   /** What was looked at, and found good. */
   readonly checked: readonly string[];

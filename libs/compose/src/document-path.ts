@@ -1,10 +1,10 @@
 import type { Parsed } from './values/parsed.ts';
 import type { SpecProblem } from '@skep/objects';
 
-/** Where something stands in a document: ['ports', 0, 'target']. */
+/** A path within a document: ['ports', 0, 'target']. */
 export type DocumentPath = readonly (string | number)[];
 
-/** One thing wrong at a place of a document. */
+/** A problem at a path in a document. */
 export interface PathProblem {
   readonly path: DocumentPath;
   readonly text: string;
@@ -15,7 +15,7 @@ export function invalidValue(given: string | number, expected: string): string {
   return `${given === '' ? 'missing value' : `invalid value "${given}"`}. Expected ${expected}.`;
 }
 
-/** As people write it: ports[0].target. */
+/** Formats a path as ports[0].target. */
 export function formatPath(path: DocumentPath): string {
   return path
     .map((part, index) => (typeof part === 'number' ? `[${part}]` : `${index > 0 ? '.' : ''}${part}`))
@@ -114,7 +114,7 @@ const STATIC_ORIGINS: Readonly<Record<string, DocumentPath>> = {
   'endpoint.ports': ['ports'],
 };
 
-/** Collects what is wrong while a document becomes a spec, and from where in it each item of the spec came. */
+/** Collects problems while a document is converted to a spec, and maps spec paths back to the document. */
 export class DocumentTrace {
   readonly problems: PathProblem[] = [];
   private readonly origins = new Map<string, DocumentPath>(Object.entries(STATIC_ORIGINS));
@@ -127,7 +127,7 @@ export class DocumentTrace {
   /** The parsed value; a fallback, and a problem noted, when there is none. */
   accept<T>(path: DocumentPath, given: string | number, parsed: Parsed<T>, fallback: T): T {
     if (parsed.kind === 'value') return parsed.value;
-    this.add(path, invalidValue(given, parsed.wanted));
+    this.add(path, invalidValue(given, parsed.expected));
     return fallback;
   }
 

@@ -30,7 +30,7 @@ export const fileSchema: Schema = mapping(
   ['kind', 'name'],
 );
 
-/** A secret or config that a document asks for. */
+/** A secret or config that a document defines. */
 export interface DesiredFile {
   readonly kind: FileKind;
   readonly annotations: Annotations;
@@ -41,20 +41,20 @@ export interface DesiredFile {
   readonly documentFile: string;
 }
 
-/** What a document asks for, and what is wrong with it. Nothing of what it is to hold is in a problem's text. */
+/** Converts a document and reports its problems. Problem texts never include the content. */
 export function toDesiredFile(
   document: FileDocument,
   environment: Environment,
   documentFile: string,
-): { readonly wanted: DesiredFile; readonly problems: readonly PathProblem[] } {
+): { readonly desired: DesiredFile; readonly problems: readonly PathProblem[] } {
   const { kind, name, file, environment: variable, content, labels = {} } = document;
   const annotations = {
     name,
     labels: Object.fromEntries(Object.entries(labels).map(([label, given]) => [label, String(given)])),
   };
-  const problems: PathProblem[] = validateFileAnnotations(annotations).map(({ path, given, expected: wanted }) => ({
+  const problems: PathProblem[] = validateFileAnnotations(annotations).map(({ path, given, expected }) => ({
     path: [path === 'annotations.name' ? 'name' : 'labels'],
-    text: invalidValue(given, wanted),
+    text: invalidValue(given, expected),
   }));
   const sources = [file, variable, content].filter((source) => source !== undefined);
   if (sources.length !== 1) {
@@ -70,11 +70,11 @@ export function toDesiredFile(
       text: `variable "${variable}" is not set. Set it, or name another variable.`,
     });
   }
-  const wanted = {
+  const desired = {
     kind: kind === 'Secret' ? 'secret' : 'config',
     annotations,
     documentFile,
     ...present('templateDriver', document.template_driver),
   } as const;
-  return { wanted: { ...wanted, content: file === undefined ? { text: value ?? '' } : { path: file } }, problems };
+  return { desired: { ...desired, content: file === undefined ? { text: value ?? '' } : { path: file } }, problems };
 }

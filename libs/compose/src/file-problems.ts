@@ -2,14 +2,14 @@ import { formatPath, type PathProblem } from './document-path.ts';
 import type { ShapeProblem } from './schema-check.ts';
 import type { Position, YamlDocument } from './yaml-source.ts';
 
-/** A file with what people wrote. */
+/** A user's YAML file. */
 export interface SourceFile {
   /** As messages call it. */
   readonly name: string;
   readonly content: string;
 }
 
-/** Something wrong at a place of a file. */
+/** A problem at a position in a file. */
 export interface Problem {
   readonly position: Position;
   readonly text: string;

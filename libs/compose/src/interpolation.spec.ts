@@ -6,7 +6,7 @@ const ENVIRONMENT = { TAG: '2', EMPTY: '', A_B1: 'x' };
 function fill(text: string): { readonly result: string; readonly unset: readonly string[] } {
   const unset: string[] = [];
   const parsed = interpolate(text, ENVIRONMENT, (name) => unset.push(name));
-  return { result: parsed.kind === 'value' ? parsed.value : `expected ${parsed.wanted}`, unset };
+  return { result: parsed.kind === 'value' ? parsed.value : `expected ${parsed.expected}`, unset };
 }
 
 describe('variables in a Compose file', () => {

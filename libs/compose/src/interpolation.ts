@@ -4,23 +4,20 @@ import { type Parsed, problem, value } from './values/parsed.ts';
 /** $$, $NAME, ${NAME} or ${NAME:-default} and its like, where the default may hold another; or a lone dollar sign. */
 const REFERENCE = /\$(?:(\$)|([a-z_]\w*)|\{([a-z_]\w*)(?:(:?)([-?+])((?:[^{}]|\$\{[^{}]*\})*))?\})?/gi;
 
-/**
- * Fills in the variables of a text as Compose does. `onUnset` is told of those that are not set and have no default:
- * nothing stands in their place.
- */
+/** Expands variables as Compose does. An unset variable without a default becomes empty and is passed to `onUnset`. */
 export function interpolate(text: string, environment: Environment, onUnset: (name: string) => void): Parsed<string> {
-  let wanted: string | undefined;
+  let expected: string | undefined;
   const inner = (word: string): string => {
     const parsed = interpolate(word, environment, onUnset);
     if (parsed.kind === 'value') return parsed.value;
-    wanted ??= parsed.wanted;
+    expected ??= parsed.expected;
     return '';
   };
   const fill = (...[whole, dollar, plain, braced, colon, operator, word = '']: (string | undefined)[]): string => {
     if (dollar !== undefined) return '$';
     const name = plain ?? braced;
     if (name === undefined) {
-      wanted ??= '${NAME}, or $$ for a dollar sign';
+      expected ??= '${NAME}, or $$ for a dollar sign';
       return whole ?? '';
     }
     const given = environment[name];
@@ -31,7 +28,7 @@ export function interpolate(text: string, environment: Environment, onUnset: (na
       case '+':
         return isSet ? inner(word) : '';
       case '?':
-        if (!isSet) wanted ??= `${name} to be set in the environment${word === '' ? '' : ` (${word})`}`;
+        if (!isSet) expected ??= `${name} to be set in the environment${word === '' ? '' : ` (${word})`}`;
         return given ?? '';
       case undefined:
       default:
@@ -40,5 +37,5 @@ export function interpolate(text: string, environment: Environment, onUnset: (na
     }
   };
   const filled = text.replace(REFERENCE, (...found: (string | undefined)[]) => fill(...found.slice(0, 7)));
-  return wanted === undefined ? value(filled) : problem(wanted);
+  return expected === undefined ? value(filled) : problem(expected);
 }

@@ -73,7 +73,7 @@ export interface NetworkProblem {
 
 /** The spec that a document asks for, and what is wrong with it. */
 export function toNetworkSpec(document: NetworkDocument): {
-  readonly wanted: NetworkSpec;
+  readonly desired: NetworkSpec;
   readonly problems: readonly NetworkProblem[];
 } {
   const entries = document.ipam?.config ?? [];
@@ -90,29 +90,29 @@ export function toNetworkSpec(document: NetworkDocument): {
     driverOptions: toTexts(document.driver_opts),
   };
   if (subnets.kind === 'problem')
-    return { wanted: spec, problems: [toProblemOfAddresses(given.join(', '), subnets.wanted)] };
+    return { desired: spec, problems: [toProblemOfAddresses(given.join(', '), subnets.expected)] };
   const more = entries.find((entry) => !isForIpv4(entry) && (entry.gateway ?? entry.ip_range) !== undefined);
   if (more !== undefined) {
     return {
-      wanted: spec,
+      desired: spec,
       problems: [toProblemOfAddresses(more.subnet ?? '', 'an IPv6 entry with only a subnet')],
     };
   }
-  return { wanted: spec, problems: validateNetworkSpec(spec).map(toProblem) };
+  return { desired: spec, problems: validateNetworkSpec(spec).map(toProblem) };
 }
 
 function isForIpv4(entry: NetworkAddresses): boolean {
   return entry.subnet?.includes(':') !== true;
 }
 
-function toProblemOfAddresses(given: string, wanted: string): NetworkProblem {
-  return { path: ['ipam', 'config'], text: invalidValue(given, wanted) };
+function toProblemOfAddresses(given: string, expected: string): NetworkProblem {
+  return { path: ['ipam', 'config'], text: invalidValue(given, expected) };
 }
 
 function toTexts(given: Readonly<Record<string, string | number | boolean>> | undefined): Record<string, string> {
   return Object.fromEntries(Object.entries(given ?? {}).map(([name, value]) => [name, String(value)]));
 }
 
-function toProblem({ path, given, expected: wanted }: SpecProblem): NetworkProblem {
-  return { path: DOCUMENT_PATHS[path] ?? [], text: invalidValue(given, wanted) };
+function toProblem({ path, given, expected }: SpecProblem): NetworkProblem {
+  return { path: DOCUMENT_PATHS[path] ?? [], text: invalidValue(given, expected) };
 }

@@ -7,7 +7,7 @@ import type { ServiceDocument } from './service-document.ts';
 import { type VolumeDocument, volumeSchema } from './volume-document.ts';
 import { Ajv, type ErrorObject } from 'ajv';
 
-/** Something of the wrong shape. `key` when it is the key at the path that is wrong, not its value. */
+/** A schema violation. `part` is `key` if the key at the path is wrong rather than its value. */
 export interface ShapeProblem {
   readonly path: DocumentPath;
   readonly part: 'key' | 'value';

@@ -23,14 +23,14 @@ import { toVolumeSpec } from './volume-document.ts';
 import { type YamlDocument, readYaml } from './yaml-source.ts';
 import type { Annotations, NetworkSpec, ServiceSpec, VolumeSpec } from '@skep/contracts';
 
-/** A service that a document asks for. */
+/** A service that a document defines. */
 export interface DesiredService {
   readonly spec: ServiceSpec;
   /** Where a message about its mode points to: file:line:column. */
   readonly modePlace: string;
 }
 
-/** What a set of files asks for; or everything that is wrong with them, a line each, in the order of the files. */
+/** The objects that a set of files defines, or all their problems, one per line in file order. */
 export type ReadServices =
   | {
       readonly kind: 'services';
@@ -41,14 +41,14 @@ export type ReadServices =
     }
   | { readonly kind: 'problems'; readonly lines: readonly string[] };
 
-/** Reads all documents of all files. Nothing is taken from them unless all of them are good. */
+/** Reads all documents of all files. Returns objects only if every document is valid. */
 export function readServiceFiles(files: readonly SourceFile[], environment: Environment): ReadServices {
   const reading = new Reading(environment);
   for (const file of files) reading.readFile(file);
   if (reading.lines.length > 0) return { kind: 'problems', lines: reading.lines };
-  const { services, networks, volumes, files: wanted } = reading;
-  if (services.length + networks.length + volumes.length + wanted.length > 0) {
-    return { kind: 'services', services, networks, volumes, files: wanted };
+  const { services, networks, volumes, files: expected } = reading;
+  if (services.length + networks.length + volumes.length + expected.length > 0) {
+    return { kind: 'services', services, networks, volumes, files: expected };
   }
   return {
     kind: 'problems',
@@ -64,7 +64,7 @@ type Kind = 'service' | 'network' | 'volume' | 'secret' | 'config';
 interface Reader<Document, Desired> {
   readonly what: Kind;
   readonly shape: CheckedShape<Document>;
-  readonly convert: (document: Document) => { readonly wanted: Desired; readonly problems: readonly PathProblem[] };
+  readonly convert: (document: Document) => { readonly desired: Desired; readonly problems: readonly PathProblem[] };
   /** Where what is wanted goes when nothing is wrong. */
   readonly into: Desired[];
 }
@@ -143,9 +143,9 @@ class Reading {
     { what, shape, convert, into }: Reader<Document, Desired>,
   ): Problem[] {
     if ('problems' in shape) return shapeProblems(yaml, shape.problems);
-    const { wanted, problems } = convert(shape.document);
-    const found = [...valueProblems(yaml, problems), ...this.takeName(file, yaml, what, wanted.annotations.name)];
-    if (found.length === 0) into.push(wanted);
+    const { desired, problems } = convert(shape.document);
+    const found = [...valueProblems(yaml, problems), ...this.takeName(file, yaml, what, desired.annotations.name)];
+    if (found.length === 0) into.push(desired);
     return found;
   }
 

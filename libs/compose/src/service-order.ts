@@ -2,8 +2,8 @@ import type { DesiredService } from './service-files.ts';
 import { resolveDependencies } from '@skep/objects';
 
 /**
- * The services in an order in which each comes after those it depends on; else as they were given. Or the names along a
- * circle of services that would wait for each other, the first one again at its end.
+ * Sorts services after their dependencies, otherwise keeping their order. For a dependency cycle, returns the names
+ * along it instead, with the first one repeated at the end.
  */
 export function orderByDependencies(
   services: readonly DesiredService[],

@@ -382,7 +382,7 @@ export const serviceSchema: Schema = mapping(
   ['name', 'image'],
 );
 
-/** Where a plain number or truth value is meant as the text that was written: `LEVEL: 1.10` is not 1.1. */
+/** Paths where numbers and booleans keep their source text: `LEVEL: 1.10` is not 1.1. */
 export const TEXTUAL_PATHS: readonly (readonly string[])[] = [
   ['environment'],
   ['labels'],

@@ -22,14 +22,14 @@ import { type FileContext, isMapping, type Mapping, prepareService } from './sta
 import type { Environment } from './values/container-value.ts';
 import { readYaml, type YamlDocument } from './yaml-source.ts';
 
-/** What a Compose file says besides its own text. */
+/** Inputs besides the Compose file's text. */
 export interface StackOptions extends FileContext {
   /** The stack's name, with which the names of all that it has begin. */
   readonly stack: string;
   readonly environment: Environment;
 }
 
-/** What a stack is made of, with remarks on what of the file has no meaning here; or everything that is wrong. */
+/** The objects of a stack with warnings about ignored keys, or all problems of the file. */
 export type ReadStack =
   | (Extract<ReadServices, { kind: 'services' }> & { readonly warnings: readonly string[] })
   | Extract<ReadServices, { kind: 'problems' }>;
@@ -37,7 +37,7 @@ export type ReadStack =
 const SECTIONS = ['services', 'networks', 'volumes', 'secrets', 'configs'] as const;
 type Section = (typeof SECTIONS)[number];
 
-/** Reads a Compose file as `docker stack deploy` does. Nothing is taken from it unless all of it is good. */
+/** Reads a Compose file as `docker stack deploy` does. Returns objects only if the whole file is valid. */
 export function readStackFile(file: SourceFile, options: StackOptions): ReadStack {
   const { documents, problems } = readYaml(file.content);
   const [yaml] = documents;
@@ -171,9 +171,9 @@ class StackReading {
         this.problems.push(...shapeProblems(yaml, shape.problems));
         return [];
       }
-      const { wanted, problems } = toNetworkSpec(shape.document);
+      const { desired, problems } = toNetworkSpec(shape.document);
       this.problems.push(...valueProblems(yaml, problems));
-      return [ofStack(wanted, stack)];
+      return [ofStack(desired, stack)];
     });
   }
 
@@ -187,14 +187,14 @@ class StackReading {
         this.problems.push(...shapeProblems(yaml, shape.problems));
         return [];
       }
-      const { wanted, problems } = toDesiredFile(shape.document, this.options.environment, this.file.name);
+      const { desired, problems } = toDesiredFile(shape.document, this.options.environment, this.file.name);
       this.problems.push(...valueProblems(yaml, problems));
-      return [ofStack(wanted, names.stack)];
+      return [ofStack(desired, names.stack)];
     });
   }
 }
 
-function ofStack<T extends { readonly annotations: NetworkSpec['annotations'] }>(wanted: T, stack: string): T {
-  const { annotations } = wanted;
-  return { ...wanted, annotations: { ...annotations, labels: { ...annotations.labels, [STACK_LABEL]: stack } } };
+function ofStack<T extends { readonly annotations: NetworkSpec['annotations'] }>(desired: T, stack: string): T {
+  const { annotations } = desired;
+  return { ...desired, annotations: { ...annotations, labels: { ...annotations.labels, [STACK_LABEL]: stack } } };
 }

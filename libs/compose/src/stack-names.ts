@@ -12,7 +12,7 @@ import { isMapping, type Mapping } from './stack-service.ts';
 import { PLAIN_VOLUME } from './values/mount.ts';
 import { present } from './values/parsed.ts';
 
-/** Something that a Compose file names at its top, for its services to use. */
+/** A top-level definition in a Compose file. */
 export interface StackResource {
   /** As the cluster knows it: STACK_NAME, unless the file says otherwise. */
   readonly name: string;
@@ -37,7 +37,7 @@ export interface StackNames {
 /** The network of services that name none. */
 export const STACK_DEFAULT_NETWORK = 'default';
 
-/** The spec with everything under the names that it has in the cluster; and names that the file does not explain. */
+/** Rewrites a spec's references to their cluster names, and reports those that the file does not define. */
 export function scopeService(
   spec: ServiceSpec,
   names: StackNames,

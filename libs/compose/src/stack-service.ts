@@ -30,7 +30,7 @@ const IGNORED_KEYS: ReadonlySet<string> = new Set([
   'uts',
 ]);
 
-/** What a service of a Compose file may say of files beside it. */
+/** Resolves the paths that a Compose service gives relative to its file. */
 export interface FileContext {
   /** Where relative paths start from. */
   readonly directory: string;
@@ -45,7 +45,7 @@ export interface PreparedService {
   readonly problems: readonly PathProblem[];
 }
 
-/** Takes from a service in a Compose file what service documents do not have, or have in another form. */
+/** Converts a Compose service to a service document, dropping or rewriting the keys that differ. */
 export function prepareService(given: Mapping, name: string, beside: FileContext): PreparedService {
   const problems: PathProblem[] = [];
   const { env_file: envFile, tmpfs, volumes = [], depends_on: dependsOn, ...others } = given;

@@ -70,7 +70,7 @@ const DOCUMENT_PATHS: Readonly<Record<string, DocumentPath>> = {
 
 /** The spec that a document asks for, and what is wrong with it. */
 export function toVolumeSpec(document: VolumeDocument): {
-  readonly wanted: VolumeSpec;
+  readonly desired: VolumeSpec;
   readonly problems: readonly PathProblem[];
 } {
   const unread: PathProblem[] = [];
@@ -78,7 +78,7 @@ export function toVolumeSpec(document: VolumeDocument): {
     const given = document[key] ?? 0;
     const parsed = parseBytes(String(given));
     if (parsed.kind === 'value') return parsed.value;
-    unread.push({ path: [key], text: invalidValue(given, parsed.wanted) });
+    unread.push({ path: [key], text: invalidValue(given, parsed.expected) });
     return 0;
   };
   const spec: VolumeSpec = {
@@ -97,7 +97,7 @@ export function toVolumeSpec(document: VolumeDocument): {
     ...(document.type === 'block' ? { access: document.type } : {}),
     ...(document.secrets === undefined ? {} : { secrets: { items: document.secrets } }),
   };
-  return { wanted: spec, problems: unread.length > 0 ? unread : validateVolumeSpec(spec).map(toProblem) };
+  return { desired: spec, problems: unread.length > 0 ? unread : validateVolumeSpec(spec).map(toProblem) };
 }
 
 function toTopology(segments: Readonly<Record<string, Scalar>>): VolumeTopology {
@@ -108,11 +108,11 @@ function toTexts(given: Readonly<Record<string, Scalar>> = {}): Record<string, s
   return Object.fromEntries(Object.entries(given).map(([name, value]) => [name, String(value)]));
 }
 
-function toProblem({ path, given, expected: wanted }: SpecProblem): PathProblem {
+function toProblem({ path, given, expected }: SpecProblem): PathProblem {
   const [, list = path, index] = /^(.*)\[(\d+)\]$/.exec(path) ?? [];
   const place = DOCUMENT_PATHS[list] ?? [];
   return {
     path: index === undefined ? place : [...place, Number(index)],
-    text: invalidValue(given, wanted),
+    text: invalidValue(given, expected),
   };
 }

@@ -2,7 +2,7 @@ import { type DocumentPath, invalidValue } from './document-path.ts';
 import type { Parsed } from './values/parsed.ts';
 import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseAllDocuments, visit } from 'yaml';
 
-/** A place in a file, counted from 1. */
+/** A position in a file, counted from 1. */
 export interface Position {
   readonly line: number;
   readonly column: number;
@@ -16,7 +16,7 @@ export interface YamlProblem {
   readonly isFatal: boolean;
 }
 
-/** One document of a file that holds something. */
+/** One non-empty document of a file. */
 export class YamlDocument {
   private readonly document: Document.Parsed;
   private readonly lines: LineCounter;
@@ -87,7 +87,7 @@ export class YamlDocument {
         if (key === 'key' || typeof scalar.value !== 'string') return;
         const replaced = replace(scalar.value);
         if (replaced.kind === 'problem') {
-          const text = invalidValue(scalar.value, replaced.wanted);
+          const text = invalidValue(scalar.value, replaced.expected);
           problems.push({ position: this.position(scalar.range?.[0] ?? 0), text });
         } else if (replaced.value !== scalar.value) {
           scalar.value = plainValue(replaced.value);
@@ -110,7 +110,7 @@ export class YamlDocument {
   }
 }
 
-/** Takes a file apart. Documents without content, as after a last `---`, are left out. */
+/** Splits a file into documents, skipping empty ones such as after a trailing `---`. */
 export function readYaml(source: string): {
   readonly documents: readonly YamlDocument[];
   readonly problems: readonly YamlProblem[];

@@ -18,12 +18,12 @@ const KIND_HEADER = 1;
 const KIND_DATA = 2;
 const KIND_END = 3;
 
-/** What a whole backup says of itself. */
+/** The metadata of a backup. */
 export type BackupHeader = Extract<BackUpClusterResponse, { kind: 'header' }>;
 
 /**
- * Writes what a manager sends as a sealed file. It gets its name when it is complete, checked and synced; a file that
- * is there already is never replaced. Returns the backup's header and size.
+ * Writes a manager's backup stream to an encrypted file, which gets its name once it is complete, checked and synced.
+ * Never replaces an existing file. Returns the backup's header and size.
  */
 export async function writeBackup(
   path: string,
@@ -79,7 +79,7 @@ async function writeSealed(
   throw new CliError('failed', 'The manager sent an incomplete backup, so nothing was saved. Try again.');
 }
 
-/** The messages of a backup file, as the manager had sent them. Throws CliError when anything does not check. */
+/** Yields the messages of a backup file as the manager sent them. Throws CliError if an integrity check fails. */
 export async function* readBackup(path: string, passphrase: string): AsyncGenerator<BackUpClusterResponse> {
   const file = await open(path, 'r').catch((error: NodeJS.ErrnoException) => {
     throw new CliError('failed', `Cannot read ${path}: ${error.message}.`);

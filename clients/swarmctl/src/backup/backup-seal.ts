@@ -36,7 +36,7 @@ const COST = { costLog2: 17, blockSize: 8, parallelism: 1 } as const;
 /** A file that names more is none of ours, and would use up the machine. */
 const SCRYPT_BYTES_MAX = 1024 * 1024 * 1024;
 
-/** What a file's header says. */
+/** The encryption parameters in a file's header. */
 export interface SealParameters {
   readonly costLog2: number;
   readonly blockSize: number;
@@ -45,7 +45,7 @@ export interface SealParameters {
   readonly keyCheck: Uint8Array;
 }
 
-/** Where in which file something stands. */
+/** A file and an offset in it. */
 export interface ChunkPosition {
   readonly path: string;
   readonly offset: number;

@@ -3,7 +3,7 @@ import { OBJECT_KINDS } from '@skep/store';
 import { CliError } from '../cli/cli-error.ts';
 import { type BackupHeader, readBackup } from './backup-file.ts';
 
-/** What a backup file holds, every byte of it checked. */
+/** The contents of a fully verified backup file. */
 export interface BackupSummary {
   readonly header: BackupHeader;
   readonly sizeBytes: number;

@@ -1,4 +1,4 @@
-/** How a command can end; the words stand for the exit codes that `swarmctl --help` lists. */
+/** Exit codes by outcome, as listed in `--help`. */
 export const EXIT_CODES = {
   done: 0,
   failed: 1,
@@ -9,7 +9,7 @@ export const EXIT_CODES = {
 
 export type CliErrorCode = Exclude<keyof typeof EXIT_CODES, 'done'>;
 
-/** Ends a command with one exit code and a message for people: a sentence, or one line for each problem. */
+/** An error that ends a command with an exit code and a message: a sentence, or one line per problem. */
 export class CliError extends Error {
   override readonly name = 'CliError';
   readonly code: CliErrorCode;
@@ -20,7 +20,7 @@ export class CliError extends Error {
   }
 }
 
-/** Ends a command with the exit code of the container that it ran; what there was to say, the container has said. */
+/** Ends a command with the exit code of the container that it ran, without a message. */
 export class ContainerExited extends Error {
   override readonly name = 'ContainerExited';
   readonly exitCode: number;

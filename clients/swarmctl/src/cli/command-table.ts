@@ -7,7 +7,7 @@ type AddCommand = (parent: Command, terminal: Terminal, words: readonly string[]
 /** Commands by name, each loaded when it is needed: loading all takes longer than most commands run. */
 export type CommandTable = readonly (readonly [name: string, load: () => Promise<AddCommand>])[];
 
-/** Adds the command that `words` begin with; else all, of which help, completion and complaints speak. */
+/** Adds the command named by the first word, or else all commands, which help, completion and errors need. */
 export async function addCommands(
   parent: Command,
   terminal: Terminal,

@@ -1,7 +1,7 @@
 import { CliError } from './cli-error.ts';
 import type { Terminal } from './terminal.ts';
 
-/** Goes on if the user agrees, or has said so before; ends the command if not. */
+/** Prompts for confirmation unless --yes is set. Throws CliError if the user does not confirm. */
 export async function confirm(flags: { readonly yes?: boolean }, terminal: Terminal, question: string): Promise<void> {
   if (flags.yes === true) return;
   const answer = await terminal.ask(`${question} [y/N] `);

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 
-/** The group of what concerns no cluster; commands that stand in no other one fall into it. */
+/** The help group for commands that do not involve a cluster, and the default group. */
 export const OWN_GROUP = 'Other commands:';
 
 /** What the commands say of themselves, in groups, to be read without loading them; a test compares. */
@@ -42,7 +42,7 @@ const LISTED_COMMANDS = {
   ],
 } as const;
 
-/** Adds all commands as `swarmctl --help` lists them, and no more of them. */
+/** Adds stubs with only the text that `swarmctl --help` shows for each command. */
 export function listCommands(program: Command): Command {
   for (const [group, commands] of Object.entries(LISTED_COMMANDS)) {
     for (const [synopsis, description] of commands) {

@@ -12,7 +12,7 @@ export interface TextSink {
   readonly columns: number;
 }
 
-/** Everything of the outside world that a command sees besides the manager; tests give one of their own. */
+/** A command's input, output and environment. Tests supply their own. */
 export interface Terminal {
   readonly out: TextSink;
   readonly err: TextSink;

@@ -16,7 +16,7 @@ import { withStaleReads } from './stale-reads.ts';
 export const MANAGER_SOCKET = '/run/skep/manager.sock';
 export const WORKER_SOCKET = '/run/skep/worker.sock';
 
-/** Longest wait for an answer that needs no more than a round of the log. A manager without a leader says so sooner. */
+/** Deadline for requests that need at most one Raft round. A manager without a leader fails sooner. */
 export const REQUEST_DEADLINE_MS = 20_000;
 
 /** Asking for the node's role only improves an error message, so it must not hold that up. */
@@ -35,7 +35,7 @@ export interface Connection {
   readonly logs: RpcClient<LogsMethods>;
 }
 
-/** A manager, and how its reads are to be. */
+/** A manager's address and read consistency. */
 export interface ManagerEndpoint {
   readonly address: string;
   /** Present when stale answers will do: told of each that came. */
@@ -56,7 +56,7 @@ export function siblingSocket(address: string, name: 'manager' | 'worker'): stri
   return sibling !== socketPathOf(address) && existsSync(sibling) ? `unix://${sibling}` : undefined;
 }
 
-/** Runs `use` with a connection, and closes it whatever happens. Throws CliError `unreachable` when nobody answers. */
+/** Runs `use` with a connection, and always closes it. Throws CliError `unreachable` if it cannot connect. */
 export async function withConnection<T>(
   to: string | ManagerEndpoint,
   use: (connection: Connection) => Promise<T>,

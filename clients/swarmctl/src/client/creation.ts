@@ -6,10 +6,10 @@ import type { Connection } from './connection.ts';
 import { READ } from './listing.ts';
 import { generateServiceName } from '../spec/generated-name.ts';
 
-/** An invented name may be taken already; another one is then tried. */
+/** A generated name may be taken already; another one is then tried. */
 const NAMES_TRIED_MAX = 5;
 
-/** Creates a service; under another name when an invented one is taken. */
+/** Creates a service, retrying with a new name if a generated name is taken. */
 export async function createService(
   connection: Connection,
   request: CreateServiceRequest,

@@ -5,7 +5,7 @@ import { READ, readPages } from './listing.ts';
 
 type Control = Connection['control'];
 
-/** A secret or config: they are of one shape, and so are the methods for them. */
+/** A secret or config. The two have the same shape and the same methods. */
 export type FileObject = Secret | Config;
 type FileSpec = SecretSpec | ConfigSpec;
 

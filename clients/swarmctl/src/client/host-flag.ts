@@ -8,8 +8,8 @@ import { warn } from '../cli/warning.ts';
 const DESCRIPTION = 'Manager to connect to: unix:///path or ssh://root@HOST (or set SKEP_HOST)';
 
 /**
- * Lets a command be told where the manager is, as the root command can be. `short-only` leaves --host to a command for
- * which it means something else: `service create --host` is an entry of /etc/hosts, as in Docker.
+ * Adds the root command's --host flag to a command. `short-only` is for commands where --host means something else:
+ * `service create --host` adds an /etc/hosts entry, as in Docker.
  */
 export function addHostFlag(command: Command, form: 'both' | 'short-only' = 'both'): Command {
   return command.addOption(new Option(form === 'both' ? '-H, --host <address>' : '-H <address>', DESCRIPTION));
@@ -46,13 +46,13 @@ export function addressFor(command: Command, terminal: Terminal): ManagerEndpoin
   };
 }
 
-/** For what concerns this machine as a whole: the address that was given, else its worker's, else its manager's. */
+/** The address for commands that affect the whole node: the given one, else its worker's, else its manager's. */
 export function machineAddress(command: Command, terminal: Terminal): string {
   const fallback = existsSync(WORKER_SOCKET) ? WORKER_SOCKET : MANAGER_SOCKET;
   return onThisMachine(givenHost(command) ?? terminal.environment['SKEP_HOST'] ?? `unix://${fallback}`);
 }
 
-/** The address of a manager here. Both processes of a machine have to be seen to, so it can't be done from another. */
+/** The address of the local manager. These commands manage both of a node's processes, so they cannot run remotely. */
 export function localManagerAddress(command: Command, terminal: Terminal): string {
   return onThisMachine(managerAddress(givenHost(command), terminal.environment));
 }
@@ -62,7 +62,7 @@ function onThisMachine(address: string): string {
   throw new CliError('usage', `This command cannot run remotely through "${address}". Run it on the node itself.`);
 }
 
-/** For the root command: every command below it then reads what one manager has, however old. */
+/** Adds --stale to the root command, which makes subcommands read one manager's local state. */
 export function addStaleFlag(root: Command): Command {
   return root.option('--stale', "Read this manager's local state, even without a quorum (noted on stderr)");
 }

@@ -2,7 +2,7 @@ import type { Network, Node, Service, ServiceStatus, Task, TaskState, Volume } f
 import { failedWith } from '../cli/cli-error.ts';
 import { type Connection, REQUEST_DEADLINE_MS } from './connection.ts';
 
-/** What every page and single read is given. */
+/** Call options for pages and single reads. */
 export const READ = { deadlineMs: REQUEST_DEADLINE_MS } as const;
 
 type Control = Connection['control'];
@@ -88,12 +88,12 @@ export async function listNodes(control: Control): Promise<ListedNodes> {
   return { nodes: pages.flatMap((page) => page.nodes), selfNodeId: pages[0]?.selfNodeId ?? '' };
 }
 
-/** The name people know a node by; its id when it has not said one. */
+/** A node's hostname, or its ID if it has not reported one. */
 export function nodeName(node: Node): string {
   return node.description?.hostname || node.id;
 }
 
-/** From a node's id to its name; of a node that is not there any more, to the id. */
+/** Maps node IDs to names. A removed node maps to its ID. */
 export function nodeNamer(nodes: readonly Node[]): (nodeId: string) => string {
   const names = new Map(nodes.map((node) => [node.id, nodeName(node)]));
   return (nodeId) => names.get(nodeId) ?? nodeId;

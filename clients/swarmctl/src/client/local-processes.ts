@@ -13,7 +13,7 @@ import {
 } from './connection.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 
-/** A certificate, and for a manager its place in the raft configuration and a snapshot. */
+/** Time to get a certificate and, for a manager, Raft membership and a snapshot. */
 export const JOIN_DEADLINE_MS = 90_000;
 /** Longer than the worker waits for the manager process, so that its error arrives. */
 const START_DEADLINE_MS = 60_000;

@@ -29,8 +29,8 @@ function parseSshAddress(address: string, defaultSocketPath: string): SshAddress
 }
 
 /**
- * Runs `use` with a socket on this machine that leads to one on another. The way there is the user's own `ssh`, with
- * its settings, keys and questions. Throws CliError: `usage` for a bad address, `unreachable` when nobody answers.
+ * Runs `use` with a local socket that is forwarded to a remote one by the user's `ssh`, with its settings, keys and
+ * prompts. Throws CliError: `usage` for an invalid address, `unreachable` if it cannot connect.
  */
 export async function throughSsh<T>(
   address: string,

@@ -3,7 +3,7 @@ import type { RpcClient, UnaryCallOptions } from '@skep/ports';
 
 type Control = RpcClient<ControlMethods>;
 
-/** The same API, asking for stale answers wherever there may be any; `note` is told of each that came. */
+/** Wraps the API to request stale reads wherever they are supported. Calls `note` for each stale response. */
 export function withStaleReads(control: Control, note: (read: StaleRead) => void): Control {
   const stale =
     <Request, Response extends { readonly staleRead?: StaleRead }>(

@@ -68,7 +68,7 @@ function addCreate(parent: Command, { terminal, kind, withMethods }: Context): C
   });
 }
 
-/** What a file, or the standard input, holds, in Base64. */
+/** The content of a file or of stdin, in Base64. */
 export async function readData(path: string | undefined, terminal: Terminal): Promise<string> {
   if (path === undefined || path === '-') return Buffer.from(await terminal.readInputBytes()).toString('base64');
   try {

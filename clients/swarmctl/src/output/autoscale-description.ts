@@ -3,7 +3,7 @@ import type { Service } from '@skep/contracts';
 import { resolveAutoscale } from '@skep/objects';
 import { describeAge } from './age.ts';
 
-/** What an autoscaled service is held to, and what has come of it. */
+/** A service's autoscaling settings and latest decisions. */
 export function describeAutoscaling(
   { spec, autoscaleStatus: status }: Service,
   nowMs: number,
@@ -41,7 +41,7 @@ export function describeAutoscaling(
   ];
 }
 
-/** For `service ls`, behind the number of replicas. */
+/** The suffix of the replica count in `service ls`. */
 export function autoscaleMark({ spec }: Service): string {
   const config = resolveAutoscale(spec.autoscale);
   return config === undefined ? '' : ` (auto ${config.minReplicas}-${config.maxReplicas})`;

@@ -10,7 +10,7 @@ function describeImageCollection({ imageCollection }: ClusterSpec): string {
   return `from ${highPercent}% disk usage down to ${lowPercent}%, images unused for ${formatDuration(minimumAgeMs)}`;
 }
 
-/** A cluster for people: what it is, and what its managers are to the one that answers. */
+/** A human-readable description of the cluster, with its managers as the responding manager sees them. */
 export function describeCluster(
   { cluster, addressPools }: Pick<GetClusterResponse, 'cluster' | 'addressPools'>,
   status: GetManagerStatusResponse,

@@ -11,7 +11,7 @@ import {
 } from '@skep/objects';
 import { runsWorker } from './node-rows.ts';
 
-/** How far one place of a service is: a slot, or a node for a global service. */
+/** The progress of one slot of a service, or of one node for a global service. */
 export interface SlotProgress {
   /** Stays the same from one look to the next. */
   readonly key: string;
@@ -27,7 +27,7 @@ export interface SlotProgress {
   readonly previousState?: TaskState;
 }
 
-/** How far a service is on its way to what is wanted. */
+/** The progress of a service towards its desired state. */
 export interface ServiceProgress {
   /** Tasks of a job are to complete, those of a service to run. */
   readonly kind: 'service' | 'job';
@@ -49,7 +49,7 @@ export interface ServiceSnapshot {
   readonly nodes: readonly Node[];
 }
 
-/** Compares what runs with what is wanted. Whether it stays so is for the caller to see. */
+/** Compares the running tasks with the desired state. The caller checks that the result is stable. */
 export function measureProgress(snapshot: ServiceSnapshot): ServiceProgress {
   const { service, tasks } = snapshot;
   const wantedKeys = desiredSlots(snapshot);
@@ -188,7 +188,7 @@ function isOverFor(state: TaskState, condition: RestartCondition): boolean {
   return condition === 'none' || (condition === 'on-failure' && state === 'complete');
 }
 
-/** Tells whether anything moves: best of what was ever seen, so that a crash loop does not count as movement. */
+/** Detects progress against the best state seen so far, so that a crash loop does not count as progress. */
 export class MovementMeter {
   private readonly bestRanks = new Map<string, number>();
   private leastSurplus = Number.POSITIVE_INFINITY;

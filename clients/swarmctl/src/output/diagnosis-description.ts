@@ -9,7 +9,7 @@ const MILLISECOND_US = 1_000;
 
 const SYSTEM_COLUMNS = ['NODE', 'ENGINE', 'NFT', 'KERNEL', 'DISK USED', 'CERTIFICATE EXPIRES'];
 
-/** The result of a diagnosis, for people. */
+/** A human-readable description of a diagnosis. */
 export function describeDiagnosis({ nodes, paths, findings }: DiagnoseNetworkResponse): string {
   const names = new Map(nodes.map((node) => [node.nodeId, node.hostname || node.nodeId]));
   const nameOf = (nodeId: string): string => names.get(nodeId) ?? nodeId;

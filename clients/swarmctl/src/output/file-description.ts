@@ -2,7 +2,7 @@ import type { FileObject } from '../client/file-objects.ts';
 import { describeAge } from './age.ts';
 import { renderPairs } from './table.ts';
 
-/** A secret or config for people; of a config also what it holds, when that is text. */
+/** A human-readable description of a secret or config, including a config's content if it is text. */
 export function describeFile({ id, meta, spec }: FileObject, services: readonly string[], nowMs: number): string {
   const { name, labels } = spec.annotations;
   const pairs = renderPairs([

@@ -14,7 +14,7 @@ export interface ListFlags {
   readonly filter?: readonly string[];
 }
 
-/** What --format of a listing may be, for the help. */
+/** Help text for the --format flag of listings. */
 export const LIST_FORMATS = 'Output format: table, json or a template such as {{.ID}}';
 
 /** A listing: what it shows as a table, what as JSON, and the ids for --quiet. */
@@ -26,7 +26,7 @@ export interface Listing {
   readonly ids: readonly string[];
 }
 
-/** Refuses a format nobody knows; to be called before anything is asked of the manager. */
+/** Rejects an unknown format. Call it before making any request. */
 export function checkFormat(flags: { readonly format?: string }): void {
   if (isWord(flags.format)) return;
   throw new CliError('usage', `Invalid value "${flags.format}" for --format. Expected table or json.`);
@@ -41,7 +41,7 @@ function isWord(format: string | undefined): format is 'table' | 'json' | undefi
   return format === undefined || format === 'table' || format === 'json';
 }
 
-/** True when cells are wanted as they are, without what makes a table easier to read. */
+/** True if cells should be raw values, without table decoration. */
 export function isForTemplate({ format }: ListFlags): boolean {
   return !isWord(format);
 }
@@ -113,7 +113,7 @@ export function capitalise(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 
-/** Cuts a text to a length, with an ellipsis in its last place. */
+/** Truncates a text to a length, ending it with an ellipsis. */
 export function truncate(text: string, length: number): string {
   return text.length <= length ? text : `${text.slice(0, length - 1)}…`;
 }

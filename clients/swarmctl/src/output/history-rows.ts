@@ -22,7 +22,7 @@ export interface ListedVersion {
   readonly spec: ServiceSpec;
 }
 
-/** All versions that the managers still have, the present one first. */
+/** All retained versions, the current one first. */
 export function listVersions(service: Service): readonly ListedVersion[] {
   const { history, updateStatus, spec, meta } = service;
   const former = formerVersions(service);

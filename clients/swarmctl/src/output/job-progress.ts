@@ -15,7 +15,7 @@ export function awaitedRun(
   return runs.findLast((run) => run.specVersion >= wanted.specVersion);
 }
 
-/** How far a run of a job has come. */
+/** The progress of a job run. */
 export function measureJobProgress(snapshot: ServiceSnapshot, run: JobRun | undefined): ServiceProgress {
   const tasks = run === undefined ? [] : snapshot.tasks.filter((task) => task.jobIteration === run.iteration);
   const job = resolveReplicatedJob(snapshot.service.spec.mode);

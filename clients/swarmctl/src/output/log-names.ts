@@ -17,7 +17,7 @@ export interface LogNameOptions {
 /** Tasks whose names are kept; a service that is followed for months has had more than anyone wants to remember. */
 const PREFIXES_MAX = 10_000;
 
-/** What stands before the lines of each task, asked of the manager when the first of them comes. */
+/** The prefix of each task's log lines, fetched from the manager when its first line arrives. */
 export class LogNames {
   private readonly control: Connection['control'];
   private readonly options: LogNameOptions;

@@ -2,7 +2,7 @@ import type { Network, NetworkUse } from '@skep/contracts';
 import { resolveNetworkOptions } from '@skep/objects';
 import { renderPairs, renderTable } from './table.ts';
 
-/** A network for people. */
+/** A human-readable description of a network. */
 export function describeNetwork(network: Network, use: NetworkUse, nameOf: (nodeId: string) => string): string {
   const { spec } = network;
   const texts = (map: Readonly<Record<string, string>>) =>

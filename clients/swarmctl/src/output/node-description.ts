@@ -6,7 +6,7 @@ import { managerStatus, runsWorker } from './node-rows.ts';
 import { describeLabels, describeResources, isNotOpen } from './service-description.ts';
 import { renderPairs } from './table.ts';
 
-/** A node for people: one line for each thing that is known. */
+/** A human-readable description of a node, with one line per known field. */
 export function describeNode(node: Node, warnings: readonly string[], nowMs: number): string {
   const { description, manager, status } = node;
   const worker = runsWorker(node) ? description : undefined;

@@ -1,6 +1,6 @@
 import type { Node, NodeFault } from '@skep/contracts';
 
-/** All that is known to be wrong with a node. One without a session cannot tell, but its certificate's end is known. */
+/** All known faults of a node. A node without a session reports none, but its certificate expiry is known. */
 export function faultsOf({ status, description }: Node, nowMs: number): readonly NodeFault[] {
   if (status.state === 'ready') {
     const problem = description?.engine.problem;

@@ -39,7 +39,7 @@ function nodeStatus(node: Node, nowMs: number): string {
   }
 }
 
-/** False for a node of which only a manager has been heard. */
+/** False for a node that has only reported a manager process. */
 export function runsWorker(node: Node): boolean {
   const { version = '', problem = '' } = node.description?.engine ?? {};
   return version !== '' || problem !== '';

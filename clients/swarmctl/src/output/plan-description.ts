@@ -10,7 +10,7 @@ import { escapeLine } from '../cli/escape.ts';
 import { renderColumns } from './table.ts';
 
 /** What stands before a task, and what became of it. */
-const DEEDS: Readonly<Record<PlannedDeed, readonly [mark: string, word: string]>> = {
+const ACTIONS: Readonly<Record<PlannedDeed, readonly [mark: string, word: string]>> = {
   create: ['+', 'created'],
   update: ['~', 'updated'],
   remove: ['-', 'removed'],
@@ -20,9 +20,7 @@ const DEEDS: Readonly<Record<PlannedDeed, readonly [mark: string, word: string]>
   affect: [' ', 'affected'],
 };
 
-/**
- * What a plan comes to. `unknown`: it was cut off before anything would have changed, and says nothing of what follows.
- */
+/** The outcome of a plan. `unknown` means that it timed out before finding any change. */
 export function verdictOf(plan: PlanChangesResponse): 'nothing' | 'changes' | 'unknown' {
   const { services, networks, volumes, nodes, secrets, configs } = plan;
   if ([services, networks, volumes, nodes, secrets, configs].some(({ length }) => length > 0)) return 'changes';
@@ -47,7 +45,7 @@ export function describePlan(plan: PlanChangesResponse, nameOf: (nodeId: string)
 }
 
 function describeObject(kind: string, { name, deed, fields }: PlannedObject): string {
-  const [mark, word] = DEEDS[deed];
+  const [mark, word] = ACTIONS[deed];
   return [`${mark} ${kind} ${escapeLine(name)}: ${word}\n`, ...describeFields(fields)].join('');
 }
 
@@ -56,9 +54,9 @@ function describeFields(fields: readonly PlannedField[]): readonly string[] {
 }
 
 function describeService(service: PlannedService, nameOf: (nodeId: string) => string): string {
-  const [mark, word] = DEEDS[service.deed];
+  const [mark, word] = ACTIONS[service.deed];
   const rows = service.tasks.map((task) => {
-    const [taskMark, taskWord] = DEEDS[task.deed];
+    const [taskMark, taskWord] = ACTIONS[task.deed];
     return [`  ${taskMark} ${taskName(service.name, task, nameOf)}`, whereabouts(task, nameOf), taskWord, task.reason];
   });
   const left = service.taskCount - service.tasks.length;
@@ -90,7 +88,7 @@ function summary(plan: PlanChangesResponse): string {
   if (verdictOf(plan) === 'nothing') return `Nothing would change (${at}).`;
   const counted = (['create', 'update', 'move', 'stop', 'wait'] as const).flatMap((deed) => {
     const count = services.reduce((sum, { tasks }) => sum + tasks.filter((task) => task.deed === deed).length, 0);
-    return count === 0 ? [] : [`${count} ${DEEDS[deed][1]}`];
+    return count === 0 ? [] : [`${count} ${ACTIONS[deed][1]}`];
   });
   const tasks = counted.length === 0 ? 'none affected' : counted.join(', ');
   const cut = incomplete ? ' The plan is incomplete: it stopped before the cluster converged.' : '';

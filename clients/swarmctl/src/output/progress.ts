@@ -9,7 +9,7 @@ const SLOTS_SHOWN_MAX = 20;
 const BAR_WIDTH = 30;
 const STATE_WIDTH = 10;
 
-/** Shows how a service comes along. */
+/** Shows the progress of a service. */
 export interface ProgressDisplay {
   show(progress: ServiceProgress): void;
   /** A remark that stays. */
@@ -85,7 +85,7 @@ class PlainDisplay implements ProgressDisplay {
   }
 }
 
-/** The state of the task in a place, marked when that task has an earlier spec. */
+/** The state of a slot's task, marked if that task has an earlier spec. */
 export function describeState({ state, previousState }: SlotProgress): string {
   return previousState === undefined ? state : `${previousState} (previous version)`;
 }

@@ -4,13 +4,13 @@ import { CliError } from '../cli/cli-error.ts';
 import { LIST_FORMATS, type ListFlags } from './format.ts';
 import { repeatable } from '../spec/service-flags.ts';
 
-/** What a listing can be narrowed by: for the name of each filter, whether an object matches what was given. */
+/** The filters of a listing: for each name, a test of an object against the filter's value. */
 export type Filters<T> = Readonly<Record<string, (object: T, given: string) => boolean>>;
 
 /** Of these all that are given must match; of filters with any other name one will do. As in Docker. */
 const LABELS: ReadonlySet<string> = new Set(['label', 'node.label']);
 
-/** The flags of a listing that can be narrowed. */
+/** Adds the flags of a listing that supports filters. */
 export function addListFlags(command: Command, filters: Filters<never>): void {
   const names = Object.keys(filters).map((name) => `${name}=`);
   command
@@ -19,7 +19,7 @@ export function addListFlags(command: Command, filters: Filters<never>): void {
     .option('--format <format>', LIST_FORMATS);
 }
 
-/** Whether an object is wanted. Throws CliError `usage`, so it is to be called before anything is asked of a manager. */
+/** A predicate for the --filter flags. Throws CliError `usage`, so call it before making any request. */
 export function readFilters<T>({ filter: texts = [] }: ListFlags, filters: Filters<T>): (object: T) => boolean {
   const given = texts.map((text) => {
     const [, name = '', wanted = ''] = /^([\w.-]+)=(.+)$/s.exec(text) ?? [];
@@ -36,7 +36,7 @@ export function readFilters<T>({ filter: texts = [] }: ListFlags, filters: Filte
   return (object) => given.every(({ name, test }) => test(object) || isMetByAnother(name, object));
 }
 
-/** By the beginning of a name, whose capitals don't count. */
+/** Matches a name prefix, ignoring case. */
 export function beginsWith(name: string, given: string): boolean {
   return name.toLowerCase().startsWith(given.toLowerCase());
 }
@@ -61,7 +61,7 @@ export const ANNOTATED_FILTERS = {
 
 const ORDER = new Intl.Collator('en', { numeric: true });
 
-/** By name, with numbers in names by their size: web-2 comes before web-10. Managers list by id. */
+/** Sorts by name in natural order: web-2 comes before web-10. Managers list by ID. */
 export function sortByName<T>(objects: readonly T[], nameOf: (object: T) => string): readonly T[] {
   return objects.toSorted((a, b) => ORDER.compare(nameOf(a), nameOf(b)));
 }

@@ -36,7 +36,7 @@ import { describeJob } from './job-rows.ts';
 import { renderPairs } from './table.ts';
 import { describeGeneric } from './task-description.ts';
 
-/** A service for people: one line for each thing that is set. */
+/** A human-readable description of a service, with one line per field that is set. */
 export function describeService(
   service: Service,
   status: ServiceStatus,
@@ -210,7 +210,7 @@ function describeBalancing({ spec }: Service): string {
   return parts.filter((part) => part !== '').join(', ');
 }
 
-/** Whether a node's finding is about a port that is closed there, rather than about who else wants it. */
+/** Whether a node's finding is about a closed port rather than a port conflict. */
 export function isNotOpen({ code }: PublishFinding): boolean {
   return code !== 'late-listener';
 }

@@ -21,7 +21,7 @@ export function addServiceListFlags(command: Command): void {
   command.option('--no-trunc', 'Do not truncate output');
 }
 
-/** Refuses flags that make no sense; to be called before anything is asked of the manager. */
+/** Rejects invalid flags. Call it before making any request. */
 export function checkServiceListFlags(flags: ServiceListFlags): void {
   checkListFormat(flags);
   readFilters(flags, FILTERS);

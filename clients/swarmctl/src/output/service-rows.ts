@@ -48,7 +48,7 @@ function publishedPorts(service: Service): string {
     .join(', ');
 }
 
-/** The image as people say it: a tag is enough when both are there. */
+/** The image reference without its digest, if it also has a tag. */
 export function withoutDigest(image: string): string {
   return image.replace(/@[^@]*$/, '');
 }

@@ -4,7 +4,7 @@ import { describeAge } from './age.ts';
 import { renderPairs } from './table.ts';
 import { taskName } from './task-rows.ts';
 
-/** A task for people: one line for each thing that is known. */
+/** A human-readable description of a task, with one line per known field. */
 export function describeTask(task: Task, nodeName: string, nowMs: number): string {
   const { status } = task;
   return renderPairs([

@@ -30,7 +30,7 @@ export function addTaskListFlags(command: Command): void {
   command.option('--no-trunc', 'Do not truncate output').option('--no-resolve', 'Do not map IDs to names');
 }
 
-/** Refuses flags that make no sense; to be called before anything is asked of the manager. */
+/** Rejects invalid flags. Call it before making any request. */
 export function checkTaskListFlags(flags: TaskListFlags): void {
   checkListFormat(flags);
   readFilters(flags, FILTERS);

@@ -27,8 +27,8 @@ export interface TaskRowOptions {
 }
 
 /**
- * Rows of `service ps` and `task ls`, for tasks in the order of `sortTasks`. What a task waits for is always shown whole:
- * it is what the user has come for. Errors of the past are cut to the room that there is.
+ * Rows of `service ps` and `task ls`, for tasks in the order of `sortTasks`. The reason a task is waiting is never
+ * truncated, because it is what the user needs. Past errors are truncated to fit.
  */
 export function taskRows(tasks: readonly Task[], options: TaskRowOptions): readonly (readonly string[])[] {
   const rows = wholeRows(tasks, options);
@@ -79,7 +79,7 @@ export function sortTasks(tasks: readonly Task[]): readonly Task[] {
   );
 }
 
-/** Its service and place: web.1; of a global service, whose places are nodes, web.NODEID. */
+/** The service name and slot (web.1), or the node for a global service (web.NODEID). */
 export function taskName(task: Task, options: { readonly noResolve: boolean }): string {
   return `${options.noResolve ? task.serviceId : task.serviceName}.${task.slot === 0 ? task.nodeId : task.slot}`;
 }

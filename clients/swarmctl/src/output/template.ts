@@ -10,7 +10,7 @@ export type Template = readonly Part[];
 
 const FIELD = /^\{\{\s*(json\s+)?\.([\w.]*)\s*\}\}$/;
 
-/** Throws CliError `usage` for what is no template, and for one that needs more of Go's than fields. */
+/** Throws CliError `usage` for an invalid template, or one that uses Go template features other than fields. */
 export function parseTemplate(format: string, words: string): Template {
   if (!format.includes('{{')) {
     throw new CliError(

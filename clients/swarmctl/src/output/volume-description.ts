@@ -19,7 +19,7 @@ export function volumeRow(volume: Volume, nameOf: NameOf): readonly string[] {
   ];
 }
 
-/** A volume for people. */
+/** A human-readable description of a volume. */
 export function describeVolume(volume: Volume, users: readonly string[], nameOf: NameOf): string {
   const { spec, pluginVolume } = volume;
   const pairs = renderPairs([

@@ -7,7 +7,7 @@ import { taskName } from './task-rows.ts';
 const REASON_HEADER = ['NODES', 'REFUSED BECAUSE', 'SUCH AS'] as const;
 const NODE_HEADER = ['NODE', 'FITS', 'FAILURES', 'AFFINITY', 'COPIES', 'TASKS', 'RESERVED', 'REASON'] as const;
 
-/** The sentence, the grounds with their counts, and the nodes, the best first. */
+/** The summary, the rejection reasons with their counts, and the nodes in order of preference. */
 export function describeWhy(answer: ExplainTaskResponse, nameOf: (nodeId: string) => string): string {
   const { task, summary, reasons, nodes, strategy, nodeCount } = answer;
   const parts = [

@@ -23,8 +23,8 @@ interface DockerAuth {
 }
 
 /**
- * What the user has logged in to a registry with, for X-Registry-Auth; undefined when there is nothing. Read from
- * $DOCKER_CONFIG or ~/.docker, and from the credential helper that is named there.
+ * The user's credentials for a registry, for X-Registry-Auth; undefined if there are none. Read from $DOCKER_CONFIG or
+ * ~/.docker, and from the credential helper configured there.
  */
 export async function readRegistryAuth(registry: string, environment: Environment): Promise<string | undefined> {
   const path = configPath(environment);

@@ -17,13 +17,13 @@ export interface ImageFlags {
   readonly resolveImage?: boolean;
 }
 
-/** How a command deals with the registry of an image. */
+/** Adds the flags that control registry access. */
 export function addImageFlags(command: Command): void {
   command.option('--with-registry-auth', 'Send registry credentials from "docker login" to the nodes');
   command.option('--no-resolve-image', 'Do not query the registry to resolve the image digest');
 }
 
-/** What the nodes are to pull with; undefined when that was not asked for. */
+/** The credentials that nodes pull with; undefined without --with-registry-auth. */
 export async function readImageCredentials(
   image: string,
   flags: ImageFlags,
@@ -44,9 +44,9 @@ interface Resolvers {
 }
 
 /**
- * The spec with its image pinned to what the tag stands for now, and to the platforms it is made for, so that every
- * node runs the same. The engine beside swarmctl asks the registry, else the cluster does. Without an answer the spec
- * stays as it is, with a warning: `before` is then the image that may be kept, when it is of the same name.
+ * Pins the spec's image to the tag's current digest and platforms, so that every node runs the same image. The local
+ * engine queries the registry, or else the cluster does. On failure it warns and leaves the spec as it is, or keeps the
+ * `before` image if that has the same name.
  */
 export async function resolveSpecImage(
   spec: ServiceSpec,

@@ -16,7 +16,7 @@ const DETAILS = [
   'period',
 ].map((name) => `autoscale-${name}`);
 
-/** What flags say of autoscaling; undefined when the service has none. */
+/** Applies the autoscaling flags; undefined if the service is not autoscaled. */
 export function changeAutoscale(before: AutoscaleConfig | undefined, flags: FlagReader): AutoscaleConfig | undefined {
   if (flags.switch('autoscale') === false) return undefined;
   const given = DETAILS.find((name) => flags.hasAny([name]));

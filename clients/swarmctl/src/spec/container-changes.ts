@@ -17,7 +17,7 @@ import { accept, type FlagReader } from './flag-reader.ts';
 import { changeList, changeMap, changeTexts } from './list-change.ts';
 import { changeNodeAccess, withoutNodeAccess } from './node-access.ts';
 
-/** The container with what the flags say changed. Lists of --env-file come first, so that --env wins. */
+/** Applies the container flags. --env-file comes first, so that --env wins. */
 export function changeContainer(
   container: ContainerSpec,
   flags: FlagReader,

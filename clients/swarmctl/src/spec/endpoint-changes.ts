@@ -3,7 +3,7 @@ import type { EndpointSpec, PortConfig } from '@skep/contracts';
 import type { FlagReader } from './flag-reader.ts';
 import { changeList } from './list-change.ts';
 
-/** How a service is reached, with what the flags say changed; undefined when neither spec nor flags say anything. */
+/** Applies the endpoint flags; undefined if neither the spec nor the flags define an endpoint. */
 export function changeEndpoint(
   before: EndpointSpec | undefined,
   flags: FlagReader,

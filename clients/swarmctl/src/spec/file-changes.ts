@@ -4,7 +4,7 @@ import { containerPath, type FileKind } from '@skep/objects';
 import type { FlagReader } from './flag-reader.ts';
 import { changeList } from './list-change.ts';
 
-/** The container's secrets and configs with what the flags say changed. One takes the place of another at its path. */
+/** Applies the secret and config flags. A new file replaces an existing one at the same path. */
 export function changeFiles(before: ContainerFiles | undefined, flags: FlagReader): ContainerFiles | undefined {
   const change = (kind: FileKind): readonly FileReference[] => {
     const gone = new Set(flags.removed(kind));

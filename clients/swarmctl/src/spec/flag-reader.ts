@@ -3,8 +3,8 @@ import { CliError } from '../cli/cli-error.ts';
 import type { FlagMode } from './service-flags.ts';
 
 /**
- * The values of a command's flags, parsed. A flag that was not given reads undefined (a list: empty); a value that is
- * no good ends the command with a sentence that names the flag, what was given and what is wanted.
+ * Parses a command's flags. An absent flag reads as undefined, or as an empty list. An invalid value throws CliError
+ * with the flag, the value and what was expected.
  */
 export class FlagReader {
   private readonly given: Readonly<Record<string, unknown>>;
@@ -53,7 +53,7 @@ export class FlagReader {
     return this.parse(name, (text) =>
       /^\d*\.?\d+$/.test(text) && Number(text) <= 1
         ? { kind: 'value', value: Number(text) }
-        : { kind: 'problem', wanted: 'a ratio from 0 to 1' },
+        : { kind: 'problem', expected: 'a ratio from 0 to 1' },
     );
   }
 
@@ -100,21 +100,21 @@ export class FlagReader {
   }
 }
 
-/** The value of a flag, or the end of the command. */
+/** Returns a flag's parsed value, or throws CliError `usage`. */
 export function accept<T>(flag: string, text: string, parsed: Parsed<T>): T {
   if (parsed.kind === 'value') return parsed.value;
-  throw new CliError('usage', `Invalid value "${text}" for --${flag}. Expected ${parsed.wanted}.`);
+  throw new CliError('usage', `Invalid value "${text}" for --${flag}. Expected ${parsed.expected}.`);
 }
 
 export function parseInteger(text: string): Parsed<number> {
   const isInteger = /^-?\d+$/.test(text) && Number.isSafeInteger(Number(text));
-  return isInteger ? { kind: 'value', value: Number(text) } : { kind: 'problem', wanted: 'a whole number' };
+  return isInteger ? { kind: 'value', value: Number(text) } : { kind: 'problem', expected: 'a whole number' };
 }
 
 function parseChoice<T extends string>(text: string, choices: readonly T[]): Parsed<T> {
   const found = choices.find((choice) => choice === text);
   if (found !== undefined) return { kind: 'value', value: found };
-  return { kind: 'problem', wanted: choices.join(', ').replace(/, ([^,]*)$/, ' or $1') };
+  return { kind: 'problem', expected: choices.join(', ').replace(/, ([^,]*)$/, ' or $1') };
 }
 
 function camelCase(name: string): string {

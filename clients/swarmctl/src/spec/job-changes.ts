@@ -6,7 +6,7 @@ import type { FlagReader } from './flag-reader.ts';
 
 const MODES = ['replicated', 'global', 'replicated-job', 'global-job'] as const;
 
-/** What flags say of the mode: its kind, and how many tasks it has. */
+/** Applies the flags for the mode and the number of tasks. */
 export function changeMode(before: ServiceMode, flags: FlagReader): ServiceMode {
   const kind = flags.choice('mode', MODES) ?? before.kind;
   const replicas = flags.integer('replicas');
@@ -40,7 +40,7 @@ export function changeMode(before: ServiceMode, flags: FlagReader): ServiceMode 
 
 const DETAILS = ['time-zone', 'concurrency', 'missed-run-window', 'history-succeeded', 'history-failed'];
 
-/** What flags say of a job's schedule; undefined when it has none. */
+/** Applies the schedule flags; undefined if the job has no schedule. */
 export function changeSchedule(
   before: JobSchedule | undefined,
   mode: ServiceMode,

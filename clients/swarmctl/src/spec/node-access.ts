@@ -22,7 +22,7 @@ import { changeTexts } from './list-change.ts';
 /** What a container may use of its node beyond its share: devices, privileges, shared memory. */
 type NodeAccess = Pick<ContainerSpec, 'shmSizeBytes' | 'privileged' | 'devices' | 'security'>;
 
-/** Those fields of the container with what the flags say changed; absent ones are to be left out. */
+/** Applies the flags for the container's access to its node. Absent fields must be left out of the spec. */
 export function changeNodeAccess(container: ContainerSpec, flags: FlagReader): NodeAccess {
   return {
     ...present('shmSizeBytes', flags.bytes('shm-size') ?? container.shmSizeBytes),
@@ -39,7 +39,7 @@ export function withoutNodeAccess(container: ContainerSpec): ContainerSpec {
   return copy;
 }
 
-/** The log driver with what the flags say changed. Whoever names it says all of its options, as in Docker. */
+/** Applies the log driver flags. Setting the driver replaces all of its options, as in Docker. */
 export function changeLogDriver(before: LogDriver | undefined, flags: FlagReader): LogDriver | undefined {
   const name = flags.text('log-driver');
   const given = flags.list('log-opt').map((text) => parsePair(text));
@@ -50,7 +50,7 @@ export function changeLogDriver(before: LogDriver | undefined, flags: FlagReader
   return after.name === '' && Object.keys(after.options).length === 0 ? undefined : after;
 }
 
-/** Swap and swappiness, which stand beside limits and reservations. */
+/** Applies the swap and swappiness flags. */
 export function changeSwap(
   before: ResourceRequirements | undefined,
   flags: FlagReader,

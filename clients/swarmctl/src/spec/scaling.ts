@@ -1,13 +1,13 @@
 import { REPLICAS_MAX } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 
-/** A service, and how many tasks it is to run. */
+/** A service and its desired number of tasks. */
 export interface Scaling {
   readonly reference: string;
   readonly replicas: number;
 }
 
-/** Takes "web=3" apart. */
+/** Parses "web=3". */
 export function parseScaling(text: string): Scaling {
   const found = /^([^=]+)=(\d+)$/.exec(text);
   const replicas = Number(found?.[2]);

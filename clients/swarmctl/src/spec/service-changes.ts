@@ -36,7 +36,7 @@ import { changeList, changeMap, changeTexts } from './list-change.ts';
 import { changeLogDriver, changeSwap } from './node-access.ts';
 import { changeEndpoint } from './endpoint-changes.ts';
 
-/** What the flags cannot say by themselves. */
+/** Inputs besides the flags that are needed to build a spec. */
 export interface FlagContext {
   readonly environment: Environment;
   /** What --env-file names, read. */
@@ -47,7 +47,7 @@ export interface FlagContext {
   readonly assignedPorts?: readonly PortConfig[];
 }
 
-/** The spec with what the flags say changed. Throws CliError when a flag, or the whole, makes no sense. */
+/** Applies the flags to a spec. Throws CliError if a flag or the resulting spec is invalid. */
 export function changeServiceSpec(spec: ServiceSpec, flags: FlagReader, outside: FlagContext): ServiceSpec {
   const changed = applyServiceFlags(spec, flags, outside);
   const problems = validateServiceSpec(changed);

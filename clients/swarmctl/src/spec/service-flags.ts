@@ -260,7 +260,7 @@ export function addJobFlags(command: Command, mode: FlagMode): void {
   if (mode === 'update') command.addOption(new Option('--no-schedule', 'Remove the schedule').helpGroup('Jobs:'));
 }
 
-/** How a command reports on the tasks it has ordered; shared by all that wait for them. */
+/** Adds the progress flags shared by all commands that wait for tasks. */
 export function addProgressFlags(command: Command): void {
   command.option('-d, --detach', 'Exit immediately instead of waiting for the tasks');
   command.option('-q, --quiet', 'Suppress progress output');

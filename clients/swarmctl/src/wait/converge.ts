@@ -47,9 +47,8 @@ export interface ConvergeOptions {
 }
 
 /**
- * Waits until the service runs as its present spec wants it. `service` is as the manager answered to the write, so that
- * what an earlier update came to is not taken for this one's end. Throws CliError `not-converged` when it does not
- * get there, and why.
+ * Waits until the service's tasks match its current spec. `service` is the manager's response to the write, so that the
+ * result of an earlier update is not mistaken for this one's. Throws CliError `not-converged` with the reason.
  */
 export async function converge(connection: Connection, service: Service, options: ConvergeOptions): Promise<void> {
   const stop = new AbortController();

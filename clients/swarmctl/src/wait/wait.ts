@@ -15,7 +15,7 @@ export interface ProgressFlags {
   readonly timeout: string;
 }
 
-/** How a command waits for what it has ordered. */
+/** How a command waits for its changes to converge. */
 export interface WaitOptions {
   readonly detach: boolean;
   readonly quiet: boolean;
@@ -41,7 +41,7 @@ export function readProgressFlags(flags: ProgressFlags): WaitOptions {
   };
 }
 
-/** Waits until the service has converged, showing how it comes along on the error output. */
+/** Waits until the service has converged, showing progress on stderr. */
 export async function waitUnlessDetached(
   connection: Connection,
   service: Service,

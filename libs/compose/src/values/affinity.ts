@@ -1,7 +1,7 @@
 import { type Parsed, problem, value } from './parsed.ts';
 import type { Affinity, GenericResource } from '@skep/contracts';
 
-const AFFINITY_WANTED =
+const AFFINITY_EXPECTED =
   "weight=N with node=RULE or service=NAME[,domain=node.labels.NAME], such as 'weight=50,node=node.labels.disk == ssd'";
 
 /** An affinity as flags give it. The rule for nodes may hold commas, so it comes last. */
@@ -10,18 +10,18 @@ export function parseAffinity(text: string): Parsed<Affinity> {
   let rest = text.trim();
   while (rest !== '') {
     const found = /^(weight|service|domain|node)\s*=(.*)$/is.exec(rest);
-    if (found === null) return problem(AFFINITY_WANTED);
+    if (found === null) return problem(AFFINITY_EXPECTED);
     const key = (found[1] ?? '').toLowerCase();
     const after = found[2] ?? '';
     const end = key === 'node' ? -1 : after.indexOf(',');
     const given = (end === -1 ? after : after.slice(0, end)).trim();
     rest = end === -1 ? '' : after.slice(end + 1).trim();
     if (key === 'weight') {
-      if (!/^[+-]?\d+$/.test(given)) return problem(AFFINITY_WANTED);
+      if (!/^[+-]?\d+$/.test(given)) return problem(AFFINITY_EXPECTED);
       affinity.weight = Number(given);
     } else affinity[key as 'node' | 'service' | 'domain'] = given;
   }
-  if (affinity.weight === 0 || (affinity.node === '') === (affinity.service === '')) return problem(AFFINITY_WANTED);
+  if (affinity.weight === 0 || (affinity.node === '') === (affinity.service === '')) return problem(AFFINITY_EXPECTED);
   return value(affinity);
 }
 

@@ -1,7 +1,7 @@
 import { type Parsed, problem, value } from './parsed.ts';
 import type { Ulimit } from '@skep/contracts';
 
-/** What the environment of the user lends to a service: variables named without a value. */
+/** The user's environment, which supplies variables that are named without a value. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** NET_ADMIN and cap_net_admin are CAP_NET_ADMIN. */
@@ -26,7 +26,7 @@ export function resolveEnv(line: string, environment: Environment): Parsed<strin
     : value(`${name}=${inherited}`);
 }
 
-/** The lines of an environment file that say something: blank ones and comments do not. */
+/** The lines of an environment file, without blank lines and comments. */
 export function envFileLines(content: string): readonly string[] {
   return content
     .split(/\r?\n/)

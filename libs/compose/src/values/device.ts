@@ -26,9 +26,9 @@ export function parseDevice(text: string): Parsed<NamedDevice> {
 
 /** "all", a number, or fields such as device=0,1,capabilities=gpu,driver=nvidia. A list may go on after commas. */
 export function parseGpus(text: string): Parsed<DeviceRequest> {
-  const wanted = 'all, a number, or count=N|device=ID[,ID…] with driver=, capabilities=, options=';
+  const expected = 'all, a number, or count=N|device=ID[,ID…] with driver=, capabilities=, options=';
   const fields = /^(all|\d+)$/.test(text) ? [['count', text] as const] : readFields(text);
-  if (fields === undefined) return problem(wanted);
+  if (fields === undefined) return problem(expected);
   const request = { driver: '', count: 0, deviceIds: [] as string[], capabilities: [] as string[], options: {} };
   for (const [key, given] of fields) {
     if (key === 'count' && /^(all|\d+)$/.test(given)) request.count = given === 'all' ? -1 : Number(given);
@@ -36,14 +36,14 @@ export function parseGpus(text: string): Parsed<DeviceRequest> {
     else if (key === 'driver') request.driver = given;
     else if (key === 'capabilities') request.capabilities.push(given);
     else if (key === 'options') request.options = { ...request.options, ...readOption(given) };
-    else return problem(wanted);
+    else return problem(expected);
   }
   if (request.capabilities.length === 0) request.capabilities.push('gpu');
   if (request.count === 0 && request.deviceIds.length === 0) request.count = 1;
   return value(request);
 }
 
-/** The devices with these added, each in the place of an equal one, and those of these names taken away. */
+/** Adds devices, replacing equal ones, and removes devices by name. */
 export function changeDevices(
   before: DeviceConfig,
   add: readonly NamedDevice[],
@@ -66,7 +66,7 @@ export function changeDevices(
   };
 }
 
-/** The devices with this request for GPUs in the place of any other; undefined takes it away. */
+/** Replaces the GPU request; undefined removes it. */
 export function changeGpus(before: DeviceConfig, gpus: DeviceRequest | undefined): DeviceConfig {
   const others = before.requests.filter((request) => request.driver === CDI_DRIVER);
   return { ...before, requests: gpus === undefined ? others : [...others, gpus] };

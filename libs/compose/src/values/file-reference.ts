@@ -1,24 +1,24 @@
 import type { FileReference } from '@skep/contracts';
 import { type Parsed, problem, value } from './parsed.ts';
 
-const WANTED = 'NAME, or source=NAME[,target=PATH][,uid=N][,gid=N][,mode=0440]';
+const EXPECTED = 'NAME, or source=NAME[,target=PATH][,uid=N][,gid=N][,mode=0440]';
 
 /** A secret or config for a container: its name or id, or Docker's long form. */
 export function parseFileReference(text: string): Parsed<FileReference> {
-  if (!text.includes('=')) return text === '' ? problem(WANTED) : value({ ...PLAIN_REFERENCE, source: text });
+  if (!text.includes('=')) return text === '' ? problem(EXPECTED) : value({ ...PLAIN_REFERENCE, source: text });
   let reference: FileReference = PLAIN_REFERENCE;
   for (const field of text.split(',')) {
     const equals = field.indexOf('=');
     const given = field.slice(equals + 1);
-    if (equals < 0 || given === '') return problem(WANTED);
+    if (equals < 0 || given === '') return problem(EXPECTED);
     const part = parsePart(field.slice(0, equals).trim().toLowerCase(), given);
-    if (part === undefined) return problem(WANTED);
+    if (part === undefined) return problem(EXPECTED);
     reference = { ...reference, ...part };
   }
-  return reference.source === '' ? problem(WANTED) : value(reference);
+  return reference.source === '' ? problem(EXPECTED) : value(reference);
 }
 
-/** For everybody in the container to read, by its own name. */
+/** The default reference: world-readable, and named after its source. */
 export const PLAIN_REFERENCE: FileReference = { source: '', name: '', target: '', uid: 0, gid: 0 };
 
 /** Permission bits in octal: 0440, 444. */

@@ -12,17 +12,17 @@ export const MOUNT_PROPAGATIONS: readonly MountPropagation[] = [
   'slave',
 ];
 
-const WANTED =
+const EXPECTED =
   'type=bind|volume|tmpfs|cluster,source=SOURCE,target=PATH[,readonly] and type-specific options: bind-propagation, ' +
   'bind-recursive, bind-create-src, volume-driver, volume-opt, volume-label, volume-nocopy, volume-subpath, ' +
   'volume-existing, ' +
   'tmpfs-size, tmpfs-mode, tmpfs-opt';
 
-const TMPFS_WANTED = '/TARGET[:OPTIONS], with options such as size=64m, mode=1770 or exec';
+const TMPFS_EXPECTED = '/TARGET[:OPTIONS], with options such as size=64m, mode=1770 or exec';
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** A volume's options of which nothing is asked. */
+/** Default volume options. */
 export const PLAIN_VOLUME: VolumeOptions = { noCopy: false, labels: {}, driver: '', driverOptions: {}, subpath: '' };
 
 /** A mount in Docker's long form. The type is volume when none is named. */
@@ -30,10 +30,10 @@ export function parseMount(text: string): Parsed<Mount> {
   const mount: Writable<Mount> = { type: 'volume', source: '', target: '', readOnly: false, tmpfsSizeBytes: 0 };
   for (const field of text.split(',')) {
     const [key = '', ...rest] = field.split('=');
-    const wanted = setField(mount, key.trim().toLowerCase(), rest.length === 0 ? undefined : rest.join('='));
-    if (wanted !== undefined) return problem(wanted);
+    const expected = setField(mount, key.trim().toLowerCase(), rest.length === 0 ? undefined : rest.join('='));
+    if (expected !== undefined) return problem(expected);
   }
-  return mount.target === '' ? problem(`${WANTED}, with a target`) : value(mount);
+  return mount.target === '' ? problem(`${EXPECTED}, with a target`) : value(mount);
 }
 
 /** A mount in Compose's short form: [SOURCE:]TARGET[:OPTIONS]. A source with a slash is a path on the node. */
@@ -43,8 +43,8 @@ export function parseShortMount(text: string): Parsed<Mount> {
   const hasOptions = parts.length > 1 && !last.startsWith('/');
   const paths = hasOptions ? parts.slice(0, -1) : parts;
   const [source, target] = paths.length === 1 ? ['', paths[0]] : paths;
-  const wanted = '[SOURCE:]/TARGET[:ro|rw|nocopy|PROPAGATION]';
-  if (paths.length > 2 || source === undefined || !target?.startsWith('/')) return problem(wanted);
+  const expected = '[SOURCE:]/TARGET[:ro|rw|nocopy|PROPAGATION]';
+  if (paths.length > 2 || source === undefined || !target?.startsWith('/')) return problem(expected);
   if (/^[.~]/.test(source)) return problem('an absolute path on the node, or a volume name, before the colon');
   const type = source.startsWith('/') ? 'bind' : 'volume';
   const mount: Writable<Mount> = { type, source, target, readOnly: false, tmpfsSizeBytes: 0 };
@@ -53,7 +53,7 @@ export function parseShortMount(text: string): Parsed<Mount> {
     if (option === 'ro') mount.readOnly = true;
     else if (option === 'nocopy') mount.volume = { ...PLAIN_VOLUME, noCopy: true };
     else if (propagation !== undefined) mount.propagation = propagation;
-    else if (option !== 'rw') return problem(wanted);
+    else if (option !== 'rw') return problem(expected);
   }
   return value(mount);
 }
@@ -66,9 +66,9 @@ export function parseTmpfs(text: string): Parsed<Mount> {
     const [, key, given] = /^(size|mode)=(.*)$/.exec(option) ?? [];
     if (option === '' || option === 'rw') continue;
     if (option === 'ro') mount.readOnly = true;
-    else if (setField(mount, `tmpfs-${key ?? 'opt'}`, given ?? option) !== undefined) return problem(TMPFS_WANTED);
+    else if (setField(mount, `tmpfs-${key ?? 'opt'}`, given ?? option) !== undefined) return problem(TMPFS_EXPECTED);
   }
-  return target.startsWith('/') ? value(mount) : problem(TMPFS_WANTED);
+  return target.startsWith('/') ? value(mount) : problem(TMPFS_EXPECTED);
 }
 
 /** Permission bits as people write them: 1770, 0770. */
@@ -102,7 +102,7 @@ function setField(mount: Writable<Mount>, key: string, given: string | undefined
         mount.tmpfsOptions = mount.tmpfsOptions === undefined ? option : `${mount.tmpfsOptions},${option}`;
       });
     default:
-      return WANTED;
+      return EXPECTED;
   }
 }
 
@@ -117,7 +117,7 @@ function setBindField(mount: Writable<Mount>, key: string, given: string | undef
     case 'bind-create-src':
       return set(truth(given), (createSource) => (mount.createSource = createSource));
     default:
-      return WANTED;
+      return EXPECTED;
   }
 }
 
@@ -140,12 +140,12 @@ function setVolumeField(mount: Writable<Mount>, key: string, given: string | und
     case 'volume-opt':
       return set(filled(given), (opt) => change({ driverOptions: { ...volume.driverOptions, ...pair(opt) } }));
     default:
-      return WANTED;
+      return EXPECTED;
   }
 }
 
 function set<T>(parsed: Parsed<T>, put: (accepted: T) => void): string | undefined {
-  if (parsed.kind === 'problem') return parsed.wanted;
+  if (parsed.kind === 'problem') return parsed.expected;
   put(parsed.value);
   return undefined;
 }
@@ -156,12 +156,12 @@ function choose<T extends string>(given: string | undefined, choices: readonly T
 }
 
 function filled(given: string | undefined): Parsed<string> {
-  return given ? value(given) : problem(WANTED);
+  return given ? value(given) : problem(EXPECTED);
 }
 
 function truth(given: string | undefined): Parsed<boolean> {
   if (given === undefined) return value(true);
-  return /^(true|false|1|0)$/.test(given) ? value(given === 'true' || given === '1') : problem(WANTED);
+  return /^(true|false|1|0)$/.test(given) ? value(given === 'true' || given === '1') : problem(EXPECTED);
 }
 
 function pair(text: string): Record<string, string> {

@@ -2,8 +2,8 @@ import type { NetworkSpec } from '@skep/contracts';
 import { type Parsed, present, problem, value } from './parsed.ts';
 
 /**
- * A network's subnets as users list them, as Docker's do: one IPv4, and one IPv6 for a network that is to have it. What
- * is missing the cluster chooses. Whether they are good subnets is the spec's check to say.
+ * Splits a network's subnets into at most one IPv4 and one IPv6 subnet, as Docker does. The cluster allocates missing
+ * ones, and spec validation checks the given ones.
  */
 export function sortSubnets(given: readonly string[], hasIpv6: boolean): Parsed<Pick<NetworkSpec, 'subnet' | 'ipv6'>> {
   const [subnet, ...others] = given.filter((text) => !text.includes(':'));

@@ -1,14 +1,14 @@
-/** What became of a text somebody wrote: its value, or what is wanted instead (to follow the word "wanted"). */
+/** A parsed value, or a phrase that completes the sentence "Expected …". */
 export type Parsed<T> =
   | { readonly kind: 'value'; readonly value: T }
-  | { readonly kind: 'problem'; readonly wanted: string };
+  | { readonly kind: 'problem'; readonly expected: string };
 
 export function value<T>(value: T): Parsed<T> {
   return { kind: 'value', value };
 }
 
-export function problem(wanted: string): Parsed<never> {
-  return { kind: 'problem', wanted };
+export function problem(expected: string): Parsed<never> {
+  return { kind: 'problem', expected };
 }
 
 /**

@@ -7,7 +7,7 @@ const PUBLISH_MODES: readonly PublishMode[] = ['ingress', 'host'];
 
 const PROXY_PROTOCOLS: readonly ProxyProtocol[] = ['v1', 'v2'];
 
-const WANTED =
+const EXPECTED =
   '[[ADDRESS:]PUBLISHED:]TARGET[/tcp|udp|sctp], or published=PORT,target=PORT,protocol=tcp|udp|sctp,' +
   'mode=ingress|host,address=IP|interface=DEVICE,proxy-protocol=v1|v2,name=NAME';
 
@@ -41,15 +41,15 @@ export function parsePortPatterns(text: string): Parsed<readonly PortPattern[]> 
 
 function parseShort(text: string): Parsed<readonly PortConfig[]> {
   const found = /^(?:(?:(\d+\.\d+\.\d+\.\d+|\[[\da-f:]+\]):)?([\d-]*):)?([\d-]+)(?:\/(\w+))?$/i.exec(text.trim());
-  if (found === null) return problem(WANTED);
+  if (found === null) return problem(EXPECTED);
   const [, address, publishedText = '', targetText = '', protocolText = 'tcp'] = found;
   const protocol = PORT_PROTOCOLS.find((known) => known === protocolText.toLowerCase());
   const targets = parseRange(targetText);
   const published = publishedText === '' ? undefined : parseRange(publishedText);
-  if (protocol === undefined || targets === undefined) return problem(WANTED);
-  if (publishedText !== '' && published === undefined) return problem(WANTED);
+  if (protocol === undefined || targets === undefined) return problem(EXPECTED);
+  if (publishedText !== '' && published === undefined) return problem(EXPECTED);
   if (published !== undefined && published.length !== targets.length)
-    return problem(`${WANTED}, with ranges of equal length`);
+    return problem(`${EXPECTED}, with ranges of equal length`);
   return value(
     targets.map((targetPort, index) => ({
       name: '',
@@ -77,9 +77,9 @@ function parseLong(text: string): Parsed<readonly PortConfig[]> {
     const [key = '', ...rest] = field.split('=');
     const given = rest.join('=').trim();
     const isKnown = setField(port, key.trim().toLowerCase(), given);
-    if (!isKnown) return problem(WANTED);
+    if (!isKnown) return problem(EXPECTED);
   }
-  return port.targetPort === 0 ? problem(`${WANTED}, with a target`) : value([port]);
+  return port.targetPort === 0 ? problem(`${EXPECTED}, with a target`) : value([port]);
 }
 
 function setField(port: PortDraft, key: string, given: string): boolean {

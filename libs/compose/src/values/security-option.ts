@@ -2,11 +2,11 @@ import { type Parsed, problem, value } from './parsed.ts';
 import { readFileSync } from 'node:fs';
 import type { Confinement, SecurityConfig } from '@skep/contracts';
 
-const WANTED =
+const EXPECTED =
   'no-new-privileges, seccomp=unconfined|default|FILE, apparmor=unconfined|default|PROFILE, ' +
   'or label=disable|PART:VALUE';
 
-/** One change to a container's confinement. */
+/** One change to a container's security options. */
 export type SecurityChange = (before: SecurityConfig) => SecurityConfig;
 
 export const PLAIN_SECURITY: SecurityConfig = { noNewPrivileges: false, labelOptions: [] };
@@ -17,24 +17,24 @@ export function parseSecurityOption(text: string): Parsed<SecurityChange> {
   const [, name = '', given = ''] = found ?? [];
   switch (name) {
     case 'no-new-privileges':
-      if (!/^(true|false|)$/.test(given)) return problem(WANTED);
+      if (!/^(true|false|)$/.test(given)) return problem(EXPECTED);
       return value((before) => ({ ...before, noNewPrivileges: given !== 'false' }));
     case 'seccomp': {
       const seccomp = parseSeccomp(given);
       return seccomp.kind === 'problem' ? seccomp : value((before) => ({ ...before, seccomp: seccomp.value }));
     }
     case 'apparmor':
-      if (given === '') return problem(WANTED);
+      if (given === '') return problem(EXPECTED);
       return value((before) => ({ ...before, appArmor: toConfinement(given) }));
     case 'label':
-      if (given === '') return problem(WANTED);
+      if (given === '') return problem(EXPECTED);
       return value((before) => ({ ...before, labelOptions: [...new Set([...before.labelOptions, given])] }));
     default:
-      return problem(WANTED);
+      return problem(EXPECTED);
   }
 }
 
-/** What --security-opt-rm takes back: an option's name, or a whole label option. */
+/** Parses --security-opt-rm: an option's name, or a whole label option. */
 export function parseSecurityRemoval(text: string): Parsed<SecurityChange> {
   switch (text) {
     case 'no-new-privileges':
@@ -80,7 +80,7 @@ function toConfinement(given: string): Confinement {
 }
 
 function parseSeccomp(given: string): Parsed<Confinement> {
-  if (given === '') return problem(WANTED);
+  if (given === '') return problem(EXPECTED);
   if (given === 'unconfined' || given === 'default' || given.startsWith('{')) return value(toConfinement(given));
   try {
     return value(toConfinement(readFileSync(given, 'utf8')));

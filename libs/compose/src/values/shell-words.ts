@@ -1,8 +1,6 @@
 import { type Parsed, problem, value } from './parsed.ts';
 
-/**
- * Takes a command line apart as a shell would: blanks separate, quotes and backslashes protect; nothing is expanded.
- */
+/** Splits a command line as a shell would, honouring quotes and backslashes. Nothing is expanded. */
 export function parseShellWords(text: string): Parsed<readonly string[]> {
   const words: string[] = [];
   let word: string | undefined;

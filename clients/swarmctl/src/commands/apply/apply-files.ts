@@ -10,16 +10,16 @@ import type { Terminal } from '../../cli/terminal.ts';
 import { applyObjects } from './apply-objects.ts';
 import { readData } from '../file-commands.ts';
 
-/** A secret or config with what it is to hold. */
+/** A secret or config with its content. */
 export interface ReadFile {
   readonly kind: DesiredFile['kind'];
   readonly spec: SecretSpec;
 }
 
-/** Reads what secrets and configs are to hold, so that nothing is changed when one of them can't be read. */
-export async function readFiles(wanted: readonly DesiredFile[], terminal: Terminal): Promise<readonly ReadFile[]> {
+/** Reads the content of all secrets and configs first, so that nothing changes if one is unreadable. */
+export async function readFiles(desired: readonly DesiredFile[], terminal: Terminal): Promise<readonly ReadFile[]> {
   const read: ReadFile[] = [];
-  for (const { kind, annotations, content, documentFile, templateDriver } of wanted) {
+  for (const { kind, annotations, content, documentFile, templateDriver } of desired) {
     const data =
       'text' in content
         ? Buffer.from(content.text).toString('base64')
@@ -34,7 +34,7 @@ export async function readFiles(wanted: readonly DesiredFile[], terminal: Termin
   return read;
 }
 
-/** Makes the secrets and configs that are not there, and changes labels of the others. Other data is refused. */
+/** Creates missing secrets and configs, and updates the labels of existing ones. Changed data is rejected. */
 export async function applyFiles(
   { control }: Connection,
   files: readonly ReadFile[],

@@ -19,16 +19,16 @@ interface Methods<S extends Spec> {
   update(id: string, versionIndex: number, spec: S): Promise<Stored>;
 }
 
-/** Makes the objects that are not there, and changes of the others what may change. The manager refuses the rest. */
+/** Creates missing objects and updates existing ones. The manager rejects changes to immutable fields. */
 export async function applyObjects<S extends Spec>(
   kind: 'network' | 'volume' | 'secret' | 'config',
-  wanted: readonly S[],
+  desired: readonly S[],
   methods: Methods<S>,
   terminal: Terminal,
 ): Promise<void> {
-  if (wanted.length === 0) return;
+  if (desired.length === 0) return;
   const present = new Map((await methods.list()).map((object) => [object.spec.annotations.name.toLowerCase(), object]));
-  for (const spec of wanted) {
+  for (const spec of desired) {
     const { name } = spec.annotations;
     const before = present.get(name.toLowerCase());
     let deed = 'created';

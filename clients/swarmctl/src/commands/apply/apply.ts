@@ -42,17 +42,17 @@ export function addApply(program: Command, terminal: Terminal): void {
   command.action(async (flags: ApplyFlags) => {
     const waiting = readProgressFlags(flags);
     const checkIndex = readCheckIndex(flags);
-    const wanted = await readDesiredState(flags.file, terminal, 'apply');
-    const files = await readFiles(wanted.files, terminal);
+    const desired = await readDesiredState(flags.file, terminal, 'apply');
+    const files = await readFiles(desired.files, terminal);
     await withConnection(addressFor(command, terminal), (connection) =>
-      applyDesiredState(connection, { wanted, files, checkIndex, waiting, flags }, terminal),
+      applyDesiredState(connection, { desired, files, checkIndex, waiting, flags }, terminal),
     );
   });
 }
 
 /** All that is to be so, and how. */
 interface Order {
-  readonly wanted: DesiredState;
+  readonly desired: DesiredState;
   /** Those of `wanted`, with what they hold. */
   readonly files: readonly ReadFile[];
   readonly checkIndex?: number | undefined;
@@ -62,21 +62,21 @@ interface Order {
   readonly prune?: () => Promise<void>;
 }
 
-/** Brings the cluster to what files describe, and waits until it is so. */
+/** Applies the desired state and waits for it to converge. */
 export async function applyDesiredState(connection: Connection, order: Order, terminal: Terminal): Promise<void> {
-  const { wanted, files, checkIndex, waiting, flags } = order;
+  const { desired, files, checkIndex, waiting, flags } = order;
   const { control } = connection;
-  if (wanted.services.length > 0) refuseModeChanges(wanted.services, await servicesByName(connection));
+  if (desired.services.length > 0) refuseModeChanges(desired.services, await servicesByName(connection));
   await order.prune?.();
   // First what services may name. It moves the store, so it is what the index is checked before.
-  const isMoved = wanted.networks.length + wanted.volumes.length + files.length > 0;
+  const isMoved = desired.networks.length + desired.volumes.length + files.length > 0;
   if (checkIndex !== undefined && isMoved) await control.planChanges({ changes: [], checkIndex }, READ);
-  await applyObjects('network', wanted.networks, networkMethods(control), terminal);
+  await applyObjects('network', desired.networks, networkMethods(control), terminal);
   await applyFiles(connection, files, terminal);
   // They may name secrets.
-  await applyObjects('volume', wanted.volumes, volumeMethods(control), terminal);
-  if (isMoved && wanted.services.length === 0) return;
-  const applied = await applyAll(connection, { wanted: wanted.services, checkIndex, isMoved, flags }, terminal);
+  await applyObjects('volume', desired.volumes, volumeMethods(control), terminal);
+  if (isMoved && desired.services.length === 0) return;
+  const applied = await applyAll(connection, { desired: desired.services, checkIndex, isMoved, flags }, terminal);
   const awaited = applied.map(({ service, deed }) => {
     return { service, stableMs: deed === 'unchanged' ? 0 : STABLE_MS, needsRollout: true };
   });
@@ -128,7 +128,7 @@ Examples:
   swarmctl plan -f web.yaml; swarmctl apply -f web.yaml --check-index 4711
   generate-services | swarmctl apply -f -`;
 
-/** What files describe. */
+/** The objects that a set of files defines. */
 export interface DesiredState {
   readonly networks: readonly NetworkSpec[];
   readonly volumes: readonly VolumeSpec[];
@@ -137,7 +137,7 @@ export interface DesiredState {
   readonly services: readonly DesiredService[];
 }
 
-/** What files describe. `verb` is what can't be done when they are no good. */
+/** Reads the desired state from files. `verb` names the action in error messages. */
 export async function readDesiredState(
   paths: readonly string[],
   terminal: Terminal,
@@ -152,7 +152,7 @@ export async function readDesiredState(
 
 type Verb = 'apply' | 'deploy' | 'plan';
 
-/** What was read, with services in their order. Throws CliError `usage` with all that is wrong. */
+/** Sorts the services by dependency. Throws CliError `usage` listing every problem. */
 export async function toDesiredState(read: ReadServices, verb: Verb): Promise<DesiredState> {
   if (read.kind === 'problems')
     throw new CliError('usage', [...read.lines, nothingChanged(read.lines.length, verb)].join('\n'));
@@ -191,7 +191,7 @@ export async function readSource(path: string, terminal: Terminal, verb: Verb): 
 async function applyAll(
   connection: Connection,
   order: {
-    readonly wanted: readonly DesiredService[];
+    readonly desired: readonly DesiredService[];
     readonly checkIndex: number | undefined;
     /** By what was applied before the services. */
     readonly isMoved: boolean;
@@ -199,12 +199,12 @@ async function applyAll(
   },
   terminal: Terminal,
 ): Promise<readonly Applied[]> {
-  const { wanted, checkIndex, flags } = order;
+  const { desired, checkIndex, flags } = order;
   const present = await servicesByName(connection);
   const counts: Record<Deed, number> = { created: 0, updated: 0, unchanged: 0 };
   const applied: Applied[] = [];
   try {
-    for (const { spec } of wanted) {
+    for (const { spec } of desired) {
       const { name } = spec.annotations;
       // The first change moves the store itself; what follows rests on the versions that were listed.
       const isFirst = !order.isMoved && counts.created + counts.updated === 0;
@@ -229,8 +229,8 @@ async function servicesByName({ control }: Connection): Promise<ReadonlyMap<stri
 }
 
 /** What the managers would refuse later, when other services have been changed already. */
-function refuseModeChanges(wanted: readonly DesiredService[], present: ReadonlyMap<string, Service>): void {
-  const lines = wanted.flatMap(({ spec, modePlace }) => {
+function refuseModeChanges(desired: readonly DesiredService[], present: ReadonlyMap<string, Service>): void {
+  const lines = desired.flatMap(({ spec, modePlace }) => {
     const before = present.get(spec.annotations.name.toLowerCase())?.spec.mode.kind;
     if (before === undefined || before === spec.mode.kind) return [];
     return [
@@ -243,13 +243,13 @@ function refuseModeChanges(wanted: readonly DesiredService[], present: ReadonlyM
 
 async function applyOne(
   { control }: Connection,
-  wanted: { readonly spec: DesiredService['spec']; readonly registryCredentials: RegistryCredentials | undefined },
+  desired: { readonly spec: DesiredService['spec']; readonly registryCredentials: RegistryCredentials | undefined },
   listed: Service | undefined,
   check: { readonly checkIndex?: number; readonly single?: boolean },
 ): Promise<Applied> {
-  const { spec } = wanted;
+  const { spec } = desired;
   const credentials =
-    wanted.registryCredentials === undefined ? {} : { registryCredentials: wanted.registryCredentials };
+    desired.registryCredentials === undefined ? {} : { registryCredentials: desired.registryCredentials };
   const ifUnchanged = check.checkIndex === undefined ? {} : { checkIndex: check.checkIndex };
   if (listed === undefined) {
     const created = await control.createService({ spec, ...credentials, ...ifUnchanged }, READ);

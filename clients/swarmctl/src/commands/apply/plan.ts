@@ -26,7 +26,7 @@ interface PlanFlags extends ImageFlags {
   readonly format?: string;
 }
 
-/** A rehearsal of a large cluster takes longer than an ordinary read. */
+/** A dry run on a large cluster takes longer than an ordinary read. */
 export const PLAN_DEADLINE_MS = 2 * REQUEST_DEADLINE_MS;
 
 /** `swarmctl plan` */
@@ -51,11 +51,11 @@ export function addPlan(program: Command, terminal: Terminal): void {
     const verdict = await inPlan(async () => {
       checkFormat(flags);
       const checkIndex = readCheckIndex(flags);
-      const wanted = await readChanges(flags, terminal);
+      const desired = await readChanges(flags, terminal);
       return withConnection(addressFor(command, terminal), async (connection) => {
         const plan = await connection.control.planChanges(
           {
-            changes: await pinned(connection, wanted, flags, terminal),
+            changes: await pinned(connection, desired, flags, terminal),
             ...(checkIndex === undefined ? {} : { checkIndex }),
           },
           { deadlineMs: PLAN_DEADLINE_MS },
@@ -96,7 +96,7 @@ async function inPlan<T>(work: () => Promise<T>): Promise<T> {
 
 async function readChanges(flags: PlanFlags, terminal: Terminal): Promise<readonly HypotheticalChange[]> {
   const files = flags.file ?? [];
-  const wanted =
+  const desired =
     files.length === 0
       ? { networks: [], volumes: [], files: [], services: [] }
       : await readDesiredState(files, terminal, 'plan');
@@ -111,11 +111,11 @@ async function readChanges(flags: PlanFlags, terminal: Terminal): Promise<readon
     ...(flags.activate ?? []).map(node('active')),
     ...(flags.lose ?? []).map((reference): HypotheticalChange => ({ kind: 'node-loss', reference })),
     ...(flags.remove ?? []).map((reference): HypotheticalChange => ({ kind: 'service-removal', reference })),
-    ...wanted.networks.map((spec): HypotheticalChange => ({ kind: 'network', spec })),
+    ...desired.networks.map((spec): HypotheticalChange => ({ kind: 'network', spec })),
     // What they hold plays no part in a plan, and is not sent.
-    ...wanted.files.map(({ kind, annotations }): HypotheticalChange => ({ kind, spec: { annotations, data: '' } })),
-    ...wanted.volumes.map((spec): HypotheticalChange => ({ kind: 'volume', spec })),
-    ...wanted.services.map(({ spec }): HypotheticalChange => ({ kind: 'service', spec })),
+    ...desired.files.map(({ kind, annotations }): HypotheticalChange => ({ kind, spec: { annotations, data: '' } })),
+    ...desired.volumes.map((spec): HypotheticalChange => ({ kind: 'volume', spec })),
+    ...desired.services.map(({ spec }): HypotheticalChange => ({ kind: 'service', spec })),
     ...(flags.rebalance === true ? [{ kind: 'rebalancing' } as const] : []),
     ...(flags.scale ?? []).map((text): HypotheticalChange => ({ kind: 'service-scaling', ...parseScaling(text) })),
   ];
@@ -145,13 +145,13 @@ async function pinned(
   return resolved;
 }
 
-/** A plan for people. */
+/** Prints a plan in human-readable form. */
 export async function printPlan({ control }: Connection, plan: PlanChangesResponse, terminal: Terminal): Promise<void> {
   const { nodes } = await listNodes(control);
   terminal.out.write(describePlan(plan, nodeNamer(nodes)));
 }
 
-/** A plan that was cut off before it came to anything is no answer. */
+/** Throws if the plan timed out before finding any change, because its result is then unknown. */
 export function rejectIncompletePlan(plan: PlanChangesResponse): void {
   if (verdictOf(plan) !== 'unknown') return;
   throw new CliError(

@@ -95,7 +95,7 @@ Examples:
   swarmctl cluster update --prometheus-url http://prometheus.example.com:9090
   swarmctl cluster update --allow-privileged`;
 
-/** Flags that say when images are removed, for the cluster and for one node. */
+/** Adds the image cleanup flags, for the cluster or for one node. */
 export function addImageCollectionFlags(command: Command): void {
   command.option(
     '--image-high <percent>',
@@ -105,7 +105,7 @@ export function addImageCollectionFlags(command: Command): void {
   command.option('--image-age <duration>', 'Keep images that were pulled or used within this time (default 10m)');
 }
 
-/** What the flags say of that; undefined when nothing was said, ever. */
+/** Applies the image cleanup flags; undefined if no setting has ever been made. */
 export function changeImageCollection(
   before: ImageCollection | undefined,
   flags: FlagReader,

@@ -9,7 +9,7 @@ interface JoinTokenFlags {
   readonly rotate?: boolean;
 }
 
-/** `swarmctl join-token`: how further machines join, and the tokens that let them. */
+/** `swarmctl join-token`: shows or rotates the join tokens. */
 export function addJoinToken(program: Command, terminal: Terminal): void {
   const command = program
     .command('join-token')

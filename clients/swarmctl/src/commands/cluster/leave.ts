@@ -6,7 +6,7 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 /** Containers may take their stop grace period. What is not done by then, the worker goes on with. */
 const LEAVE_DEADLINE_MS = 10 * 60_000;
 
-/** `swarmctl leave`: ends this machine's part in its cluster. */
+/** `swarmctl leave`: removes this node from its cluster. */
 export function addLeave(program: Command, terminal: Terminal): void {
   const command = program
     .command('leave')

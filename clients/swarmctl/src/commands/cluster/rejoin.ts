@@ -6,7 +6,7 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 /** A little more than the worker asks for, so that it can say who did not answer. */
 const REJOIN_DEADLINE_MS = 5 * 60_000 + 5_000;
 
-/** `swarmctl rejoin`: tells a worker where its cluster is now. */
+/** `swarmctl rejoin`: gives a worker new manager addresses. */
 export function addRejoin(program: Command, terminal: Terminal): void {
   const command = program
     .command('rejoin')

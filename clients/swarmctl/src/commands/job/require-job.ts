@@ -2,7 +2,7 @@ import type { Service } from '@skep/contracts';
 import { isJob } from '@skep/objects';
 import { CliError } from '../../cli/cli-error.ts';
 
-/** Ends the command when the service is no job. `action` follows the word "Cannot". */
+/** Throws CliError if the service is not a job. `action` follows the word "Cannot". */
 export function requireJob(service: Service, action: string): void {
   const { annotations, mode } = service.spec;
   if (isJob(mode)) return;

@@ -26,7 +26,7 @@ export function addSteeringFlags(command: Command): void {
   }
 }
 
-/** What the flags say is to be done about an update under way; undefined when they change the service instead. */
+/** The action that the flags request for an update in progress; undefined if they change the service instead. */
 export function readSteering(command: Command): Steering | undefined {
   const given = command.options.flatMap((option) => {
     const name = option.attributeName();

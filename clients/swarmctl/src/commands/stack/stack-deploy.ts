@@ -49,11 +49,11 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
     if (!/^[a-z0-9][\w-]*$/i.test(stack)) {
       throw new CliError('usage', `Invalid stack name "${stack}". Use only letters, digits, "-" and "_".`);
     }
-    const wanted = await readStack(stack, onlyFile(flags.composeFile), terminal);
-    const files = await readFiles(wanted.files, terminal);
+    const desired = await readStack(stack, onlyFile(flags.composeFile), terminal);
+    const files = await readFiles(desired.files, terminal);
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const pruning = flags.prune === true ? { prune: () => prune(connection, stack, wanted, terminal) } : {};
-      await applyDesiredState(connection, { wanted, files, waiting, flags, ...pruning }, terminal);
+      const pruning = flags.prune === true ? { prune: () => prune(connection, stack, desired, terminal) } : {};
+      await applyDesiredState(connection, { desired, files, waiting, flags, ...pruning }, terminal);
     });
   });
 }
