@@ -19,7 +19,7 @@ export function describeDiagnosis({ nodes, paths, findings }: DiagnoseNetworkRes
     node.answered ? 'yes' : 'no',
     node.answered ? `${node.clockAheadMs} ms` : '-',
     node.answered ? String(node.underlayMtuBytes) : '-',
-    !node.answered ? '-' : node.rulesDigest === node.wantedRulesDigest ? node.rulesDigest : 'differ',
+    !node.answered ? '-' : node.rulesDigest === node.wantedRulesDigest ? node.rulesDigest : 'mismatch',
   ]);
   const systemRows = nodes.flatMap(({ nodeId, system }) => {
     if (system === undefined) return [];

@@ -16,7 +16,7 @@ export function describeFile({ id, meta, spec }: FileObject, services: readonly 
     ],
     ['Services', services.join(', ')],
     ['Created', describeAge(meta.createdAtMs, nowMs)],
-    ['Changed', describeAge(meta.updatedAtMs, nowMs)],
+    ['Updated', describeAge(meta.updatedAtMs, nowMs)],
   ]);
   if (spec.data === '') return pairs;
   const data = Buffer.from(spec.data, 'base64');

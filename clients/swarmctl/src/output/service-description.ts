@@ -93,7 +93,7 @@ export function describeService(
     ['Balancing', describeBalancing(service)],
     ['Virtual IPs', service.endpoint.virtualIps.map(({ address }) => address).join(', ')],
     ['Created', describeAge(service.meta.createdAtMs, nowMs)],
-    ['Changed', describeAge(service.meta.updatedAtMs, nowMs)],
+    ['Updated', describeAge(service.meta.updatedAtMs, nowMs)],
   ]);
 }
 

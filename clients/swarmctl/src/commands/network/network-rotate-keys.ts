@@ -40,7 +40,7 @@ Examples:
         rows: answers.map(({ nodeId, error }) => [
           shortId(nodeId),
           nameOf(nodeId),
-          error === '' ? 'changes' : `stays: ${error}`,
+          error === '' ? 'rotating' : `not rotated: ${error}`,
         ]),
         objects: answers,
         ids: answers.map(({ nodeId }) => nodeId),

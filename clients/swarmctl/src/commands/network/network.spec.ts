@@ -113,7 +113,7 @@ describe('network rotate-keys', () => {
     expect(await swarmctl('network', 'rotate-keys', 'one')).toMatchObject({ code: 0 });
     const { code: exitCode, out, err } = await swarmctl('network', 'rotate-keys');
     expect([exitCode, err]).toEqual([1, expect.stringContaining('1 of 2 nodes did not rotate their keys') as unknown]);
-    expect(out).toMatch(/changes\n.*stays: a change of keys is under way/);
+    expect(out).toMatch(/rotating\n.*not rotated: a change of keys is under way/);
     expect(JSON.parse((await swarmctl('network', 'rotate-keys', 'one', '--format', 'json')).out)).toEqual([nodes[0]]);
   });
 });
