@@ -9,7 +9,10 @@ export default defineConfig({
     isolate: false,
     pool: 'threads',
     watch: false,
-    // Processes are started and simulations run: a busy machine takes its time, and a test that hangs still ends.
-    testTimeout: 20_000,
+    setupFiles: [`${import.meta.dirname}/vitest.setup.ts`],
+    // These only end a test that hangs. No test may depend on how fast the machine is.
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
+    expect: { poll: { timeout: 60_000 } },
   },
 });

@@ -94,6 +94,7 @@ export class FakeManager {
   resolveImage: RpcHandlers<ImagesMethods>['resolveImage'] = async () => ({ digest: '', platforms: [] });
   /** How the tasks of a service turn out. */
   taskOf: (service: Service, slot: number) => DeepPartial<Task> = () => ({ status: { state: 'running' } });
+  onListTasks = (): void => undefined;
   /** Called before each update, so that a test can get in between. */
   beforeUpdate: () => void = () => undefined;
   readonly address: string;
@@ -241,14 +242,17 @@ export class FakeManager {
         if (task === undefined) throw new RpcError('not-found', `There is no task "${reference}".`);
         return { task };
       },
-      listTasks: async ({ services, desiredStates }) => ({
-        tasks: this.tasks.filter(
-          (task) =>
-            (services.length === 0 || services.some((reference) => byReference(reference).id === task.serviceId)) &&
-            (desiredStates.length === 0 || desiredStates.includes(task.desiredState)),
-        ),
-        nextPageToken: '',
-      }),
+      listTasks: async ({ services, desiredStates }) => {
+        this.onListTasks();
+        return {
+          tasks: this.tasks.filter(
+            (task) =>
+              (services.length === 0 || services.some((reference) => byReference(reference).id === task.serviceId)) &&
+              (desiredStates.length === 0 || desiredStates.includes(task.desiredState)),
+          ),
+          nextPageToken: '',
+        };
+      },
       getNetwork: (request, context) =>
         this.operations.getNetwork?.(request, context) ??
         Promise.resolve({ network: aNetwork({ id: anId(request.reference) }), use: NO_USE }),

@@ -47,4 +47,6 @@ export type { ProcessKind } from './cluster/cluster-node.ts';
 export { ClusterNode, CURRENT_RELEASE, releasedProgram } from './cluster/cluster-node.ts';
 export type { LabClusterOptions, LocalApi } from './cluster/lab-cluster.ts';
 export { LabCluster } from './cluster/lab-cluster.ts';
+export { LoopClock } from './loop-clock.ts';
+export { SimRandom } from './simulation/sim-random.ts';
 export { VirtualClock } from './virtual-clock.ts';

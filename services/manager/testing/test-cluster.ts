@@ -1,69 +1,67 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { SegmentedLogStore } from '@skep/adapter-log-store';
+import type { SegmentedLogStore } from '@skep/adapter-log-store';
 import { SimulatedDisk } from '@skep/adapter-log-store/simulated-disk';
-import { SystemClock, SystemRandom } from '@skep/adapter-system';
+import { nextTurn } from '@skep/adapter-system';
 import { SeededRandom } from '@skep/base';
 import type { RaftTransportEvents } from '@skep/ports';
+import { LoopClock, SimRandom } from '@skep/testing';
 import { silentLogger } from './silent-logger.ts';
 import { addMember } from '../src/raft-node/membership.ts';
 import { MemoryNetwork } from './memory-network.ts';
-import { type MemberDirectory, RAFT_DEFAULTS, type RaftNodeOptions } from '../src/raft-node/options.ts';
+import {
+  type MemberDirectory,
+  RAFT_DEFAULTS,
+  type RaftNodeOptions,
+  type SnapshotSettings,
+} from '../src/raft-node/options.ts';
 import { RaftNode } from '../src/raft-node/raft-node.ts';
+import { raftDirectoryOf } from '../src/raft-node/recovered-member.ts';
+import { createLogStore } from '../src/raft-node/sealed-log-store.ts';
 
 /** Seals the logs of all members. */
 export const DATA_KEY = new Uint8Array(32).fill(3);
-/** Ten times as fast as in earnest. */
-const TICK_PERIOD_MS = 10;
+/** A minute of virtual time. */
+const TURNS_MAX = 60_000;
 
 /** One manager of a test cluster, with what outlives a crash of it. */
 export interface TestMember {
   readonly nodeId: string;
   readonly stateDirectory: string;
-  /** Undefined on real files. */
-  readonly disk: SimulatedDisk | undefined;
+  readonly disk: SimulatedDisk;
   node: RaftNode;
   readonly abort: AbortController;
   ended: Promise<unknown>;
 }
 
-/** Raft nodes in one process, on a network in memory. */
+/** Raft nodes in one process, with simulated disks, a network in memory, a virtual clock and seeded randomness. */
 export class TestCluster {
   readonly network = new MemoryNetwork();
-  readonly clock = new SystemClock();
-  private readonly root: string;
+  readonly clock = LoopClock.inMemory();
+  readonly random = new SimRandom(1);
   private readonly options: Partial<RaftNodeOptions>;
   private readonly running = new Set<TestMember>();
 
-  private constructor(root: string, options: Partial<RaftNodeOptions>) {
-    this.root = root;
+  constructor(options: Partial<RaftNodeOptions> = {}) {
     this.options = options;
-  }
-
-  static async create(options: Partial<RaftNodeOptions> = {}): Promise<TestCluster> {
-    return new TestCluster(await mkdtemp(join(tmpdir(), 'skep-raft-')), options);
   }
 
   async dispose(): Promise<void> {
     await Promise.all([...this.running].map((member) => this.stop(member)));
-    await rm(this.root, { recursive: true, force: true });
   }
 
-  async bootstrap(nodeId: string, disk?: SimulatedDisk): Promise<TestMember> {
+  async bootstrap(nodeId: string, disk = this.newDisk()): Promise<TestMember> {
     return this.start(nodeId, disk, (options) => RaftNode.bootstrap(options));
   }
 
   /** Adds a member through the leader, and waits until it is a voter. */
-  async join(nodeId: string, leader: TestMember, disk?: SimulatedDisk): Promise<TestMember> {
+  async join(nodeId: string, leader: TestMember, disk = this.newDisk()): Promise<TestMember> {
     const member = await this.joinAsLearner(nodeId, leader, disk);
     await until(leader.node, () => leader.node.members().some((one) => one.nodeId === nodeId && one.voter));
     return member;
   }
 
-  async joinAsLearner(nodeId: string, leader: TestMember, disk?: SimulatedDisk): Promise<TestMember> {
+  async joinAsLearner(nodeId: string, leader: TestMember, disk = this.newDisk()): Promise<TestMember> {
     const wish = { nodeId, address: `${nodeId}:2377`, featureLevel: RAFT_DEFAULTS.featureLevel };
-    const added = await addMember(leader.node, new SystemRandom(), wish, { deadlineMs: 5_000 });
+    const added = await addMember(leader.node, this.random, wish, { deadlineMs: 5_000 });
     return this.start(nodeId, disk, (options) => RaftNode.join(options, added));
   }
 
@@ -87,24 +85,26 @@ export class TestCluster {
     this.running.delete(member);
   }
 
-  /** Power cut: what was not synced is lost, connections break. For members on simulated disks. */
+  /** Power cut: what was not synced is lost, connections break. */
   async crash(member: TestMember): Promise<void> {
-    member.disk?.crashAfter(0);
+    member.disk.crashAfter(0);
     this.network.cut(member.node.raftId);
     await this.stop(member);
-    member.disk?.restart();
+    member.disk.restart();
     this.network.heal(member.node.raftId);
+  }
+
+  private newDisk(): SimulatedDisk {
+    return simulatedDisk(this.random.nextInt(0, 2 ** 31));
   }
 
   private async start(
     nodeId: string,
-    disk: SimulatedDisk | undefined,
+    disk: SimulatedDisk,
     make: (options: RaftNodeOptions) => Promise<RaftNode>,
   ): Promise<TestMember> {
-    const stateDirectory = join(this.root, nodeId);
-    const logStore =
-      disk &&
-      new SegmentedLogStore({ directory: '/log', dataKey: DATA_KEY, segmentBytes: 64 * 1024, fileSystem: disk });
+    const stateDirectory = `/${nodeId}`;
+    const logStore = await logStoreOf({ stateDirectory, disk }, this.options);
     const node = await make({
       stateDirectory,
       dataKey: DATA_KEY,
@@ -112,10 +112,10 @@ export class TestCluster {
       createTransport: (events: RaftTransportEvents, directory: MemberDirectory) =>
         this.network.attach(directory.self, events),
       clock: this.clock,
-      random: new SystemRandom(),
+      random: this.random,
       logger: silentLogger(),
-      tickPeriodMs: TICK_PERIOD_MS,
-      ...(logStore && { logStore }),
+      fileSystem: disk,
+      logStore,
       ...this.options,
     });
     const abort = new AbortController();
@@ -131,24 +131,22 @@ export function simulatedDisk(seed: number): SimulatedDisk {
   return new SimulatedDisk(new SeededRandom(seed));
 }
 
-/** Resolves as soon as `condition` holds, looked at whenever `node` applies something or its leadership changes. */
-export function until(node: RaftNode, condition: () => boolean): Promise<void> {
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const looking = setInterval(look, 1);
-  const giveUp = setTimeout(() => {
-    clearInterval(looking);
-    reject(
-      new Error(`the condition was not met: ${JSON.stringify([node.leadership(), node.members(), node.position()])}`),
-    );
-  }, 10_000);
-  function look(): void {
-    if (!condition()) return;
-    clearInterval(looking);
-    clearTimeout(giveUp);
-    resolve();
+/** A log store on a member's disk, with small segments. */
+export function logStoreOf(
+  { stateDirectory, disk }: Pick<TestMember, 'stateDirectory' | 'disk'>,
+  options: Partial<SnapshotSettings> = {},
+): Promise<SegmentedLogStore> {
+  const sizes = { segmentBytes: 64 * 1024, preallocationBytes: 64 * 1024 };
+  return createLogStore(raftDirectoryOf(stateDirectory), { ...options, ...sizes, dataKey: DATA_KEY, fileSystem: disk });
+}
+
+/** Resolves as soon as `condition` holds. It is checked in every turn of the event loop; `node` explains a failure. */
+export async function until(node: RaftNode, condition: () => boolean): Promise<void> {
+  for (let turn = 0; turn < TURNS_MAX; turn += 1) {
+    if (condition()) return;
+    await nextTurn();
   }
-  look();
-  return promise;
+  throw new Error(`the condition was not met: ${JSON.stringify([node.leadership(), node.members(), node.position()])}`);
 }
 
 /** The one of `members` that leads, once one does. */

@@ -123,7 +123,7 @@ describe('the checks', () => {
       const shown = execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' });
       return (JSON.parse(shown) as { files: string[] }).files.map((file) => path.join(path.dirname(config), file));
     });
-    const sources = code.filter((file) => file.endsWith('.ts') && !file.endsWith('.config.ts') && !isTest(file));
+    const sources = code.filter((file) => file.endsWith('.ts') && !file.startsWith('vitest.') && !isTest(file));
     expect(checked.toSorted()).toEqual(sources.toSorted());
   });
 });

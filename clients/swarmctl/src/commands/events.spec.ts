@@ -52,7 +52,7 @@ async function events(args: readonly string[], done: (out: string) => boolean): 
     onOutput: ({ out }) => (shown = out),
   };
   const running = runCommandLine(['events', ...args], options);
-  await expect.poll(() => done(shown), { timeout: 10_000 }).toBe(true);
+  await expect.poll(() => done(shown)).toBe(true);
   interrupted.abort();
   return running;
 }

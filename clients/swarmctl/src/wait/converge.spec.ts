@@ -1,6 +1,6 @@
 import type { Task, UpdateState } from '@skep/contracts';
 import { aTask } from '@skep/objects/testing';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runCommandLine } from '../../testing/captured-terminal.ts';
 import { FakeManager } from '../../testing/fake-manager.ts';
 import { EARLY_EXITS_MAX, TaskMonitor } from './task-monitor.ts';
@@ -39,10 +39,14 @@ function runAndAct(line: string, text: string, act: () => void) {
 describe('the monitor period', () => {
   it('is waited out, and does not count against --timeout', async () => {
     manager.taskOf = justStarted;
-    const startMs = performance.now();
-    const { code } = await run('service create --name web --update-monitor 2s --timeout 200ms nginx');
+    // Ten minutes pass with each read of the tasks, and no time otherwise.
+    let nowMs = 0;
+    const now = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+    onTestFinished(() => now.mockRestore());
+    manager.onListTasks = () => void (nowMs += 600_000);
+    const { code } = await run('service create --name web --update-monitor 30m --timeout 200ms nginx');
     expect(code).toBe(0);
-    expect(performance.now() - startMs).toBeGreaterThanOrEqual(2_000);
+    expect(nowMs).toBeGreaterThanOrEqual(1_800_000);
   });
 
   it.each(['service scale web=2', 'service update --image nginx:2 web'])(

@@ -42,7 +42,7 @@ async function serve(resolve: (name: string, client: string) => DnsAnswer | Prom
   });
   await server.listenOn(['127.0.0.1']);
   closers.push(() => server.close());
-  const resolver = new Resolver({ timeout: 3_000, tries: 1 });
+  const resolver = new Resolver({ timeout: 60_000, tries: 1 });
   resolver.setServers([`127.0.0.1:${port}`]);
   return { port, resolver };
 }

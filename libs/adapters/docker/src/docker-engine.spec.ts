@@ -18,8 +18,8 @@ import { toNetworkBody } from './network-body.ts';
 type Answer = (request: IncomingMessage, response: ServerResponse) => void;
 
 const clock: Clock = {
-  monotonicMs: () => performance.now(),
-  wallTimeMs: () => Date.now(),
+  monotonicMs: () => 0,
+  wallTimeMs: () => 1_700_000_000_000,
   sleep: async () => {},
 };
 
@@ -224,21 +224,34 @@ describe('an engine that misbehaves', () => {
   ])('is given up %s', async (_title, hasAnswered) => {
     const folder = await mkdtemp(join(tmpdir(), 'skep-engine-'));
     const line = '{"id":"layer","status":"Waiting"}\n';
-    const repeats: NodeJS.Timeout[] = [];
+    const asked = Promise.withResolvers<ServerResponse>();
     const server = createServer((request, response) => {
       if (request.url === '/version') response.end('{"ApiVersion":"1.41"}');
-      else if (hasAnswered) repeats.push(setInterval(() => response.write(line), 5));
+      else asked.resolve(response);
     });
     await new Promise<void>((resolve) => server.listen(join(folder, 'docker.sock'), resolve));
     const api = new EngineApi(join(folder, 'docker.sock'));
     disposals.push(async () => {
-      for (const repeat of repeats) clearInterval(repeat);
+      vi.useRealTimers();
       api.close();
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));
       await rm(folder, { recursive: true });
     });
-    const error = await failureOf(pullImage(api, { image: 'web:1', registryAuth: '', signal, stallMs: 50 }));
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    const progressed = Promise.withResolvers<number>();
+    const options = { image: 'web:1', registryAuth: '', signal, stallMs: 50, onProgress: progressed.resolve };
+    const failure = failureOf(pullImage(api, options));
+    const response = await asked.promise;
+    if (hasAnswered) {
+      response.write(line);
+      await progressed.promise;
+    }
+    for (let elapsedMs = 0; elapsedMs < 50; elapsedMs += 5) {
+      if (hasAnswered) await new Promise((resolve) => response.write(line, () => setImmediate(resolve)));
+      vi.advanceTimersByTime(5);
+    }
+    const error = await failure;
     expect([error.code, error.retry]).toEqual(['pull-failed', 'temporary']);
     expect(error.message).toBe('cannot pull image "web:1": it made no progress for 0.05 s');
   });

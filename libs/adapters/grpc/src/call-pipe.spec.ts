@@ -1,7 +1,7 @@
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import type { CaMethods } from '@skep/contracts';
 import { type CallContext, type Caller, RpcError, type RpcHandlers } from '@skep/ports';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createPki } from '../testing/pki.ts';
 import { allowAll, askCaller, DEADLINE, RpcFixture, echoCaller } from '../testing/rpc-fixture.ts';
 import { RpcChannel } from './channel.ts';
@@ -106,12 +106,18 @@ describe('calls on a shared stream', () => {
     const seen = gate();
     const all = gate();
     const { ask } = await echo(async (hostname, { signal }) => {
+      if (hostname === 'first') return;
       if (hostname === 'other') return other.opened;
-      if (hostname === 'cancelled') seen.open();
+      // The last of the three to be sent.
+      if (hostname === 'late') seen.open();
       await new Promise((resolve) => signal.addEventListener('abort', resolve));
       aborted.push(hostname);
       if (aborted.length === 2) all.open();
     });
+    // Connected first, so that the connection's own timers are real.
+    await ask('first');
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
     const running = ask('other');
     const controller = new AbortController();
     const cancelled = ask('cancelled', { ...DEADLINE, signal: controller.signal });
@@ -123,6 +129,8 @@ describe('calls on a shared stream', () => {
     await seen.opened;
     controller.abort();
     await expect(cancelled).rejects.toMatchObject({ code: 'cancelled' });
+    vi.advanceTimersByTime(50);
+    vi.useRealTimers();
     await lateOutcome;
     await all.opened;
     other.open();
@@ -155,7 +163,7 @@ describe('calls on a shared stream', () => {
     await Promise.all([server.stop(0), expect(held).rejects.toMatchObject({ code: 'unavailable' })]);
     await gone.opened;
     await server.listenTls({ address, credentials });
-    await expect.poll(() => ask('next').catch(() => undefined), { timeout: 5_000 }).toBe('next');
+    await expect.poll(() => ask('next').catch(() => undefined)).toBe('next');
   });
 
   it('come to their end when the server stops, while new ones are refused', async () => {

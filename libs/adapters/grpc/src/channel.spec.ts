@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import path from 'node:path';
 import type { CaMethods, DispatcherMethods } from '@skep/contracts';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createPki } from '../testing/pki.ts';
 import { type ChannelState, RpcChannel } from './channel.ts';
 import { NodeCredentials, type NodeIdentity } from './credentials.ts';
@@ -32,66 +32,75 @@ async function openChannel(port: number) {
   return { channel, states };
 }
 
+/** Timers that start from now on, those of the pings among them, fire only when the test advances them. */
+function holdTimers(): void {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  cleanups.push(() => vi.useRealTimers());
+}
+
 describe('a channel', () => {
   it('notices a killed server at once, fails its calls, and comes back when the server does', async () => {
     const identity = await pki.issue({ nodeId: 'server' });
     const { child, port } = await startProcess(identity);
+    // No ping is ever sent, so only the closed connection can tell.
+    holdTimers();
     const { channel, states } = await openChannel(port);
-    await channel.whenReady({ deadlineMs: 5_000 });
+    await channel.whenReady({ deadlineMs: 60_000 });
     const responses = channel.client<DispatcherMethods>('Dispatcher').session({}).responses[Symbol.asyncIterator]();
     await responses.next();
 
     states.length = 0;
-    const lost = Promise.withResolvers<number>();
-    channel.onStateChange(() => lost.resolve(performance.now()));
-    const killedAtMs = performance.now();
+    const lost = new Promise((resolve) => channel.onStateChange(resolve));
     child.kill('SIGKILL');
     await expect(responses.next()).rejects.toMatchObject({ code: 'unavailable' });
-    // Milliseconds in fact; the bound leaves room for a busy machine, and is far below any ping.
-    expect((await lost.promise) - killedAtMs).toBeLessThan(500);
+    await lost;
+    vi.useRealTimers();
 
-    const call = channel.client<CaMethods>('Ca').getRootCertificate({}, { deadlineMs: 5_000 });
+    const call = channel.client<CaMethods>('Ca').getRootCertificate({}, { deadlineMs: 60_000 });
     await expect(call).rejects.toMatchObject({
       code: 'unavailable',
       message: /^Cannot reach 127\.0\.0\.1:\d+: connect/,
     });
 
     await startProcess(identity, port);
-    await channel.whenReady({ deadlineMs: 5_000 });
+    await channel.whenReady({ deadlineMs: 60_000 });
     expect(states[0]).not.toBe('ready');
     expect(states.at(-1)).toBe('ready');
-  }, 20_000);
+  });
 
   it('notices a server that stops in good order', async () => {
     const { child, port } = await startProcess(await pki.issue({ nodeId: 'server' }));
     const { channel, states } = await openChannel(port);
-    await channel.whenReady({ deadlineMs: 5_000 });
+    await channel.whenReady({ deadlineMs: 60_000 });
     states.length = 0;
     child.kill('SIGTERM');
-    await expect.poll(() => states.length, { timeout: 2_000 }).toBeGreaterThan(0);
+    await expect.poll(() => states.length).toBeGreaterThan(0);
     expect(states[0]).not.toBe('ready');
-  }, 20_000);
+  });
 
   it('notices a frozen server by its unanswered ping', async () => {
     const { child, port } = await startProcess(await pki.issue({ nodeId: 'server' }));
+    holdTimers();
     const { channel, states } = await openChannel(port);
-    await channel.whenReady({ deadlineMs: 5_000 });
+    await channel.whenReady({ deadlineMs: 60_000 });
     states.length = 0;
+    const lost = new Promise((resolve) => channel.onStateChange(resolve));
     child.kill('SIGSTOP');
-    const frozenAtMs = performance.now();
-    await expect.poll(() => states.length, { timeout: 6_000 }).toBeGreaterThan(0);
-    expect(performance.now() - frozenAtMs).toBeGreaterThan(1_000);
-    expect(performance.now() - frozenAtMs).toBeLessThan(5_000);
-  }, 20_000);
+    await vi.advanceTimersByTimeAsync(1_000);
+    expect(states).toEqual([]);
+    // At once, so that no answer can arrive in between.
+    vi.advanceTimersByTime(4_000);
+    expect(await lost).not.toBe('ready');
+  });
 
   it('gives up an attempt that gets no answer, and makes another beside it', async () => {
     // Takes connections and says nothing, as a machine does that vanished between SYN and handshake.
     const silent = await listenSilently();
     const { channel } = await openChannel(silent.port);
-    await expect.poll(() => silent.sockets.length, { timeout: 6_000 }).toBeGreaterThan(1);
+    await expect.poll(() => silent.sockets.length).toBeGreaterThan(1);
     const waiting = channel.whenReady({ deadlineMs: 50 });
     await expect(waiting).rejects.toMatchObject({ code: 'deadline-exceeded' });
-  }, 20_000);
+  });
 
   it('refuses calls once it is closed', async () => {
     const silent = await listenSilently();

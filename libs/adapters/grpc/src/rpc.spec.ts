@@ -1,6 +1,6 @@
 import type { CaMethods, ControlMethods } from '@skep/contracts';
 import { type CallContext, type Caller, RpcError } from '@skep/ports';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createPki } from '../testing/pki.ts';
 import { allowAll, askCaller, DEADLINE, RpcFixture, echoCaller } from '../testing/rpc-fixture.ts';
 import { NodeCredentials } from './credentials.ts';
@@ -235,14 +235,14 @@ describe.each([
   describe('a deadline', () => {
     it('ends the call for the caller and aborts the handler', async () => {
       const aborted = Promise.withResolvers<RpcError>();
-      const seen: CallContext[] = [];
+      const entered = Promise.withResolvers<CallContext>();
       const { address } = await fixture.startServer((server) =>
         server.addService<CaMethods>(
           'Ca',
           {
             ...echoCaller(),
             async getRootCertificate(_request, context) {
-              seen.push(context);
+              entered.resolve(context);
               context.signal.addEventListener('abort', () => aborted.resolve(context.signal.reason as RpcError));
               return await new Promise(() => undefined);
             },
@@ -250,14 +250,21 @@ describe.each([
           allowAll,
         ),
       );
-      const client = (await fixture.connectAsManager(address)).client<CaMethods>('Ca');
-      const startMs = Date.now();
-      await expect(client.getRootCertificate({}, { deadlineMs: 150 })).rejects.toMatchObject({
+      const channel = await fixture.connectAsManager(address);
+      // Connected first, so that the connection's own timers are real.
+      await channel.whenReady(DEADLINE);
+      const client = channel.client<CaMethods>('Ca');
+      vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
+      onTestFinished(() => void vi.useRealTimers());
+      const call = client.getRootCertificate({}, { deadlineMs: 150 });
+      expect((await entered.promise).deadlineAtMs).toBe(Date.now() + 150);
+      vi.advanceTimersByTime(150);
+      vi.useRealTimers();
+      await expect(call).rejects.toMatchObject({
         code: 'deadline-exceeded',
         message: `${address} did not answer before the deadline.`,
       });
       expect(await aborted.promise).toMatchObject({ code: 'cancelled' });
-      expect(seen[0]?.deadlineAtMs).toBeGreaterThan(startMs + 100);
     });
   });
 

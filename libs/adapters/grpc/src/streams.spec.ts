@@ -144,17 +144,17 @@ describe('backpressure', () => {
     expect(stalledAt).toBeLessThan(100);
     const iterator = stream.responses[Symbol.asyncIterator]();
     for (let i = 0; i < stalledAt; i += 1) await iterator.next();
-    expect(await untilStable(() => written)).toBeGreaterThan(stalledAt);
+    await expect.poll(() => written).toBeGreaterThan(stalledAt);
     stream.cancel();
   });
 });
 
-/** The value once it has not changed for a while; the only way to see that something does not go on. */
+/** The value once it has not changed in many turns of the event loop, in each of which both ends could do I/O. */
 async function untilStable(read: () => number): Promise<number> {
-  let [last, sinceMs] = [-1, Date.now()];
-  while (last <= 0 || Date.now() - sinceMs < 150) {
-    if (read() !== last) [last, sinceMs] = [read(), Date.now()];
-    await new Promise((resolve) => setTimeout(resolve, 10));
+  let last = 0;
+  for (let quietTurns = 0; last === 0 || quietTurns < 1_000; quietTurns += 1) {
+    if (read() !== last) [last, quietTurns] = [read(), 0];
+    await new Promise((resolve) => setImmediate(resolve));
   }
   return last;
 }
@@ -278,9 +278,7 @@ describe('a rotated certificate', () => {
     const states: ChannelState[] = [];
     channel.onStateChange((state) => states.push(state));
     own.update(await pki.issue({ nodeId: 'w1', role: 'manager' }));
-    await expect
-      .poll(async () => (await askCaller(channel)).caller, { timeout: 5_000 })
-      .toMatchObject({ nodeId: 'w1', role: 'manager' });
+    await expect.poll(async () => (await askCaller(channel)).caller).toMatchObject({ nodeId: 'w1', role: 'manager' });
     await stream.write(HEARTBEAT);
     expect((await iterator.next()).value).toEqual(ACKNOWLEDGEMENT);
     expect(states).toEqual([]);

@@ -34,7 +34,7 @@ function createCaServer(): RpcServer {
 async function ask(): Promise<string> {
   const channel = new RpcChannel({ address: `unix://${socketPath}`, keepConnected: false });
   try {
-    return (await channel.client<CaMethods>('Ca').getRootCertificate({}, { deadlineMs: 2_000 })).certificate;
+    return (await channel.client<CaMethods>('Ca').getRootCertificate({}, { deadlineMs: 60_000 })).certificate;
   } finally {
     channel.close();
   }

@@ -6,7 +6,7 @@ import { RpcServer, type RpcServerOptions } from '../src/server.ts';
 import { MemoryLogger } from './memory-logger.ts';
 import type { TestPki } from './pki.ts';
 
-export const DEADLINE = { deadlineMs: 5_000 };
+export const DEADLINE = { deadlineMs: 60_000 };
 
 export const allowAll = (): void => undefined;
 

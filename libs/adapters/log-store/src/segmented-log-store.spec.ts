@@ -282,7 +282,11 @@ describe('SegmentedLogStore on a simulated disk', () => {
     await log.saveSnapshot(meta(3, 1), stream('state'));
     await log.abandon();
     const path = disk.paths().find((one) => one.endsWith('.snapshot')) as string;
-    disk.damage(path, (bytes) => bytes.fill(1, bytes.length - 40, bytes.length - 39));
+    disk.damage(path, (bytes) => {
+      const offset = bytes.length - 40;
+      bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset);
+      return bytes;
+    });
     await expect(reopened()).rejects.toMatchObject({
       code: 'corrupt',
       message: expect.stringContaining(path) as string,

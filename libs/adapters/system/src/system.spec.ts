@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { PinoLogger } from './pino-logger.ts';
 import { SystemClock } from './system-clock.ts';
 import { SystemRandom } from './system-random.ts';
@@ -8,7 +8,12 @@ describe('SystemClock', () => {
     const clock = new SystemClock();
     const times = Array.from({ length: 100 }, () => clock.monotonicMs());
     expect(times).toEqual(times.toSorted((a, b) => a - b));
-    expect(Math.abs(clock.wallTimeMs() - Date.now())).toBeLessThan(1_000);
+  });
+
+  it('tells the date', () => {
+    vi.useFakeTimers({ toFake: ['Date'], now: 1_700_000_000_000 });
+    onTestFinished(() => void vi.useRealTimers());
+    expect(new SystemClock().wallTimeMs()).toBe(1_700_000_000_000);
   });
 
   it('wakes a sleeper when its signal aborts, also one that aborted before', async () => {
@@ -24,7 +29,7 @@ describe('SystemClock', () => {
   it('lets a sleeper sleep for months', async () => {
     const clock = new SystemClock();
     const controller = new AbortController();
-    const [months, moment] = [60 * 24 * 60 * 60 * 1000, 50];
+    const [months, moment] = [60 * 24 * 60 * 60 * 1000, 2];
     const first = await Promise.race(
       [months, moment].map(async (durationMs) => {
         await clock.sleep(durationMs, controller.signal);

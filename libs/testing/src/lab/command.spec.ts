@@ -1,4 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { mustRunCommand, runCommand } from './command.ts';
 
 describe('a command', () => {
@@ -18,10 +20,18 @@ describe('a command', () => {
   });
 
   it('is ended at its deadline, also when a child of it holds the output open', async () => {
-    const startedAt = performance.now();
-    const hanging = runCommand(['sh', '-c', 'sleep 5 & sleep 5'], { timeoutMs: 50 });
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    const folder = mkdtempSync(`${tmpdir()}/skep-command-`);
+    onTestFinished(() => {
+      vi.useRealTimers();
+      rmSync(folder, { recursive: true });
+    });
+    // The child lives for as long as the folder does.
+    const script = '(touch "$0/started"; while [ -d "$0" ]; do sleep 0.1; done) & wait';
+    const hanging = runCommand(['sh', '-c', script, folder], { timeoutMs: 50 });
+    while (!existsSync(`${folder}/started`)) await new Promise((resolve) => setImmediate(resolve));
+    vi.advanceTimersByTime(50);
     await expect(hanging).rejects.toMatchObject({ code: 'deadline' });
-    expect(performance.now() - startedAt).toBeLessThan(3_000);
   });
 
   it('that does not exist is an error', async () => {

@@ -47,8 +47,7 @@ describe.skipIf(!isRoot)('a probe', () => {
 
   it('counts what a load saw', async () => {
     const load = await probe.startLoad(url, { concurrency: 2, intervalMs: 1 });
-    await probe.getMany(url, 50);
-    const summary = await load.stop();
+    const summary = await load.stop({ atLeast: 50 });
     expect(summary.requests).toBeGreaterThan(0);
     expect(summary).toMatchObject({ failureCount: 0, badStatusCount: 0, bodies: { '{"path":"/"}': summary.requests } });
   });

@@ -3,11 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NodeCredentials, RpcChannel, RpcServer } from '@skep/adapter-grpc';
 import { X509Signer } from '@skep/adapter-x509';
-import { SystemClock, SystemRandom } from '@skep/adapter-system';
 import { mustExist } from '@skep/base';
 import { enums, messages, services } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
-import { aNode, VirtualClock } from '@skep/testing';
+import { aNode, LoopClock, SimRandom, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createClusterObjects } from '../ca/bootstrap.ts';
 import { certify } from '../ca/certify.ts';
@@ -38,7 +37,7 @@ afterEach(async () => {
 /** A manager on real TLS. Its handlers answer `already-exists`, or with `hold` wait until the call is aborted. */
 async function startManager({ hold = false } = {}) {
   const signer = new X509Signer();
-  const made = await createClusterObjects({ signer, clock: new SystemClock(), random: new SystemRandom() });
+  const made = await createClusterObjects({ signer, clock: LoopClock.withRealIo(), random: new SimRandom(1) });
   const store = new MemoryReplicatedStore();
   store.seed(...made.change.actions);
   const cluster = mustExist(store.view.cluster(), 'the cluster');
@@ -217,7 +216,7 @@ describe('an open stream', () => {
     const ofManager = remote.filter(({ service }) => !OF_NODES.includes(service)).map((one) => call(channel, one));
     const ofNode = remote.filter(({ service }) => OF_NODES.includes(service)).map((one) => call(channel, one));
     void call(await manager.connectAs('m3', 'manager'), rpc('Control', 'watch'));
-    await vi.waitFor(() => expect(manager.open.size).toBe(remote.length + 1), 10_000);
+    await vi.waitFor(() => expect(manager.open.size).toBe(remote.length + 1), 60_000);
 
     manager.setRole('m2', 'worker');
     expect(new Set(await Promise.all(ofManager))).toEqual(new Set(['permission-denied']));
@@ -233,7 +232,7 @@ describe('an open stream', () => {
     manager.setRole('m2', 'manager');
     const forward = { ...aCall(), caller: { kind: 'local' } };
     const logs = call(await manager.connectAs('m2', 'manager'), rpc('Logs', 'subscribeLogs'), { forward });
-    await vi.waitFor(() => expect(manager.open.size).toBe(1), 10_000);
+    await vi.waitFor(() => expect(manager.open.size).toBe(1), 60_000);
 
     manager.remove('m2');
 
@@ -262,7 +261,7 @@ describe('a manager whose replica is behind', () => {
     const manager = await startManager({ hold: true });
     manager.store.failBarriers(NO_QUORUM);
     const deliver = call(await manager.connectAs('unknown', 'manager'), rpc('Raft', 'deliver'));
-    await vi.waitFor(() => expect(manager.open.size).toBe(1), 10_000);
+    await vi.waitFor(() => expect(manager.open.size).toBe(1), 60_000);
     await manager.clock.advance(5_000);
     expect(manager.open.size).toBe(1);
 

@@ -1,4 +1,3 @@
-import { SystemRandom } from '@skep/adapter-system';
 import type { ControlMethods } from '@skep/contracts';
 import { aCluster } from '@skep/objects/testing';
 import type { CallContext, RpcClient, RpcHandlers } from '@skep/ports';
@@ -25,15 +24,13 @@ function apiOf({ node: store, nodeId }: TestMember, apis: Apis): RpcHandlers<Con
     };
     return { createConfig } as RpcClient<ControlMethods>;
   };
-  return operatorApiOf(
-    { ...dependencies, store, clock, random: new SystemRandom() },
-    { guard: OPEN_GUARD, leaderClient },
-  ).Control;
+  return operatorApiOf({ ...dependencies, store, clock, random: cluster.random }, { guard: OPEN_GUARD, leaderClient })
+    .Control;
 }
 
 /** Three members with an API each, and a way to write through one of them. */
 async function threeApis() {
-  cluster = await TestCluster.create();
+  cluster = new TestCluster();
   const members = await cluster.three();
   const object = aCluster({ featureLevel: LEVEL_OF_FILES });
   const founding = { preconditions: [], actions: [{ action: 'create', kind: 'cluster', object }] } as const;

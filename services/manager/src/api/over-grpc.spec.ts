@@ -12,7 +12,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { controlFixture, failureOf } from '../../testing/control-fixture.ts';
 import { authoriseWithoutStore } from './access.ts';
 
-const PATIENCE = { deadlineMs: 5_000 };
+const PATIENCE = { deadlineMs: 60_000 };
 const cleanups: (() => void | Promise<void>)[] = [];
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();

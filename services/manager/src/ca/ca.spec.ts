@@ -7,18 +7,19 @@ import {
   RpcChannel,
   RpcServer,
 } from '@skep/adapter-grpc';
-import { PinoLogger, SystemClock, SystemRandom } from '@skep/adapter-system';
+import { PinoLogger } from '@skep/adapter-system';
 import { createJoinToken, parseJoinToken, rootDigest, SECRET_BYTES, X509Signer } from '@skep/adapter-x509';
 import type { CaMethods, ControlMethods, Node } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
-import { afterEach, describe, expect, it } from 'vitest';
+import { LoopClock, SimRandom } from '@skep/testing';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { createClusterObjects } from './bootstrap.ts';
 import { createCaHandlers } from './ca-handlers.ts';
 
 const signer = new X509Signer();
-const clock = new SystemClock();
-const random = new SystemRandom();
+const clock = LoopClock.withRealIo();
+const random = new SimRandom(1);
 const logger = new PinoLogger({ destination: { write: () => undefined } });
 const tokens = { parse: parseJoinToken, rootDigest };
 
@@ -232,8 +233,11 @@ describe('a join', () => {
   it('waits for a leader that has just been elected', async () => {
     const { address, joinTokens, store } = await startCluster();
     store.setLeadership({ isReadyLeader: false });
+    // The leader becomes ready only after the first request has found that it is not.
+    const leadership = vi.spyOn(store, 'leadership');
     const joining = join([address], joinTokens.worker);
-    setTimeout(() => store.setLeadership({ isReadyLeader: true }), 200);
+    await expect.poll(() => leadership).toHaveReturnedWith(expect.objectContaining({ isReadyLeader: false }));
+    store.setLeadership({ isReadyLeader: true });
     expect(await joining).toMatchObject({ role: 'worker' });
   });
 
@@ -243,7 +247,7 @@ describe('a join', () => {
     const channel = new RpcChannel({ address, credentials });
     cleanups.push(() => channel.close());
     const request = { certificateRequest: 'nonsense', token: joinTokens.worker, hostname: '' };
-    const refused = channel.client<CaMethods>('Ca').issueNodeCertificate(request, { deadlineMs: 5_000 });
+    const refused = channel.client<CaMethods>('Ca').issueNodeCertificate(request, { deadlineMs: 60_000 });
     await expect(refused).rejects.toMatchObject({ code: 'invalid-argument', message: /PKCS #10/ });
     expect(store.view.count('node')).toBe(1);
   });
@@ -255,7 +259,7 @@ describe('a renewal', () => {
     const issued = await join([cluster.address], cluster.joinTokens.worker);
     const credentials = new NodeCredentials(issued.identity);
     const renew = () =>
-      renewCertificate({ managerAddresses: [cluster.address], credentials, signer, deadlineMs: 5_000 });
+      renewCertificate({ managerAddresses: [cluster.address], credentials, signer, deadlineMs: 60_000 });
     return { ...cluster, worker: issued, credentials, renew };
   }
 
@@ -302,7 +306,7 @@ describe('a renewal', () => {
     const ca = channel.client<CaMethods>('Ca');
     const refused = ca.issueNodeCertificate(
       { certificateRequest: requestPem, token: '', hostname: '' },
-      { deadlineMs: 5_000 },
+      { deadlineMs: 60_000 },
     );
     await expect(refused).rejects.toMatchObject({ code: 'invalid-argument', message: /Neither a join token/ });
   });
@@ -327,7 +331,7 @@ describe('what a certificate opens', () => {
     const ask = (credentials: ConstructorParameters<typeof RpcChannel>[0]['credentials'] & object) => {
       const channel = new RpcChannel({ address, credentials });
       cleanups.push(() => channel.close());
-      return channel.client<ControlMethods>('Control').getCluster({}, { deadlineMs: 5_000 });
+      return channel.client<ControlMethods>('Control').getCluster({}, { deadlineMs: 60_000 });
     };
     const worker = new NodeCredentials((await join([address], joinTokens.worker)).identity);
     const manager = new NodeCredentials((await join([address], joinTokens.manager)).identity);

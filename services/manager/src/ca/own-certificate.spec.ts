@@ -3,10 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NodeCredentials, type NodeIdentity } from '@skep/adapter-grpc';
 import { StateDirectory } from '@skep/adapter-state-dir';
-import { SystemRandom } from '@skep/adapter-system';
 import { validityOf, X509Signer } from '@skep/adapter-x509';
 import { mustExist } from '@skep/base';
-import { eventually, VirtualClock } from '@skep/testing';
+import { eventually, SimRandom, VirtualClock } from '@skep/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
@@ -30,7 +29,7 @@ afterEach(async () => {
 /** The first manager of a cluster, whose certificate is valid for 90 days. */
 async function aManager() {
   const clock = new VirtualClock();
-  const made = await createClusterObjects({ signer, clock, random: new SystemRandom() });
+  const made = await createClusterObjects({ signer, clock, random: new SimRandom(1) });
   const { nodeId, clusterId, identity, change } = made;
   const store = new MemoryReplicatedStore(clock);
   store.seed(...change.actions);
@@ -61,7 +60,7 @@ async function aManager() {
       await clock.advance(60_000);
       return wanted(credentials.identity.certificatePem);
     };
-    await eventually(look, { timeoutMs: 5_000, what: 'another certificate' });
+    await eventually(look, { timeoutMs: 60_000, what: 'another certificate' });
   };
   const isValid = (certificatePem: string): boolean => {
     const { fromMs, untilMs } = validityOf(certificatePem);

@@ -1,9 +1,9 @@
 import { NodeCredentials, RpcServer } from '@skep/adapter-grpc';
-import { SystemRandom } from '@skep/adapter-system';
 import { X509Signer } from '@skep/adapter-x509';
 import type { RaftMembershipMethods } from '@skep/contracts';
 import { mustExist } from '@skep/base';
 import { RpcError } from '@skep/ports';
+import { SimRandom } from '@skep/testing';
 import { afterEach, expect, it } from 'vitest';
 import { authoriseWithoutStore } from '../api/access.ts';
 import { createClusterObjects } from '../ca/bootstrap.ts';
@@ -20,7 +20,7 @@ it.each([
   ['valid', true, 0],
   ['out of date', false, -2 * HOUR_MS],
 ])('a manager whose certificate is %s learns whether it was removed: %s', async (_state, isTold, issuedMs) => {
-  const random = new SystemRandom();
+  const random = new SimRandom(1);
   const clock = { wallTimeMs: () => Date.now(), monotonicMs: () => 0, sleep: () => Promise.resolve() };
   const { identity, change, clusterId } = await createClusterObjects({ signer, clock, random });
   const created = mustExist(

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { NodeCredentials } from '@skep/adapter-grpc';
 import { createMetricsRegistry } from '@skep/adapter-prometheus';
 import { StateDirectory } from '@skep/adapter-state-dir';
-import { SystemClock, SystemRandom } from '@skep/adapter-system';
 import { X509Signer } from '@skep/adapter-x509';
 import { mustExist } from '@skep/base';
 import type { BackUpClusterResponse, RestoreClusterRequest } from '@skep/contracts';
 import { aNode, anId } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
+import { LoopClock, SimRandom } from '@skep/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createControlHandlers } from '../api/control-handlers.ts';
 import { ClusterRuntime } from '../process/cluster-runtime.ts';
@@ -20,6 +20,8 @@ import { nextIndex, SKIPPED_INDEXES } from './lone-cluster.ts';
 import { prepareReplacement, readWholeLog, writeLoneMember } from './raft-directory.ts';
 import { createRecoveryHandlers } from './recovery-handlers.ts';
 import type { RecoveryDependencies } from './restore.ts';
+
+const random = new SimRandom(1);
 
 let parent = '';
 let stateDirectory: StateDirectory;
@@ -66,7 +68,7 @@ function handlersFor(change: Partial<RecoveryDependencies> = {}): ReturnType<typ
     stateDirectory,
     signer: new X509Signer(),
     clock: controlFixture().clock,
-    random: new SystemRandom(),
+    random,
     logger: silentLogger(),
     hostname: 'fresh',
     localAddresses: () => [],
@@ -96,14 +98,14 @@ const START_TIMEOUT_MS = 5_000;
 async function start(): Promise<string> {
   stateDirectory = await StateDirectory.open(stateDirectory.path);
   const state = mustExist(await stateDirectory.loadIdentity(), 'the identity');
-  const clock = new SystemClock();
+  const clock = LoopClock.withRealIo();
   const options = {
     stateDirectory,
     state,
     credentials: new NodeCredentials(state.certificates),
     signer: new X509Signer(),
     clock,
-    random: new SystemRandom(),
+    random,
     logger: silentLogger(),
     metrics: new ManagerMetrics(createMetricsRegistry('manager'), clock),
     productVersion: '1.2.3',

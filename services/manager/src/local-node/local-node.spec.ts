@@ -3,18 +3,19 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { NodeCredentials, RpcServer } from '@skep/adapter-grpc';
 import { type NodeState, StateDirectory } from '@skep/adapter-state-dir';
-import { PinoLogger, SystemClock, SystemRandom } from '@skep/adapter-system';
+import { PinoLogger } from '@skep/adapter-system';
 import { X509Signer } from '@skep/adapter-x509';
 import type { CaMethods } from '@skep/contracts';
 import type { CallContext } from '@skep/ports';
+import { LoopClock, SimRandom } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createCaHandlers } from '../ca/ca-handlers.ts';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { createLocalNodeHandlers, type LocalNodeDependencies } from './local-node-handlers.ts';
 
 const signer = new X509Signer();
-const clock = new SystemClock();
-const random = new SystemRandom();
+const clock = LoopClock.withRealIo();
+const random = new SimRandom(1);
 const logger = new PinoLogger({ destination: { write: () => undefined } });
 const context: CallContext = {
   caller: { kind: 'local' },

@@ -1,6 +1,5 @@
-import { SystemClock } from '@skep/adapter-system';
 import type { Runnable } from '@skep/ports';
-import { eventually } from '@skep/testing';
+import { eventually, VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
@@ -31,7 +30,7 @@ function setUp(): { store: MemoryReplicatedStore; parts: Part[]; gaveUp: () => n
   let gaveUp = 0;
   const duties = new LeaderDuties({
     store,
-    clock: new SystemClock(),
+    clock: new VirtualClock(),
     logger: silentLogger(),
     createComponents: () => {
       const part = new Part();
@@ -48,7 +47,7 @@ function setUp(): { store: MemoryReplicatedStore; parts: Part[]; gaveUp: () => n
 }
 
 const becomes = (part: () => Part | undefined, state: Part['state']): Promise<unknown> =>
-  eventually(() => part()?.state === state, { timeoutMs: 4_000, what: `the part is ${state}` });
+  eventually(() => part()?.state === state, { timeoutMs: 60_000, what: `the part is ${state}` });
 
 describe('the duties of a leader', () => {
   it('begin with leadership, end with it, and begin afresh', async () => {
@@ -76,7 +75,7 @@ describe('the duties of a leader', () => {
     const running = duties.run(stop.signal);
     await becomes(() => parts[0], 'running');
     parts[0]?.break(new Error('a bug'));
-    await eventually(() => gaveUp() === 1, { timeoutMs: 5_000, what: 'leadership is given up' });
+    await eventually(() => gaveUp() === 1, { timeoutMs: 60_000, what: 'leadership is given up' });
     stop.abort();
     await running;
   });

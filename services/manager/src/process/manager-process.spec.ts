@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createMetricsRegistry } from '@skep/adapter-prometheus';
 import { StateDirectory } from '@skep/adapter-state-dir';
-import { SystemClock, SystemRandom } from '@skep/adapter-system';
 import { X509Signer } from '@skep/adapter-x509';
+import { LoopClock, SimRandom } from '@skep/testing';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createClusterObjects } from '../ca/bootstrap.ts';
 import { ManagerMetrics } from '../telemetry/manager-metrics.ts';
@@ -18,8 +18,8 @@ beforeEach(async () => {
 afterEach(() => rm(parent, { recursive: true, force: true }));
 
 it('a manager that is stopped while it waits to be taken into its cluster ends as one that was', async () => {
-  const clock = new SystemClock();
-  const random = new SystemRandom();
+  const clock = LoopClock.withRealIo();
+  const random = new SimRandom(1);
   const signer = new X509Signer();
   const stateDirectory = await StateDirectory.open(join(parent, 'state'));
   const { nodeId, clusterId, identity } = await createClusterObjects({ signer, clock, random });

@@ -1,4 +1,3 @@
-import { SystemRandom } from '@skep/adapter-system';
 import { mustExist } from '@skep/base';
 import { aCluster, aNode } from '@skep/objects/testing';
 import { FeatureLevelError } from '@skep/store';
@@ -21,12 +20,12 @@ async function maybeRaise(leader: TestMember): Promise<boolean> {
 
 /** Three managers of a cluster at level 1, all of whose programs support that alone. */
 async function startOld(): Promise<[TestMember, TestMember, TestMember]> {
-  cluster = await TestCluster.create({ featureLevel: 1, snapshotEntries: 20, tailEntries: 5 });
+  cluster = new TestCluster({ featureLevel: 1, snapshotEntries: 20, tailEntries: 5 });
   const members = await cluster.three();
   for (const { nodeId, node } of members) {
     const leader = await leaderOf(members);
     const { raftId } = node;
-    await addMember(leader.node, new SystemRandom(), wish(nodeId, raftId, 1), DEADLINE);
+    await addMember(leader.node, cluster.random, wish(nodeId, raftId, 1), DEADLINE);
   }
   const object = aCluster({ featureLevel: 1 });
   const leader = await leaderOf(members);
@@ -45,7 +44,7 @@ async function upgrade(member: TestMember, members: TestMember[]): Promise<void>
   members[members.indexOf(member)] = again;
   const leader = await leaderOf(members);
   const { nodeId, node } = again;
-  await addMember(leader.node, new SystemRandom(), wish(nodeId, node.raftId, 2), DEADLINE);
+  await addMember(leader.node, cluster.random, wish(nodeId, node.raftId, 2), DEADLINE);
 }
 
 async function write(leader: TestMember, prefix: string): Promise<void> {

@@ -1,27 +1,25 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { NodeCredentials, RpcChannel, RpcServer } from '@skep/adapter-grpc';
+import type { SimulatedDisk } from '@skep/adapter-log-store/simulated-disk';
 import { encodeMember } from '@skep/adapter-manager-state';
-import { SystemClock, SystemRandom } from '@skep/adapter-system';
 import { X509Signer } from '@skep/adapter-x509';
 import { mustExist } from '@skep/base';
 import type { RaftMembershipMethods, RaftMethods } from '@skep/contracts';
 import { aNode } from '@skep/objects/testing';
 import type { KeyAndCertificate } from '@skep/ports';
 import type { Change } from '@skep/store';
+import { LoopClock, SimRandom } from '@skep/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { silentLogger } from '../../testing/silent-logger.ts';
 import { GrpcRaftTransport } from './grpc-transport.ts';
 import { membershipHandlers, removeMember } from './membership.ts';
 import type { RaftNodeOptions } from './options.ts';
 import { RaftNode } from './raft-node.ts';
-import { until } from '../../testing/test-cluster.ts';
+import { simulatedDisk } from '../../testing/test-cluster.ts';
 
-const DEADLINE = { deadlineMs: 5_000 };
+const DEADLINE = { deadlineMs: 60_000 };
 const signer = new X509Signer();
-const clock = new SystemClock();
-const random = new SystemRandom();
+const clock = LoopClock.withRealIo();
+const random = new SimRandom(1);
 const logger = silentLogger();
 
 /** A manager's raft on real TLS connections. */
@@ -36,16 +34,17 @@ interface Machine {
 }
 
 let root: KeyAndCertificate;
-let directory: string;
+let disks: Map<string, SimulatedDisk>;
 const cleanups: (() => Promise<unknown>)[] = [];
 beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'skep-raft-grpc-'));
+  disks = new Map(['n1', 'n2', 'n3'].map((nodeId, seed) => [nodeId, simulatedDisk(seed)]));
   root ??= await signer.createRoot('swarm-ca', clock.wallTimeMs());
 });
 afterEach(async () => {
   await Promise.all(cleanups.splice(0).map((cleanup) => cleanup()));
-  await rm(directory, { recursive: true, force: true });
 });
+
+const until = (condition: () => boolean) => expect.poll(condition, { interval: 1 }).toBe(true);
 
 async function credentialsOf(nodeId: string): Promise<NodeCredentials> {
   const { privateKeyPem, requestPem } = await signer.createRequest();
@@ -67,7 +66,8 @@ async function start(
   let transport: GrpcRaftTransport | undefined;
   const node = await make(
     {
-      stateDirectory: join(directory, nodeId),
+      stateDirectory: '/state',
+      fileSystem: mustExist(disks.get(nodeId), 'a disk'),
       dataKey: new Uint8Array(32).fill(9),
       self: { nodeId, address },
       createTransport: (events, members) => {
@@ -104,7 +104,7 @@ async function joinThrough(nodeId: string, through: Machine): Promise<Machine> {
       const client = channel.client<RaftMembershipMethods>('RaftMembership');
       const joined = await client.joinRaft(
         { address: options.self.address, raftId: '', featureLevel: 1 },
-        { deadlineMs: 10_000 },
+        { deadlineMs: 60_000 },
       );
       return await RaftNode.join(options, joined);
     } finally {
@@ -115,11 +115,11 @@ async function joinThrough(nodeId: string, through: Machine): Promise<Machine> {
 
 async function three(changed: Partial<RaftNodeOptions> = {}): Promise<[Machine, Machine, Machine]> {
   const first = await start('n1', (options) => RaftNode.bootstrap(options), changed);
-  await until(first.node, () => first.node.leadership().isReadyLeader);
+  await until(() => first.node.leadership().isReadyLeader);
   const second = await joinThrough('n2', first);
-  await until(second.node, () => second.node.leadership().leaderAddress === first.address);
+  await until(() => second.node.leadership().leaderAddress === first.address);
   const third = await joinThrough('n3', second);
-  await until(third.node, () => third.node.members().filter(({ voter }) => voter).length === 3);
+  await until(() => third.node.members().filter(({ voter }) => voter).length === 3);
   return [first, second, third];
 }
 
@@ -162,7 +162,7 @@ describe('three managers over gRPC', () => {
     await first.node.propose(creation('a'), DEADLINE);
     const leads = ({ node }: Machine) => node.leadership().isReadyLeader;
     await Promise.all([first.transport.close(), first.server.stop(0)]);
-    await until(second.node, () => leads(second) || leads(third));
+    await until(() => leads(second) || leads(third));
     const next = leads(second) ? second : third;
     await next.node.propose(creation('b'), DEADLINE);
     expect(next.node.view.list('node').map(({ id }) => id)).toEqual(['a', 'b']);
@@ -177,12 +177,12 @@ describe('three managers over gRPC', () => {
       const ids = Array.from({ length: 500 }, (_, i) => `x${round}-${i}`);
       await Promise.all(ids.map((id) => first.node.propose(creation(id), DEADLINE)));
     }
-    await until(first.node, () => snapshotsSaved > 2);
+    await until(() => snapshotsSaved > 2);
     const port = Number(third.address.split(':')[1]);
     const again = await start('n3', (options) => RaftNode.open(options), { port });
     const commits: number[] = [];
     again.node.subscribe((commit) => commits.push(commit.events.length));
-    await again.node.readBarrier({ deadlineMs: 10_000 });
+    await again.node.readBarrier({ deadlineMs: 60_000 });
     expect(again.node.view.count('node')).toBe(2_000);
     expect(commits, 'a snapshot is told without events').toContain(0);
     expect(again.node.view.get('node', 'x3-7')).toEqual(first.node.view.get('node', 'x3-7'));

@@ -40,7 +40,7 @@ let cluster: TestCluster;
 beforeEach(async () => {
   clock = new VirtualClock();
   disk = new HangingDisk(new SeededRandom(1));
-  cluster = await TestCluster.create({ clock, tickPeriodMs: TICK_PERIOD_MS });
+  cluster = new TestCluster({ clock });
 });
 afterEach(async () => {
   disk.goOn();

@@ -5,7 +5,7 @@ import { simulatedDisk, TestCluster, until } from '../../testing/test-cluster.ts
 
 it('a leader whose connections close is replaced before any time has passed', async () => {
   const clock = new VirtualClock();
-  const cluster = await TestCluster.create({ clock, tickPeriodMs: TICK_PERIOD_MS });
+  const cluster = new TestCluster({ clock });
   /** Lets time pass until `work` is done. */
   const passing = async <T>(work: Promise<T>): Promise<T> => {
     let isDone = false;

@@ -2,16 +2,11 @@ import type { SegmentedLogStore } from '@skep/adapter-log-store';
 import { aNode } from '@skep/objects/testing';
 import { LogStoreError } from '@skep/ports';
 import type { Change } from '@skep/store';
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import { COMMITTED_BYTES_PER_READY } from './limits.ts';
-import { RAFT_DEFAULTS } from './options.ts';
-import { raftDirectoryOf } from './recovered-member.ts';
-import { createLogStore } from './sealed-log-store.ts';
-import { DATA_KEY, leaderOf, TestCluster, type TestMember, until } from '../../testing/test-cluster.ts';
+import { leaderOf, logStoreOf, TestCluster, type TestMember, until } from '../../testing/test-cluster.ts';
 
 const DEADLINE = { deadlineMs: 5_000 };
-/** The leader is to stay. At a test cluster's own pace it takes one slow sync for a disk that hangs, and steps down. */
-const IN_EARNEST = { tickPeriodMs: RAFT_DEFAULTS.tickPeriodMs };
 
 let cluster: TestCluster;
 afterEach(() => cluster.dispose());
@@ -26,7 +21,7 @@ async function heldLogStore(
   member: TestMember,
   operation: 'saveSnapshot' | 'stageSnapshot',
 ): Promise<{ logStore: SegmentedLogStore; letGo: () => void; begun: () => number }> {
-  const logStore = await createLogStore(raftDirectoryOf(member.stateDirectory), { dataKey: DATA_KEY });
+  const logStore = await logStoreOf(member);
   const gate = Promise.withResolvers<void>();
   let begun = 0;
   async function* held(data: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -51,7 +46,7 @@ async function heldLogStore(
 }
 
 it('a leader takes no more changes than memory allows until a snapshot has made room, which is due then', async () => {
-  cluster = await TestCluster.create();
+  cluster = new TestCluster();
   const before = await cluster.bootstrap('n1');
   await cluster.stop(before);
   const { logStore, letGo } = await heldLogStore(before, 'saveSnapshot');
@@ -77,17 +72,21 @@ it('a leader takes no more changes than memory allows until a snapshot has made 
 });
 
 it('managers whose logs are full of what no snapshot takes away go on', async () => {
-  cluster = await TestCluster.create({ ...IN_EARNEST, tailEntries: 10, logBytes: 20_000 });
+  let savedCount = 0;
+  const observer = { observeSnapshot: () => void (savedCount += 1) };
+  cluster = new TestCluster({ tailEntries: 10, logBytes: 20_000, observer });
   const [first, ...others] = await cluster.three();
   await first.node.propose(creation('large', 30_000), DEADLINE);
-  // Refused while a snapshot is being saved.
-  const outcome = await vi.waitFor(() => first.node.propose(creation('next', 10), DEADLINE), { timeout: 10_000 });
+  // Proposals are refused while a snapshot is being saved.
+  await until(first.node, () => savedCount >= 3);
+  await first.node.readBarrier(DEADLINE);
+  const outcome = await first.node.propose(creation('next', 10), DEADLINE);
   expect(outcome).toMatchObject({ kind: 'applied' });
   for (const { node } of others) await until(node, () => node.view.count('node') === 2);
 });
 
 it('a follower takes no more entries than memory allows while a snapshot is being saved, and catches up', async () => {
-  cluster = await TestCluster.create(IN_EARNEST);
+  cluster = new TestCluster();
   const [first, , third] = await cluster.three();
   await cluster.stop(third);
   const { logStore, letGo } = await heldLogStore(third, 'saveSnapshot');
@@ -103,7 +102,7 @@ it('a follower takes no more entries than memory allows while a snapshot is bein
 async function behind(): Promise<{ first: TestMember; third: TestMember; write: (prefix: string) => Promise<void> }> {
   let savedCount = 0;
   const observer = { observeSnapshot: () => void (savedCount += 1) };
-  cluster = await TestCluster.create({ ...IN_EARNEST, snapshotEntries: 50, tailEntries: 1, observer });
+  cluster = new TestCluster({ snapshotEntries: 50, tailEntries: 1, observer });
   const [first, , third] = await cluster.three();
   await cluster.stop(third);
   /** Until several more snapshots were taken. */
@@ -133,7 +132,7 @@ it('a follower that is slow to receive a snapshot needs no second one, however m
 
 it('a follower whose disk has no room for the snapshot that it needs ends, and says why', async () => {
   const { third } = await behind();
-  const logStore = await createLogStore(raftDirectoryOf(third.stateDirectory), { dataKey: DATA_KEY });
+  const logStore = await logStoreOf(third);
   logStore.stageSnapshot = () => Promise.reject(new LogStoreError('failed', 'no space left'));
   const full = await cluster.restart(third, { logStore });
   expect(await full.ended).toMatchObject({ name: 'LogStoreError', message: 'no space left' });
@@ -142,7 +141,7 @@ it('a follower whose disk has no room for the snapshot that it needs ends, and s
 it('managers take snapshots one after the other, so that a quorum has none to write', async () => {
   const appliedAt: number[] = [];
   const observer = { observeSnapshot: () => void appliedAt.push(first.node.position().appliedIndex) };
-  cluster = await TestCluster.create({ ...IN_EARNEST, snapshotEntries: 120, observer });
+  cluster = new TestCluster({ snapshotEntries: 120, observer });
   const [first] = await cluster.three();
   for (let count = 0; appliedAt.length < 3; count++) await first.node.propose(creation(`x${count}`, 10), DEADLINE);
   const [one = 0, two = 0, three = 0] = appliedAt;
@@ -151,7 +150,7 @@ it('managers take snapshots one after the other, so that a quorum has none to wr
 });
 
 it('a manager that has much of its log to apply lets the event loop run in between', async () => {
-  cluster = await TestCluster.create(IN_EARNEST);
+  cluster = new TestCluster();
   const before = await cluster.bootstrap('n1');
   await leaderOf([before]);
   const count = 8;

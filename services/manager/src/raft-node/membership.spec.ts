@@ -1,8 +1,10 @@
-import { SystemRandom } from '@skep/adapter-system';
 import type { ConfChange } from '@skep/raft';
+import { SimRandom } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import type { ManagerMember } from '../replicated-store.ts';
 import { addMember, type MembershipNode, RemovedMemberError } from './membership.ts';
+
+const random = new SimRandom(1);
 
 const MEMBER: ManagerMember = {
   raftId: 'aa',
@@ -50,13 +52,13 @@ describe('a node that wants to be a member', () => {
   ])('is added once when it is $when', async ({ members, raftId, want }) => {
     const { node, changes } = leaderOf(members);
     const wish = { nodeId: 'n1', address: 'n1:2377', featureLevel: 1, ...(raftId !== undefined && { raftId }) };
-    await addMember(node, new SystemRandom(), wish, { deadlineMs: 1_000 });
+    await addMember(node, random, wish, { deadlineMs: 1_000 });
     expect(changes).toEqual(want);
   });
 
   it('is refused when its log is that of a member that was removed', async () => {
     const { node } = leaderOf([ghost]);
     const wish = { nodeId: 'n1', address: 'n1:2377', raftId: 'aa', featureLevel: 1 };
-    await expect(addMember(node, new SystemRandom(), wish, { deadlineMs: 1_000 })).rejects.toThrow(RemovedMemberError);
+    await expect(addMember(node, random, wish, { deadlineMs: 1_000 })).rejects.toThrow(RemovedMemberError);
   });
 });

@@ -57,6 +57,6 @@ describe('the queue to a member that has taken nothing yet', () => {
     const keptCount = pushedCount - droppedCount;
     expect(keptCount).toBeGreaterThan(keptMax / 2);
     expect(keptCount).toBeLessThanOrEqual(keptMax);
-    await expect.poll(() => arrivedCount, { timeout: 10_000 }).toBe(keptCount);
+    await expect.poll(() => arrivedCount).toBe(keptCount);
   });
 });

@@ -1,6 +1,3 @@
-import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
-import { SystemRandom } from '@skep/adapter-system';
 import { aNode } from '@skep/objects/testing';
 import type { Change } from '@skep/store';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -16,9 +13,8 @@ const THIRD = { nodeId: 'n3', address: 'n3:2377', featureLevel: 1 };
 let cluster: TestCluster;
 afterEach(() => cluster.dispose());
 
-async function newCluster(options: Partial<RaftNodeOptions> = {}): Promise<TestCluster> {
-  cluster = await TestCluster.create(options);
-  return cluster;
+function newCluster(options: Partial<RaftNodeOptions> = {}): void {
+  cluster = new TestCluster(options);
 }
 
 /** A change that creates one node object. */
@@ -41,7 +37,7 @@ function range(count: number, prefix: string): string[] {
 
 describe('one manager alone', () => {
   it('leads, commits by itself and finds everything again', async () => {
-    await newCluster();
+    newCluster();
     const only = await cluster.bootstrap('n1');
     await leaderOf([only]);
     const commits: number[] = [];
@@ -59,7 +55,7 @@ describe('one manager alone', () => {
   });
 
   it('answers what it refuses with a code', async () => {
-    await newCluster();
+    newCluster();
     const only = await cluster.bootstrap('n1');
     await leaderOf([only]);
     await expect(only.node.propose(creation('large', 2_000_000), DEADLINE)).rejects.toMatchObject({
@@ -83,7 +79,7 @@ describe('one manager alone', () => {
   });
 
   it('rotates its data key while it works, and goes on from what either key has sealed', async () => {
-    await newCluster();
+    newCluster();
     const only = await cluster.bootstrap('n1');
     await leaderOf([only]);
     await create(only, 'one');
@@ -107,17 +103,17 @@ describe('one manager alone', () => {
     ['entries', { snapshotEntries: 10, keepOldSnapshots: 0 }, 0, 0],
   ])('takes a snapshot when enough %s were applied (%j), and keeps older ones', async (...given) => {
     const [, options, paddingBytes, olderCount] = given;
-    await newCluster({ ...options, tailEntries: 1 });
+    newCluster({ ...options, tailEntries: 1 });
     const only = await cluster.bootstrap('n1');
     await leaderOf([only]);
     for (const id of range(80, 'x')) await only.node.propose(creation(id, paddingBytes), DEADLINE);
     await cluster.stop(only);
-    const files = await readdir(join(only.stateDirectory, 'raft', 'log'));
+    const files = only.disk.paths();
     expect(files.filter((name) => name.endsWith('.snapshot'))).toHaveLength(1 + olderCount);
   });
 
   it('takes snapshots as its log grows, and restarts from the newest', async () => {
-    await newCluster({ snapshotEntries: 50 });
+    newCluster({ snapshotEntries: 50 });
     const only = await cluster.bootstrap('n1');
     await leaderOf([only]);
     const ids = range(300, 'x');
@@ -132,7 +128,7 @@ describe('one manager alone', () => {
 
 describe('three managers', () => {
   it('apply the same, and say who leads', async () => {
-    await newCluster();
+    newCluster();
     const [first, second, third] = await cluster.three();
     const ids = range(500, 'x');
     await create(first, ...ids);
@@ -147,7 +143,7 @@ describe('three managers', () => {
   });
 
   it('read on a follower what was acknowledged before', async () => {
-    await newCluster();
+    newCluster();
     const [first, second, third] = await cluster.three();
     for (const id of range(50, 'x')) {
       await create(first, id);
@@ -158,7 +154,7 @@ describe('three managers', () => {
   });
 
   it('replace a leader that crashes, and lose nothing acknowledged', async () => {
-    await newCluster();
+    newCluster();
     const disks = [simulatedDisk(1), simulatedDisk(2), simulatedDisk(3)];
     const members = await cluster.three(disks);
     const acknowledged: string[] = [];
@@ -190,7 +186,7 @@ describe('three managers', () => {
   });
 
   it('go on without a leader whose disk fails', async () => {
-    await newCluster();
+    newCluster();
     const disks = [simulatedDisk(4), simulatedDisk(5), simulatedDisk(6)];
     const [first, second, third] = await cluster.three(disks);
     await create(first, 'a');
@@ -205,7 +201,7 @@ describe('three managers', () => {
   });
 
   it('hand leadership over when the leader stops on purpose', async () => {
-    await newCluster();
+    newCluster();
     const [first, second, third] = await cluster.three();
     await create(first, 'a');
     const roles: string[] = [];
@@ -224,7 +220,7 @@ describe('three managers', () => {
   });
 
   it('say which members are missing when there is no quorum, and still show what they have', async () => {
-    await newCluster();
+    newCluster();
     const [first, second, third] = await cluster.three();
     await create(first, 'a');
     await cluster.stop(second);
@@ -243,7 +239,7 @@ describe('three managers', () => {
   });
 
   it('say that an outcome is unknown when leadership is lost under a proposal', async () => {
-    await newCluster();
+    newCluster();
     const [first, second, third] = await cluster.three();
     cluster.network.cut(first.node.raftId, { silent: true });
     const lost = first.node.propose(creation('a'), DEADLINE);
@@ -256,7 +252,7 @@ describe('three managers', () => {
   });
 
   it('restart together from their disks', async () => {
-    await newCluster();
+    newCluster();
     const members = await cluster.three();
     await create(members[0], ...range(100, 'x'));
     await Promise.all(members.map((member) => cluster.stop(member)));
@@ -272,7 +268,7 @@ describe('three managers', () => {
 
 describe('members', () => {
   it('start as learners and become voters once they have caught up', async () => {
-    await newCluster();
+    newCluster();
     const first = await cluster.bootstrap('n1');
     await leaderOf([first]);
     await create(first, ...range(300, 'x'));
@@ -288,7 +284,7 @@ describe('members', () => {
   it('that need entries no longer in the log get a snapshot', async () => {
     let snapshotsSaved = 0;
     const observer = { observeSnapshot: () => void (snapshotsSaved += 1) };
-    await newCluster({ snapshotEntries: 50, tailEntries: 10, catchUpBytes: 0, observer });
+    newCluster({ snapshotEntries: 50, tailEntries: 10, catchUpBytes: 0, observer });
     const [first, second, third] = await cluster.three();
     await cluster.stop(third);
     const ids = range(400, 'x');
@@ -310,38 +306,38 @@ describe('members', () => {
   });
 
   it('that are removed stay so, also when they have just said that they have moved', async () => {
-    await newCluster();
+    newCluster();
     const [first, , third] = await cluster.three();
     const { raftId } = third.node;
     const wish = { ...THIRD, raftId, address: 'elsewhere:2377' };
     const removal = removeMember(first.node, raftId, DEADLINE);
-    const report = addMember(first.node, new SystemRandom(), wish, DEADLINE);
+    const report = addMember(first.node, cluster.random, wish, DEADLINE);
     await expect(report).rejects.toThrow(/was removed/);
     await removal;
     expect(first.node.members().map(({ nodeId }) => nodeId)).toEqual(expect.not.arrayContaining(['n3']));
   });
 
   it('that have lost their log are taken in anew while the others answer', async () => {
-    await newCluster();
+    newCluster();
     const [first, second, third] = await cluster.three();
     await cluster.stop(third);
-    const { raftId } = await addMember(first.node, new SystemRandom(), THIRD, DEADLINE);
+    const { raftId } = await addMember(first.node, cluster.random, THIRD, DEADLINE);
     const voters = first.node.members().filter(({ voter }) => voter);
     expect(voters.map((member) => member.raftId).sort()).toEqual([first.node.raftId, second.node.raftId].sort());
     expect(first.node.members().find(({ nodeId }) => nodeId === 'n3')).toMatchObject({ raftId, voter: false });
   });
 
   it('that ask to be taken in anew keep their vote when the others that answer are no majority', async () => {
-    await newCluster();
+    newCluster();
     const [first, second] = await cluster.three();
     await cluster.stop(second);
-    const joining = addMember(first.node, new SystemRandom(), THIRD, DEADLINE);
+    const joining = addMember(first.node, cluster.random, THIRD, DEADLINE);
     await expect(joining).rejects.toMatchObject({ code: 'no-quorum', missing: [{ nodeId: 'n2' }] });
     await create(first, 'a');
   });
 
   it('that are removed at the same moment leave a majority that answers', async () => {
-    await newCluster();
+    newCluster();
     const [first, second, third] = await cluster.three();
     const fourth = await cluster.join('n4', first);
     await cluster.stop(fourth);
@@ -354,7 +350,7 @@ describe('members', () => {
   });
 
   it('that are alone and have moved say so in the log', async () => {
-    await newCluster();
+    newCluster();
     const only = await cluster.bootstrap('n1');
     await leaderOf([only]);
     await cluster.stop(only);

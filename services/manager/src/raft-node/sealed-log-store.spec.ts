@@ -1,4 +1,3 @@
-import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readSealedJson } from '@skep/adapter-log-store';
 import type { SnapshotMeta } from '@skep/raft';
@@ -88,26 +87,29 @@ describe("a manager's raft directory", () => {
   afterEach(() => cluster.dispose());
 
   it('shows no address of a member to those who lack its key, and none is needed to go on', async () => {
-    cluster = await TestCluster.create();
+    cluster = new TestCluster();
     const only = await cluster.bootstrap('n1');
     await leaderOf([only]);
     await only.node.rotateDataKey();
     await cluster.stop(only);
-    const directory = raftDirectoryOf(only.stateDirectory);
-    const entries = await readdir(directory, { recursive: true, withFileTypes: true });
-    const files = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
+    const files = only.disk.paths();
     expect(files.length).toBeGreaterThan(4);
-    for (const file of files) expect((await readFile(file)).includes('n1:2377'), file).toBe(false);
+    for (const file of files) {
+      only.disk.damage(file, (bytes) => {
+        expect(bytes.includes('n1:2377'), file).toBe(false);
+        return bytes;
+      });
+    }
     const again = await cluster.restart(only);
     expect(again.node.raftId).toBe(only.node.raftId);
   });
 
   it('is refused with its name when the member file belongs to another data key', async () => {
-    cluster = await TestCluster.create();
+    cluster = new TestCluster();
     const only = await cluster.bootstrap('n1');
     await cluster.stop(only);
     const path = join(raftDirectoryOf(only.stateDirectory), 'data.key');
-    await writeFile(path, new Uint8Array(32).fill(9));
+    await (await only.disk.create(path)).write(0, new Uint8Array(32).fill(9));
     await expect(cluster.restart(only)).rejects.toMatchObject({
       code: 'corrupt',
       message: expect.stringContaining('member.json is sealed with another data key') as unknown,

@@ -1,7 +1,6 @@
-import { SystemClock } from '@skep/adapter-system';
 import type { Logger } from '@skep/ports';
 import type { ChangeEvent, StoreAction, StoreView } from '@skep/store';
-import { aService, anId, eventually, VirtualClock } from '@skep/testing';
+import { anId, aService, eventually, LoopClock, VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
@@ -45,7 +44,7 @@ async function whileRunning(controller: KeyedController, act: () => Promise<void
 function setUp(): { store: MemoryReplicatedStore; decision: Labeller; controller: KeyedController } {
   const store = new MemoryReplicatedStore();
   const decision = new Labeller();
-  return { store, decision, controller: new KeyedController({ store, decision, clock: new SystemClock(), logger }) };
+  return { store, decision, controller: new KeyedController({ store, decision, clock: LoopClock.inMemory(), logger }) };
 }
 
 const seen = (store: MemoryReplicatedStore, id: string): boolean =>
@@ -61,9 +60,9 @@ describe('a controller', () => {
     const { store, controller } = setUp();
     store.seed(create('before'));
     await whileRunning(controller, async () => {
-      await eventually(() => seen(store, anId('before')), { timeoutMs: 5_000, what: 'the old one is seen' });
+      await eventually(() => seen(store, anId('before')), { timeoutMs: 60_000, what: 'the old one is seen' });
       store.seed(create('after'));
-      await eventually(() => seen(store, anId('after')), { timeoutMs: 5_000, what: 'the new one is seen' });
+      await eventually(() => seen(store, anId('after')), { timeoutMs: 60_000, what: 'the new one is seen' });
     });
     expect(store.subscriberCount).toBe(0);
   });
@@ -71,10 +70,15 @@ describe('a controller', () => {
   it('lets others work during a long survey, and tells the decision afterwards what they did', async () => {
     const store = new MemoryReplicatedStore();
     const heard: string[] = [];
+    let steps = 0;
+    const clock = Object.assign(LoopClock.inMemory(), { monotonicMs: () => steps * STRETCH_MS });
     const decision: KeyedDecision = {
       name: 'surveyor',
       *initialSync(view) {
-        while (view.count('service') === 0) yield;
+        while (view.count('service') === 0) {
+          steps += 1;
+          yield;
+        }
         heard.push('surveyed');
         return ['found'];
       },
@@ -88,9 +92,9 @@ describe('a controller', () => {
         return { changes: [] };
       },
     };
-    await whileRunning(new KeyedController({ store, decision, clock: new SystemClock(), logger }), async () => {
+    await whileRunning(new KeyedController({ store, decision, clock, logger }), async () => {
       store.seed(create('meanwhile'));
-      await eventually(() => heard.includes('found'), { timeoutMs: 5_000, what: 'what was found is decided on' });
+      await eventually(() => heard.includes('found'), { timeoutMs: 60_000, what: 'what was found is decided on' });
     });
     expect(heard).toEqual(['surveyed', 'created', 'found']);
   });
@@ -105,14 +109,14 @@ describe('a controller', () => {
     const propose = store.propose.bind(store);
     store.propose = (...given) => answer.promise.then(() => propose(...given));
     // Each look takes a whole stretch.
-    const clock = Object.assign(new SystemClock(), { monotonicMs: () => decision.looks.size * STRETCH_MS });
+    const clock = Object.assign(LoopClock.inMemory(), { monotonicMs: () => decision.looks.size * STRETCH_MS });
     Object.assign(decision, { hasIndependentKeys });
     await whileRunning(new KeyedController({ store, decision, clock, logger }), async () => {
-      await eventually(() => decision.looks.size > 0, { timeoutMs: 5_000, what: 'the first look' });
+      await eventually(() => decision.looks.size > 0, { timeoutMs: 60_000, what: 'the first look' });
       for (let turn = 0; turn < 3; turn += 1) await new Promise((resolve) => setImmediate(resolve));
       expect(decision.looks.size).toBe(lookCount);
       answer.resolve();
-      await eventually(() => seen(store, anId('c')), { timeoutMs: 5_000, what: 'the last one is seen' });
+      await eventually(() => seen(store, anId('c')), { timeoutMs: 60_000, what: 'the last one is seen' });
     });
   });
 
@@ -125,7 +129,7 @@ describe('a controller', () => {
         store.seed({ action: 'update', kind: 'service', object: { ...service, specVersion: 7 } });
     });
     await whileRunning(controller, () =>
-      eventually(() => seen(store, anId('raced')), { timeoutMs: 5_000, what: 'it is seen after all' }).then(
+      eventually(() => seen(store, anId('raced')), { timeoutMs: 60_000, what: 'it is seen after all' }).then(
         () => undefined,
       ),
     );
@@ -142,14 +146,13 @@ describe('a controller', () => {
       allKeys: () => ['k'],
       compute: (_view, _key, nowMs) => {
         looks += 1;
-        return { changes: [], requeueAtMs: nowMs + 10 };
+        return { changes: [], requeueAtMs: nowMs + 1_000 };
       },
     };
     expect(decision.looks.size).toBe(0);
-    const controller = new KeyedController({ store, decision: impatient, clock: new SystemClock(), logger });
-    await whileRunning(controller, () =>
-      eventually(() => looks >= 3, { timeoutMs: 5_000, what: 'three looks' }).then(() => undefined),
-    );
+    const clock = new VirtualClock();
+    await whileRunning(new KeyedController({ store, decision: impatient, clock, logger }), () => clock.advance(2_500));
+    expect(looks).toBe(3);
   });
 
   it('looks again in time although the clock was set back meanwhile', async () => {
@@ -274,7 +277,7 @@ describe('a controller', () => {
         throw new Error('a bug');
       },
     };
-    const controller = new KeyedController({ store, decision: broken, clock: new SystemClock(), logger });
+    const controller = new KeyedController({ store, decision: broken, clock: LoopClock.inMemory(), logger });
     await expect(controller.run(new AbortController().signal)).rejects.toThrow('a bug');
     expect(store.subscriberCount).toBe(0);
   });

@@ -271,9 +271,9 @@ describe('renewing the certificate', () => {
 
   it('pauses longer and longer when a clock that is ahead makes every new certificate look old', async () => {
     const { clock, pauses, callers } = await startRenewal(DAY_MS * 2);
-    await vi.waitFor(() => expect(pauses).toEqual([5_000]), 10_000);
+    await vi.waitFor(() => expect(pauses).toEqual([5_000]), 60_000);
     await clock.advance(5_000);
-    await vi.waitFor(() => expect(pauses).toEqual([5_000, 10_000]), 10_000);
+    await vi.waitFor(() => expect(pauses).toEqual([5_000, 10_000]), 60_000);
     expect(callers).toEqual(['anonymous', 'renewal by w1', 'renewal by w1']);
   });
 

@@ -89,7 +89,7 @@ describe('a disk that is too full', () => {
     expect(await world.after(10_000)).toHaveLength(6);
     world.need(['a:1', 'b:1', 'c:1']);
     // The record is written to a real disk in between, which takes real time.
-    await vi.waitFor(async () => expect(await world.after(5_000)).not.toContain('d:1'));
+    await vi.waitFor(async () => expect(await world.after(5_000)).not.toContain('d:1'), 60_000);
   });
 
   it("keeps what anybody's container uses", async () => {

@@ -2,7 +2,6 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { RpcChannel, RpcServer } from '@skep/adapter-grpc';
-import { SystemClock, SystemRandom } from '@skep/adapter-system';
 import type {
   ListenSubscriptionsResponse,
   LogBatch,
@@ -11,6 +10,7 @@ import type {
   PublishLogsRequest,
 } from '@skep/contracts';
 import { type ContainerEngine, type ContainerInspection, EngineError, type Logger, RpcError } from '@skep/ports';
+import { LoopClock, SimRandom } from '@skep/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { LogAgent } from './log-agent.ts';
 
@@ -148,8 +148,8 @@ beforeEach(async () => {
   engine = new PrintingEngine();
   agent = new LogAgent({
     engine,
-    clock: new SystemClock(),
-    random: new SystemRandom(),
+    clock: LoopClock.withRealIo(),
+    random: new SimRandom(1),
     logger: silent,
     connect: (address) => {
       const channel = new RpcChannel({ address, keepConnected: false });
@@ -220,7 +220,7 @@ describe('the log agent', () => {
       engine.status = 'exited';
     });
     await broker.tell(subscription([task('t1')], true));
-    await expect.poll(() => broker.finished(), { timeout: 5_000 }).toEqual(['t1']);
+    await expect.poll(() => broker.finished()).toEqual(['t1']);
     expect(broker.texts()).toEqual(['a', 'b', 'c']);
   });
 
@@ -256,7 +256,7 @@ describe('the log agent', () => {
           before = engine.readCount;
           return isStill;
         },
-        { interval: 300, timeout: 10_000 },
+        { interval: 300 },
       )
       .toBe(true);
     // What fits into streams of bounded size; the container has printed without end.

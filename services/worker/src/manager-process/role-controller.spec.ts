@@ -75,7 +75,7 @@ class Machine {
         await this.clock.advance(1_000);
         expect(await this.recordedRole()).toBe(role);
       },
-      { timeoutMs: 5_000, what: `the role ${role}` },
+      { timeoutMs: 60_000, what: `the role ${role}` },
     );
   }
 
@@ -116,7 +116,7 @@ describe('a worker whose node is promoted', () => {
   it('completes after a restart what was cut off, and then leaves a manager that was stopped alone', async () => {
     machine.broken = 'take up';
     machine.begin().follow('manager');
-    await eventually(() => expect(machine.journal).toContain('start'), { timeoutMs: 5_000, what: 'the start' });
+    await eventually(() => expect(machine.journal).toContain('start'), { timeoutMs: 60_000, what: 'the start' });
     await machine.end();
     machine.broken = '';
     machine.journal.length = 0;
@@ -135,7 +135,7 @@ describe('a worker whose node is promoted', () => {
     const keeper = machine.begin();
     keeper.follow('manager');
     await eventually(() => expect(machine.journal).toContain(PROMOTION[0]), {
-      timeoutMs: 5_000,
+      timeoutMs: 60_000,
       what: 'the certificate',
     });
     machine.isRunning = true;

@@ -1,7 +1,6 @@
-import { SystemClock } from '@skep/adapter-system';
 import type { AutoscaleConfig, AutoscaleOutcome, Service } from '@skep/contracts';
 import type { QueryAnswer } from '@skep/orchestration';
-import { aCluster, anId, aService, aTask, eventually } from '@skep/testing';
+import { aCluster, anId, aService, aTask, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
@@ -18,7 +17,7 @@ afterEach(async () => {
 
 /** An autoscaler of one service with one running replica. */
 function begin(autoscale: AutoscaleConfig, options: { prometheusUrl?: string; answer?: QueryAnswer } = {}) {
-  const clock = new SystemClock();
+  const clock = new VirtualClock();
   const store = new MemoryReplicatedStore(clock);
   const resources = { reservations: { nanoCpus: CORE, memoryBytes: 0, pids: 0 } };
   const service = aService({ id: WEB, spec: { task: { resources } } });
@@ -65,21 +64,22 @@ function begin(autoscale: AutoscaleConfig, options: { prometheusUrl?: string; an
     if (found === undefined) throw new Error('the service is gone');
     return found;
   };
-  return { store, usages, outcomes, asked, web };
+  return { clock, store, usages, outcomes, asked, web };
 }
 
-const within = { timeoutMs: 20_000, what: 'the autoscaler has decided' };
 const replicasOf = ({ spec }: Service): number | undefined =>
   spec.mode.kind === 'replicated' ? spec.mode.replicas : undefined;
 
 describe('the autoscaler', () => {
   it('scales by what a node measured of its own tasks, and by nothing else', async () => {
-    const { store, usages, web } = begin({ maxReplicas: 4, cpuPercent: 50, periodMs: 1_000 });
+    const { clock, store, usages, web } = begin({ maxReplicas: 4, cpuPercent: 50, periodMs: 1_000 });
     usages.note(anId('other'), [{ taskId: TASK, nanoCpus: 2 * CORE, memoryBytes: 0 }]);
     usages.note(NODE, [{ taskId: anId('unknown'), nanoCpus: 2 * CORE, memoryBytes: 0 }]);
-    await eventually(async () => expect(web().autoscaleStatus?.outcome).toBe('unmeasured'), within);
+    await clock.advance(1_000);
+    expect(web().autoscaleStatus?.outcome).toBe('unmeasured');
     usages.note(NODE, [{ taskId: TASK, nanoCpus: CORE, memoryBytes: 0 }]);
-    await eventually(async () => expect(replicasOf(web())).toBe(2), within);
+    await clock.advance(1_000);
+    expect(replicasOf(web())).toBe(2);
     expect(web().autoscaleStatus?.lastChange).toMatchObject({ fromReplicas: 1, toReplicas: 2 });
     store.seed({ action: 'remove', kind: 'task', id: TASK });
     expect([...usages.samplesOf(WEB)]).toEqual([]);
@@ -89,33 +89,31 @@ describe('the autoscaler', () => {
     const answer = { kind: 'value', value: 30 } as const;
     const query = { query: 'up', targetPerReplica: 10 };
     const given = { prometheusUrl: 'http://p:9090', answer };
-    const { asked, web } = begin({ maxReplicas: 4, query, periodMs: 60_000 }, given);
-    await eventually(async () => expect(replicasOf(web())).toBe(3), within);
+    const { clock, asked, web } = begin({ maxReplicas: 4, query, periodMs: 60_000 }, given);
+    await clock.advance(1_000);
+    expect(replicasOf(web())).toBe(3);
     expect(asked).toEqual(['http://p:9090 up']);
   });
 
   it('says that the cluster has no Prometheus, and takes up new settings at once', async () => {
-    const { store, asked, web } = begin({
+    const { clock, store, asked, web } = begin({
       maxReplicas: 4,
       query: { query: 'up', targetPerReplica: 10 },
       periodMs: 60_000,
     });
-    await eventually(
-      async () =>
-        expect(web().autoscaleStatus?.reason).toBe(
-          'the query value is unknown because the cluster has no prometheus-url',
-        ),
-      within,
-    );
+    await clock.advance(1_000);
+    expect(web().autoscaleStatus?.reason).toBe('the query value is unknown because the cluster has no prometheus-url');
     const changed = { ...web().spec, autoscale: { maxReplicas: 4, minReplicas: 2, cpuPercent: 50, periodMs: 60_000 } };
     store.seed({ action: 'update', kind: 'service', object: { ...web(), spec: changed } });
-    await eventually(async () => expect(replicasOf(web())).toBe(2), within);
+    await clock.advance(1_000);
+    expect(replicasOf(web())).toBe(2);
     expect(asked).toEqual([]);
   });
 
   it('leaves services alone that are not autoscaled, and forgets removed ones', async () => {
-    const { store, usages, outcomes } = begin({ maxReplicas: 4, cpuPercent: 50, periodMs: 1_000 });
-    await eventually(async () => expect(outcomes.length).toBeGreaterThan(0), within);
+    const { clock, store, usages, outcomes } = begin({ maxReplicas: 4, cpuPercent: 50, periodMs: 1_000 });
+    await clock.advance(1_000);
+    expect(outcomes.length).toBeGreaterThan(0);
     usages.note(NODE, [{ taskId: TASK, nanoCpus: CORE / 2, memoryBytes: 0 }]);
     store.seed({ action: 'remove', kind: 'service', id: WEB });
     expect(usages.samplesOf(WEB).size).toBe(0);

@@ -75,7 +75,7 @@ describe('a query over HTTP', () => {
       asked.push(request.url);
       response.end(vector('3'));
     });
-    const answer = await queryPrometheus(`${url}/prom/`, 'sum(rate(a{b="c"}[1m]))', { deadlineMs: 5_000, signal });
+    const answer = await queryPrometheus(`${url}/prom/`, 'sum(rate(a{b="c"}[1m]))', { deadlineMs: 60_000, signal });
     expect(answer).toEqual({ kind: 'value', value: 3 });
     expect(asked).toEqual(['/prom/api/v1/query?query=sum%28rate%28a%7Bb%3D%22c%22%7D%5B1m%5D%29%29']);
   });
@@ -86,7 +86,7 @@ describe('a query over HTTP', () => {
       kind: 'failed',
       reason: `${new URL(silent).host} did not answer within 0.05 s`,
     });
-    expect(await queryPrometheus('http://127.0.0.1:1', 'q', { deadlineMs: 5_000, signal })).toEqual({
+    expect(await queryPrometheus('http://127.0.0.1:1', 'q', { deadlineMs: 60_000, signal })).toEqual({
       kind: 'failed',
       reason: expect.stringMatching(/^127\.0\.0\.1:1 could not be asked: ./) as unknown,
     });
