@@ -1,0 +1,63 @@
+// Records what the released commit offers and writes, for the tests that also run without Git history.
+// Usage, as root, after "npm run build": npm run record -w @skep/integration
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { ensureDebianPackages, eventually, mustRunCommand, TEST_PACKAGES } from '@skep/testing';
+import { ADDRESSES, createRecordedCluster, type RecordedCluster } from './recorded-cluster.ts';
+import { buildReleasedCommit, RECORDED } from './released-commit.ts';
+import { readSurface } from './surface.ts';
+import { createWorkload, describeNodes, describeWorkload, EARLY_SNAPSHOTS, TIMEOUT_MS } from './workload.ts';
+
+const YEAR_MS = 365 * 24 * 60 * 60_000;
+
+function clockBehindBy(years: number): Record<string, string> {
+  return { NODE_OPTIONS: `--import=data:text/javascript,(now=>Date.now=()=>now()-${years * YEAR_MS})(Date.now)` };
+}
+
+/**
+ * The recorded certificates must be valid whenever the tests run: from two years before the recording until 17 years
+ * after it. The first one always lasts 90 days, so the manager starts a year earlier still and then renews it.
+ */
+async function formCluster({ manager, worker, swarmctlOn }: RecordedCluster): Promise<void> {
+  const swarmctl = swarmctlOn(manager);
+  await manager.start(clockBehindBy(3));
+  await swarmctl('init', '--advertise-addr', ADDRESSES.m1);
+  await swarmctl('cluster', 'update', '--certificate-validity', `${19 * 365 * 24}h`, '--node-down-grace', '5m');
+  const token = (await swarmctl('join-token', 'worker', '--quiet')).trim();
+  await manager.stop();
+  await Promise.all([manager.start(clockBehindBy(2)), worker.start()]);
+  const join = (): Promise<string> =>
+    swarmctlOn(worker)('join', '--token', token, '--advertise-addr', ADDRESSES.w1, `${ADDRESSES.m1}:2377`);
+  await eventually(join, { timeoutMs: TIMEOUT_MS, what: 'the worker joins' });
+  await manager.stop();
+  await manager.start(EARLY_SNAPSHOTS);
+  await eventually(() => swarmctl('node', 'ls'), { timeoutMs: TIMEOUT_MS, what: 'the manager leads' });
+}
+
+async function recordState(cluster: RecordedCluster): Promise<void> {
+  const { manager, worker } = cluster;
+  const swarmctl = cluster.swarmctlOn(manager);
+  await formCluster(cluster);
+  await createWorkload(swarmctl, manager);
+  await swarmctl('cluster', 'backup', `${RECORDED}/cluster.backup`);
+  const expected = { workload: await describeWorkload(swarmctl), nodes: await describeNodes(swarmctl) };
+  writeFileSync(`${RECORDED}/expected.json`, `${JSON.stringify(expected, undefined, 2)}\n`);
+  for (const node of [manager, worker]) {
+    await node.stop();
+    await mustRunCommand(['tar', '-czf', `${RECORDED}/${node.kind}-state.tar.gz`, '-C', node.stateDirectory, '.']);
+  }
+}
+
+await ensureDebianPackages(TEST_PACKAGES);
+const checkout = mkdtempSync(`${tmpdir()}/skep-release-`);
+try {
+  const release = await buildReleasedCommit(checkout);
+  rmSync(RECORDED, { recursive: true, force: true });
+  mkdirSync(RECORDED, { recursive: true });
+  writeFileSync(`${RECORDED}/surface.txt`, `${(await readSurface(checkout)).join('\n')}\n`);
+  const cluster = await createRecordedCluster('record', release);
+  await recordState(cluster).finally(() => cluster.lab.destroy());
+  process.stdout.write(`Recorded ${RECORDED}.\n`);
+} finally {
+  rmSync(checkout, { recursive: true, force: true });
+}

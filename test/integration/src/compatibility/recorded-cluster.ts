@@ -1,0 +1,36 @@
+import { mkdirSync } from 'node:fs';
+import { buildTestImage, ClusterNode, Lab, mustRunCommand, releasedProgram } from '@skep/testing';
+import { BACKUP_ENVIRONMENT, type Swarmctl, TIMEOUT_MS } from './workload.ts';
+
+/** State directories contain addresses, and a lab's subnet varies, so each host gets a fixed second address. */
+export const ADDRESSES = { m1: '192.0.2.1', w1: '192.0.2.2' } as const;
+
+/** The machines on which the state directories are recorded and opened again. No process runs yet. */
+export interface RecordedCluster {
+  readonly lab: Lab;
+  readonly manager: ClusterNode;
+  readonly worker: ClusterNode;
+  readonly swarmctlOn: (node: ClusterNode) => Swarmctl;
+}
+
+export async function createRecordedCluster(name: string, release: string): Promise<RecordedCluster> {
+  const images = await Promise.all([buildTestImage(), buildTestImage({ version: '2' })]);
+  const hosts = [{ name: 'm1' }, { name: 'w1', engine: true }];
+  const lab = await Lab.create({ name, hosts, clients: ['client'], images });
+  for (const [host, address] of Object.entries(ADDRESSES)) {
+    await mustRunCommand([...lab.host(host).enterCommand, 'ip', 'address', 'add', `${address}/24`, 'dev', 'eth0']);
+  }
+  const sockets = `/run/skep-lab/${name}/sockets`;
+  mkdirSync(sockets, { recursive: true });
+  const manager = new ClusterNode(lab.host('m1'), 'manager', sockets);
+  const worker = new ClusterNode(lab.host('w1'), 'worker', sockets);
+  for (const node of [manager, worker]) node.release = release;
+  const swarmctlOn =
+    (node: ClusterNode): Swarmctl =>
+    (...args) =>
+      mustRunCommand([releasedProgram('swarmctl', release), ...args], {
+        env: { SKEP_HOST: `unix://${node.socketPath}`, ...BACKUP_ENVIRONMENT },
+        timeoutMs: TIMEOUT_MS,
+      });
+  return { lab, manager, worker, swarmctlOn };
+}

@@ -1,0 +1,193 @@
+import { rmSync } from 'node:fs';
+import { buildTestImage, type ClusterNode, CURRENT_RELEASE, eventually, LabCluster, type Load } from '@skep/testing';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ClusterFixture, containerOf } from '../cluster-fixture.ts';
+import { cachedRelease, canBuildRelease, RELEASED_COMMIT } from './released-commit.ts';
+import {
+  BACKUP_ENVIRONMENT,
+  CONFIG,
+  createWorkload,
+  describeNodes,
+  describeWorkload,
+  EARLY_SNAPSHOTS,
+  filesInContainer,
+  PUBLISHED_PORT,
+  runningTasks,
+  SECRET,
+  type Swarmctl,
+  TIMEOUT_MS,
+} from './workload.ts';
+
+const hasRelease = await canBuildRelease();
+if (!hasRelease) {
+  process.stderr.write(
+    `Skipping the rolling upgrade: this checkout lacks the released commit ${RELEASED_COMMIT}. Only the state ` +
+      'recorded from it is tested. To run it, use a full clone or "git fetch --unshallow".\n',
+  );
+}
+
+const SETUP_TIMEOUT_MS = 20 * 60_000;
+const fixture = new ClusterFixture();
+const until = <T>(what: string, check: () => Promise<T>) => eventually(check, { timeoutMs: TIMEOUT_MS, what });
+
+/** The swarmctl of a release, talking to one manager. */
+function swarmctlOf(release: string, manager: ClusterNode): Swarmctl {
+  return (...args) => {
+    fixture.cluster.swarmctlRelease = release;
+    return fixture.cluster.mustSwarmctl(args, manager, BACKUP_ENVIRONMENT);
+  };
+}
+
+/** Restarts a node with the programs of a release, and waits until it takes part again. */
+async function restart(node: ClusterNode, release: string) {
+  await node.stop();
+  node.release = release;
+  await node.start(EARLY_SNAPSHOTS);
+  await until(`${node.name} is back`, async () => {
+    if (node.kind === 'manager') return await swarmctlOf(release, node)('node', 'ls');
+    const { body } = await fixture.cluster.client.probe().get(`http://${node.metricsAddress}/metrics`);
+    return expect(body).toMatch(/^skep_worker_session_connected\{.*\} 1$/m);
+  });
+}
+
+/** The containers of the workload, as the engines see them. A restart changes the process ID. */
+async function containers() {
+  const tasks = [...(await fixture.running('web', 2)), ...(await fixture.running('agent', 2))];
+  const inspected = tasks.map(async (task) => {
+    const { State } = await (await fixture.workerOf(task)).host.engine.inspect(containerOf(task));
+    return `${task.id} ${containerOf(task)} ${State.Pid}`;
+  });
+  return (await Promise.all(inspected)).sort();
+}
+
+/** Creates and updates a service with a task on each worker, and checks that every manager has applied that. */
+async function write(swarmctl: Swarmctl, name: string) {
+  const files = ['--secret', 'password', '--config', 'settings'];
+  await swarmctl('service', 'create', '--name', name, '--mode', 'global', ...files, 'skep/web:1');
+  await swarmctl('service', 'update', '--label-add', `written=${name}`, name);
+  for (const task of await runningTasks(swarmctl, name, 2)) {
+    expect(await filesInContainer(await fixture.workerOf(task), task)).toBe(SECRET + CONFIG);
+  }
+  const request = { references: [name], labels: {}, pageSize: 0, pageToken: '', stale: true };
+  for (const manager of fixture.cluster.managers) {
+    await until(`${manager.name} has applied ${name}`, async () => {
+      const { services } = await fixture.control(manager).listServices(request, { deadlineMs: 10_000 });
+      expect(services.map(({ spec }) => spec.annotations.labels)).toEqual([{ written: name }]);
+    });
+  }
+  await swarmctl('service', 'rm', name);
+}
+
+// Each step changes the cluster for the next, so none can be repeated by itself.
+describe.skipIf(!hasRelease)('a rolling upgrade from the release', { retry: 0 }, () => {
+  let released = '';
+  let backup = '';
+  /** Leads until the other managers are upgraded. */
+  let last: ClusterNode;
+  let before: { workload: object; nodes: object[]; containers: string[] };
+  const loads: Load[] = [];
+
+  beforeAll(async () => {
+    released = await cachedRelease();
+    fixture.cluster = await LabCluster.create({
+      name: 'it-upgrade',
+      managerCount: 3,
+      workerCount: 2,
+      images: await Promise.all([buildTestImage(), buildTestImage({ version: '2' })]),
+      release: released,
+      environment: EARLY_SNAPSHOTS,
+    });
+    last = await fixture.leader();
+    const swarmctl = swarmctlOf(released, last);
+    // As the docs advise for an upgrade on slow machines.
+    await swarmctl('cluster', 'update', '--node-down-grace', '60s');
+    await createWorkload(swarmctl, last);
+    backup = `${fixture.cluster.client.directory}/cluster.backup`;
+    await swarmctl('cluster', 'backup', backup);
+    const [workload, nodes] = [await describeWorkload(swarmctl), await describeNodes(swarmctl)];
+    before = { workload, nodes, containers: await containers() };
+    await startLoads();
+  }, SETUP_TIMEOUT_MS);
+
+  afterAll(async () => {
+    fixture.closeChannels();
+    await fixture.maybeCluster?.destroy();
+  });
+
+  /** On each worker: from outside to the published port, and from a container to the virtual IP. */
+  async function startLoads() {
+    const control = fixture.control(last);
+    const { service } = await control.getService({ reference: 'web' }, { deadlineMs: 10_000 });
+    for (const task of await fixture.running('agent', 2)) {
+      const { host } = await fixture.workerOf(task);
+      const paths = [
+        { probe: fixture.cluster.client.probe(), url: `http://${host.address}:${PUBLISHED_PORT}/health` },
+        {
+          probe: await host.containerProbe(containerOf(task)),
+          url: `http://${service.endpoint.virtualIps.at(-1)?.address}/health`,
+        },
+      ];
+      for (const { probe, url } of paths) {
+        await until(`${url} answers`, () => probe.get(url));
+        loads.push(await probe.startLoad(url, { concurrency: 1, intervalMs: 100 }));
+      }
+    }
+  }
+
+  it('takes writes under an old leader, through new followers and with a new worker', async () => {
+    last = await fixture.leader();
+    const followers = await fixture.followers();
+    for (const follower of followers) {
+      await restart(follower, CURRENT_RELEASE);
+      if (follower === followers[1]) await restart(fixture.cluster.node('w1'), CURRENT_RELEASE);
+      await write(swarmctlOf(CURRENT_RELEASE, follower), `through-${follower.name}`);
+    }
+    expect((await fixture.leader()).release).toBe(released);
+  });
+
+  it('takes writes under a new leader, through an old follower and with an old worker', async () => {
+    await last.stop();
+    await fixture.leader();
+    await restart(last, released);
+    await write(swarmctlOf(released, last), 'new-leader');
+    expect((await fixture.leader()).release).toBe(CURRENT_RELEASE);
+  });
+
+  it('has every object once all nodes are upgraded', async () => {
+    await restart(last, CURRENT_RELEASE);
+    await restart(fixture.cluster.node('w2'), CURRENT_RELEASE);
+    const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
+    expect(await describeWorkload(swarmctl)).toMatchObject(before.workload);
+    expect(await describeNodes(swarmctl)).toMatchObject(before.nodes);
+  });
+
+  it('serves the old swarmctl from new managers', async () => {
+    const swarmctl = swarmctlOf(released, last);
+    await write(swarmctl, 'old-client');
+    expect(await describeWorkload(swarmctl)).toEqual(before.workload);
+  });
+
+  it('has restarted no container and lost no request', async () => {
+    expect(await containers()).toEqual(before.containers);
+    expect(loads).toHaveLength(4);
+    for (const load of loads) {
+      const summary = await load.stop({ atLeast: 20 });
+      expect(summary).toMatchObject({ failures: [], badStatusCount: 0 });
+    }
+  });
+
+  it("restores the release's backup after every manager is lost, and keeps the containers", async () => {
+    for (const manager of fixture.cluster.managers) {
+      await manager.stop();
+      rmSync(manager.stateDirectory, { recursive: true });
+    }
+    await last.start();
+    const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
+    await swarmctl('cluster', 'restore', '--yes', '--advertise-addr', last.host.address, backup);
+    expect(await describeWorkload(swarmctl)).toMatchObject(before.workload);
+    // It completes only on workers that have reconnected.
+    await swarmctl('service', 'create', '--name', 'everywhere', '--mode', 'global', 'skep/web:1');
+    await runningTasks(swarmctl, 'everywhere', 2);
+    expect(await containers()).toEqual(before.containers);
+  });
+});
