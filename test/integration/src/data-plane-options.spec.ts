@@ -157,7 +157,7 @@ async function runningSlowly(): Promise<number> {
 }
 
 describe('a published port', () => {
-  it("keeps a container's address towards a replica of its own node, and lets a replica be its own client", async () => {
+  it("keeps a container's address towards a local replica, and lets a replica be its own client", async () => {
     const [here] = web;
     for (const { task } of web) if (task !== here.task) cluster.active.delete(task.id);
     await cluster.publish();

@@ -188,7 +188,8 @@ describe('a container', () => {
   it('gets every option that its service asks for', async () => {
     const { cluster } = fixture;
     const flags = `--name options --detach --constraint node.hostname==w1 --hostname {{.Service.Name}}-{{.Task.Slot}}
-      --env NODE={{.Node.Hostname}} --label tier=front --env TIER={{.Service.Labels.tier}} --shm-size 1m --device /dev/null:/dev/nothing:r --security-opt no-new-privileges
+      --env NODE={{.Node.Hostname}} --label tier=front --env TIER={{.Service.Labels.tier}} --shm-size 1m
+      --device /dev/null:/dev/nothing:r --security-opt no-new-privileges
       --security-opt seccomp=unconfined --cap-add NET_ADMIN --cap-drop MKNOD --sysctl net.ipv4.ip_forward=0
       --ulimit nofile=64:128 --init --read-only --tty --limit-memory 64m --memory-swap 16m --reserve-memory 32m
       --limit-pids 50 --limit-cpu 0.5 --oom-score-adj 100 --log-driver local --log-opt max-size=1m --group 27

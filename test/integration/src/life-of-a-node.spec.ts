@@ -23,7 +23,7 @@ function roleOf(node: ClusterNode): string {
 }
 
 describe('a promoted worker', () => {
-  it('has its manager process started, serves the API, and can itself promote; demoted, it is a worker again', async () => {
+  it('starts its manager, serves the API and can promote others; demoted, it is a worker again', async () => {
     const [m1, w1, w2] = ['m1', 'w1', 'w2'].map((name) => fixture.cluster.node(name)) as [
       ClusterNode,
       ClusterNode,

@@ -201,7 +201,7 @@ describe('networks', () => {
     await fixture.cluster.mustSwarmctl(['service', 'rm', 'mixed']);
   });
 
-  it('are looked at from every node by the doctor, which names what is wrong and goes well when it is mended', async () => {
+  it('are checked from every node by the doctor, which names a fault and passes once it is fixed', async () => {
     const [w1, w2] = fixture.cluster.workers as [ClusterNode, ClusterNode];
     const diagnose = async (): Promise<DiagnoseNetworkResponse> => {
       const { stdout } = await swarmctl('doctor', 'network', '--duration', '1s', '--format', 'json');

@@ -49,7 +49,8 @@ export function renderMatrix(rows: readonly (readonly string[])[]): string {
 export const SERVER = `
   const plain = (address) => address.replace(/^::ffff:/, '');
   require('net').createServer((s) => { s.on('error', () => {}); s.end(plain(s.remoteAddress)); }).listen(7000, '::');
-  require('net').createServer((s) => { s.on('error', () => {}); s.once('data', (data) => s.end(data)); }).listen(7001, '::');
+  require('net').createServer((s) => { s.on('error', () => {}); s.once('data', (data) => s.end(data)); })
+    .listen(7001, '::');
   const u = require('dgram').createSocket({ type: 'udp6' });
   u.on('message', (_, c) => u.send(plain(c.address), c.port, c.address));
   u.bind(7000, '::');

@@ -95,8 +95,8 @@ describe('a machine under systemd', () => {
       swarmctl init --advertise-addr 10.77.0.1
       section service
       printf hunter2 | swarmctl secret create pass > /dev/null
-      swarmctl service create --quiet --no-resolve-image --name web --replicas 2 -p 8080:80 --secret source=pass,uid=7,mode=0400 \\
-        ${image.reference} 2>&1 | tail -1
+      swarmctl service create --quiet --no-resolve-image --name web --replicas 2 -p 8080:80 \\
+        --secret source=pass,uid=7,mode=0400 ${image.reference} 2>&1 | tail -1
       swarmctl service ls
       section secret
       docker exec "$(docker ps -q | head -1)" sh -c 'cat /run/secrets/pass; stat -c " %a %u" /run/secrets/pass'

@@ -30,7 +30,7 @@ describe('jobs', () => {
   const once = ['--mount', 'type=volume,source=once,target=/once', '--constraint', 'node.hostname==w1'];
   const failOnce = ['sh', '-c', 'mkdir /once/seen 2> /dev/null && exit 3; echo done'];
 
-  it('run until all tasks have completed, no more than allowed at a time, one of them at its second attempt', async () => {
+  it('run until all tasks complete, within the concurrency limit, one at its second attempt', async () => {
     const size = ['--replicas', '4', '--max-concurrent', '2', '--restart-delay', '100ms'];
     const job = ['service', 'create', '--name', 'import', '--mode', 'replicated-job', ...size];
     const created = await swarmctl(...job, ...once, 'skep/web:1', ...failOnce);

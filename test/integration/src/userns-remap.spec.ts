@@ -48,7 +48,8 @@ it('gives secrets, configs and resolv.conf to the users of a container whose eng
   await worker.start({}, confinedAsInUnit());
   writeFileSync(`${directory}/content`, 'hunter2\n');
   for (const kind of ['secret', 'config']) await cluster.mustSwarmctl([kind, 'create', kind, `${directory}/content`]);
-  const flags = `--quiet --name web --user 7:8 --env WEB_PORT=8080 --secret source=secret,target=own,uid=7,gid=8,mode=0400
+  const flags = `--quiet --name web --user 7:8 --env WEB_PORT=8080
+    --secret source=secret,target=own,uid=7,gid=8,mode=0400
     --secret source=secret,target=roots,mode=0400 --config source=config,gid=8,mode=0440`;
   await cluster.mustSwarmctl(['service', 'create', ...flags.split(/\s+/), 'skep/web:1']);
   const [task] = await fixture.running('web', 1);

@@ -12,12 +12,20 @@ export function emitShapes(root: protobuf.Root): string {
   return [
     `import type { EnumTable, MessageShape, ServiceShape } from '../rpc.ts';\n\n`,
     `/** Enum name -> member -> name on the wire. */\n`,
-    `export const enums = {\n${enums.map((type) => `  ${type.name}: ${JSON.stringify(Object.fromEntries(enumMembers(type).map(([wire, member]) => [member, wire])))},\n`).join('')}} as const satisfies Readonly<Record<string, EnumTable>>;\n\n`,
+    `export const enums = {\n${entries(enums, emitEnum)}} as const satisfies Readonly<Record<string, EnumTable>>;\n\n`,
     `/** Message name -> its fields that need converting, or its union members. */\n`,
-    `export const messages: Readonly<Record<string, MessageShape>> = {\n${messages.map((type) => `  ${type.name}: ${emitMessage(type)},\n`).join('')}};\n\n`,
+    `export const messages: Readonly<Record<string, MessageShape>> = {\n${entries(messages, emitMessage)}};\n\n`,
     `/** Service name -> its methods. */\n`,
-    `export const services: Readonly<Record<string, ServiceShape>> = {\n${services.map((service) => `  ${service.name}: ${emitService(service)},\n`).join('')}};\n`,
+    `export const services: Readonly<Record<string, ServiceShape>> = {\n${entries(services, emitService)}};\n`,
   ].join('');
+}
+
+function entries<T extends { readonly name: string }>(objects: readonly T[], emit: (object: T) => string): string {
+  return objects.map((object) => `  ${object.name}: ${emit(object)},\n`).join('');
+}
+
+function emitEnum(type: protobuf.Enum): string {
+  return JSON.stringify(Object.fromEntries(enumMembers(type).map(([wire, member]) => [member, wire])));
 }
 
 function emitMessage(type: protobuf.Type): string {

@@ -3,7 +3,8 @@ import { followEvents, parseEvent } from './event-stream.ts';
 
 function line(action: string, id: string, timeNano: string): string {
   const actor = { ID: id, Attributes: { 'com.docker.swarm.task': '' } };
-  return `${JSON.stringify({ Type: 'container', Action: action, Actor: actor }).slice(0, -1)},"timeNano":${timeNano}}\n`;
+  const event = JSON.stringify({ Type: 'container', Action: action, Actor: actor });
+  return `${event.slice(0, -1)},"timeNano":${timeNano}}\n`;
 }
 
 /** Plays one list of chunks for each connection, then fails to connect until the test ends it. */

@@ -90,7 +90,7 @@ return {
     if (r.pos !== end) throw runtime.malformed(r, ${name});
     ${fields.map((field, i) => refuseMissing(field, i)).join('')}
     const value = { ${always.map((field) => `${field.name}: ${valueOf(field, fields.indexOf(field))}`).join(', ')} };
-    ${sometimes.map((field) => `if (f${fields.indexOf(field)} !== undefined) value.${field.name} = f${fields.indexOf(field)};`).join('\n    ')}
+    ${sometimes.map((field) => setIfPresent(field.name, fields.indexOf(field))).join('\n    ')}
     return value;
   },
 };`;
@@ -213,7 +213,8 @@ function readCases(message: string, field: FieldPlan, i: number): string {
   const unpacked = `case ${tagOf(field)}: (f${i} ??= []).push(${readOne(message, field, i, 'end')}); break;`;
   if (!isPackable(field)) return unpacked;
   const each = `while (r.pos < stop) f${i}.push(${readOne(message, field, i, 'stop')});`;
-  const packed = `case ${field.id * 8 + 2}: { const stop = runtime.endOf(r, end, ${name}); f${i} ??= []; ${each} break; }`;
+  const stop = `const stop = runtime.endOf(r, end, ${name});`;
+  const packed = `case ${field.id * 8 + 2}: { ${stop} f${i} ??= []; ${each} break; }`;
   return `${unpacked}\n        ${packed}`;
 }
 
@@ -257,4 +258,8 @@ function valueOf(field: FieldPlan, i: number): string {
   if (field.holder === 'map') return `f${i} ?? {}`;
   if (field.presence === 'required') return `f${i}`;
   return `f${i} ?? ${SCALARS[field.type as ScalarType].fallback}`;
+}
+
+function setIfPresent(name: string, i: number): string {
+  return `if (f${i} !== undefined) value.${name} = f${i};`;
 }

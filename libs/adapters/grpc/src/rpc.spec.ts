@@ -70,7 +70,7 @@ describe.each([
       });
     });
 
-    it('is anonymous without a certificate, with an expired one, a foreign one, or one of another cluster', async () => {
+    it('is anonymous with no certificate, an expired one, a foreign one, or one of another cluster', async () => {
       const { address } = await fixture.startServer((server) =>
         server.addService<CaMethods>('Ca', echoCaller(), allowAll),
       );
@@ -171,7 +171,7 @@ describe.each([
   });
 
   describe('errors of a handler', () => {
-    it('reach the caller with code and message when they are RpcErrors or mapped to one, and else only as an id', async () => {
+    it('reach the caller whole if they are or map to an RpcError, and otherwise only as an id', async () => {
       const failures: Error[] = [
         new RpcError('failed-precondition', 'Größe passt nicht: 5 wanted.'),
         new TypeError('mapped'),

@@ -3,10 +3,16 @@ import { type ConnectionMatch, conntrackWords, matchesAmong } from './connection
 
 /** As Linux 6.18 writes it. */
 const LIST = `\
-ipv4     2 tcp      6 431999 ESTABLISHED src=10.0.9.20 dst=10.0.9.2 sport=4000 dport=80 src=10.0.9.11 dst=10.0.9.20 sport=80 dport=4000 [ASSURED] mark=0 zone=0 use=2
-ipv4     2 udp      17 29 src=10.0.9.20 dst=10.0.9.2 sport=5000 dport=53 [UNREPLIED] src=10.0.9.12 dst=10.0.9.20 sport=53 dport=5000 mark=0 zone=0 use=2
-ipv4     2 icmp     1 29 src=10.0.9.20 dst=10.0.9.3 type=8 code=0 id=7 src=10.0.9.13 dst=10.0.9.20 type=0 code=0 id=7 mark=0 zone=0 use=2
-ipv6     10 tcp      6 100 TIME_WAIT src=fd00:0009:0000:0000:0000:0000:0000:0020 dst=fd00:0009:0000:0000:0000:0000:0000:0002 sport=4000 dport=80 src=fd00:0009:0000:0000:0000:0000:0000:0011 dst=fd00:0009:0000:0000:0000:0000:0000:0020 sport=80 dport=4000 [ASSURED] mark=0 zone=0 use=2
+ipv4     2 tcp      6 431999 ESTABLISHED src=10.0.9.20 dst=10.0.9.2 sport=4000 dport=80 \
+src=10.0.9.11 dst=10.0.9.20 sport=80 dport=4000 [ASSURED] mark=0 zone=0 use=2
+ipv4     2 udp      17 29 src=10.0.9.20 dst=10.0.9.2 sport=5000 dport=53 [UNREPLIED] \
+src=10.0.9.12 dst=10.0.9.20 sport=53 dport=5000 mark=0 zone=0 use=2
+ipv4     2 icmp     1 29 src=10.0.9.20 dst=10.0.9.3 type=8 code=0 id=7 \
+src=10.0.9.13 dst=10.0.9.20 type=0 code=0 id=7 mark=0 zone=0 use=2
+ipv6     10 tcp      6 100 TIME_WAIT src=fd00:0009:0000:0000:0000:0000:0000:0020 \
+dst=fd00:0009:0000:0000:0000:0000:0000:0002 sport=4000 dport=80 \
+src=fd00:0009:0000:0000:0000:0000:0000:0011 dst=fd00:0009:0000:0000:0000:0000:0000:0020 sport=80 dport=4000 [ASSURED] \
+mark=0 zone=0 use=2
 `;
 
 const ipv4 = { family: 'ipv4' } as const;

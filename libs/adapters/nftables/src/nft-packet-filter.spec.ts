@@ -93,7 +93,7 @@ describe('NftPacketFilter', () => {
     await expect(rulesWith('table ip skep\n')).rejects.toMatchObject({ code: 'refused' });
   });
 
-  it('lists what a table holds part by part, however nft breaks its lines, and nothing of one without its mark', async () => {
+  it('lists the parts of a table however nft breaks its lines, and none of an unmarked table', async () => {
     const contentsOf = async (result: Partial<CommandResult>): Promise<unknown> =>
       new NftPacketFilter(new OneAnswer(result)).tableContents(RUNNING, table, signal);
     const rest =

@@ -150,7 +150,7 @@ describe('the former versions', () => {
     fc.nat(400_000).map((length) => label('x'.repeat(length))),
   );
 
-  it('are at most ten, bounded in size, numbered without gaps at the young end, and never lose the present spec', () => {
+  it('are at most ten, bounded in size, without gaps among the newest, and include the current spec', () => {
     fc.assert(
       fc.property(fc.array(aChange, { maxLength: 30 }), (changes) => {
         let service = aService();

@@ -148,7 +148,7 @@ describe('Ready', () => {
     expect(member.node.status().confState.voters).toEqual(['a', 'b', 'c', 'd']);
   });
 
-  it('tells a commit index that no entries carry when the driver says so, and that of a change of members at once', () => {
+  it('sends a commit index without entries on request, and that of a membership change at once', () => {
     const leader = new LoneMember({ config: { announcesCommits: 'when-told' } }).lead().accept('b', 2).accept('c', 2);
     expect(leader.takeSent('append').map(({ to, commit }) => [to, commit])).toContainEqual(['b', 2]);
     leader.node.propose(new Uint8Array([1]));

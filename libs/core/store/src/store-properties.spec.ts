@@ -102,7 +102,7 @@ describe('a store', () => {
     );
   });
 
-  it('is the same on two managers that apply the same log, one of which was restored from a snapshot on the way', () => {
+  it('is the same on two managers that apply one log, even if one is restored from a snapshot', () => {
     fc.assert(
       fc.property(history, fc.nat({ max: 40 }), (transactions, restoreAt) => {
         const one = new Store();

@@ -213,7 +213,7 @@ describe('join', () => {
 });
 
 describe('leave', () => {
-  it('of a manager is refused with what it would cost, unless it is forced; the machine is then free again', async () => {
+  it('of a manager is refused with its consequences unless forced; the machine is then free', async () => {
     const machine = await createMachine();
     const { nodeId, clusterId } = await machine.handlers.init(init, context);
     await expect(machine.handlers.leave({ force: false }, context)).rejects.toMatchObject({

@@ -119,7 +119,7 @@ describe('a disk with room', () => {
 });
 
 describe('the record of pulled images', () => {
-  it('has what was pulled last when the worker ends, though the engine would not say how full its disk is', async () => {
+  it('has the latest pull when the worker stops, even if the engine reports no disk usage', async () => {
     const { engine, record, after, end, path } = await aWorld({});
     engine.failNext('diskUsage', new EngineError('failed', 'no such directory', 'terminal'));
     await after(1_000);

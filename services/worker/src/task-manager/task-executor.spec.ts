@@ -28,7 +28,7 @@ describe('images that must stay', () => {
 });
 
 describe('a new assignment', () => {
-  it('becomes a container that runs, step by step, with its network programmed before it counts as running', async () => {
+  it('becomes a container step by step, and its network is programmed before it counts as running', async () => {
     const world = await World.create();
     await world.assign(task('t1'));
     expect(world.reported.get('t1')).toEqual(['assigned', 'accepted', 'preparing', 'ready', 'starting', 'running']);

@@ -7,7 +7,7 @@ const call = aCall();
 const page = { pageSize: 0, pageToken: '' };
 
 describe('getNode and listNodes', () => {
-  it('fill in who leads and whom this manager reaches, also for a member whose object does not say so yet', async () => {
+  it('report the leader and reachability, even for a member whose object is out of date', async () => {
     const { handlers, store } = controlFixture();
     store.seed(
       { action: 'create', kind: 'node', object: aNode({ id: anId('other'), role: 'manager' }) },
@@ -66,7 +66,7 @@ describe('getNode and listNodes', () => {
 describe('updateNode', () => {
   const spec = { labels: { disk: 'ssd' }, role: 'worker', availability: 'drain' } as const;
 
-  it('notes since when a node is drained, whatever else of it changes, and since when it can be used again', async () => {
+  it('records when a node was drained, whatever else changes, and when it became usable again', async () => {
     const { handlers } = controlFixture();
     const update = async (changed: Partial<NodeSpec>) => {
       const { node } = await handlers.getNode({ reference: 'self' }, call);

@@ -53,7 +53,7 @@ describe('a version in its monitor period', () => {
 });
 
 describe('rollBackService', () => {
-  it('brings a former version back, by default the last good one, and names what there is when it can not', async () => {
+  it('restores a version, by default the last good one, and lists the versions if it cannot', async () => {
     const { handlers, change, clock } = await withServices(['web']);
     expect((await failureOf(handlers.rollBackService({ reference: 'web' }, call))).message).toContain(
       'has no former version, other than the present one',

@@ -208,7 +208,7 @@ describe('createService', () => {
 });
 
 describe('updateService', () => {
-  it('raises the spec version when the tasks must change, keeps the old spec, and ends an update under way', async () => {
+  it('raises the spec version if tasks must change, keeps the old spec, and ends a running update', async () => {
     const { handlers, store, service } = await withService();
     store.seed({
       action: 'update',
