@@ -344,7 +344,11 @@ describe('init and join', () => {
   });
 
   it('leaves, a manager only by force', async () => {
-    expect(await swarmctl(['leave'])).toMatchObject({ code: 1, out: '', err: /it is the only manager/ });
+    expect(await swarmctl(['leave'])).toMatchObject({
+      code: 1,
+      out: '',
+      err: expect.stringMatching(/it is the only manager/),
+    });
     const { code, out } = await swarmctl(['leave', '--force']);
     expect({ code, out }).toEqual({
       code: 0,
@@ -415,7 +419,8 @@ describe('apply', () => {
     const otherMode = await swarmctl(['apply', '-f', '-'], { input: FILE });
     expect(otherMode).toMatchObject({ code: 2, out: '' });
     expect(otherMode.err).toContain(
-      'stdin:6:9: deploy.mode: cannot change the mode from global to replicated. Keep the mode, or remove the service first.\n',
+      'stdin:6:9: deploy.mode: cannot change the mode from global to replicated. ' +
+        'Keep the mode, or remove the service first.\n',
     );
     expect(manager.services.size).toBe(1);
   });

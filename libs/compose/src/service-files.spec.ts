@@ -317,7 +317,8 @@ deploy:
     [
       'name: web\nimage: a\ndeploy: { on_node_down: later }\n',
       [
-        'web.yaml:3:25: deploy.on_node_down: invalid value "later". Expected replace-at-once, never, or replace-after with a duration, such as "replace-after 5m".',
+        'web.yaml:3:25: deploy.on_node_down: invalid value "later". ' +
+          'Expected replace-at-once, never, or replace-after with a duration, such as "replace-after 5m".',
       ],
     ],
     ['name: web\n', ['web.yaml:1:1: required key "image" is missing. Add it.']],
@@ -325,7 +326,8 @@ deploy:
     [
       'kind: Network\nname: n\nsubnet: 1',
       [
-        'web.yaml:3:1: unknown key "subnet". Expected one of kind, name, driver, internal, attachable, enable_ipv6, driver_opts, labels, ipam.',
+        'web.yaml:3:1: unknown key "subnet". ' +
+          'Expected one of kind, name, driver, internal, attachable, enable_ipv6, driver_opts, labels, ipam.',
       ],
     ],
     [
@@ -360,26 +362,30 @@ deploy:
     [
       'name: web\nimage: nginx\nstop_grace_period: 10 minutes\n',
       [
-        'web.yaml:3:20: stop_grace_period: invalid value "10 minutes". Expected a duration such as 500ms, 10s, 1m30s or 2h.',
+        'web.yaml:3:20: stop_grace_period: invalid value "10 minutes". ' +
+          'Expected a duration such as 500ms, 10s, 1m30s or 2h.',
       ],
     ],
     [
       'name: web\nimage: nginx\ndeploy:\n  resources:\n    limits:\n      memory: 1k\n',
       [
-        'web.yaml:6:15: deploy.resources.limits.memory: invalid value "1024". Expected 0, or at least 6291456 bytes (6 MiB).',
+        'web.yaml:6:15: deploy.resources.limits.memory: invalid value "1024". ' +
+          'Expected 0, or at least 6291456 bytes (6 MiB).',
       ],
     ],
     [
       'name: web\nimage: nginx\ndeploy:\n  placement:\n    constraints:\n      - disk == ssd\n',
       [
-        'web.yaml:6:9: deploy.placement.constraints[0]: invalid value "disk == ssd". Expected one of the keys node.id, node.hostname, node.ip, ' +
+        'web.yaml:6:9: deploy.placement.constraints[0]: invalid value "disk == ssd". ' +
+          'Expected one of the keys node.id, node.hostname, node.ip, ' +
           'node.role, node.platform.os, node.platform.arch, node.labels.NAME or engine.labels.NAME at character 1.',
       ],
     ],
     [
       'name: web\nimage: nginx\nenvironment:\n  UNSET:\n',
       [
-        'web.yaml:4:3: environment.UNSET: invalid value "UNSET". Expected NAME=VALUE, or the name of a variable that is set in the environment.',
+        'web.yaml:4:3: environment.UNSET: invalid value "UNSET". ' +
+          'Expected NAME=VALUE, or the name of a variable that is set in the environment.',
       ],
     ],
     [
@@ -389,7 +395,8 @@ deploy:
     [
       'name: web\nimage: nginx\ndeploy: { mode: global, replicas: 2 }\n',
       [
-        'web.yaml:3:35: deploy.replicas: "2" does not apply to a global service, which runs one task per node. Remove the key.',
+        'web.yaml:3:35: deploy.replicas: "2" does not apply to a global service, which runs one task per node. ' +
+          'Remove the key.',
       ],
     ],
     [

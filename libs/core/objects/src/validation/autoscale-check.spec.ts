@@ -48,7 +48,8 @@ describe('the settings of an autoscaled service', () => {
       'a share of nothing',
       { maxReplicas: 2, memoryPercent: 70 },
       { task: { resources: { reservations: reserved } } },
-      'autoscale.memoryPercent: invalid value "70". Expected a memory reservation or limit for this percentage to refer to.',
+      'autoscale.memoryPercent: invalid value "70". ' +
+        'Expected a memory reservation or limit for this percentage to refer to.',
     ],
     [
       'an empty query',

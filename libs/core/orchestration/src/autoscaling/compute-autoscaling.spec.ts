@@ -158,7 +158,9 @@ describe('one look at an autoscaled service', () => {
       replicas: all(2, 100),
       query: { kind: 'failed', reason: 'p:9090 did not answer within 5 s' },
       want: ['scaled-up', 4],
-      says: 'CPU is at 100% with a target of 50%, the query value is unknown because p:9090 did not answer within 5 s: 4 replicas are needed',
+      says:
+        'CPU is at 100% with a target of 50%, the query value is unknown because p:9090 did not answer within 5 ' +
+        's: 4 replicas are needed',
     },
     {
       title: 'brings a number below the minimum up at once',
