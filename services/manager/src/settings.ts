@@ -61,18 +61,18 @@ const OPTIONS = {
 
 export const MANAGER_HELP = `Usage: skep-manager [options]
 
-Runs a manager. A new one waits for "swarmctl init" or "swarmctl join" on its socket.
+Run a manager. A new manager waits for "swarmctl init" or "swarmctl join" on its socket.
 
-Options (each may also come from the environment):
+Options (each can also be set by its environment variable):
   --state-dir DIR          identity, certificates and log  (SKEP_STATE_DIR, default /var/lib/skep)
   --socket PATH            socket of the local API         (SKEP_MANAGER_SOCKET, default /run/skep/manager.sock)
   --metrics-address H:P    /metrics and /healthz           (SKEP_METRICS_ADDRESS, default 0.0.0.0:9323)
-  --hostname NAME          how the node is called          (SKEP_HOSTNAME, default the machine's)
+  --hostname NAME          node name                       (SKEP_HOSTNAME, default the machine's hostname)
   --log-level LEVEL        debug, info, warn or error      (SKEP_LOG_LEVEL, default info)
-  --snapshot-entries N     changes between two snapshots   (SKEP_SNAPSHOT_ENTRIES, default ${SNAPSHOT_ENTRIES})
-  --snapshot-bytes N       the same in bytes, if sooner    (SKEP_SNAPSHOT_BYTES, default ${SNAPSHOT_BYTES})
-  --keep-old-snapshots N   kept behind the newest          (SKEP_KEEP_OLD_SNAPSHOTS, default ${KEEP_OLD_SNAPSHOTS})
-  -h, --help               print this and end
+  --snapshot-entries N     log entries between snapshots   (SKEP_SNAPSHOT_ENTRIES, default ${SNAPSHOT_ENTRIES})
+  --snapshot-bytes N       log bytes between snapshots     (SKEP_SNAPSHOT_BYTES, default ${SNAPSHOT_BYTES})
+  --keep-old-snapshots N   old snapshots to retain         (SKEP_KEEP_OLD_SNAPSHOTS, default ${KEEP_OLD_SNAPSHOTS})
+  -h, --help               show this help and exit
 `;
 
 /**

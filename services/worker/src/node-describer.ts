@@ -46,7 +46,7 @@ export class NodeDescriber {
     } catch (error) {
       if (signal.aborted || !(error instanceof EngineError)) throw error;
       this.noteProblem(
-        deadline.aborted ? `the engine does not answer within ${DESCRIBE_DEADLINE_MS} ms` : error.message,
+        deadline.aborted ? `the engine did not answer within ${DESCRIBE_DEADLINE_MS} ms` : error.message,
       );
     }
     return this.current();
@@ -56,7 +56,11 @@ export class NodeDescriber {
   async ensure(signal: AbortSignal): Promise<NodeDescription> {
     const known = this.hasAnswered ? this.current() : await this.describe(signal);
     if (this.hasAnswered) return known;
-    throw new EngineError('unavailable', known.engine.problem ?? 'the engine has not said what it is', 'temporary');
+    throw new EngineError(
+      'unavailable',
+      known.engine.problem ?? 'the engine has not reported its version',
+      'temporary',
+    );
   }
 
   /** How many processes and threads the machine allows, which its engine does not say; 0: the kernel neither. */

@@ -86,7 +86,7 @@ const OPTIONS = {
     variable: 'SKEP_GENERIC_RESOURCES',
     fallback: '',
     pattern: /^([A-Za-z0-9][\w-]*=[^,=\s]+(,(?=.)|$))*$/,
-    expected: 'KIND=COUNT or KIND=NAME, with commas between them',
+    expected: 'a comma-separated list of KIND=COUNT or KIND=NAME',
   },
   accelerator: { variable: 'SKEP_ACCELERATOR', fallback: 'off', pattern: /^(on|off)$/, expected: 'on or off' },
   'log-level': LOG_LEVEL_OPTION,
@@ -94,31 +94,31 @@ const OPTIONS = {
 
 export const WORKER_HELP = `Usage: skep-worker [options]
 
-Runs a worker beside a Docker Engine. A new one waits for "swarmctl join" on its socket. Its containers go on running
-when it ends.
+Run a worker beside a Docker Engine. A new worker waits for "swarmctl join" on its socket. Containers keep running
+when the worker stops.
 
-Options (each may also come from the environment):
-  --state-dir DIR           identity, and what is known of tasks  (SKEP_STATE_DIR, default /var/lib/skep)
+Options (each can also be set by its environment variable):
+  --state-dir DIR           node identity and task state          (SKEP_STATE_DIR, default /var/lib/skep)
   --socket PATH             socket of the local API               (SKEP_WORKER_SOCKET, default /run/skep/worker.sock)
   --docker-socket PATH      socket of the Docker Engine           (SKEP_DOCKER_SOCKET, default /var/run/docker.sock)
   --csi-dir DIR             sockets of CSI plugins, DIR/*.sock    (SKEP_CSI_DIR, default /run/skep/csi)
   --manager-socket PATH     socket of this machine's manager      (SKEP_MANAGER_SOCKET, default /run/skep/manager.sock)
   --secrets-dir DIR         secrets for containers, in memory     (SKEP_SECRETS_DIR, default /run/skep/secrets)
-  --manager-process HOW     starts and stops that manager         (SKEP_MANAGER_PROCESS, default: nothing does)
-  --advertise-address IP    address for the other nodes           (SKEP_ADVERTISE_ADDRESS, default: that of the join)
+  --manager-process HOW     how to start and stop that manager    (SKEP_MANAGER_PROCESS, default: none)
+  --advertise-address IP    address that other nodes use          (SKEP_ADVERTISE_ADDRESS, default: set at join)
   --metrics-address H:P     /metrics and /healthz                 (SKEP_METRICS_ADDRESS, default 0.0.0.0:9324)
-  --hostname NAME           name of the node                      (SKEP_HOSTNAME, default: the engine's)
-  --generic-resources LIST  what else it has: gpu=GPU-a,gpu=GPU-b,licence=4  (SKEP_GENERIC_RESOURCES)
-  --accelerator on|off      connect to services by BPF, if possible    (SKEP_ACCELERATOR, default off)
+  --hostname NAME           node name                             (SKEP_HOSTNAME, default: the engine's)
+  --generic-resources LIST  e.g. gpu=GPU-a,gpu=GPU-b,licence=4    (SKEP_GENERIC_RESOURCES)
+  --accelerator on|off      balance VIP connections with BPF      (SKEP_ACCELERATOR, default off)
   --log-level LEVEL         debug, info, warn or error            (SKEP_LOG_LEVEL, default info)
-  -h, --help                print this and end
+  -h, --help                show this help and exit
 
-The engine mounts secrets from their directory: it has to be there for the engine too, by the same name.
+The engine mounts secrets from the secrets directory, so it must see that directory at the same path.
 
-When the node is promoted or demoted, the worker starts or stops the manager process beside it. HOW is "systemd:UNIT",
-or "command:PROGRAM", which is run with the word "start" or "stop", ends when that is done, and sees to it that what it
-started is there again after a start of the machine. Where nothing is given, a manager process that runs all the time
-takes up its role by itself.
+When the node is promoted or demoted, the worker starts or stops the manager process on this machine. HOW is
+"systemd:UNIT" or "command:PROGRAM". PROGRAM is run with the argument "start" or "stop". It must exit when that is
+done, and make a started manager start again after a reboot. Without this option, a manager process that is always
+running takes up its role by itself.
 `;
 
 /**

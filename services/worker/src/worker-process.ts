@@ -145,7 +145,7 @@ export class WorkerProcess {
     throw new RpcError(
       'failed-precondition',
       `Cannot leave: this machine is a manager, and no manager process answers on ${manager.socketPath}. ` +
-        'Demote the node first, or leave by force.',
+        'Demote the node first, or use --force.',
     );
   }
 

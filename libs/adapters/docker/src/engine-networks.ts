@@ -31,7 +31,7 @@ export class EngineNetworks {
       // Stopped containers cannot start once their network is replaced, so gateway modes count only where they must.
       if (networkDifferences(wanted, found).length === 0 && !(await this.usesNftables(signal))) return;
       if (!Object.keys(wanted.labels).some((label) => found.Labels?.[label] !== undefined)) {
-        const message = `cannot make network "${wanted.name}": the engine has one of this name that is somebody else's`;
+        const message = `cannot create network "${wanted.name}": the engine has a network of this name that Skep does not manage`;
         throw new EngineError('conflict', message, 'terminal');
       }
       if (Object.keys(found.Containers ?? {}).length > 0) {

@@ -141,7 +141,7 @@ async function* readLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<str
     pending += decoder.decode(chunk, { stream: true });
     const lines = pending.split('\n');
     pending = lines.pop() ?? '';
-    if (pending.length > LINE_BYTES_MAX) throw new Error('the engine sent an event without an end');
+    if (pending.length > LINE_BYTES_MAX) throw new Error('the engine sent an event that is too long');
     for (const line of lines) {
       if (line.trim() !== '') yield line;
     }

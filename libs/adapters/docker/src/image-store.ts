@@ -80,7 +80,7 @@ export class EngineImages {
       const usedBytes = (blocks - bfree) * bsize;
       return { usedBytes, totalBytes: usedBytes + bavail * bsize };
     } catch (cause) {
-      const message = `cannot read how full the engine's disk at "${directory}" is: ${(cause as Error).message}`;
+      const message = `cannot read the usage of the engine's disk at "${directory}": ${(cause as Error).message}`;
       throw new EngineError('failed', message, 'terminal', { cause });
     }
   }

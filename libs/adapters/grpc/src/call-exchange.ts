@@ -78,7 +78,7 @@ class CallExchange {
       this.endWhenIdle();
     });
     this.stream.on('cancelled', () => {
-      const gone = new RpcError('cancelled', 'The caller gave up, or its connection was lost.');
+      const gone = new RpcError('cancelled', 'The caller cancelled the call or lost its connection.');
       this.requests.finish(gone);
       this.output.fail(gone);
       for (const controller of this.running.values()) controller.abort(gone);
@@ -87,7 +87,7 @@ class CallExchange {
     try {
       for await (const request of this.requests) await this.take(request);
     } catch (error) {
-      failure = error instanceof RpcError ? error : new RpcError('internal', 'The stream of calls broke.');
+      failure = error instanceof RpcError ? error : new RpcError('internal', 'The request stream failed.');
     }
     await this.untilRunning(0);
     await this.flush();
@@ -98,7 +98,8 @@ class CallExchange {
   }
 
   private async take({ calls, cancelled }: ExchangeRequest): Promise<void> {
-    for (const id of cancelled) this.running.get(id)?.abort(new RpcError('cancelled', 'The caller gave up.'));
+    for (const id of cancelled)
+      this.running.get(id)?.abort(new RpcError('cancelled', 'The caller cancelled the call.'));
     for (const call of calls) {
       // A caller that has so many under way waits: nothing more is read from its stream.
       if (this.running.size >= CALLS_RUNNING_MAX) await this.untilRunning(CALLS_RUNNING_MAX - 1);
@@ -148,10 +149,10 @@ class CallExchange {
         await handler(decode(method.shape.request, call.request), context),
       );
       if (response.length <= MESSAGE_SIZE_BYTES_MAX / 2) return { id: call.id, response };
-      const size = `The answer to ${method.name} has ${response.length} bytes`;
+      const size = `The response to ${method.name} has ${response.length} bytes`;
       throw new RpcError(
         'resource-exhausted',
-        `${size}: at most ${MESSAGE_SIZE_BYTES_MAX / 2} go over a shared stream.`,
+        `${size}; the limit on a shared stream is ${MESSAGE_SIZE_BYTES_MAX / 2}.`,
       );
     } catch (error) {
       return failed(call.id, failureOf(error, method, this.environment));

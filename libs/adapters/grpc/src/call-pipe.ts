@@ -88,8 +88,8 @@ class Exchange {
   call(method: Method, request: Uint8Array, options: UnaryCallOptions): Promise<Buffer> {
     const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
     if (this.waiting.size >= CALLS_OUTSTANDING_MAX) {
-      const limit = `${CALLS_OUTSTANDING_MAX} calls to ${this.target.address} are unanswered`;
-      reject(new RpcError('resource-exhausted', `${limit}: no more are made before some are.`));
+      const limit = `${CALLS_OUTSTANDING_MAX} calls to ${this.target.address} are already pending`;
+      reject(new RpcError('resource-exhausted', `${limit}. Try again later.`));
       return promise;
     }
     const { deadlineMs, signal, forward } = options;
@@ -159,7 +159,7 @@ class Exchange {
     try {
       for await (const { answers } of responses) for (const answer of answers) this.take(answer);
     } catch (error) {
-      this.finish(error instanceof RpcError ? error : new RpcError('internal', 'The stream of answers broke.'));
+      this.finish(error instanceof RpcError ? error : new RpcError('internal', 'The response stream failed.'));
       this.stream.cancel();
     }
   }

@@ -30,7 +30,7 @@ export function forwardedCallerOf(context: CallContext): string {
   if (context.forwardedBy !== undefined) {
     throw new RpcError(
       'resource-exhausted',
-      `The call was passed on by manager ${context.forwardedBy} already: the leader changed meanwhile; try again.`,
+      `Manager ${context.forwardedBy} already forwarded this call, and the leader has changed since. Try again.`,
     );
   }
   return encodeCaller(context.caller);
@@ -56,7 +56,7 @@ export function resolveCaller(direct: Caller, metadata: Metadata): ResolvedCalle
   const forwarded = metadata.get(FORWARDED_CALLER);
   if (hops.length === 0 && forwarded.length === 0) return { caller: direct };
   if (hops.length > 1 || (hops.length === 1 && hops[0] !== '1')) {
-    throw new RpcError('resource-exhausted', 'The call was passed on more than once: at most once is allowed.');
+    throw new RpcError('resource-exhausted', 'The call was forwarded more than once, which is not allowed.');
   }
   return resolveForwardedCaller(direct, hops.length === 1 && forwarded.length === 1 ? String(forwarded[0]) : '');
 }
@@ -64,11 +64,11 @@ export function resolveCaller(direct: Caller, metadata: Metadata): ResolvedCalle
 /** The caller that a manager names. Throws RpcError when it is none that may pass a call on, or names nobody. */
 export function resolveForwardedCaller(direct: Caller, forwarded: string): ResolvedCaller {
   if (direct.kind !== 'certificate' || direct.role !== 'manager') {
-    throw new RpcError('permission-denied', 'Only a manager of the cluster may pass on a call for someone else.');
+    throw new RpcError('permission-denied', 'Only a manager of the cluster may forward a call.');
   }
   const caller = decodeCaller(forwarded);
   if (caller === undefined || (caller.kind === 'certificate' && caller.clusterId !== direct.clusterId)) {
-    throw new RpcError('invalid-argument', `The identity passed on by manager ${direct.nodeId} is not readable.`);
+    throw new RpcError('invalid-argument', `The caller identity forwarded by manager ${direct.nodeId} is not valid.`);
   }
   return { caller, forwardedBy: direct.nodeId };
 }

@@ -177,7 +177,7 @@ function decodeResponse(method: Method, bytes: Buffer): unknown {
 /** A response that breaks the contract is the server's mistake, not an argument of ours. */
 function unfitResponse(method: Method, cause: unknown): RpcError {
   const reason = cause instanceof Error ? cause.message : String(cause);
-  return new RpcError('internal', `The answer to ${method.name} does not fit the contract: ${reason}`, { cause });
+  return new RpcError('internal', `The response to ${method.name} is not valid: ${reason}`, { cause });
 }
 
 function endedByServer(target: CallTarget): RpcError {

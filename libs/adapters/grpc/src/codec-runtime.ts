@@ -94,7 +94,7 @@ export const codecRuntime = {
   },
 
   malformed(reader: PbfReader, message: string): RpcError {
-    return invalid(`${reader.buf.length} bytes are no ${message}`);
+    return invalid(`${reader.buf.length} bytes are not a valid ${message}`);
   },
 
   notObject(value: unknown, where: string): RpcError {

@@ -139,7 +139,7 @@ function checkManager(certificate: PeerCertificate, clusterId: string | undefine
   const subject = parseSubject(certificate.subject);
   const names = (certificate.subjectaltname ?? '').split(', ');
   if (subject?.role !== 'manager' || !names.includes(`DNS:${MANAGER_SERVER_NAME}`)) {
-    return new Error('the server is not a manager: its certificate does not say swarm-manager');
+    return new Error('the server is not a manager: its certificate lacks the role swarm-manager');
   }
   if (clusterId !== undefined && subject.clusterId !== clusterId) {
     return new Error(`the server belongs to cluster ${subject.clusterId}, not to ${clusterId}`);
@@ -153,7 +153,8 @@ export function subjectOfCertificate(certificatePem: string): CertificateSubject
   if (subject !== undefined) return subject;
   throw new RpcError(
     'invalid-argument',
-    'The certificate is not that of a node: its subject must have CN (node id), O (cluster id) and OU (swarm-worker or swarm-manager).',
+    'This is not a node certificate: its subject must have CN (node ID), O (cluster ID) and OU (swarm-worker or ' +
+      'swarm-manager).',
   );
 }
 

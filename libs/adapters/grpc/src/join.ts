@@ -70,7 +70,7 @@ export interface JoinOptions {
 export async function joinCluster(options: JoinOptions): Promise<IssuedIdentity> {
   const parsed = options.tokens.parse(options.token);
   if (parsed === undefined) {
-    throw new JoinError('invalid-token', 'The join token is not readable: SWMTKN-1-<digest>-<secret> is wanted.');
+    throw new JoinError('invalid-token', 'The join token is not valid. Expected the form SWMTKN-1-<digest>-<secret>.');
   }
   const { privateKeyPem, requestPem } = await options.signer.createRequest();
   return firstAnswer(options, 'Cannot join the cluster', async (address, attempt) => {
@@ -81,7 +81,7 @@ export async function joinCluster(options: JoinOptions): Promise<IssuedIdentity>
     if (options.tokens.rootDigest(rootCertificatePem) !== parsed.digest) {
       throw new JoinError(
         'wrong-cluster',
-        `the root certificate of ${address} is not the one the token was made for: token and manager are of different clusters`,
+        `the root certificate of ${address} does not match the token, so they belong to different clusters`,
       );
     }
     const response = await withCa(address, { kind: 'anonymous', rootCertificatePem }, (ca) =>
@@ -125,7 +125,7 @@ export async function findCluster(options: RenewalOptions): Promise<readonly str
       const { clusterId, nodeId } = credentials.subject;
       throw new JoinError(
         'wrong-cluster',
-        `the manager at ${address} is of another cluster; node ${nodeId} is of ${clusterId}`,
+        `the manager at ${address} belongs to another cluster; node ${nodeId} belongs to ${clusterId}`,
       );
     }
     const { managerAddresses } = await withCa(address, credentials, (ca) =>
@@ -161,7 +161,7 @@ function toIssuedIdentity(
     subject.clusterId !== response.clusterId ||
     subject.role !== response.role
   ) {
-    throw new RpcError('internal', `The certificate for node ${response.nodeId} does not say what its answer says.`);
+    throw new RpcError('internal', `The certificate issued for node ${response.nodeId} does not match the response.`);
   }
   return {
     // The root that was checked against the token, not the one the answer carries: they differ only by mistake.
@@ -185,7 +185,7 @@ async function firstAnswer<T>(
   ask: (address: string, attempt: Attempt) => Promise<T>,
 ): Promise<T> {
   const { managerAddresses, signal } = options;
-  if (managerAddresses.length === 0) throw new JoinError('unreachable', `${what}: no manager's address is given.`);
+  if (managerAddresses.length === 0) throw new JoinError('unreachable', `${what}: no manager address was given.`);
   const endMs = performance.now() + options.deadlineMs;
   const share = options.deadlineMs / managerAddresses.length;
   const failures = new Map<string, unknown>();

@@ -86,7 +86,7 @@ export class MessageWriter<T> implements StreamOutput<T> {
     // grpc-js would end the stream for it.
     if (bytes.length > this.sizeBytesMax) {
       const size = `The message is ${bytes.length} bytes long`;
-      throw new RpcError('resource-exhausted', `${size}: at most ${this.sizeBytesMax} are sent at once.`);
+      throw new RpcError('resource-exhausted', `${size}; the limit is ${this.sizeBytesMax}.`);
     }
     if (this.stream.write(bytes)) return;
     await new Promise<void>((resolve, reject) => {

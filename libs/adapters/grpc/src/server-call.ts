@@ -109,7 +109,7 @@ export function toGrpcHandler(
     grpcCall.on('cancelled', () => {
       // grpc-js says so after each call; only one that still runs was really given up.
       if (!environment.running.has(running)) return;
-      running.controller.abort(new RpcError('cancelled', 'The caller gave up, or its connection was lost.'));
+      running.controller.abort(new RpcError('cancelled', 'The caller cancelled the call or lost its connection.'));
     });
     let revocation: RpcError | undefined;
     try {

@@ -29,7 +29,7 @@ export async function prepareSocket(socketPath: string): Promise<SocketPlacement
   const bindPath = path.join(bindDirectory, 's');
   if (Buffer.byteLength(bindPath) > SOCKET_PATH_LENGTH_MAX || Buffer.byteLength(socketPath) > SOCKET_PATH_LENGTH_MAX) {
     await rm(bindDirectory, { recursive: true, force: true });
-    throw new RpcError('invalid-argument', `The socket path ${socketPath} is too long: use a shorter directory.`);
+    throw new RpcError('invalid-argument', `The socket path ${socketPath} is too long. Use a shorter directory.`);
   }
   let ours: number | undefined;
   return {
@@ -52,10 +52,16 @@ async function refuseLiveSocket(socketPath: string): Promise<void> {
   const present = await lstatIfPresent(socketPath);
   if (present === undefined) return;
   if (!present.isSocket()) {
-    throw new RpcError('failed-precondition', `Cannot listen on ${socketPath}: a file that is no socket is there.`);
+    throw new RpcError(
+      'failed-precondition',
+      `Cannot listen on ${socketPath}: the file exists and is not a socket. Remove it or use another path.`,
+    );
   }
   if (await isServed(socketPath)) {
-    throw new RpcError('failed-precondition', `Cannot listen on ${socketPath}: another process serves there.`);
+    throw new RpcError(
+      'failed-precondition',
+      `Cannot listen on ${socketPath}: another process is listening on it. Stop it or use another path.`,
+    );
   }
 }
 

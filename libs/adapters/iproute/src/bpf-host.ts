@@ -109,6 +109,6 @@ export class BpfHost {
 function failureOf(program: string, { code, stdout, stderr }: CommandResult): HostNetworkError {
   const said = /"error":"([^"]*)"/.exec(stdout)?.[1] ?? '';
   const last = stderr.trim().split('\n').at(-1) ?? '';
-  const words = [said, last].filter((one) => one !== '').join('; ') || 'it said nothing';
-  return new HostNetworkError('refused', `${program} ended with code ${code}: ${words.slice(0, 500)}`);
+  const words = [said, last].filter((one) => one !== '').join('; ') || 'no output';
+  return new HostNetworkError('refused', `${program} exited with code ${code}: ${words.slice(0, 500)}`);
 }

@@ -368,8 +368,8 @@ export class IprouteHost {
 }
 
 function failureOf(what: string, result: CommandResult): HostNetworkError {
-  const said = result.stderr.trim().slice(0, 1000) || 'it said nothing';
-  return new HostNetworkError('refused', `"${what}" ended with code ${result.code}: ${said}`);
+  const said = result.stderr.trim().slice(0, 1000) || 'no output';
+  return new HostNetworkError('refused', `"${what}" exited with code ${result.code}: ${said}`);
 }
 
 function messageOf(cause: unknown): string {

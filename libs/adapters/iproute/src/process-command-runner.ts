@@ -13,7 +13,7 @@ export class ProcessCommandRunner implements CommandRunner {
     const [program, ...args] = argv;
     return new Promise((resolve, reject) => {
       if (options.signal.aborted) {
-        reject(new CommandError('aborted', `Cannot run "${program}": the request was given up before it started.`));
+        reject(new CommandError('aborted', `Cannot run "${program}": the request was cancelled before it started.`));
         return;
       }
       const child = spawnPiped(program, args);
@@ -23,9 +23,9 @@ export class ProcessCommandRunner implements CommandRunner {
         child.kill('SIGKILL');
       };
       const timer = setTimeout(() => {
-        giveUp(new CommandError('timed-out', `"${argv.join(' ')}" did not end within ${options.timeoutMs} ms.`));
+        giveUp(new CommandError('timed-out', `"${argv.join(' ')}" timed out after ${options.timeoutMs} ms.`));
       }, options.timeoutMs);
-      const onAbort = (): void => giveUp(new CommandError('aborted', `"${argv.join(' ')}" was given up.`));
+      const onAbort = (): void => giveUp(new CommandError('aborted', `"${argv.join(' ')}" was cancelled.`));
       options.signal.addEventListener('abort', onAbort, { once: true });
       const onTooMuch = (): void => {
         giveUp(new CommandError('output-too-large', `"${program}" wrote more than ${OUTPUT_BYTES_MAX} bytes.`));

@@ -71,9 +71,9 @@ export class ResidentShell {
     const mark = randomBytes(16).toString('hex');
     this.outputs = { stdout: new MarkedOutput(`${mark}\n`), stderr: new MarkedOutput(`${mark}\n`) };
     const timer = setTimeout(() => {
-      this.cutShort('timed-out', `${what} did not end within ${timeoutMs} ms.`);
+      this.cutShort('timed-out', `${what} timed out after ${timeoutMs} ms.`);
     }, timeoutMs);
-    const onAbort = (): void => this.cutShort('aborted', `${what} was given up.`);
+    const onAbort = (): void => this.cutShort('aborted', `${what} was cancelled.`);
     signal.addEventListener('abort', onAbort, { once: true });
     this.keepProcessAlive(true);
     this.child.stdin.write(scriptOf(argv, input, mark));
@@ -118,7 +118,7 @@ export class ResidentShell {
 
   private end(why: string): void {
     this.hasEnded = true;
-    this.settle(new CommandError('failed', `A program was cut short: ${why}.`));
+    this.settle(new CommandError('failed', `A program was interrupted: ${why}.`));
   }
 
   /** A shell that waits for work keeps nobody from ending. */

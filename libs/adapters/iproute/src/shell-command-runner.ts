@@ -18,7 +18,7 @@ export class ShellCommandRunner implements CommandRunner {
 
   async run(argv: readonly [program: string, ...args: string[]], options: CommandOptions): Promise<CommandResult> {
     if (options.signal.aborted) {
-      throw new CommandError('aborted', `Cannot run "${argv[0]}": the request was given up before it started.`);
+      throw new CommandError('aborted', `Cannot run "${argv[0]}": the request was cancelled before it started.`);
     }
     if ((options.input?.length ?? 0) > INPUT_CHARACTERS_MAX) return await this.processes.run(argv, options);
     const shell = this.takeIdle() ?? new ResidentShell();

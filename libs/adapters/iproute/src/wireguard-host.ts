@@ -66,7 +66,7 @@ export class WireguardHost {
       end = error.message;
     });
     child.once('exit', (code, killedBy) => {
-      end = `it ended with ${code ?? killedBy ?? 'no reason'}`;
+      end = `it exited with ${code ?? killedBy ?? 'an unknown status'}`;
     });
     child.unref();
     for (let waitedMs = 0; waitedMs < START_TIMEOUT_MS; waitedMs += START_CHECK_MS) {
@@ -75,7 +75,7 @@ export class WireguardHost {
       await sleep(START_CHECK_MS, undefined, { signal });
     }
     child.kill('SIGKILL');
-    const why = end ?? `it made no device within ${START_TIMEOUT_MS} ms`;
+    const why = end ?? `it created no device within ${START_TIMEOUT_MS} ms`;
     throw new HostNetworkError('refused', `Cannot start wireguard-go for ${device}: ${why}.`);
   }
 
@@ -114,6 +114,6 @@ export class WireguardHost {
 }
 
 function failureOf(what: string, result: CommandResult): HostNetworkError {
-  const said = result.stderr.trim().slice(0, 1000) || 'it said nothing';
-  return new HostNetworkError('refused', `"${what}" ended with code ${result.code}: ${said}`);
+  const said = result.stderr.trim().slice(0, 1000) || 'no output';
+  return new HostNetworkError('refused', `"${what}" exited with code ${result.code}: ${said}`);
 }

@@ -65,7 +65,7 @@ function parseKeys(text: string, path: string): readonly [Uint8Array, ...Uint8Ar
     throw new LogStoreError(
       'unsupported-version',
       `${path} has version ${String(written.version)} and is sealed with ${String(written.sealedWith)}; this program ` +
-        `reads version ${VERSION}, sealed with nothing`,
+        `reads only unsealed files of version ${VERSION}`,
     );
   }
   const [first, ...others] = (written.keys as unknown[]).map((key) => Buffer.from(String(key), 'hex'));

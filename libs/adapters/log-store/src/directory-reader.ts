@@ -62,7 +62,7 @@ export async function readLogDirectory(
   const formatted = names.includes(FORMAT_FILE);
   if (formatted) await checkFormat(fileSystem, directory);
   else if (files.some((file) => file.kind !== 'unfinished')) {
-    throw new LogStoreError('unsupported-version', `${directory} holds a log but no ${FORMAT_FILE} to say its format`);
+    throw new LogStoreError('unsupported-version', `${directory} contains a log but no ${FORMAT_FILE} file`);
   }
   const source = { fileSystem, directory, keys, onDamage };
   const segmentFiles = files.filter((file) => file.kind === 'segment').sort((a, b) => a.sequence - b.sequence);
@@ -71,7 +71,7 @@ export async function readLogDirectory(
   const chosen = await chooseSnapshot(source, snapshotNames, isWhole ? replay : undefined);
   const snapshotIndex = chosen.snapshot?.meta.index ?? 0;
   if (replay.base.index > snapshotIndex) {
-    const wanted = `the log in ${directory} starts behind entry ${replay.base.index}`;
+    const wanted = `the log in ${directory} starts after entry ${replay.base.index}`;
     onDamage(new LogStoreError('corrupt', `${wanted}, but its newest snapshot ends at ${snapshotIndex}`));
   }
   if (replay.hardState.commit > Math.max(replay.end.index, snapshotIndex)) {
@@ -180,7 +180,7 @@ async function chooseSnapshot(
         return undefined;
       }
       const said = `entry ${meta.index} of term ${meta.term}`;
-      throw new LogStoreError('corrupt', `${path} stands for ${said}, which the log does not hold`);
+      throw new LogStoreError('corrupt', `${path} is a snapshot of ${said}, which the log does not contain`);
     });
     if (snapshot === undefined) continue;
     const older = newestFirst.slice(position + 1).map((file) => join(directory, file.name));

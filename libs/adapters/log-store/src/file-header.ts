@@ -50,7 +50,7 @@ export function decodeFileHeader(
     throw new LogStoreError('corrupt', `${path} does not start with a "${magic}" header at offset 0`);
   }
   if (crc32(bytes.subarray(0, 60)) !== bytes.readUInt32LE(60)) {
-    throw new LogStoreError('corrupt', `${path} has a damaged header at offset 0: its checksum does not hold`);
+    throw new LogStoreError('corrupt', `${path} has a damaged header at offset 0: checksum mismatch`);
   }
   const version = bytes.readUInt32LE(8);
   if (version > FORMAT_VERSION) {
@@ -62,7 +62,7 @@ export function decodeFileHeader(
   const keyCheck = keyCheckIn(bytes);
   const key = keys.find(keyCheck);
   if (key === undefined) {
-    throw new LogStoreError('corrupt', `${path} is sealed with another data key than the one given`);
+    throw new LogStoreError('corrupt', `${path} is encrypted with a different data key`);
   }
   return {
     keyCheck,

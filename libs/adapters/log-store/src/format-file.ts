@@ -18,7 +18,7 @@ export async function checkFormat(fileSystem: FileSystem, directory: string): Pr
   const text = Buffer.from(await readWholeFile(fileSystem, path)).toString();
   const match = /^\{"format":"skep-raft","version":(\d+)\}\n$/.exec(text);
   if (match === null)
-    throw new LogStoreError('corrupt', `${path} does not name a format: wanted ${FORMAT_TEXT.trim()}`);
+    throw new LogStoreError('corrupt', `${path} does not name a format; expected ${FORMAT_TEXT.trim()}`);
   const version = Number(match[1]);
   if (version <= FORMAT_VERSION) return;
   throw new LogStoreError(

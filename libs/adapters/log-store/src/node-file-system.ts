@@ -90,14 +90,14 @@ function lockDescriptor(descriptor: number): Promise<boolean> {
   child.once('exit', (status) => {
     if (status === 0) resolve(true);
     else if (status === LOCK_CONFLICT_STATUS) resolve(false);
-    else reject(new Error(`flock(1) ended with status ${status}, wanted 0 or ${LOCK_CONFLICT_STATUS}`));
+    else reject(new Error(`flock(1) exited with status ${status}; expected 0 or ${LOCK_CONFLICT_STATUS}`));
   });
   return promise;
 }
 
 function cannotLock(cause: NodeJS.ErrnoException): LogStoreError {
   const reason = cause.code === 'ENOENT' ? 'there is no flock(1) on the PATH' : cause.message;
-  const message = `Cannot lock the raft directory: ${reason}; wanted the program of util-linux or busybox.`;
+  const message = `Cannot lock the raft directory: ${reason}. Install flock from util-linux or busybox.`;
   return new LogStoreError('failed', message, { cause });
 }
 

@@ -46,12 +46,12 @@ export async function readSealedJson<T>(
   }
   const key = keys.find(Buffer.from(String(written.keyCheck), 'hex'));
   if (key === undefined) {
-    throw new LogStoreError('corrupt', `${path} is sealed with another data key than the one given`);
+    throw new LogStoreError('corrupt', `${path} is encrypted with a different data key`);
   }
   const salt = Buffer.from(String(written.salt), 'hex');
   const sealed = Buffer.from(String(written.sealed), 'base64');
   const plain = salt.length === SALT_BYTES ? sealOf(key, salt, path).open(0, sealed, NOTHING) : undefined;
-  if (plain === undefined) throw new LogStoreError('corrupt', `${path} is damaged: its seal does not check`);
+  if (plain === undefined) throw new LogStoreError('corrupt', `${path} is damaged: its integrity check failed`);
   return { value: parse(plain, path) as T, isSealedWithCurrent: key === keys.current };
 }
 

@@ -78,7 +78,7 @@ export function readSegment(source: SegmentSource): SegmentContent {
     offset += sizeBytes;
   }
   if (offset > FILE_HEADER_BYTES && isZero(bytes, offset, bytes.length)) return { items, records, endOffset: offset };
-  const damage = offset === FILE_HEADER_BYTES ? 'its first record does not check' : damageAt(source, seal, offset);
+  const damage = offset === FILE_HEADER_BYTES ? 'its first record is corrupt' : damageAt(source, seal, offset);
   if (damage !== undefined) {
     const error = new LogStoreError('corrupt', `${path} is damaged at offset ${offset}: ${damage}`);
     return { items, records, endOffset: offset, damage: error };
@@ -94,16 +94,16 @@ export function segmentPurpose(sequence: number): string {
 /** Why the bad record at `offset` is not a torn write; undefined when it is one. */
 function damageAt(source: SegmentSource, seal: FileSeal, offset: number): string | undefined {
   const { bytes } = source;
-  if (!source.isLast) return 'a record does not check, and a later segment exists';
+  if (!source.isLast) return 'a record is corrupt, and a later segment exists';
   const witness = laterRecords(bytes, seal, offset);
   if (witness.durableThrough > offset) {
-    return `a record does not check, though the one at offset ${witness.offset} was written after it was synced`;
+    return `a record is corrupt, although the one at offset ${witness.offset} was written after it was synced`;
   }
   if (witness.offset > 0) return undefined;
   const header = readRecordHeader(bytes, offset);
   const end = offset + RECORD_HEADER_BYTES + (header?.sealedBytes ?? 0);
   if (end > bytes.length || hasUnwrittenPiece(bytes, offset, end)) return undefined;
-  return 'a record does not check, though all of it was written';
+  return 'a record is corrupt, although it was written completely';
 }
 
 /**

@@ -147,7 +147,7 @@ export async function readSnapshotMeta(
   keys: KeyRing,
 ): Promise<{ readonly meta: SnapshotMeta; readonly source: SnapshotSource }> {
   for await (const piece of readPieces(fileSystem, path, keys)) return piece.head;
-  throw new LogStoreError('corrupt', `${path} ends at offset ${FILE_HEADER_BYTES} without saying what it stands for`);
+  throw new LogStoreError('corrupt', `${path} ends at offset ${FILE_HEADER_BYTES}, before its metadata`);
 }
 
 /**
@@ -200,7 +200,7 @@ async function* readPieces(fileSystem: FileSystem, path: string, keys: KeyRing):
       if (payload[0] === PIECE_END) {
         const said = JSON.parse(data.toString()) as { sizeBytes: number };
         if (said.sizeBytes === sizeBytes) return;
-        throw new LogStoreError('corrupt', `${path} holds ${sizeBytes} bytes of data, wanted ${said.sizeBytes}`);
+        throw new LogStoreError('corrupt', `${path} contains ${sizeBytes} bytes of data; expected ${said.sizeBytes}`);
       }
       if (payload[0] === PIECE_META && head === undefined) {
         head = toHead(data);
@@ -211,7 +211,7 @@ async function* readPieces(fileSystem: FileSystem, path: string, keys: KeyRing):
       } else {
         throw new LogStoreError(
           'unsupported-version',
-          `${path} holds an unknown kind of piece before offset ${offset}`,
+          `${path} contains an unknown kind of chunk before offset ${offset}`,
         );
       }
     }
@@ -233,7 +233,7 @@ async function readPiece(
   }
   throw new LogStoreError(
     'corrupt',
-    `${at.path} is damaged at offset ${at.offset}: a piece of the snapshot does not check`,
+    `${at.path} is damaged at offset ${at.offset}: a chunk of the snapshot is corrupt`,
   );
 }
 

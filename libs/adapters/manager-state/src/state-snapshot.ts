@@ -120,7 +120,7 @@ export class StateReader {
 
   finish(): WholeState {
     if (this.members === undefined || this.rest !== '') {
-      throw new SnapshotFormatError('The snapshot is cut off: its last line does not end.');
+      throw new SnapshotFormatError('The snapshot is truncated: its last line is incomplete.');
     }
     return { members: this.members, store: this.store.finish() };
   }
@@ -134,8 +134,8 @@ function parseHeader(line: string): readonly MemberAddress[] {
   const header = JSON.parse(line) as { readonly format?: unknown; readonly members?: unknown };
   if (header.format !== FORMAT || !Array.isArray(header.members)) {
     throw new SnapshotFormatError(
-      `The snapshot has format ${String(header.format)}, this program reads ${FORMAT}: ` +
-        'a program as new as the one that wrote it is wanted.',
+      `The snapshot has format ${String(header.format)}, and this program reads format ${FORMAT}. ` +
+        'Upgrade Skep to the version that wrote it.',
     );
   }
   return (header.members as readonly RecordedMember[]).map(fromRecorded);

@@ -22,8 +22,8 @@ export function decodeTransactionEntry(data: Uint8Array): Transaction {
   if (data[0] !== JSON_TRANSACTION) {
     throw new StoreFormatError(
       'unknown-format',
-      `An entry of the log has format ${data[0]}; this program reads format ${JSON_TRANSACTION}: ` +
-        'a program as new as the one that wrote it is wanted.',
+      `A log entry has format ${data[0]}, and this program reads format ${JSON_TRANSACTION}. ` +
+        'Upgrade Skep to the version that wrote it.',
     );
   }
   return decodeTransaction(Buffer.from(data.buffer, data.byteOffset + 1, data.length - 1).toString());

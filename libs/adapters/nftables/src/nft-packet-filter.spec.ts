@@ -70,7 +70,7 @@ describe('NftPacketFilter', () => {
     await expect(filter.replaceTables({ kind: 'host' }, [table], signal)).rejects.toMatchObject({
       name: 'PacketFilterError',
       code: 'refused',
-      message: 'nft ended with code 1 for the host: Error: syntax error',
+      message: 'nft exited with code 1 for the host: Error: syntax error',
     });
   });
 

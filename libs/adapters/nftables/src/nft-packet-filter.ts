@@ -219,7 +219,7 @@ async function throwIfGone(where: FilterNamespace): Promise<void> {
 }
 
 function refusalOf(where: FilterNamespace, result: CommandResult): PacketFilterError {
-  const said = result.stderr.trim().slice(0, 2000) || 'it said nothing';
+  const said = result.stderr.trim().slice(0, 2000) || 'no output';
   const place = where.kind === 'host' ? 'the host' : `the namespace of process ${where.pid}`;
-  return new PacketFilterError('refused', `nft ended with code ${result.code} for ${place}: ${said}`);
+  return new PacketFilterError('refused', `nft exited with code ${result.code} for ${place}: ${said}`);
 }

@@ -75,10 +75,12 @@ export async function readJson<T>(file: string, isValid: (value: unknown) => val
   try {
     value = JSON.parse(text);
   } catch (error) {
-    throw new StateError('corrupt', `${file} is not JSON: restore it from a backup, or remove it.`, { cause: error });
+    throw new StateError('corrupt', `${file} is not valid JSON. Restore it from a backup, or remove it.`, {
+      cause: error,
+    });
   }
   if (isValid(value)) return value;
-  throw new StateError('corrupt', `${file} lacks what it must hold: restore it from a backup, or remove it.`);
+  throw new StateError('corrupt', `${file} lacks required fields. Restore it from a backup, or remove it.`);
 }
 
 /** Writes a value as JSON, as writeFileAtomic does. */

@@ -61,7 +61,8 @@ export class CertificateFiles {
     }
     throw new StateError(
       'corrupt',
-      `${this.certificateFile} and ${this.keyFile} do not belong together: restore both from one backup, or remove the directory and join again.`,
+      `${this.certificateFile} and ${this.keyFile} do not match. ` +
+        'Restore both from one backup, or remove the directory and join again.',
     );
   }
 

@@ -91,7 +91,8 @@ export class StateDirectory {
     if (certificates !== undefined) return { settings, certificates };
     throw new StateError(
       'corrupt',
-      `${this.path} names node ${settings.nodeId} but holds no certificates: restore them from a backup, or remove the directory and join again.`,
+      `${this.path} belongs to node ${settings.nodeId} but contains no certificates. ` +
+        'Restore them from a backup, or remove the directory and join again.',
     );
   }
 

@@ -42,7 +42,7 @@ export function readProcessOptions<Name extends string>(
   const values = names.map((name): [Name, string] => {
     const { variable, fallback, pattern, expected: wanted } = options[name];
     const value = given.values[name] ?? environment[variable] ?? fallback;
-    if (!pattern.test(value)) problems.push(`Cannot use "${value}" as --${name}: wanted ${wanted}.`);
+    if (!pattern.test(value)) problems.push(`Invalid value "${value}" for --${name}. Expected ${wanted}.`);
     return [name, value];
   });
   if (problems.length > 0) throw new SettingsError(problems);

@@ -23,7 +23,7 @@ export class RunnableGroup implements Runnable {
       this.members.map(async (member) => {
         try {
           await member.run(all);
-          if (!all.aborted) throw new Error(`${member.name} ended by itself`);
+          if (!all.aborted) throw new Error(`${member.name} stopped unexpectedly`);
         } catch (error) {
           if (failures.length === 0) this.logger.error('part-failed', { group: this.name, part: member.name, error });
           failures.push(error);

@@ -93,7 +93,7 @@ function callerClaims(rule: AccessRule, rpc: string, { caller }: Identity): read
       if (isManager) return [{ nodeId: caller.nodeId, role: 'manager' }];
       if (caller.kind === 'certificate') throw denied("needs a manager's certificate");
       // A member whose certificate expired while it was off would take permission-denied for its removal.
-      throw new RpcError('unauthenticated', `${rpc} needs a manager's valid certificate; the caller showed none.`);
+      throw new RpcError('unauthenticated', `${rpc} needs a valid manager certificate, and the caller presented none.`);
     case 'node':
       if (caller.kind === 'certificate') return [{ nodeId: caller.nodeId, role: 'worker' }];
       throw denied('needs the valid certificate of a node of this cluster');
@@ -110,10 +110,10 @@ export function refusalOf(view: StoreView, members: () => readonly ManagerMember
   if (role === 'worker' || node.spec.role === 'manager') return undefined;
   // A demoted manager counts towards the quorum until it has left the Raft configuration.
   if (node.manager !== undefined && members().some((member) => member.nodeId === nodeId)) return undefined;
-  return `Node ${nodeId} is a worker of this cluster; "swarmctl node promote ${nodeId}" makes it a manager.`;
+  return `Node ${nodeId} is a worker, not a manager. Run "swarmctl node promote ${nodeId}" to promote it.`;
 }
 
 /** What a node that is not in the store is told. */
 export function removalMessage(nodeId: string): string {
-  return `Node ${nodeId} was removed from this cluster; it must join again as a new node.`;
+  return `Node ${nodeId} was removed from this cluster. Join it again as a new node.`;
 }

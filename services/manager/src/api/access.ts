@@ -86,7 +86,7 @@ export class AccessGuard {
     if (refusal === undefined) return;
     if (isCurrent) throw new RpcError('permission-denied', refusal);
     if (rule !== 'raft-peer') {
-      throw new RpcError('unavailable', "This manager reaches no leader to confirm the caller's role; try again.");
+      throw new RpcError('unavailable', "This manager cannot reach a leader to confirm the caller's role. Try again.");
     }
     // The caller may be a leader that joined while this manager was down, which only its messages can show.
     for (const { nodeId } of claims) void this.recheckLater(nodeId);

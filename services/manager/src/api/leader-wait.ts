@@ -48,7 +48,7 @@ export class LeaderWait {
     return new RpcError(
       'unavailable',
       withMissing(
-        'The cluster has no leader just now; a majority of its managers is wanted.',
+        'The cluster has no leader. Make sure that a majority of its managers is running and reachable.',
         this.store.members().filter((member) => !member.reachable),
       ),
     );
@@ -61,7 +61,7 @@ export class LeaderWait {
     if (this.waitingCount >= WAITING_WRITES_MAX) {
       throw new RpcError(
         'resource-exhausted',
-        `Too many changes wait for a leader: ${this.waitingCount}. Try again later.`,
+        `Too many changes are waiting for a leader (${this.waitingCount}). Try again later.`,
       );
     }
     const waitMs = Math.min(waitMsMax, this.access.deadlineMs(context));

@@ -62,7 +62,7 @@ class CertificateAuthority {
   cluster(): Cluster {
     const cluster = this.dependencies.store.view.cluster();
     if (cluster !== undefined) return cluster;
-    throw new RpcError('unavailable', 'This manager does not know its cluster yet; try again in a moment.');
+    throw new RpcError('unavailable', 'This manager has not loaded the cluster state yet. Try again in a moment.');
   }
 
   async issue(request: IssueNodeCertificateRequest, context: CallContext): Promise<IssueNodeCertificateResponse> {
@@ -71,21 +71,21 @@ class CertificateAuthority {
     if (!isReadyLeader) {
       throw new RpcError(
         'unavailable',
-        'The leader has just been elected and is not ready yet; try again in a moment.',
+        'The leader has just been elected and is not ready yet. Try again in a moment.',
       );
     }
     if (request.token !== '') return this.admitInTurn(request, context);
     if (context.caller.kind === 'certificate') return this.renew(request, context.caller, context);
     throw new RpcError(
       'invalid-argument',
-      'Neither a join token nor a valid node certificate was given: a new node needs the one, a renewal the other.',
+      'The request has neither a join token nor a valid node certificate. Use a token to join, or a certificate to renew.',
     );
   }
 
   private forward(request: IssueNodeCertificateRequest, context: CallContext): Promise<IssueNodeCertificateResponse> {
     const client = context.forwardedBy === undefined ? this.dependencies.leaderClient() : undefined;
     if (client === undefined) {
-      throw new RpcError('unavailable', 'The cluster has no leader just now; try again in a moment.');
+      throw new RpcError('unavailable', 'The cluster has no leader. Try again in a moment.');
     }
     return client.issueNodeCertificate(request, {
       deadlineMs: this.deadlineMs(context),
@@ -102,7 +102,8 @@ class CertificateAuthority {
     await this.admission.run(async () => {
       response = await this.admit(request, context);
     }, context.signal);
-    if (response === undefined) throw new RpcError('cancelled', 'The new node gave up before its turn had come.');
+    if (response === undefined)
+      throw new RpcError('cancelled', 'The joining node cancelled its request while it was queued.');
     return response;
   }
 
@@ -147,7 +148,7 @@ class CertificateAuthority {
       if (node === undefined || caller.clusterId !== cluster.id) {
         throw new RpcError(
           'permission-denied',
-          `Node ${caller.nodeId} is not part of this cluster any more: it was removed, and must join again with a token.`,
+          `Node ${caller.nodeId} was removed from this cluster. Join it again with a join token.`,
         );
       }
       const role = dueRole(node);
@@ -185,7 +186,7 @@ class CertificateAuthority {
 
   private deadlineMs(context: CallContext): number {
     const leftMs = (context.deadlineAtMs ?? Number.POSITIVE_INFINITY) - this.dependencies.clock.wallTimeMs();
-    if (leftMs <= 0) throw new RpcError('deadline-exceeded', 'The deadline had passed before the work began.');
+    if (leftMs <= 0) throw new RpcError('deadline-exceeded', 'The deadline passed before the request was processed.');
     return Math.min(leftMs, PROPOSAL_DEADLINE_MS_MAX);
   }
 }
@@ -198,7 +199,8 @@ function roleOfToken(token: string, cluster: Cluster): NodeRole {
   if (isWorker) return 'worker';
   throw new RpcError(
     'invalid-argument',
-    'The join token is not one of this cluster, or was replaced since: `swarmctl join-token worker` prints the present one.',
+    'The join token is not valid for this cluster, or it was rotated. Run `swarmctl join-token worker` on a manager ' +
+      'to get the current one.',
   );
 }
 
@@ -210,5 +212,5 @@ function roleChange(node: Node, role: NodeRole): Change {
 }
 
 function busy(what: string): RpcError {
-  return new RpcError('aborted', `Cannot store ${what}: it was changed at the same time again and again; try again.`);
+  return new RpcError('aborted', `Cannot store ${what}: it conflicted with other changes repeatedly. Try again.`);
 }

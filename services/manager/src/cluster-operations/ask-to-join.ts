@@ -38,7 +38,7 @@ export async function askToJoinOnce(wish: MemberApplication, signal: AbortSignal
       channel.close();
     }
   }
-  throw new RpcError('unavailable', `No manager could add this one: ${reasons.join('; ')}`);
+  throw new RpcError('unavailable', `No manager could add this node as a Raft member: ${reasons.join('; ')}`);
 }
 
 /** A leader's no, as opposed to nobody's answer. */

@@ -8,17 +8,17 @@ import type { ManagerMember } from '../replicated-store.ts';
 export function describeLossOfManager(members: readonly ManagerMember[], raftId: RaftId): string {
   const voters = members.filter(({ voter }) => voter);
   const others = voters.filter((member) => member.raftId !== raftId);
-  if (others.length === voters.length) return 'it is a manager that has no vote yet';
+  if (others.length === voters.length) return 'it is a manager that is not a voter yet';
   if (others.length === 0) {
-    return 'it is the only manager, and with it go all services, networks and tokens of the cluster';
+    return "it is the only manager, so all of the cluster's services, networks and tokens would be lost";
   }
   const answering = others.filter(({ reachable }) => reachable).length;
   const quorum = quorumSize(voters.length);
-  const place = `it is one of ${voters.length} managers, and ${answering} of the others answer`;
+  const place = `it is one of ${voters.length} managers, and ${answering} of the others are reachable`;
   if (answering < quorum) {
-    return `${place}: without it there is no majority of ${quorum}, and nothing in the cluster can be changed`;
+    return `${place}: without it there is no quorum of ${quorum}, and the cluster cannot be changed`;
   }
   const spare = answering - quorum;
-  const rest = spare === 0 ? 'the next one that is lost stops the cluster' : `it can lose ${spare} more`;
-  return `${place}: the cluster goes on without it, but ${rest}`;
+  const rest = spare === 0 ? 'loses its quorum if one more manager fails' : `tolerates ${spare} more failures`;
+  return `${place}: the cluster keeps working without it, but ${rest}`;
 }

@@ -14,5 +14,8 @@ export async function refuseLostLog(raftDirectory: string): Promise<void> {
     throw error;
   });
   if (names.some((name) => name.endsWith('.segment'))) return;
-  throw new LogStoreError('corrupt', `${directory} holds no log, though this machine is a member that had one.`);
+  throw new LogStoreError(
+    'corrupt',
+    `${directory} contains no log, although this machine is a Raft member that had one.`,
+  );
 }

@@ -42,7 +42,11 @@ class Recovery {
   }
 
   async exclusively<T>(work: () => Promise<T>): Promise<T> {
-    if (this.busy) throw new RpcError('failed-precondition', 'This manager is being recovered already; wait for that.');
+    if (this.busy)
+      throw new RpcError(
+        'failed-precondition',
+        'A recovery of this manager is already in progress. Wait for it to finish.',
+      );
     this.busy = true;
     try {
       return await work();
@@ -70,7 +74,7 @@ class Recovery {
     const state = await this.mustHaveIdentity();
     const replicated = store();
     if (replicated === undefined) {
-      throw new RpcError('failed-precondition', `This manager takes no part in its cluster: ${this.whyNot()}`);
+      throw new RpcError('failed-precondition', `This manager is not active in its cluster: ${this.whyNot()}`);
     }
     refuseWithQuorum(replicated);
     const dropped = membersOf(replicated).filter(({ nodeId }) => nodeId !== state.settings.nodeId);
@@ -104,7 +108,10 @@ class Recovery {
     const present = await this.mustHaveIdentity();
     const managerAddresses = this.addressesToAsk(request, present);
     if (store()?.leadership().role === 'leader' && request.managerAddresses.length === 0) {
-      throw new RpcError('failed-precondition', 'This manager leads its cluster: there is nothing to rejoin.');
+      throw new RpcError(
+        'failed-precondition',
+        'This manager is the leader of its cluster and does not need to rejoin.',
+      );
     }
     const state = await this.asManager(present, managerAddresses, signal);
     const { advertiseAddress } = state.settings;
@@ -123,7 +130,7 @@ class Recovery {
     const state = await this.mustHaveIdentity();
     const replicated = this.dependencies.store();
     if (replicated === undefined) {
-      throw new RpcError('failed-precondition', `This manager takes no part in its cluster: ${this.whyNot()}`);
+      throw new RpcError('failed-precondition', `This manager is not active in its cluster: ${this.whyNot()}`);
     }
     const { keyCheck, filesOfEarlierKeys } = await replicated.rotateDataKey();
     return {
@@ -140,7 +147,7 @@ class Recovery {
     if (others.length > 0) return others;
     throw new RpcError(
       'invalid-argument',
-      'No other manager is known here; the host:port of one that works is wanted.',
+      'No other manager is known on this node. Give the host:port of a working manager.',
     );
   }
 
@@ -163,7 +170,7 @@ class Recovery {
     if (renewed.role !== 'manager') {
       throw new RpcError(
         'failed-precondition',
-        `Node ${nodeId} is a worker; "swarmctl node promote ${nodeId}" on a manager must come first.`,
+        `Node ${nodeId} is a worker. Run "swarmctl node promote ${nodeId}" on a manager first.`,
       );
     }
     await stateDirectory.saveCertificates(renewed.identity);
@@ -174,7 +181,7 @@ class Recovery {
   private async mustHaveIdentity(): Promise<NodeState> {
     const state = await this.dependencies.stateDirectory.loadIdentity();
     if (state !== undefined) return state;
-    throw new RpcError('failed-precondition', 'This machine belongs to no cluster: there is nothing to recover.');
+    throw new RpcError('failed-precondition', 'This machine is not part of a cluster, so there is nothing to recover.');
   }
 
   private whyNot(): string {
@@ -187,7 +194,7 @@ function refuseWithQuorum(store: ReplicatedStore): void {
   if (role === 'leader' || leaderAddress !== '') {
     throw new RpcError(
       'failed-precondition',
-      `The cluster has a leader (${leaderAddress}): nothing is to be forced. Demote or remove the managers that are gone.`,
+      `The cluster has a leader (${leaderAddress}) and needs no recovery. Demote or remove the lost managers instead.`,
     );
   }
   const voters = store.members().filter(({ voter }) => voter);
@@ -195,7 +202,7 @@ function refuseWithQuorum(store: ReplicatedStore): void {
   if (reachable.length < quorumSize(voters.length)) return;
   throw new RpcError(
     'failed-precondition',
-    `${reachable.length} of ${voters.length} managers can be reached, a majority: an election is going on; wait for it.`,
+    `${reachable.length} of ${voters.length} managers are reachable, which is a quorum. Wait for the election to finish.`,
   );
 }
 

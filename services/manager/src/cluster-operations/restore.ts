@@ -33,7 +33,7 @@ export async function restoreCluster(
   if (present !== undefined) {
     throw new RpcError(
       'failed-precondition',
-      `This node is part of cluster ${present.clusterId} already: a backup is restored on a machine that is in none.`,
+      `This node is already part of cluster ${present.clusterId}. Restore the backup on a machine that is not in a cluster.`,
     );
   }
   const { header, store } = await receive(requests);
@@ -78,7 +78,7 @@ async function receive(requests: AsyncIterable<RestoreClusterRequest>): Promise<
   let header: Header | undefined;
   let sizeBytes = 0;
   for await (const request of requests) {
-    if ((request.kind === 'header') !== (header === undefined)) throw invalid('it must begin with its one header');
+    if ((request.kind === 'header') !== (header === undefined)) throw invalid('it must begin with exactly one header');
     if (request.kind === 'header') {
       header = request;
     } else if (request.kind === 'data') {
@@ -88,16 +88,16 @@ async function receive(requests: AsyncIterable<RestoreClusterRequest>): Promise<
       await readable(() => reader.take(request.data));
     } else {
       if (sizeBytes !== request.sizeBytes || !hash.digest().equals(request.digest)) {
-        throw invalid('its data are not those that its end tells of');
+        throw invalid('its data does not match its checksum');
       }
       const { store } = await readable(() => reader.finish());
       if (header === undefined || store.cluster()?.id !== header.backup.clusterId) {
-        throw invalid('it holds another cluster than its header names');
+        throw invalid('it contains a different cluster than its header names');
       }
       return { header, store };
     }
   }
-  throw invalid('it is cut off');
+  throw invalid('it is truncated');
 }
 
 async function readable<T>(read: () => T | Promise<T>): Promise<T> {

@@ -62,7 +62,7 @@ export class SchedulerDecision implements KeyedDecision {
   }
 
   private plan(view: StoreView, key: string, nowMs: number): KeyedPlan {
-    const { users, index } = mustExist(this.surveyed, "the scheduler's survey");
+    const { users, index } = mustExist(this.surveyed, "the scheduler's initial sync");
     if (key === RUNNING_TASKS) return computeRebalance(view, nowMs, index);
     if (key === WAITING_TASKS) return computePlacements(view, nowMs, DEFAULT_PLACEMENT_OPTIONS, index);
     const allocations = computeAllocations(view, nowMs, users);

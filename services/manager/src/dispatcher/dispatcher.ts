@@ -154,7 +154,7 @@ export class Dispatcher implements Runnable {
   ): Promise<void> {
     await this.survey;
     if (context.signal.aborted) return;
-    if (!this.running) throw new RpcError('unavailable', 'This manager has only just become the leader; try again.');
+    if (!this.running) throw new RpcError('unavailable', 'This manager has only just become the leader. Try again.');
     const nodeId = callerNode(context);
     const iterator = requests[Symbol.asyncIterator]();
     const first = await iterator.next();
@@ -162,9 +162,9 @@ export class Dispatcher implements Runnable {
       throw new RpcError('invalid-argument', 'The first message of a session must be "register".');
     }
     const { value: register } = first;
-    refuseMore('held tasks', register.heldAssignments?.tasks.length ?? 0, RETAINED_TASKS_MAX);
-    refuseMore('held files', register.heldFiles?.fileIds.length ?? 0, RETAINED_FILES_MAX);
-    refuseMore('held networks', register.heldNetworkState?.networks.length ?? 0, RETAINED_NETWORKS_MAX);
+    refuseMore('retained tasks', register.heldAssignments?.tasks.length ?? 0, RETAINED_TASKS_MAX);
+    refuseMore('retained files', register.heldFiles?.fileIds.length ?? 0, RETAINED_FILES_MAX);
+    refuseMore('retained networks', register.heldNetworkState?.networks.length ?? 0, RETAINED_NETWORKS_MAX);
     const session = await this.waiting.during(nodeId, () => this.admit(nodeId, register, context.signal));
     if (session === undefined) return;
     try {
@@ -195,7 +195,7 @@ export class Dispatcher implements Runnable {
     await this.pace.turn(nodeId, signal);
     const compute = (): Change => registrationOf(store.view, nodeId, register, clock.wallTimeMs());
     if (!(await this.note(nodeId, compute, signal))) return undefined;
-    if (!this.running) throw new RpcError('unavailable', 'This manager has just lost its leadership; try again.');
+    if (!this.running) throw new RpcError('unavailable', 'This manager is no longer the leader. Try again.');
     return this.open(nodeId, register);
   }
 
@@ -279,7 +279,7 @@ export class Dispatcher implements Runnable {
         this.dependencies.usages.note(session.nodeId, request.usages);
         return;
       case 'register':
-        throw new RpcError('invalid-argument', 'A session is registered once, by its first message.');
+        throw new RpcError('invalid-argument', 'Only the first message of a session may be "register".');
     }
   }
 
@@ -300,7 +300,10 @@ export class Dispatcher implements Runnable {
         const outcome = await this.dependencies.store.propose(change, { deadlineMs: PROPOSAL_DEADLINE_MS });
         if (outcome.kind === 'applied') return;
       }
-      throw new RpcError('aborted', `Cannot note what node ${nodeId} says: it is being changed by others; try again.`);
+      throw new RpcError(
+        'aborted',
+        `Cannot store the report of node ${nodeId}: it conflicts with other changes. Try again.`,
+      );
     }, signal);
   }
 

@@ -15,5 +15,5 @@ export const RETAINED_NETWORKS_MAX = 10_000;
 
 /** A worker that sends more than the contract allows loses its session. */
 export function refuseMore(what: string, count: number, max: number): void {
-  if (count > max) throw new RpcError('invalid-argument', `${count} ${what} given, wanted at most ${max}.`);
+  if (count > max) throw new RpcError('invalid-argument', `The message has ${count} ${what}; the limit is ${max}.`);
 }

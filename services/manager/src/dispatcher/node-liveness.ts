@@ -67,12 +67,12 @@ function stateWithoutSession(
     case 'ready':
       return { state: 'disconnected', message: 'connection closed' };
     case 'disconnected':
-      return missedMs >= graceMs ? { state: 'down', message: 'did not come back' } : undefined;
+      return missedMs >= graceMs ? { state: 'down', message: 'did not reconnect' } : undefined;
     case 'unknown':
       // A node that has never registered has no address; it waits for its worker, however long.
       if (status.address === '') return undefined;
       return missedMs >= graceMs * NEW_LEADER_GRACE_FACTOR
-        ? { state: 'down', message: 'not heard of since the leader changed' }
+        ? { state: 'down', message: 'no heartbeat since the leader changed' }
         : undefined;
     case 'down':
       return undefined;

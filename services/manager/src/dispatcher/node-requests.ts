@@ -27,7 +27,7 @@ export class NodeRequests {
     if ([...this.open.values()].filter((question) => question.session === session).length >= QUESTIONS_MAX) {
       throw new RpcError(
         'resource-exhausted',
-        `Node ${nodeId} has ${QUESTIONS_MAX} questions to answer; wait for them.`,
+        `Node ${nodeId} already has ${QUESTIONS_MAX} pending requests. Try again later.`,
       );
     }
     const questionId = this.random.objectId();
@@ -36,7 +36,7 @@ export class NodeRequests {
     const over = new AbortController();
     const stop = AbortSignal.any([over.signal, session.signal, signal]);
     const silence = this.clock.sleep(deadlineMs, stop).then((): never => {
-      if (signal.aborted) throw new RpcError('cancelled', 'The caller went away.');
+      if (signal.aborted) throw new RpcError('cancelled', 'The caller cancelled the request.');
       if (session.signal.aborted)
         throw new RpcError('unavailable', `Node ${nodeId} lost its session before it answered.`);
       throw new RpcError('deadline-exceeded', `Node ${nodeId} did not answer within ${deadlineMs} ms.`);

@@ -53,7 +53,7 @@ export function resolveAddresses(
   if (isWildcard(advertise.host)) {
     throw new RpcError(
       'invalid-argument',
-      `Cannot use "${given.advertiseAddress}" as advertise address: it means every address; one that other nodes can reach is wanted.`,
+      `Cannot advertise the wildcard address "${given.advertiseAddress}". Use an address that other nodes can reach.`,
     );
   }
   return { listenAddress: format(listen), advertiseAddress: format(advertise) };
@@ -85,7 +85,7 @@ function parseAddress(text: string, what: string, defaultPort: number): HostAndP
   if (match?.[1] !== undefined && port >= 1 && port <= 65_535) return { host: match[1], port };
   throw new RpcError(
     'invalid-argument',
-    `Cannot use "${text}" as ${what}: wanted a host or host:port with a port from 1 to 65535.`,
+    `"${text}" is not a valid ${what}. Use host or host:port, with a port from 1 to 65535.`,
   );
 }
 

@@ -55,8 +55,8 @@ export function createLocalNodeHandlers(dependencies: LocalNodeDependencies): Rp
     rejoin: async () => {
       throw new RpcError(
         'failed-precondition',
-        'Cannot look for the cluster elsewhere: this is a manager process, which "swarmctl cluster rejoin ADDRESS" ' +
-          'makes a member anew; the worker process is asked to rejoin.',
+        'A manager process cannot rejoin this way. Run "swarmctl cluster rejoin ADDRESS" to make it a Raft member ' +
+          'again, or send this request to the worker process.',
       );
     },
     startManager: async () => ({}),
@@ -83,7 +83,8 @@ class NodeSetup {
 
   /** Two at a time would make two identities. */
   async exclusively<T>(work: () => Promise<T>): Promise<T> {
-    if (this.busy) throw new RpcError('failed-precondition', 'This node is being set up already; wait for that.');
+    if (this.busy)
+      throw new RpcError('failed-precondition', 'This node is already being set up. Wait for that to finish.');
     this.busy = true;
     try {
       return await work();
@@ -172,12 +173,12 @@ class NodeSetup {
     const { stateDirectory, describeLoss, halt, logger } = this.dependencies;
     const settings = await stateDirectory.loadSettings();
     if (settings === undefined)
-      throw new RpcError('failed-precondition', 'Cannot leave: this machine is in no cluster.');
+      throw new RpcError('failed-precondition', 'Cannot leave: this machine is not part of a cluster.');
     const { nodeId, clusterId, role } = settings;
     if (role === 'manager' && !force) {
       throw new RpcError(
         'failed-precondition',
-        `Cannot leave with node ${nodeId}: ${describeLoss()}. Demote it first ("swarmctl node demote ${nodeId}"), or leave by force.`,
+        `Node ${nodeId} cannot leave: ${describeLoss()}. Demote it first ("swarmctl node demote ${nodeId}"), or use --force.`,
       );
     }
     await halt();
@@ -205,7 +206,7 @@ class NodeSetup {
 function alreadyMember({ nodeId, clusterId }: NodeSettings): RpcError {
   return new RpcError(
     'failed-precondition',
-    `This node is part of cluster ${clusterId} already, as ${nodeId}: it must leave before it can be part of another.`,
+    `This node is already part of cluster ${clusterId}, as ${nodeId}. Run "swarmctl leave" first.`,
   );
 }
 

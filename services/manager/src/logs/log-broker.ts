@@ -84,7 +84,7 @@ export class LogBroker implements Runnable {
     if (this.subscriptions.size >= SUBSCRIPTIONS_MAX) {
       throw new RpcError(
         'resource-exhausted',
-        `${SUBSCRIPTIONS_MAX} log streams are open already, as many as the cluster serves: end one of them.`,
+        `The cluster's limit of ${SUBSCRIPTIONS_MAX} open log streams is reached. Close one and try again.`,
       );
     }
     const id = random.objectId();
@@ -112,7 +112,9 @@ export class LogBroker implements Runnable {
   /** Serves one node's Listen stream. What it is told is made when the stream can take it: nothing queues up. */
   async listen(context: CallContext, out: StreamOutput<ListenSubscriptionsResponse>): Promise<void> {
     const nodeId = this.callerNode(context);
-    this.listeners.get(nodeId)?.ended.abort(new RpcError('aborted', `Node ${nodeId} has begun to listen anew.`));
+    this.listeners
+      .get(nodeId)
+      ?.ended.abort(new RpcError('aborted', `Node ${nodeId} has opened a new subscription stream.`));
     const listener: NodeListener = { subscriptionIds: new DirtyKeys(), ended: new AbortController() };
     const { signal } = listener.ended;
     const stop = (): void => listener.ended.abort(context.signal.reason);
@@ -165,14 +167,14 @@ export class LogBroker implements Runnable {
     if (caller.kind === 'certificate' && this.dependencies.store.view.get('node', caller.nodeId) !== undefined) {
       return caller.nodeId;
     }
-    throw new RpcError('permission-denied', 'Lines are taken from nodes of this cluster; the caller is none of them.');
+    throw new RpcError('permission-denied', 'Only nodes of this cluster may publish logs.');
   }
 
   private mustRun(): void {
-    if (!this.running) throw new RpcError('unavailable', 'This manager has only just become the leader; try again.');
+    if (!this.running) throw new RpcError('unavailable', 'This manager has only just become the leader. Try again.');
   }
 }
 
 function leadershipLost(): RpcError {
-  return new RpcError('unavailable', 'The manager that collected the lines does not lead any more; ask again.');
+  return new RpcError('unavailable', 'The manager that collected the logs is no longer the leader. Try again.');
 }

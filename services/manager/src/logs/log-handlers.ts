@@ -20,5 +20,5 @@ export function createLogBrokerHandlers(broker: () => LogBroker | undefined): Rp
 
 function mustLead(broker: LogBroker | undefined): LogBroker {
   if (broker !== undefined) return broker;
-  throw new RpcError('unavailable', 'This manager does not lead, or has only just begun to; ask the leader again.');
+  throw new RpcError('unavailable', 'This manager is not the leader, or is not ready yet. Try again.');
 }

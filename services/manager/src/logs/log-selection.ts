@@ -14,7 +14,7 @@ export interface LogSelection {
 /** What the request's references stand for. Throws RpcError for one that stands for nothing, or for several. */
 export function resolveSelection(view: StoreView, request: SubscribeLogsRequest): LogSelection {
   if (request.services.length + request.tasks.length === 0) {
-    throw new RpcError('invalid-argument', 'No service and no task given, at least one of either is wanted.');
+    throw new RpcError('invalid-argument', 'The request selects nothing. Specify at least one service or task.');
   }
   return {
     serviceIds: new Set(request.services.map((reference) => resolveService(view, reference).id)),

@@ -115,7 +115,7 @@ export class LogSubscriptionStream {
     const share = this.shares.get(nodeId);
     if (share === undefined) return;
     share.told.clear();
-    share.publication?.abort(new RpcError('aborted', 'The node has begun to listen again.'));
+    share.publication?.abort(new RpcError('aborted', 'The node has opened a new subscription stream.'));
     share.publication = undefined;
     this.expectAnswer(share);
     if (this.follow) share.isGivenUp = false;
@@ -135,7 +135,7 @@ export class LogSubscriptionStream {
   async receive(nodeId: string, requests: AsyncIterator<PublishLogsRequest>, context: CallContext): Promise<void> {
     const share = this.shares.get(nodeId);
     if (share === undefined || share.told.size === 0) {
-      throw new RpcError('permission-denied', `Node ${nodeId} was not asked for lines of subscription ${this.id}.`);
+      throw new RpcError('permission-denied', `Node ${nodeId} was not asked for the logs of subscription ${this.id}.`);
     }
     share.publication?.abort(new RpcError('aborted', 'The node has opened another stream for the subscription.'));
     const publication = new AbortController();
@@ -186,7 +186,7 @@ export class LogSubscriptionStream {
       (taskId) => !share.told.has(taskId),
     );
     if (stranger !== undefined) {
-      throw new RpcError('permission-denied', `Node ${nodeId} was not asked for lines of task "${stranger}".`);
+      throw new RpcError('permission-denied', `Node ${nodeId} was not asked for the logs of task "${stranger}".`);
     }
     const lines = batch.lines.map((line) => ({ ...line, nodeId, serviceId: this.wanted.note(line) }));
     for (const taskId of batch.finishedTaskIds) this.wanted.finish(taskId);
@@ -257,5 +257,5 @@ export class LogSubscriptionStream {
 
 /** Why a node's stream is refused when nobody wants it any more. */
 export function subscriptionIsOver(id: string): RpcError {
-  return new RpcError('not-found', `Subscription ${id} is over, or never was.`);
+  return new RpcError('not-found', `Subscription ${id} has ended or does not exist.`);
 }

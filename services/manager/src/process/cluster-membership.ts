@@ -53,7 +53,7 @@ export class ClusterMembership {
   /** What it means for the cluster when this manager goes. */
   describeLoss(): string {
     const { runtime } = this;
-    if (runtime === undefined) return 'it is a manager, which takes no part just now';
+    if (runtime === undefined) return 'it is a manager, although not an active one';
     return describeLossOfManager(runtime.store.members(), runtime.store.raftId);
   }
 
@@ -95,7 +95,7 @@ export class ClusterMembership {
       if (signal.aborted && !this.stop.aborted) return;
       const isDamaged = error instanceof LogStoreError && error.code === 'corrupt';
       if (!isDamaged && !isMemberRefusal(error) && !isTooNew(error)) throw error;
-      this.why = isDamaged ? `The log of this manager is refused: ${error.message}. ${REJOIN_HINT}` : error.message;
+      this.why = isDamaged ? `This manager's Raft log is damaged: ${error.message}. ${REJOIN_HINT}` : error.message;
       this.options.logger.error('not-taking-part', { error });
     }
   }
@@ -150,7 +150,7 @@ export class ClusterMembership {
     const reason = await untilRemoved(former, signal);
     if (reason === undefined || signal.aborted) return;
     logger.warn('removed-from-raft', { reason });
-    await this.halt(`This manager is no member of its cluster any more: ${reason}`);
+    await this.halt(`This manager is no longer a member of its cluster: ${reason}`);
     if (runtime.store.view.get('node', nodeId)?.spec.role === 'worker') await becomeWorker(former, this.stop);
   }
 

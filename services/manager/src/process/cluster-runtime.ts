@@ -92,7 +92,8 @@ export class ClusterRuntime implements Runnable {
     this.leaderLink = new LeaderLink(store, options.credentials);
     const { clock, random, signer, logger } = options;
     const askNode: Dispatcher['ask'] = async (nodeId, inquiry, deadlineMs, signal) => {
-      if (this.dispatcher === undefined) throw new RpcError('unavailable', 'This manager does not lead just now.');
+      if (this.dispatcher === undefined)
+        throw new RpcError('unavailable', 'This manager is not the leader. Try again.');
       return this.dispatcher.ask(nodeId, inquiry, deadlineMs, signal);
     };
     const logBroker = (): LogBroker | undefined => this.logBroker;

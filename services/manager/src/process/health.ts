@@ -4,9 +4,9 @@ import type { ReplicatedStore } from '../replicated-store.ts';
 
 /** Why a manager can't do its work, or empty when it can: it must know a leader to serve anything but stale reads. */
 export function managerHealth(store: ReplicatedStore | undefined): string {
-  if (store === undefined) return 'This node belongs to no cluster yet.';
+  if (store === undefined) return 'This node is not part of a cluster yet.';
   const { role, leaderAddress } = store.leadership();
-  return role === 'leader' || leaderAddress !== '' ? '' : 'The cluster has no leader just now.';
+  return role === 'leader' || leaderAddress !== '' ? '' : 'The cluster has no leader.';
 }
 
 /** Handlers of the health service. Every part of a manager hangs on consensus, so all answer alike. */

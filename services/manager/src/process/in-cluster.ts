@@ -19,7 +19,7 @@ export function whenInCluster<Methods>(
         throw new RpcError(
           'failed-precondition',
           refusal() ||
-            'This node belongs to no cluster: run "swarmctl init" to begin one, or "swarmctl join" with a token of one.',
+            'This node is not part of a cluster. Run "swarmctl init" to create one, or "swarmctl join" to join one.',
         );
       }
       const handler = handlers[name] as (...parameters: unknown[]) => unknown;

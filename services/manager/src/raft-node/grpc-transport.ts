@@ -70,7 +70,7 @@ export class GrpcRaftTransport implements RaftTransport {
     signal: AbortSignal,
   ): Promise<void> {
     const link = this.links.get(message.to);
-    if (link === undefined) throw new RpcError('unavailable', `There is no way to member ${message.to}.`);
+    if (link === undefined) throw new RpcError('unavailable', `There is no connection to member ${message.to}.`);
     const stream = link.raft.sendSnapshot({ signal });
     try {
       const { sizeBytes, digest } = content;
@@ -137,7 +137,7 @@ export class GrpcRaftTransport implements RaftTransport {
         if (first === undefined) continue;
         const { from } = first;
         if (messages.some((message) => message.from !== from)) {
-          throw new RpcError('invalid-argument', 'A stream carries the messages of one member alone.');
+          throw new RpcError('invalid-argument', 'All messages of a stream must come from one member.');
         }
         this.checkSender(from, context, senderAddress);
         sender = from;
@@ -165,7 +165,7 @@ export class GrpcRaftTransport implements RaftTransport {
     const iterator = requests[Symbol.asyncIterator]();
     const first = await iterator.next();
     const header = first.done ? undefined : first.value.header;
-    if (header === undefined) throw new RpcError('invalid-argument', 'A snapshot starts with its header.');
+    if (header === undefined) throw new RpcError('invalid-argument', 'A snapshot must start with its header.');
     const message: InstallSnapshot = { kind: 'install-snapshot', ...header.message };
     this.checkSender(message.from, context, '');
     try {
@@ -264,6 +264,6 @@ async function* checkedData(
   if (sizeBytes === wanted.sizeBytes && hash.digest().equals(wanted.digest)) return;
   throw new RpcError(
     'invalid-argument',
-    `The snapshot came to ${sizeBytes} bytes that are not the ${wanted.sizeBytes} sent.`,
+    `The received snapshot (${sizeBytes} bytes) does not match the one sent (${wanted.sizeBytes} bytes).`,
   );
 }

@@ -35,7 +35,7 @@ export class LogWriter {
     const { logStore, log } = this.member;
     const startedMs = this.clock.monotonicMs();
     if (snapshot !== undefined) {
-      const { message, staged } = mustExist(received, 'the snapshot that the core wants installed');
+      const { message, staged } = mustExist(received, 'the snapshot to install');
       assert(message.snapshot.index === snapshot.index, 'the snapshot received must be the one to install');
       await logStore.installSnapshot(staged, hardState);
       log.applySnapshot(snapshot);

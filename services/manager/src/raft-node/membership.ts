@@ -33,9 +33,7 @@ export class RemovedMemberError extends Error {
   override readonly name = 'RemovedMemberError';
 
   constructor(raftId: RaftId) {
-    super(
-      `Cannot join as raft member ${raftId}: it was removed from the cluster; a machine without its log is wanted.`,
-    );
+    super(`Cannot join as Raft member ${raftId}: it was removed from the cluster. Join again without its old log.`);
   }
 }
 
@@ -110,15 +108,15 @@ export function membershipHandlers(options: MembershipHandlersOptions): RpcHandl
     async joinRaft(request: JoinRaftRequest, context: CallContext): Promise<JoinRaftResponse> {
       const { caller } = context;
       if (caller.kind !== 'certificate' || caller.role !== 'manager') {
-        throw new RpcError('permission-denied', 'Only a machine with the certificate of a manager may join.');
+        throw new RpcError('permission-denied', 'Only a node with a manager certificate may join the Raft group.');
       }
       const { role, leaderRaftId, isReadyLeader } = options.node.leadership();
       if (role !== 'leader') {
         const leader = options.clientOf(leaderRaftId);
-        if (leader === undefined) throw new RpcError('unavailable', 'There is no leader to add a member; try again.');
+        if (leader === undefined) throw new RpcError('unavailable', 'There is no leader to add a member. Try again.');
         return leader.joinRaft(request, { deadlineMs: JOIN_DEADLINE_MS, forward: context });
       }
-      if (!isReadyLeader) throw new RpcError('unavailable', 'The leader has only just been elected; try again.');
+      if (!isReadyLeader) throw new RpcError('unavailable', 'The leader has only just been elected. Try again.');
       const featureLevel = Math.max(request.featureLevel, FEATURE_LEVEL_UNSAID);
       const refusal = options.refusalOf?.(caller.nodeId, featureLevel);
       if (refusal !== undefined) throw new RpcError('permission-denied', refusal);
@@ -143,12 +141,15 @@ function toReachableAddress(address: string, context: CallContext): string {
   const match = /^(.+):(\d{1,5})$/.exec(address);
   const [, host, port] = match ?? [];
   if (host === undefined || port === undefined || Number(port) < 1 || Number(port) > 65_535) {
-    throw new RpcError('invalid-argument', `Cannot join with the address "${address}": wanted host:port.`);
+    throw new RpcError('invalid-argument', `Cannot join with the address "${address}". Use the form host:port.`);
   }
   if (host !== '0.0.0.0' && host !== '[::]') return address;
   // A forwarded call shows the manager that passed it on.
   if (context.forwardedBy !== undefined) {
-    throw new RpcError('invalid-argument', `Cannot join with the address "${address}": wanted one to be reached at.`);
+    throw new RpcError(
+      'invalid-argument',
+      `Cannot join with the address "${address}". Use one that other managers can reach.`,
+    );
   }
   return `${context.remoteAddress.replace(/:\d+$/, '')}:${port}`;
 }

@@ -63,7 +63,7 @@ export class Proposals {
     const count = this.queued.length + this.waiting.size;
     if (count >= PROPOSALS_MAX) throw this.errors.overloaded(`${count} changes`);
     if (this.bytes + bytes > PROPOSAL_BYTES_MAX) throw this.errors.overloaded(`${this.bytes} bytes of changes`);
-    if (!this.hasRoom()) throw this.errors.overloaded('changes that no snapshot holds yet');
+    if (!this.hasRoom()) throw this.errors.overloaded('changes that are not in a snapshot yet');
     const settle = Promise.withResolvers<ProposalResult>();
     this.queued.push({ entry, bytes, deadlineAtMs, settle, term: undefined });
     this.bytes += bytes;
@@ -151,7 +151,7 @@ export class Proposals {
   private expireQueued(nowMs: number): void {
     this.queued = this.queued.filter((proposal) => {
       if (proposal.deadlineAtMs > nowMs) return true;
-      this.reject(proposal, this.errors.overloaded('The log'));
+      this.reject(proposal, this.errors.overloaded('log writes'));
       return false;
     });
   }

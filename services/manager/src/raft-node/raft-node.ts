@@ -139,9 +139,9 @@ export class RaftNode implements ReplicatedStore, Runnable {
       const result = await this.enqueue({ kind: 'conf-change', change, isOfMember }, deadlineAtMs);
       if (result.kind === 'members-changed') return;
       if (result.kind === 'conf-change-refused') {
-        throw new ReplicationError('no-quorum', `Cannot change the members: ${result.reason}.`);
+        throw new ReplicationError('no-quorum', `Cannot change the Raft membership: ${result.reason}.`);
       }
-      if (clock.monotonicMs() >= deadlineAtMs) throw this.loop.errors.overloaded('another change of the members');
+      if (clock.monotonicMs() >= deadlineAtMs) throw this.loop.errors.overloaded('another membership change');
       await clock.sleep(this.tickPeriodMs, this.ended.signal);
     }
   }

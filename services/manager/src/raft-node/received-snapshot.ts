@@ -86,7 +86,7 @@ async function* readOnTheWay(data: AsyncIterable<Uint8Array>, reader: StateReade
   for await (const piece of data) {
     sizeBytes += piece.length;
     if (sizeBytes > RECEIVED_SNAPSHOT_BYTES_MAX) {
-      throw new Error(`The snapshot is longer than ${RECEIVED_SNAPSHOT_BYTES_MAX} bytes, the most that is taken.`);
+      throw new Error(`The snapshot exceeds the limit of ${RECEIVED_SNAPSHOT_BYTES_MAX} bytes.`);
     }
     await reader.take(piece);
     yield piece;

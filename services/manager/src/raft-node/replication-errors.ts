@@ -22,14 +22,14 @@ export class ReplicationErrors implements ProposalErrors {
     const { leaderAddress, leaderRaftId } = this.facts.leadership();
     if (leaderRaftId === NO_RAFT_ID) return this.noQuorum('There is no leader');
     if (leaderRaftId === this.facts.self) {
-      return new ReplicationError('not-leader', 'This manager is handing leadership over.');
+      return new ReplicationError('not-leader', 'This manager is transferring leadership.');
     }
-    return new ReplicationError('not-leader', `This manager does not lead; ${leaderAddress || leaderRaftId} does.`);
+    return new ReplicationError('not-leader', `This manager is not the leader; ${leaderAddress || leaderRaftId} is.`);
   }
 
   noQuorum(what: string): ReplicationError {
     const missing = this.missing();
-    const why = missing.length === 0 ? 'an election is going on' : `no answer from ${namesOf(missing)}`;
+    const why = missing.length === 0 ? 'an election is in progress' : `no answer from ${namesOf(missing)}`;
     return new ReplicationError('no-quorum', `${what}: ${why}.`, missing);
   }
 
@@ -37,7 +37,7 @@ export class ReplicationErrors implements ProposalErrors {
     const missing = missingWithout(this.facts.members(), raftId);
     // None is missing when it is the last voter, which the core keeps.
     if (missing === undefined || missing.length === 0) return undefined;
-    const why = `without it the managers that answer are no majority; missing: ${namesOf(missing)}`;
+    const why = `the remaining managers would have no quorum. Unreachable: ${namesOf(missing)}`;
     return new ReplicationError('no-quorum', `Cannot remove member ${raftId}: ${why}.`, missing);
   }
 
@@ -50,7 +50,7 @@ export class ReplicationErrors implements ProposalErrors {
   }
 
   overloaded(what: string): ReplicationError {
-    return new ReplicationError('overloaded', `Too much waits for this manager: ${what}. Try again later.`);
+    return new ReplicationError('overloaded', `This manager is overloaded (pending: ${what}). Try again later.`);
   }
 
   stopped(): ReplicationError {

@@ -98,7 +98,7 @@ export class Snapshots {
 
   /** This manager does not lead: followers would ignore its snapshots, and refuse the next leader's meanwhile. */
   endStreams(): void {
-    for (const stream of this.streams) stream.abort(new Error('This manager does not lead any more.'));
+    for (const stream of this.streams) stream.abort(new Error('This manager is no longer the leader.'));
   }
 
   /** Ends streams, and waits for a snapshot that is being saved. */
@@ -209,7 +209,7 @@ export class Snapshots {
       while (!stream.signal.aborted) {
         const leftMs = takenAtMs + SNAPSHOT_STALL_TIMEOUT_MS - clock.monotonicMs();
         if (leftMs > 0) await clock.sleep(leftMs, stream.signal);
-        else stream.abort(new Error(`The follower took nothing for ${SNAPSHOT_STALL_TIMEOUT_MS / 1000} s.`));
+        else stream.abort(new Error(`The follower read nothing for ${SNAPSHOT_STALL_TIMEOUT_MS / 1000} s.`));
       }
     };
     void watch();

@@ -31,12 +31,12 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
     this.registry = registry;
     this.proposals = this.latency(
       'skep_raft_proposal_duration_seconds',
-      'From a proposal on the leader until it was applied there.',
+      'Time from a proposal on the leader until it is applied there.',
     );
-    this.logWrites = this.latency('skep_raft_log_write_duration_seconds', 'Time until a write to the log was durable.');
+    this.logWrites = this.latency('skep_raft_log_write_duration_seconds', 'Time until a log write is durable.');
     this.snapshots = this.latency(
       'skep_raft_snapshot_duration_seconds',
-      "Time to save a snapshot of this manager's own.",
+      "Time to save a snapshot of this manager's state.",
     );
     this.snapshotSize = new Gauge({
       name: 'skep_raft_snapshot_size_bytes',
@@ -45,18 +45,18 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
     });
     this.proposalOutcomes = new Counter({
       name: 'skep_raft_proposals_total',
-      help: 'Proposals by how they ended.',
+      help: 'Proposals, by outcome.',
       labelNames: ['outcome'],
       registers: [registry],
     });
     for (const outcome of ['applied', 'conflict', 'failed']) this.proposalOutcomes.inc({ outcome }, 0);
     this.scheduling = this.latency(
       'skep_scheduler_task_duration_seconds',
-      "From a task's creation until it was given a node.",
+      "Time from a task's creation until it is assigned to a node.",
     );
     this.autoscaling = new Counter({
       name: 'skep_autoscaler_decisions_total',
-      help: 'Looks of this manager as leader at autoscaled services, by what came of them.',
+      help: 'Autoscaler evaluations on this manager, by outcome.',
       labelNames: ['outcome'],
       registers: [registry],
     });
@@ -65,14 +65,14 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
     }
     this.autoscaleQueries = new Counter({
       name: 'skep_autoscaler_queries_total',
-      help: 'Queries that this manager as leader asked for autoscaled services, by whether they gave a number.',
+      help: 'Prometheus queries of the autoscaler on this manager, by outcome.',
       labelNames: ['outcome'],
       registers: [registry],
     });
     for (const outcome of ['ok', 'failed']) this.autoscaleQueries.inc({ outcome }, 0);
     this.volumeCalls = new Counter({
       name: 'skep_volume_calls_total',
-      help: 'Calls to volume plugins that this manager as leader had nodes make, by how they ended.',
+      help: 'Volume plugin calls that this manager requested from nodes, by action and outcome.',
       labelNames: ['deed', 'outcome'],
       registers: [registry],
     });
@@ -109,7 +109,7 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
 
   /** From now on each scrape asks how much of the state directory's file system is left. */
   followDisk(space: () => Promise<{ readonly availableBytes: number; readonly totalBytes: number }>): void {
-    this.gauge('skep_state_available_bytes', 'What the file system of the state directory has left.', async () => {
+    this.gauge('skep_state_available_bytes', 'Free space on the file system of the state directory.', async () => {
       return (await space()).availableBytes;
     });
     this.gauge('skep_state_total_bytes', 'Size of the file system of the state directory.', async () => {
@@ -123,10 +123,10 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
    */
   follow(store: ReplicatedStore, sessionCount: () => number): () => void {
     const others = new Set(this.metricNames());
-    this.gauge('skep_manager_leader', '1 on the manager that leads, else 0.', () =>
+    this.gauge('skep_manager_leader', '1 on the leader, otherwise 0.', () =>
       store.leadership().role === 'leader' ? 1 : 0,
     );
-    this.gauge('skep_manager_leader_known', '1 while this manager leads or knows who does, else 0.', () =>
+    this.gauge('skep_manager_leader_known', '1 while this manager knows the leader, otherwise 0.', () =>
       store.leadership().leaderRaftId === '' ? 0 : 1,
     );
     this.gauge('skep_raft_term', 'Current term.', () => store.position().term);
@@ -140,7 +140,7 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
     this.gauge('skep_secrets', 'Secrets in the store.', () => store.view.count('secret'));
     this.gauge('skep_configs', 'Configs in the store.', () => store.view.count('config'));
     this.gauge('skep_volumes', 'Cluster volumes in the store.', () => store.view.count('volume'));
-    this.gauge('skep_volumes_with_problems', 'Cluster volumes that get no further.', () => {
+    this.gauge('skep_volumes_with_problems', 'Cluster volumes that are blocked by a problem.', () => {
       return store.view.list('volume').filter(({ problem }) => problem !== '').length;
     });
     this.registerAddresses(store);
@@ -174,7 +174,7 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
   private registerMembers(store: ReplicatedStore): void {
     new Gauge({
       name: 'skep_raft_member_reachable',
-      help: '1 for each member that this manager has a connection to (or is itself), else 0.',
+      help: '1 for this manager and each member that it is connected to, otherwise 0.',
       labelNames: ['node_id', 'address'],
       registers: [this.registry],
       collect() {
@@ -202,13 +202,13 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
         },
       });
     };
-    byFamily('skep_address_pool_subnets', 'Subnets that the address pools can give.', 'total');
+    byFamily('skep_address_pool_subnets', 'Total subnets in the address pools.', 'total');
     byFamily(
       'skep_address_pool_subnets_used',
-      'Subnets that networks have or routes of nodes are in the way of.',
+      'Subnets that are allocated to networks or blocked by routes of nodes.',
       'used',
     );
-    const usedHelp = 'Share of the addresses of a network that are given, 0 to 1.';
+    const usedHelp = "Fraction of a network's addresses that are allocated, 0 to 1.";
     this.gaugeBy('network', { name: 'skep_network_addresses_used_ratio', help: usedHelp }, function* () {
       const fills = [...(yield* computeNetworkFills(view))];
       return byNetworkName(view, new Map(fills.map(([id, { total, used }]) => [id, total === 0 ? 0 : used / total])));
@@ -234,8 +234,12 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
         return counts;
       });
     };
-    byService('skep_service_tasks_desired', 'Tasks that a service should have, by service.', 'desiredTasks');
-    byService('skep_service_tasks_running', 'Tasks of a service that run and should, by service.', 'runningTasks');
+    byService('skep_service_tasks_desired', 'Desired tasks, by service.', 'desiredTasks');
+    byService(
+      'skep_service_tasks_running',
+      'Running tasks whose desired state is running, by service.',
+      'runningTasks',
+    );
     new Gauge({
       name: 'skep_job_failed',
       help: '1 for each job whose latest run failed, 0 for each other job.',

@@ -63,7 +63,7 @@ export class NodeRequestHandler implements NodeRequestSink {
     signal: AbortSignal,
   ): Promise<string> {
     const name = this.parts.networkName(inquiry.networkId);
-    if (name === undefined) throw new Error('the network is not there yet; try again in a moment');
+    if (name === undefined) throw new Error('the network does not exist on this node yet; try again in a moment');
     const found = await this.parts.engine.inspectContainer(inquiry.container, signal);
     if (found === undefined) throw new Error(`there is no container "${inquiry.container}"`);
     if (found.labels[TASK_LABEL] !== undefined) {

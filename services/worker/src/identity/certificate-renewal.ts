@@ -92,7 +92,7 @@ export class CertificateRenewal implements Runnable {
     await this.turn.hold(signal, async () => {
       if (credentials.subject.role !== role) await this.takeUpNewer();
       if (credentials.subject.role !== role) await this.renew(signal);
-      if (credentials.subject.role !== role) throw new Error(`the managers still take this node for no ${role}`);
+      if (credentials.subject.role !== role) throw new Error(`the managers have not made this node a ${role} yet`);
       if ((await state.loadSettings())?.role !== role) await state.updateSettings({ role });
     });
   }

@@ -88,7 +88,10 @@ export class Membership {
       const { state, signer, onManagers } = this.parts;
       const present = await state.loadIdentity();
       if (present === undefined || this.member === undefined) {
-        throw new RpcError('failed-precondition', 'Cannot rejoin: this machine is in no cluster; join with a token.');
+        throw new RpcError(
+          'failed-precondition',
+          'Cannot rejoin: this machine is not part of a cluster. Join with a token.',
+        );
       }
       const credentials = new NodeCredentials(present.certificates);
       const found = await findCluster({ managerAddresses: addresses, credentials, signer, deadlineMs, signal });
@@ -109,7 +112,7 @@ export class Membership {
       const settings = await state.loadSettings();
       const former = settings ?? (await state.loadFormerNode());
       if (former === undefined) {
-        throw new RpcError('failed-precondition', 'Cannot leave: this machine is in no cluster.');
+        throw new RpcError('failed-precondition', 'Cannot leave: this machine is not part of a cluster.');
       }
       if (settings?.role === 'manager') await leaveAsManager(force);
       await state.leaveCluster();
@@ -129,8 +132,8 @@ export class Membership {
       const reason = error instanceof Error ? error.message : String(error);
       throw new RpcError(
         'unavailable',
-        `This machine has left its cluster, but not all that it had as node ${former.nodeId} is removed: ${reason}. ` +
-          'Run "swarmctl leave" again when that is mended.',
+        `This machine has left its cluster, but the cleanup of node ${former.nodeId} failed: ${reason}. ` +
+          'Fix that, then run "swarmctl leave" again.',
         { cause: error },
       );
     }
@@ -140,7 +143,10 @@ export class Membership {
   /** The first one goes on; two at a time would make this machine two nodes. */
   private async exclusively<T>(work: () => Promise<T>): Promise<T> {
     if (this.isBusy) {
-      throw new RpcError('failed-precondition', 'This machine is joining or leaving a cluster already; wait for that.');
+      throw new RpcError(
+        'failed-precondition',
+        'This machine is already joining or leaving a cluster. Wait for that to finish.',
+      );
     }
     this.isBusy = true;
     try {
@@ -188,7 +194,7 @@ export class Membership {
 
   private mustBeMember(): NodeState {
     if (this.member !== undefined) return this.member;
-    throw new RpcError('internal', 'The identity was taken up and is gone.');
+    throw new RpcError('internal', 'The node identity disappeared after it was saved.');
   }
 }
 
@@ -202,17 +208,17 @@ function alreadyMember(member: NodeState): RpcError {
   const { nodeId, clusterId } = member.settings;
   return new RpcError(
     'failed-precondition',
-    `Cannot join: this machine is node ${nodeId} of cluster ${clusterId} already; it must leave first. ` +
-      'If its cluster has moved to other addresses, "swarmctl rejoin ADDRESS" finds it there.',
+    `Cannot join: this machine is already node ${nodeId} of cluster ${clusterId}. Run "swarmctl leave" first. ` +
+      'If the cluster has moved to other addresses, run "swarmctl rejoin ADDRESS" instead.',
   );
 }
 
 /** For a machine that has no identity yet. */
 function mustBeComplete({ token, managerAddresses }: JoinRequest): void {
   if (token === '') {
-    throw new RpcError('failed-precondition', 'Cannot join without a token: this machine has no identity yet.');
+    throw new RpcError('failed-precondition', 'Cannot join without a token: this machine has no node identity yet.');
   }
   if (managerAddresses.length === 0) {
-    throw new RpcError('invalid-argument', "Cannot join without a manager's address: host:port is wanted.");
+    throw new RpcError('invalid-argument', "Cannot join without a manager's address. Give one as host:port.");
   }
 }

@@ -23,7 +23,10 @@ const JOIN_FAILURES: Readonly<Record<JoinError['code'], RpcErrorCode>> = {
 export function createLocalNodeHandlers(membership: Membership, setup: MachineSetup): RpcHandlers<LocalNodeMethods> {
   return {
     init: async () => {
-      throw new RpcError('failed-precondition', 'A worker cannot start a cluster: ask the manager process.');
+      throw new RpcError(
+        'failed-precondition',
+        'A worker cannot create a cluster. Send the request to the manager process.',
+      );
     },
     join: async (request, context) => {
       const joining = membership.join(checkJoin(request), remainingMs(context, JOIN_DEADLINE_MS), context.signal);
@@ -92,10 +95,7 @@ function checkJoin(request: JoinRequest): JoinRequest {
   const listenAddress = request.listenAddress && resolveAddress(request.listenAddress, 'the listen address');
   if (!/^(\d{1,3}(\.\d{1,3}){3}(:\d{1,5})?)?$/.test(request.advertiseAddress)) {
     const given = request.advertiseAddress;
-    throw new RpcError(
-      'invalid-argument',
-      `Cannot advertise "${given}": an IPv4 address is wanted, with or without port.`,
-    );
+    throw new RpcError('invalid-argument', `Cannot advertise "${given}". Use an IPv4 address, with or without a port.`);
   }
   return { ...request, managerAddresses, listenAddress };
 }

@@ -92,7 +92,7 @@ export class LogPublication {
   private async whenFewFollow(task: LogTask, read: () => Promise<string>): Promise<string> {
     const { followers } = this.parts;
     if (followers.present >= followers.max) {
-      return `${followers.max} logs are followed here already, task ${task.taskId} is left out`;
+      return `task ${task.taskId} is skipped because its node already follows ${followers.max} logs`;
     }
     followers.present += 1;
     try {

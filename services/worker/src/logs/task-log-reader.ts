@@ -31,7 +31,7 @@ export async function readTaskLog(
   for (;;) {
     try {
       const container = await findContainer(parts, task.taskId, signal);
-      if (container === undefined) return `the container of task ${task.taskId} is gone`;
+      if (container === undefined) return `the container of task ${task.taskId} no longer exists`;
       for await (const piece of parts.engine.logs(container.id, { ...wanted, ...point.begin() }, signal)) {
         if (!point.take(piece.timestampMs)) continue;
         await put({ taskId: task.taskId, ...piece });

@@ -38,7 +38,7 @@ export class ManagerControl {
     const argv = commandLine(this.how, verb);
     const { code, stderr } = await this.commands.run(argv, { timeoutMs: CHANGE_TIMEOUT_MS, signal });
     if (code === 0) return;
-    throw new CommandError('failed', `"${argv.join(' ')}" ended with ${code}: ${stderr.trim() || 'it said nothing'}`);
+    throw new CommandError('failed', `"${argv.join(' ')}" exited with code ${code}: ${stderr.trim() || 'no output'}`);
   }
 }
 

@@ -86,7 +86,7 @@ export class RoleController implements Runnable {
     await control.stop(signal);
     if (!control.isGiven && (await manager.answers(signal))) {
       // It runs on, and gives up certificate and log by itself. Both at once could mix up the files.
-      if ((await state.loadSettings())?.role === 'manager') throw new Error('the manager process has yet to leave');
+      if ((await state.loadSettings())?.role === 'manager') throw new Error('the manager process has not left yet');
       await certificates.takeRole('worker', signal);
       return;
     }

@@ -251,7 +251,7 @@ export class KernelNetworkAgent implements NetworkAgent {
       if (problem !== undefined) throw new NetworkAgentError('incomplete', problem);
       if (signal.aborted) {
         const missing = placement.kind === 'waiting' ? placement.missing : 'the gateway network';
-        const message = `Task ${task.id} cannot be created: this node still waits for ${missing}.`;
+        const message = `Task ${task.id} cannot be created: this node is still waiting for ${missing}.`;
         throw new NetworkAgentError('not-ready', message);
       }
       await this.passes.next(signal);
@@ -565,7 +565,7 @@ function refuseImpossible(task: Task, state: NetworkState | undefined, limits: N
     throw new NetworkAgentError('no-isolation', `${cannot}. ${limits.isolationProblem}`);
   }
   if (!limits.hasIpv6 && task.networks.some(({ ipv6Address }) => ipv6Address !== undefined)) {
-    const message = `${cannot}: it is on a network with IPv6, and the kernel of this node has none.`;
+    const message = `${cannot}: its network uses IPv6, which the kernel of this node does not support.`;
     throw new NetworkAgentError('no-ipv6', message);
   }
   if (limits.encryptionProblem === undefined) return;

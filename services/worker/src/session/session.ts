@@ -135,7 +135,7 @@ export class Session {
   async run(signal: AbortSignal): Promise<SessionEnd> {
     const stop = (): void => this.over.abort();
     signal.addEventListener('abort', stop, { once: true });
-    let reason = 'the worker ends';
+    let reason = 'the worker is stopping';
     try {
       await Promise.race([this.read(), this.write(), this.watch(), this.followDescription()]);
     } catch (error) {
@@ -181,7 +181,7 @@ export class Session {
         return;
       case 'assignment-change':
         if (!this.parts.tracker.takeChange(response)) {
-          throw new SessionError('out-of-step', 'an assignment change does not follow on what this node holds');
+          throw new SessionError('out-of-step', "an assignment change does not apply to this node's assignments");
         }
         this.parts.tasks.takeChange(response.updated, response.removedTaskIds);
         return;
@@ -220,7 +220,7 @@ export class Session {
 
   private takeNetworkChange(change: NetworkChange): void {
     if (this.network === undefined || this.network.version !== change.appliesTo) {
-      throw new SessionError('out-of-step', 'a network change does not follow on what this node was told');
+      throw new SessionError('out-of-step', "a network change does not apply to this node's network state");
     }
     this.network = applyNetworkChange(this.network, change);
     this.parts.network.applyState(this.parts.versions.take(this.network));
@@ -255,7 +255,8 @@ export class Session {
       this.answers.push({ questionId, ...answer });
       this.outbox.raise();
     };
-    if (this.openQuestions >= QUESTIONS_MAX) return say({ error: `the node has ${QUESTIONS_MAX} questions to answer` });
+    if (this.openQuestions >= QUESTIONS_MAX)
+      return say({ error: `the node already has ${QUESTIONS_MAX} pending requests` });
     this.openQuestions += 1;
     try {
       const within = AbortSignal.any([this.over.signal, AbortSignal.timeout(deadlineMs)]);
@@ -333,7 +334,7 @@ export class Session {
       const limitMs = this.heartbeatPeriodMs + PATIENCE_MS;
       const silentMs = clock.monotonicMs() - this.receivedAtMs;
       if (silentMs >= limitMs) {
-        throw new SessionError('silent', `the manager has not been heard for ${Math.round(silentMs)} ms`);
+        throw new SessionError('silent', `no message from the manager for ${Math.round(silentMs)} ms`);
       }
       await clock.sleep(limitMs - silentMs, this.over.signal);
     }

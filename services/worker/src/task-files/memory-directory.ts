@@ -39,8 +39,8 @@ export class MemoryDirectory {
     });
     if (code === 0 && (await this.isInMemory())) return;
     throw new Error(
-      `Cannot bring secrets into containers: ${this.path} is on a disk, and no file system in memory can be mounted ` +
-        `there (${stderr.trim() || `mount ended with ${code}`}); wanted another --secrets-dir.`,
+      `Cannot mount secrets: ${this.path} is on a disk, and mounting a tmpfs there failed ` +
+        `(${stderr.trim() || `mount exited with code ${code}`}). Choose another --secrets-dir.`,
     );
   }
 

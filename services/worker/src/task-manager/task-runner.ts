@@ -138,8 +138,8 @@ export class TaskRunner {
     if (!mustStopItself(fenceAfterMs, cutOffMs)) return;
     const limit = `its limit of ${Math.round((fenceAfterMs ?? 0) / 1000)} s`;
     this.fenced = Number.isFinite(cutOffMs)
-      ? `stopped by its node, which was cut off from all managers for longer than ${limit}`
-      : `stopped by its node, which was started again and can't tell whether it was cut off for longer than ${limit}`;
+      ? `stopped by its node, which was partitioned from all managers for longer than ${limit}`
+      : `stopped by its node, which restarted and may have been partitioned for longer than ${limit}`;
     this.parts.logger.warn('task-fenced', { taskId: this.taskId, reason: this.fenced });
     this.takeOrder();
   }
@@ -325,7 +325,7 @@ export class TaskRunner {
     const isFinal = isLastPull || error instanceof TemplateError;
     const retry = isFinal ? 'terminal' : error instanceof EngineError ? error.retry : 'temporary';
     const said = error instanceof Error ? error.message : String(error);
-    const message = isLastPull ? `${said} (given up after ${PULL_ATTEMPTS_MAX} attempts)` : said;
+    const message = isLastPull ? `${said} (gave up after ${PULL_ATTEMPTS_MAX} attempts)` : said;
     const outcome: StepOutcome = { kind: 'failed', step, error: message, retry };
     this.setStatus(advance(this.progress, outcome, this.nowMs()));
     if (isTerminal(this.current.state) && step !== 'stop' && step !== 'remove') return 0;

@@ -50,7 +50,7 @@ export class WorkerMetrics implements SessionObserver, ImageObserver {
     });
     this.durations = new Histogram({
       name: 'skep_worker_container_operation_duration_seconds',
-      help: 'Time that calls to the container engine took, by verb.',
+      help: 'Duration of calls to the container engine, by verb.',
       labelNames: ['verb'],
       buckets: [...LATENCY_BUCKETS_SECONDS],
       registers,
@@ -62,32 +62,32 @@ export class WorkerMetrics implements SessionObserver, ImageObserver {
     const session = 'skep_worker_session';
     this.sessionConnected = new Gauge({
       name: `${session}_connected`,
-      help: '1 while the leader has this node registered, else 0.',
+      help: '1 while this node has a session with the leader, otherwise 0.',
       registers,
     });
     this.sessionsOpened = new Counter({ name: `${session}s_total`, help: 'Registrations with a leader.', registers });
     this.sessionEnds = new Counter({
       name: `${session}_ends_total`,
-      help: 'Sessions and attempts that ended: sent on to the leader, refused or unanswered, lost after registration.',
+      help: 'Ended sessions and attempts, by reason: redirected, refused or unanswered, or lost after registration.',
       labelNames: ['cause'],
       registers,
     });
     for (const cause of ['redirected', 'refused', 'lost']) this.sessionEnds.inc({ cause }, 0);
     this.drift = new Counter({
       name: 'skep_worker_network_drift_total',
-      help: 'Parts of the data plane that were not as they were left, and were put back.',
+      help: 'Drift in the data plane that was detected and repaired.',
       labelNames: ['what'],
       registers,
     });
     for (const what of DRIFT_KINDS) this.drift.inc({ what }, 0);
     this.virtualIps = new Gauge({
       name: 'skep_worker_virtual_ips',
-      help: "Virtual addresses that this node's kernel balances.",
+      help: "Virtual IPs that this node's kernel balances.",
       registers,
     });
     this.virtualIpBackends = new Gauge({
       name: 'skep_worker_virtual_ip_backends',
-      help: 'Replicas behind a virtual address in the kernel, by network and service.',
+      help: 'Replicas behind a virtual IP in the kernel, by network and service.',
       labelNames: ['network', 'service'],
       registers,
     });
@@ -99,7 +99,7 @@ export class WorkerMetrics implements SessionObserver, ImageObserver {
     });
     this.diskSize = new Gauge({
       name: `${images}_disk_size_bytes`,
-      help: "Bytes that the disk with the engine's images can hold.",
+      help: "Size of the disk that holds the engine's images.",
       registers,
     });
     this.imagesRemoved = new Counter({

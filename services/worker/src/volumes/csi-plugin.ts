@@ -107,7 +107,7 @@ export class CsiPlugin {
   /** `name` makes it the same volume when it is asked for again. */
   async create(name: string, spec: VolumeSpec, secrets: Secrets, signal: AbortSignal): Promise<PluginVolume> {
     const { requiredBytes, limitBytes, requiredTopologies: requisite, preferredTopologies: preferred } = spec;
-    if (!this.can.creates) throw new Error(`the plugin ${this.description.name} can't make volumes`);
+    if (!this.can.creates) throw new Error(`the plugin ${this.description.name} cannot create volumes`);
     const request = {
       name,
       volumeCapabilities: [capabilityOf(spec)],

@@ -76,7 +76,7 @@ export class VolumeMounts {
       const made = await call((plugin) => plugin.create(name, spec, secrets, signal));
       return { pluginVolume: made, attachmentContext: {} };
     }
-    if (pluginVolume === undefined) throw new Error('the volume has not been made yet');
+    if (pluginVolume === undefined) throw new Error('the volume has not been created yet');
     switch (deed) {
       case 'delete':
         await call((plugin) => plugin.delete(pluginVolume, secrets, signal));
@@ -133,7 +133,7 @@ export class VolumeMounts {
   /** Asks for it also when it is mounted already: only the plugin knows whether it still is. */
   private async mount(volumeId: string, signal: AbortSignal): Promise<VolumeLocation> {
     const volume = this.attached.get(volumeId);
-    if (volume === undefined) throw new EngineError('unavailable', `volume ${volumeId} has just left`, 'temporary');
+    if (volume === undefined) throw new EngineError('unavailable', `volume ${volumeId} was just detached`, 'temporary');
     const paths = this.pathsOf(volumeId);
     await mkdir(paths.staging, { recursive: true, mode: 0o700 });
     const { driver } = volume.spec;

@@ -22,7 +22,7 @@ export function fromReplicationError(error: ReplicationError): RpcError {
       // Not unavailable: clients repeat such calls on their own, and this one may have been done.
       return new RpcError(
         'unknown',
-        withMissing(`${error.message} The change may yet be made: look before you repeat it.`, error.missing),
+        withMissing(`${error.message} The change may still be applied. Check before you repeat it.`, error.missing),
         options,
       );
     default:
@@ -47,7 +47,7 @@ export function isNotLeader(error: unknown): boolean {
 export function withMissing(message: string, missing: readonly ManagerMember[]): string {
   if (missing.length === 0) return message;
   const names = missing.map((member) => `${member.nodeId} (${member.address})`).join(', ');
-  return `${message} Managers that do not answer: ${names}.`;
+  return `${message} Unreachable managers: ${names}.`;
 }
 
 /** The status for a transaction that was refused when it was applied. */
@@ -55,11 +55,11 @@ export function fromRefusal(outcome: Exclude<ApplyOutcome, { kind: 'applied' }>)
   if (outcome.kind === 'name-taken') {
     return new RpcError(
       'already-exists',
-      `The name "${outcome.name}" belongs to ${outcome.objectKind} ${outcome.holderId}; another name is wanted.`,
+      `The name "${outcome.name}" is already used by ${outcome.objectKind} ${outcome.holderId}. Choose another name.`,
     );
   }
   const { objectKind, id, wanted, found } = outcome;
-  if (found === 0) return new RpcError('not-found', `The ${objectKind} ${id} is not there any more.`);
+  if (found === 0) return new RpcError('not-found', `The ${objectKind} ${id} no longer exists.`);
   return versionMismatch({ objectKind, id, wanted, found });
 }
 
@@ -73,7 +73,8 @@ export function versionMismatch(conflict: {
   const { objectKind, id, wanted, found } = conflict;
   return new RpcError(
     'aborted',
-    `The ${objectKind} ${id} has changed meanwhile: version ${wanted} was given, it is at ${found}; read it again.`,
+    `The ${objectKind} ${id} was changed concurrently: the request has version ${wanted}, but the current version ` +
+      `is ${found}. Read it again and retry.`,
   );
 }
 

@@ -82,7 +82,11 @@ function pageSizeOf({ pageSize }: PageRequest): number {
 function parseToken(token: string, presentVersion: number): { readonly versionIndex: number; readonly lastId: string } {
   if (token === '') return { versionIndex: presentVersion, lastId: '' };
   const [, version = '', lastId = ''] = /^(\d{1,15})\.(.+)$/.exec(token) ?? [];
-  if (!isObjectId(lastId)) throw new RpcError('invalid-argument', `page_token: "${token}" is not one of ours.`);
+  if (!isObjectId(lastId))
+    throw new RpcError(
+      'invalid-argument',
+      `page_token: "${token}" is not a valid page token. Use the one from the previous page.`,
+    );
   return { versionIndex: Number(version), lastId };
 }
 
@@ -90,9 +94,9 @@ function outOfRange(versionIndex: number, present: StoreView): RpcError {
   const now = present.versionIndex;
   const why =
     versionIndex > now
-      ? `this manager has applied ${now} and nothing after it; ask again, or another manager.`
-      : `too much has changed since, the oldest that can be seen is ${present.changes.floor}; list again from the first page.`;
-  return new RpcError('out-of-range', `page_token: the list is of version ${versionIndex}, and ${why}`);
+      ? `this manager has applied only version ${now}. Try again, or ask another manager.`
+      : `the oldest version still available is ${present.changes.floor}. List again from the first page.`;
+  return new RpcError('out-of-range', `page_token: the list is at version ${versionIndex}, but ${why}`);
 }
 
 /** Position of the first object after the last one of the page before. */

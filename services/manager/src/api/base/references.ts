@@ -85,13 +85,13 @@ function resolve<K extends ObjectKind>(
   options: { readonly kind: K; readonly reference: string; readonly named: () => readonly StoredObjects[K][] },
 ): StoredObjects[K] {
   const { kind, reference } = options;
-  if (reference === '') throw new RpcError('invalid-argument', `No ${kind} given, its id or name is wanted.`);
+  if (reference === '') throw new RpcError('invalid-argument', `No ${kind} was specified. Give its name or ID.`);
   const exact = view.get(kind, reference);
   if (exact !== undefined) return exact;
   const named = options.named();
-  if (named.length > 0) return only(named, kind, `"${reference}" is the name of several ${kind}s`);
+  if (named.length > 0) return only(named, kind, `The name "${reference}" matches several ${kind}s`);
   const prefixed = view.byIdPrefix(kind, reference, CANDIDATES_NAMED_MAX + 1);
-  if (prefixed.length > 0) return only(prefixed, kind, `"${reference}" begins the ids of several ${kind}s`);
+  if (prefixed.length > 0) return only(prefixed, kind, `The ID prefix "${reference}" matches several ${kind}s`);
   throw new RpcError('not-found', `There is no ${kind} "${reference}".`);
 }
 
@@ -100,7 +100,7 @@ function only<K extends ObjectKind>(found: readonly StoredObjects[K][], kind: K,
   if (first !== undefined && found.length === 1) return first;
   const named = found.slice(0, CANDIDATES_NAMED_MAX).map((object) => object.id);
   const more = found.length > CANDIDATES_NAMED_MAX ? ', …' : '';
-  throw new RpcError('invalid-argument', `${complaint}: ${named.join(', ')}${more}; the full ${kind} id is wanted.`);
+  throw new RpcError('invalid-argument', `${complaint}: ${named.join(', ')}${more}. Use the full ${kind} ID.`);
 }
 
 function present<T>(object: T | undefined): readonly T[] {

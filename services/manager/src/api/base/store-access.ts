@@ -83,7 +83,7 @@ export class StoreAccess {
   /** What is left of the caller's patience, within our own. */
   deadlineMs(context: CallContext): number {
     const left = (context.deadlineAtMs ?? Number.POSITIVE_INFINITY) - this.clock.wallTimeMs();
-    if (left <= 0) throw new RpcError('deadline-exceeded', 'The deadline had passed before the work began.');
+    if (left <= 0) throw new RpcError('deadline-exceeded', 'The deadline passed before the request was processed.');
     return Math.min(left, REQUEST_DEADLINE_MS_MAX);
   }
 }
@@ -116,6 +116,6 @@ export function refuseNewerStore(view: StoreView, checkIndex: number | undefined
   if (checkIndex === undefined || view.versionIndex <= checkIndex) return;
   throw new RpcError(
     'aborted',
-    `The cluster has changed meanwhile: index ${checkIndex} was given, it is at ${view.versionIndex}; plan again.`,
+    `The cluster changed after the plan was made (index ${checkIndex}, now ${view.versionIndex}). Plan again.`,
   );
 }

@@ -106,11 +106,11 @@ function planUpdate(view: StoreView, { versionIndex, spec }: UpdateClusterReques
   }
   refuseProblems(validateClusterSpec(spec));
   if (spec.annotations.name !== before.spec.annotations.name) {
-    throw new RpcError('invalid-argument', 'annotations.name: another name given, wanted the one the cluster has.');
+    throw new RpcError('invalid-argument', 'annotations.name: the cluster cannot be renamed. Keep its current name.');
   }
   const fixed = FIXED_SETTINGS.find((setting) => !deepEqual(spec[setting], before.spec[setting]));
   if (fixed !== undefined) {
-    throw new RpcError('invalid-argument', `${fixed}: another value given, wanted the one the cluster was made with.`);
+    throw new RpcError('invalid-argument', `${fixed}: cannot be changed after the cluster is created. Keep its value.`);
   }
   if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: before };
   return {
@@ -161,6 +161,7 @@ function planRotation(
 /** The cluster's object. Throws failed-precondition before the first change of all is applied. */
 export function mustHaveCluster(view: StoreView): Cluster {
   const cluster = view.cluster();
-  if (cluster === undefined) throw new RpcError('failed-precondition', 'There is no cluster here yet.');
+  if (cluster === undefined)
+    throw new RpcError('failed-precondition', 'The cluster is not initialised yet. Try again.');
   return cluster;
 }

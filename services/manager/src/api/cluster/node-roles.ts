@@ -70,7 +70,7 @@ class Departure {
     if (member.voter && voters.length === 1) {
       throw new RpcError(
         'failed-precondition',
-        `Cannot ${verb} ${name}: it is the last manager; promote another first.`,
+        `Cannot ${verb} ${name}: it is the last manager. Promote another node first.`,
       );
     }
     const missing = missingWithout(store.members(), member.raftId);
@@ -78,7 +78,8 @@ class Departure {
       const names = missing.map(({ nodeId: id, address }) => `${nameOf(view, id)} (${address})`).join(', ');
       throw new RpcError(
         'failed-precondition',
-        `Cannot ${verb} ${name}: without it the managers that answer are no majority; missing: ${names}.`,
+        `Cannot ${verb} ${name}: the remaining managers would have no quorum. First restore or remove the unreachable ` +
+          `managers: ${names}.`,
       );
     }
     if (store.leadership().leaderRaftId !== member.raftId) return;
@@ -86,10 +87,10 @@ class Departure {
     if (store.leadership().role === 'leader') {
       throw new RpcError(
         'unavailable',
-        `Cannot ${verb} ${name}: it leads, and no other manager could take over just now.`,
+        `Cannot ${verb} ${name}: it is the leader, and no other manager could take over. Try again.`,
       );
     }
-    throw new RpcError('aborted', `${name} led the cluster and has handed over; ask again to ${verb} it.`);
+    throw new RpcError('aborted', `${name} was the leader and has transferred leadership. Try again to ${verb} it.`);
   }
 
   /** Also of what a join that was repeated has left: it would be counted on for ever. */
@@ -110,7 +111,7 @@ function refuseLiveNode(node: Node, isMember: boolean): void {
   if (isMember) {
     throw new RpcError(
       'failed-precondition',
-      `Cannot remove ${name}: it is a manager; demote it first, or force the removal.`,
+      `Cannot remove ${name}: it is a manager. Demote it first, or use --force.`,
     );
   }
   const { state, address } = node.status;
@@ -118,7 +119,7 @@ function refuseLiveNode(node: Node, isMember: boolean): void {
   if (state === 'down' || address === '') return;
   throw new RpcError(
     'failed-precondition',
-    `Cannot remove ${name}: it is ${state}; stop it and wait until it is down, or force the removal.`,
+    `Cannot remove ${name}: it is ${state}. Stop it and wait until it is down, or use --force.`,
   );
 }
 
@@ -150,7 +151,7 @@ function planRemoval(view: StoreView, nodeId: string): WritePlan<undefined> {
 
 function mustHaveNode(view: StoreView, nodeId: string): Node {
   const node = view.get('node', nodeId);
-  if (node === undefined) throw new RpcError('not-found', `There is no node with the id "${nodeId}".`);
+  if (node === undefined) throw new RpcError('not-found', `There is no node with the ID "${nodeId}".`);
   return node;
 }
 

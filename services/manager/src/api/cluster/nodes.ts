@@ -46,14 +46,14 @@ function warningsOf(view: StoreView, { id }: Node): string[] {
 function planUpdate(view: StoreView, request: UpdateNodeRequest, nowMs: number): WritePlan<Node> {
   const { nodeId, versionIndex, spec } = request;
   const before = view.get('node', nodeId);
-  if (before === undefined) throw new RpcError('not-found', `There is no node with the id "${nodeId}".`);
+  if (before === undefined) throw new RpcError('not-found', `There is no node with the ID "${nodeId}".`);
   const found = before.meta.versionIndex;
   if (found !== versionIndex) throw versionMismatch({ objectKind: 'node', id: nodeId, wanted: versionIndex, found });
   refuseProblems(validateNodeSpec(spec));
   if (spec.role !== before.spec.role) {
     throw new RpcError(
       'invalid-argument',
-      `role: "${spec.role}" given, wanted "${before.spec.role}": an update changes labels and availability; promote or demote the node.`,
+      `role: an update cannot change it from "${before.spec.role}" to "${spec.role}". Promote or demote the node.`,
     );
   }
   if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: before };

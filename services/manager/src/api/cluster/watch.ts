@@ -55,14 +55,14 @@ class Watcher {
     if (sinceVersion > versionIndex) {
       throw new RpcError(
         'out-of-range',
-        `since_version: ${sinceVersion} given, the newest version is ${versionIndex}.`,
+        `since_version: ${sinceVersion} is in the future. The newest version is ${versionIndex}.`,
       );
     }
     if (sinceVersion < changes.floor) {
       throw new RpcError(
         'out-of-range',
-        `since_version: ${sinceVersion} given, the changes after ${changes.floor} are held; ` +
-          'watch from now on, then list again.',
+        `since_version: ${sinceVersion} is too old; only the changes after ${changes.floor} are retained. ` +
+          'Start a new watch, then list again.',
       );
     }
     this.position = sinceVersion;
@@ -143,8 +143,8 @@ class Watcher {
     const { floor } = this.store.view.changes;
     return new RpcError(
       'out-of-range',
-      `The watcher is at version ${this.position}, and only the changes after ${floor} are still held: ` +
-        'it read too slowly. Watch from now on, then list again.',
+      `The watcher fell behind: it is at version ${this.position}, and only the changes after ${floor} are ` +
+        'retained. Start a new watch, then list again.',
     );
   }
 

@@ -40,7 +40,7 @@ export function refuseGoneFiles(view: StoreView, { task }: ServiceSpec): void {
   if (gone === undefined) return;
   throw new RpcError(
     'failed-precondition',
-    `That version uses the ${gone.kind} "${gone.name}", which has been removed; another version is wanted.`,
+    `That version uses the ${gone.kind} "${gone.name}", which has been removed. Choose another version.`,
   );
 }
 

@@ -23,8 +23,8 @@ export function refuseUnknownPlaceholders(kind: FileKind, { data, templateDriver
   if (templateDriver === undefined) return;
   const problem = findTemplateProblem(Buffer.from(data, 'base64').toString(), 'file');
   if (problem === undefined) return;
-  const given = kind === 'secret' ? 'another placeholder' : `"${problem}"`;
-  throw new RpcError('invalid-argument', `data: ${given} given, wanted ${TEMPLATE_EXPECTED}.`);
+  const given = kind === 'secret' ? 'a placeholder' : `"${problem}"`;
+  throw new RpcError('invalid-argument', `data: ${given} is not valid in a template. Expected ${TEMPLATE_EXPECTED}.`);
 }
 
 /** For a spec that has been found valid. */
@@ -37,14 +37,17 @@ export function planFileCreate<K extends FileKind>(
   if (level < LEVEL_OF_FILES) {
     throw new RpcError(
       'failed-precondition',
-      `Cannot keep a ${kind}: the cluster is at feature level ${level}, ${LEVEL_OF_FILES} is wanted; ` +
-        'it rises by itself once every manager has been upgraded.',
+      `Cannot create a ${kind}: the cluster is at feature level ${level}, and level ${LEVEL_OF_FILES} is required. ` +
+        'Upgrade every manager; the level then rises automatically.',
     );
   }
   const { name } = spec.annotations;
   const holder = view.byName(kind, name);
   if (holder !== undefined) {
-    throw new RpcError('already-exists', `The name "${name}" belongs to ${kind} ${holder.id}; another name is wanted.`);
+    throw new RpcError(
+      'already-exists',
+      `The name "${name}" is already used by ${kind} ${holder.id}. Choose another name.`,
+    );
   }
   const object = { id, meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 }, spec };
   return {
@@ -66,7 +69,7 @@ export function planFileUpdate<K extends FileKind>(
 ): WritePlan<File<K>> {
   const { kind, id, versionIndex, spec } = request;
   const before: File<K> | undefined = view.get(kind, id);
-  if (before === undefined) throw new RpcError('not-found', `There is no ${kind} with the id "${id}".`);
+  if (before === undefined) throw new RpcError('not-found', `There is no ${kind} with the ID "${id}".`);
   const found = before.meta.versionIndex;
   if (found !== versionIndex) throw versionMismatch({ objectKind: kind, id, wanted: versionIndex, found });
   refuseProblems(validateFileAnnotations(spec.annotations));
@@ -75,8 +78,8 @@ export function planFileUpdate<K extends FileKind>(
   if (changed !== undefined) {
     throw new RpcError(
       'failed-precondition',
-      `The ${kind} "${name}" keeps its ${changed} for life; only labels can change. ` +
-        `Create another ${kind}, and give services that one instead.`,
+      `The ${changed} of ${kind} "${name}" cannot be changed; only labels can. ` +
+        `Create a new ${kind} and update the services to use it.`,
     );
   }
   if (deepEqual(spec.annotations.labels, labels)) return { kind: 'unchanged', result: before };
@@ -111,20 +114,23 @@ export function planFileRemoval(view: StoreView, kind: FileKind, file: File<File
   const name = `The ${kind} "${spec.annotations.name}"`;
   const users = servicesWithFile(view, id);
   if (users.length > 0) {
-    throw new RpcError('failed-precondition', `${name} is in use by ${nameServices(users)}; take it from them first.`);
+    throw new RpcError(
+      'failed-precondition',
+      `${name} is in use by ${nameServices(users)}. Remove it from them first.`,
+    );
   }
   const updated = servicesReturningToFile(view, id);
   if (updated.length > 0) {
     throw new RpcError(
       'failed-precondition',
-      `${name} is needed should the update of ${nameServices(updated)} be rolled back; ` +
-        'it can be removed once that has come to its end.',
+      `${name} is needed if the update of ${nameServices(updated)} is rolled back. ` +
+        'Remove it after the update has finished.',
     );
   }
   const volume = view.list('volume').find(({ spec: wanted }) => usesSecret(wanted, id));
   if (volume !== undefined) {
     const { name: needing } = volume.spec.annotations;
-    throw new RpcError('failed-precondition', `${name} is in use by volume ${needing}; remove that first.`);
+    throw new RpcError('failed-precondition', `${name} is in use by volume ${needing}. Remove the volume first.`);
   }
   return {
     kind: 'change',

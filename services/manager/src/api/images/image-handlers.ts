@@ -21,7 +21,10 @@ export function createImageHandlers(options: ImageHandlersOptions): RpcHandlers<
   return {
     resolveImage: async (request, context) => {
       if (parseImageReference(request.image) === undefined) {
-        throw new RpcError('invalid-argument', `"${request.image}" is not an image. Use [registry/]name[:tag].`);
+        throw new RpcError(
+          'invalid-argument',
+          `"${request.image}" is not an image reference. Use [registry/]name[:tag].`,
+        );
       }
       return resolveOnNodes(request, context, options);
     },
@@ -44,7 +47,7 @@ async function resolveOnNodes(
     try {
       const answer = await askNode(node.id, { kind: 'find-image', image: request.image, registryAuth }, leftMs, signal);
       if (answer.foundImage !== undefined) return answer.foundImage;
-      const hint = registryAuth === auth ? '' : ' (without credentials, which only managers get for this)';
+      const hint = registryAuth === auth ? '' : ' (without credentials, which are sent only to managers)';
       firstFailure ??= `node ${name}${hint}: ${answer.error}`;
     } catch (error) {
       if (!(error instanceof RpcError) || signal.aborted) throw error;

@@ -41,7 +41,7 @@ export function networkConnectionHandlers(
           const { id: networkId, spec } = resolveNetwork(view, network);
           return planNetworks(view, { reference: target, now: clock.wallTimeMs() }, (present, service) => {
             if (!present.some((one) => one.target === networkId)) {
-              const names = `Service "${service.spec.annotations.name}" is not in network "${spec.annotations.name}".`;
+              const names = `Service "${service.spec.annotations.name}" is not connected to network "${spec.annotations.name}".`;
               throw new RpcError('failed-precondition', names);
             }
             // Left with none it joins the default network, as every service without one.
@@ -84,13 +84,13 @@ async function askAboutContainer(
   if (!network.spec.attachable) {
     throw new RpcError(
       'failed-precondition',
-      `Network "${name}" is for services alone; one made with "--attachable" is wanted for containers.`,
+      `Network "${name}" is not attachable. For standalone containers, create a network with "--attachable".`,
     );
   }
   const { id: nodeId, description } = resolveNode(view, request.node, selfNodeId);
   const deadlineMs = Math.min(access.deadlineMs(request.context), CONTAINER_DEADLINE_MS);
   const { error } = await askNode(nodeId, inquiryOf(network.id), deadlineMs, request.context.signal);
   if (error !== '') {
-    throw new RpcError('failed-precondition', `Node ${description?.hostname || nodeId} says: ${error}.`);
+    throw new RpcError('failed-precondition', `Node ${description?.hostname || nodeId} reported an error: ${error}.`);
   }
 }

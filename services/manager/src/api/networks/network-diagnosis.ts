@@ -86,7 +86,7 @@ function durationOf(given: number): number {
   if (Number.isInteger(given) && given >= low && given <= high) return given;
   throw new RpcError(
     'invalid-argument',
-    `duration_ms: "${given}" given, wanted a whole number from ${low} to ${high}.`,
+    `duration_ms: "${given}" is out of range. Use a whole number from ${low} to ${high}.`,
   );
 }
 

@@ -72,9 +72,9 @@ function conflictFinding(conflict: RouteConflict): NetworkFinding {
     severity: 'warning',
     nodeId: node.id,
     peerNodeId: '',
-    message: `${message.charAt(0).toUpperCase()}${message.slice(1)}: from there only one of the two is reached.`,
+    message: `${message.charAt(0).toUpperCase()}${message.slice(1)}: that node can reach only one of the two.`,
     remedy:
-      `Make a network with another --subnet and move the services of "${name}" there, or take the route off ` +
+      `Create a network with another --subnet and move the services of "${name}" to it, or remove the route from ` +
       `${nameOf(node)}. For a new cluster: swarmctl init --address-pool.`,
   };
 }
@@ -131,7 +131,8 @@ function nodeFindings(answer: NodeAnswered): NetworkFinding[] {
         code: 'node-silent',
         severity: 'error',
         message: `Node ${nameOf(node)} has not reported: ${answer.silence}`,
-        remedy: 'See that its worker runs (systemctl status skep-worker) and reaches a manager on port 2377/tcp.',
+        remedy:
+          'Check that its worker is running (systemctl status skep-worker) and can reach a manager on port 2377/tcp.',
       },
     ];
   }
@@ -145,7 +146,7 @@ function nodeFindings(answer: NodeAnswered): NetworkFinding[] {
       code: 'manager-unreachable',
       severity: 'error',
       message: `Node ${nameOf(node)} cannot reach the manager at ${address}: ${error}.`,
-      remedy: `Open ${address.split(':').at(-1) ?? '2377'}/tcp on that manager for this node, or see why it is down.`,
+      remedy: `Open ${address.split(':').at(-1) ?? '2377'}/tcp on that manager for this node, or check why it is down.`,
     });
   }
   if (report.rulesDigest !== report.wantedRulesDigest) {
@@ -153,8 +154,8 @@ function nodeFindings(answer: NodeAnswered): NetworkFinding[] {
       ...about,
       code: 'rules-differ',
       severity: 'error',
-      message: `Node ${nameOf(node)} carries rules ${report.rulesDigest}, wanted ${report.wantedRulesDigest}.`,
-      remedy: 'Its agent mends this within a minute; when it comes back, something else on the node removes rules.',
+      message: `Node ${nameOf(node)} has rule set ${report.rulesDigest}, but should have ${report.wantedRulesDigest}.`,
+      remedy: 'The worker repairs this within a minute. If it recurs, find the program that removes nftables rules.',
     });
   }
   const aheadMs = clockAheadMs(answer);
@@ -165,7 +166,7 @@ function nodeFindings(answer: NodeAnswered): NetworkFinding[] {
       code: 'clock-skew',
       severity: Math.abs(aheadMs) >= CLOCK_SKEW_ERROR_MS ? 'error' : 'warning',
       message: `The clock of node ${nameOf(node)} is ${Math.abs(aheadMs)} ms ${way} the leader's.`,
-      remedy: 'Run a time service on every node (chrony, systemd-timesyncd).',
+      remedy: 'Run time synchronisation on every node (chrony or systemd-timesyncd).',
     });
   }
   return findings;
@@ -189,7 +190,7 @@ function pathFindings(
         {
           ...about,
           code: 'checksum-offload',
-          message: `Packets ${way} arrive with wrong checksums: an interface computes those of tunnelled packets wrongly.`,
+          message: `Packets ${way} arrive with bad checksums: checksum offload is faulty for tunnelled packets.`,
           remedy: `On ${nameOf(from.node)}: ethtool -K <interface> tx-checksum-ip-generic off tx-udp_tnl-csum-segmentation off`,
         },
       ];
@@ -199,8 +200,8 @@ function pathFindings(
         {
           ...about,
           code: 'path-broken',
-          message: `No packet through the tunnel arrives ${way}.`,
-          remedy: `Open ${vxlanPort}/udp on ${nameOf(to.node)} for ${from.node.status.address}, and between the two.`,
+          message: `No tunnelled packets arrive ${way}.`,
+          remedy: `Open ${vxlanPort}/udp on ${nameOf(to.node)} for ${from.node.status.address}, and in any firewall between them.`,
         },
       ];
     }
@@ -209,9 +210,8 @@ function pathFindings(
         {
           ...about,
           code: 'path-mtu',
-          message: `Small packets arrive ${way}, but none as large as the tunnel takes: something between drops them.`,
-          remedy:
-            'Set the MTU of the nodes’ interfaces to what the network carries, or make networks with --opt mtu=….',
+          message: `Small packets arrive ${way}, but packets of the tunnel's full MTU are dropped on the path.`,
+          remedy: "Set the MTU of the nodes' interfaces to the path MTU, or create networks with --opt mtu=BYTES.",
         },
       ];
     }
@@ -221,7 +221,7 @@ function pathFindings(
       {
         ...about,
         code: 'path-tcp',
-        message: `Datagrams arrive ${way}, but a TCP connection does not carry data: ${error}.`,
+        message: `UDP packets arrive ${way}, but a TCP connection transfers no data: ${error}.`,
         remedy: `Look for a firewall on either node that drops forwarded or established connections on skep-ing0.`,
       },
     ];
@@ -250,8 +250,8 @@ function mtuFindings(answers: readonly NodeAnswered[]): NetworkFinding[] {
       severity: 'warning',
       nodeId: '',
       peerNodeId: '',
-      message: `The nodes' interfaces take packets of different sizes: ${listed.join('; ')}.`,
-      remedy: 'Networks keep to the smallest of their nodes. Give all nodes the same MTU to have larger packets.',
+      message: `The nodes' interfaces have different MTUs: ${listed.join('; ')}.`,
+      remedy: 'Networks use the smallest MTU of their nodes. Give all nodes the same MTU to allow larger packets.',
     },
   ];
 }

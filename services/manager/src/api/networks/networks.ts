@@ -56,7 +56,10 @@ export function planCreate(view: StoreView, spec: NetworkSpec, id: string): Writ
   const { name } = spec.annotations;
   const holder = view.byName('network', name);
   if (holder !== undefined) {
-    throw new RpcError('already-exists', `The name "${name}" belongs to network ${holder.id}; another name is wanted.`);
+    throw new RpcError(
+      'already-exists',
+      `The name "${name}" is already used by network ${holder.id}. Choose another name.`,
+    );
   }
   refuseTaken('subnet', spec.subnet, (subnet) => subnetProblem(view, subnet));
   refuseTaken('ipv6.subnet', spec.ipv6?.subnet, (subnet) => ipv6SubnetProblem(view, subnet));
@@ -86,13 +89,13 @@ function refuseTaken(
 ): void {
   const problem = subnet === undefined ? undefined : problemOf(subnet);
   if (problem === undefined) return;
-  throw new RpcError('invalid-argument', `${path}: "${subnet}" given, wanted a free one: ${problem}.`);
+  throw new RpcError('invalid-argument', `${path}: "${subnet}" is not available: ${problem}. Choose another subnet.`);
 }
 
 export function planUpdate(view: StoreView, request: UpdateNetworkRequest): WritePlan<{ network: Network }> {
   const { networkId: id, versionIndex, spec } = request;
   const before = view.get('network', id);
-  if (before === undefined) throw new RpcError('not-found', `There is no network with the id "${id}".`);
+  if (before === undefined) throw new RpcError('not-found', `There is no network with the ID "${id}".`);
   const found = before.meta.versionIndex;
   if (found !== versionIndex) throw versionMismatch({ objectKind: 'network', id, wanted: versionIndex, found });
   refuseProblems(validateNetworkSpec(spec));
@@ -103,8 +106,8 @@ export function planUpdate(view: StoreView, request: UpdateNetworkRequest): Writ
     );
     throw new RpcError(
       'failed-precondition',
-      `Network "${before.spec.annotations.name}" keeps its ${fields.join(', ')} for life; only labels can change. ` +
-        'Make another network and move its services there.',
+      `The ${fields.join(', ')} of network "${before.spec.annotations.name}" cannot be changed; only labels can. ` +
+        'Create a new network and move the services to it.',
     );
   }
   if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: { network: before } };
@@ -123,7 +126,7 @@ function planRemoval(view: StoreView, reference: string): WritePlan<{ networkId:
   const { id } = network;
   const name = `Network "${network.spec.annotations.name}"`;
   if (view.cluster()?.defaultNetworkId === id) {
-    throw new RpcError('failed-precondition', `${name} is the one that services join when they name none; it stays.`);
+    throw new RpcError('failed-precondition', `${name} is the default network and cannot be removed.`);
   }
   const users = usersOf(view, network);
   if (users.length > 0) {
@@ -131,7 +134,7 @@ function planRemoval(view: StoreView, reference: string): WritePlan<{ networkId:
     const named = users.slice(0, USERS_NAMED_MAX).join(', ');
     throw new RpcError(
       'failed-precondition',
-      `${name} is in use by ${named}${more > 0 ? ` and ${more} more` : ''}; disconnect or remove them first.`,
+      `${name} is in use by ${named}${more > 0 ? ` and ${more} more` : ''}. Disconnect or remove them first.`,
     );
   }
   return {

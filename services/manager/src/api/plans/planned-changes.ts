@@ -129,7 +129,7 @@ function nodeOf({ toNodeId, fromNodeId }: PlannedTask): string {
 }
 
 function waitReason(task: Task | undefined): string {
-  return task?.status.error || task?.holdReason || 'it waits for its turn';
+  return task?.status.error || task?.holdReason || 'it is waiting to be scheduled';
 }
 
 /** Undefined when nothing becomes of the place. */

@@ -51,7 +51,10 @@ export function planHandlers(
     planChanges: async (request, context) => {
       const { changes, checkIndex } = request;
       if (changes.length > CHANGES_MAX) {
-        throw new RpcError('invalid-argument', `changes: "${changes.length}" given, wanted at most ${CHANGES_MAX}.`);
+        throw new RpcError(
+          'invalid-argument',
+          `changes: ${changes.length} is too many. Plan at most ${CHANGES_MAX} at once.`,
+        );
       }
       const view = await access.read(context);
       refuseNewerStore(view, checkIndex);
@@ -78,7 +81,7 @@ export function planHandlers(
 }
 
 function tooBusy(): RpcError {
-  return new RpcError('deadline-exceeded', 'This manager has too much else to do for this question now; try again.');
+  return new RpcError('deadline-exceeded', 'This manager is too busy to compute the plan in time. Try again.');
 }
 
 interface Circumstances {
@@ -93,7 +96,7 @@ function perform(rehearsal: DryRun, change: HypotheticalChange, circumstances: C
   if (!rehearsal.change(planned)) {
     throw new RpcError(
       'failed-precondition',
-      'Two of the changes contradict each other; changes that can be made one after the other are wanted.',
+      'Two of the changes conflict. Give changes that can be applied one after the other.',
     );
   }
 }
@@ -142,7 +145,7 @@ function scaledMode(mode: ServiceMode, replicas: number): ServiceMode {
   if (mode.kind === 'replicated-job') return { ...mode, totalCompletions: replicas };
   throw new RpcError(
     'invalid-argument',
-    `mode: "${mode.kind}" given, wanted a replicated service or a replicated-job to scale.`,
+    `mode: a "${mode.kind}" service cannot be scaled. Only replicated and replicated-job services can.`,
   );
 }
 

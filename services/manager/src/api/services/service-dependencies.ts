@@ -22,8 +22,8 @@ export function dependenciesOf(view: StoreView, spec: ServiceSpec): Dependencies
     if (circle === undefined) return;
     throw new RpcError(
       'invalid-argument',
-      `dependsOn.services[${index}].service: "${service}" given, wanted a service that does not itself wait for ` +
-        `${ownName}: ${[ownName, ...circle].join(' needs ')}.`,
+      `dependsOn.services[${index}].service: "${service}" creates a dependency cycle: ` +
+        `${[ownName, ...circle].join(' needs ')}. Remove one of these dependencies.`,
     );
   });
   return { services };

@@ -66,8 +66,8 @@ function withAutoscaledReplicas(view: StoreView, given: ServiceSpec, serviceId: 
   if (replicas === present || (replicas >= min && replicas <= max)) return given;
   throw new RpcError(
     'invalid-argument',
-    `mode.replicas: "${replicas}" given, wanted a number from ${min} to ${max}: the service is autoscaled. ` +
-      'Other bounds can be set with --autoscale-min and --autoscale-max, and --no-autoscale ends it.',
+    `mode.replicas: ${replicas} is outside the service's autoscaling range of ${min} to ${max}. ` +
+      'Change the range with --autoscale-min and --autoscale-max, or turn it off with --no-autoscale.',
   );
 }
 
@@ -86,8 +86,8 @@ function refusePrivileged(view: StoreView, spec: ServiceSpec): void {
   if (spec.task.container.privileged !== true || view.cluster()?.spec.allowPrivileged === true) return;
   throw new RpcError(
     'failed-precondition',
-    'task.container.privileged: "true" given, wanted a cluster that allows privileged services; ' +
-      'see "swarmctl cluster update --allow-privileged".',
+    'task.container.privileged: this cluster does not allow privileged services. ' +
+      'Run "swarmctl cluster update --allow-privileged" to allow them.',
   );
 }
 
@@ -102,7 +102,7 @@ function attachmentsOf(view: StoreView, spec: ServiceSpec): readonly NetworkAtta
     if (attachments.findIndex((other) => other.target === target) === index) return;
     throw new RpcError(
       'invalid-argument',
-      `task.networks[${index}].target: "${spec.task.networks[index]?.target ?? ''}" given, wanted each network once.`,
+      `task.networks[${index}].target: "${spec.task.networks[index]?.target ?? ''}" is a duplicate. List each network once.`,
     );
   });
   return attachments;
@@ -114,15 +114,15 @@ function refuseIpv6Ports(view: StoreView, spec: ServiceSpec, networks: readonly 
   if (index === -1 || networks.some(({ target }) => view.get('network', target)?.spec.ipv6 !== undefined)) return;
   throw new RpcError(
     'invalid-argument',
-    `endpoint.ports[${index}].hostAddress: "${spec.endpoint?.ports[index]?.hostAddress ?? ''}" given, ` +
-      'wanted an IPv4 address, or a network with IPv6 for the service.',
+    `endpoint.ports[${index}].hostAddress: "${spec.endpoint?.ports[index]?.hostAddress ?? ''}" needs IPv6. ` +
+      'Use an IPv4 address, or connect the service to a network with IPv6.',
   );
 }
 
 function defaultNetworkId(view: StoreView): string {
   const id = view.cluster()?.defaultNetworkId ?? '';
   if (view.get('network', id) === undefined) {
-    throw new RpcError('failed-precondition', 'The cluster has no default network; a network of its own is wanted.');
+    throw new RpcError('failed-precondition', 'The cluster has no default network. Specify a network for the service.');
   }
   return id;
 }
@@ -138,8 +138,8 @@ function refuseTakenPorts(view: StoreView, spec: ServiceSpec, serviceId: string)
     if (clash === undefined) continue;
     throw new RpcError(
       'failed-precondition',
-      `Port ${clash.publishedPort}/${clash.protocol} is published by service ${other.spec.annotations.name} ` +
-        `(${other.id}) already; another port is wanted.`,
+      `Port ${clash.publishedPort}/${clash.protocol} is already published by service "${other.spec.annotations.name}". ` +
+        'Choose another port.',
     );
   }
 }

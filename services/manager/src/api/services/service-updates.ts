@@ -42,13 +42,13 @@ function planRollback(
   const target = toVersion === undefined ? rollbackTarget(before) : former.find((known) => known.version === toVersion);
   if (target === undefined) {
     const numbers = former.map((known) => known.version).join(', ');
-    const choice = numbers === '' ? 'it has no former versions' : `wanted is one of its former versions: ${numbers}`;
+    const choice = numbers === '' ? 'It has no previous versions' : `Choose one of its previous versions: ${numbers}`;
     const found =
       toVersion === undefined
-        ? `Service ${name} has no former version, other than the present one, that was brought to all of its tasks`
-        : `Service ${name} can't be rolled back to version ${toVersion}` +
-          (toVersion === version ? ', which is the present one' : ', which it does not have');
-    throw new RpcError('failed-precondition', `${found}; ${choice}.`);
+        ? `Service ${name} has no previous version that was fully rolled out`
+        : `Service ${name} cannot be rolled back to version ${toVersion}` +
+          (toVersion === version ? ', which is the current version' : ', which is not in its history');
+    throw new RpcError('failed-precondition', `${found}. ${choice}.`);
   }
   checkFormerSpec(view, target.spec, before.id);
   const message = `rolled back to version ${target.version} by an operator`;

@@ -71,7 +71,10 @@ export function planCreate(
   const holder = view.byName('service', given.annotations.name);
   if (holder !== undefined) {
     const { name } = holder.spec.annotations;
-    throw new RpcError('already-exists', `The name "${name}" belongs to service ${holder.id}; another name is wanted.`);
+    throw new RpcError(
+      'already-exists',
+      `The name "${name}" is already used by service ${holder.id}. Choose another name.`,
+    );
   }
   const spec = prepareSpec(view, given, '');
   const service: Service = {
@@ -109,7 +112,7 @@ export function planUpdate(
 ): WritePlan<{ service: Service }> {
   const { serviceId, versionIndex } = request;
   const before = view.get('service', serviceId);
-  if (before === undefined) throw new RpcError('not-found', `There is no service with the id "${serviceId}".`);
+  if (before === undefined) throw new RpcError('not-found', `There is no service with the ID "${serviceId}".`);
   const found = before.meta.versionIndex;
   if (found !== versionIndex) {
     throw versionMismatch({ objectKind: 'service', id: serviceId, wanted: versionIndex, found });
@@ -163,14 +166,14 @@ function refuseIdentityChange(before: ServiceSpec, after: ServiceSpec): void {
   if (after.annotations.name !== before.annotations.name) {
     throw new RpcError(
       'invalid-argument',
-      `annotations.name: "${after.annotations.name}" given, wanted "${before.annotations.name}": ` +
-        'a service keeps its name.',
+      `annotations.name: service "${before.annotations.name}" cannot be renamed to "${after.annotations.name}". ` +
+        'Create a new service instead.',
     );
   }
   if (after.mode.kind !== before.mode.kind) {
     throw new RpcError(
       'invalid-argument',
-      `mode: "${after.mode.kind}" given, wanted "${before.mode.kind}": a service keeps its mode.`,
+      `mode: cannot be changed from "${before.mode.kind}" to "${after.mode.kind}". Create a new service instead.`,
     );
   }
 }

@@ -65,13 +65,16 @@ export function newVolume(view: StoreView, spec: VolumeSpec, id: string): Volume
   if (featureLevelOf(view.cluster()) < LEVEL_OF_VOLUMES) {
     throw new RpcError(
       'failed-precondition',
-      'Cannot create a volume: a manager of the cluster runs a program that knows none; a newer one is wanted on all.',
+      'Cannot create a volume: a manager runs a version without cluster volumes. Upgrade every manager.',
     );
   }
   const { name } = spec.annotations;
   const holder = view.byName('volume', name);
   if (holder !== undefined) {
-    throw new RpcError('already-exists', `The name "${name}" belongs to volume ${holder.id}; another name is wanted.`);
+    throw new RpcError(
+      'already-exists',
+      `The name "${name}" is already used by volume ${holder.id}. Choose another name.`,
+    );
   }
   return {
     id,
@@ -93,7 +96,7 @@ function withKnownSecrets(view: StoreView, spec: VolumeSpec): VolumeSpec {
     if (!isUtf8(data)) {
       throw new RpcError(
         'invalid-argument',
-        `secrets.${key}: the secret "${reference}" given, wanted one that holds text.`,
+        `secrets.${key}: the secret "${reference}" is binary. Use a secret that contains text.`,
       );
     }
     return { key, id: secret.id, bytes: data.length };
@@ -102,7 +105,7 @@ function withKnownSecrets(view: StoreView, spec: VolumeSpec): VolumeSpec {
   if (bytes > SECRETS_BYTES_MAX) {
     throw new RpcError(
       'invalid-argument',
-      `secrets: ${bytes} bytes given, wanted at most ${SECRETS_BYTES_MAX} in all.`,
+      `secrets: ${bytes} bytes in total exceed the limit of ${SECRETS_BYTES_MAX}. Use fewer or smaller secrets.`,
     );
   }
   if (found.length === 0) return rest;
@@ -112,7 +115,7 @@ function withKnownSecrets(view: StoreView, spec: VolumeSpec): VolumeSpec {
 export function planUpdate(view: StoreView, request: UpdateVolumeRequest): WritePlan<{ volume: Volume }> {
   const { volumeId: id, versionIndex } = request;
   const before = view.get('volume', id);
-  if (before === undefined) throw new RpcError('not-found', `There is no volume with the id "${id}".`);
+  if (before === undefined) throw new RpcError('not-found', `There is no volume with the ID "${id}".`);
   const found = before.meta.versionIndex;
   if (found !== versionIndex) throw versionMismatch({ objectKind: 'volume', id, wanted: versionIndex, found });
   refuseProblems(validateVolumeSpec(request.spec));
@@ -129,8 +132,8 @@ export function planUpdate(view: StoreView, request: UpdateVolumeRequest): Write
     );
     throw new RpcError(
       'failed-precondition',
-      `Volume "${before.spec.annotations.name}" keeps its ${fields.join(', ')} for life; ` +
-        'only labels and availability can change.',
+      `The ${fields.join(', ')} of volume "${before.spec.annotations.name}" cannot be changed; ` +
+        'only labels and availability can. Create a new volume instead.',
     );
   }
   if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: { volume: before } };
@@ -158,8 +161,8 @@ function planRemoval(volume: Volume, view: StoreView, force: boolean): WritePlan
     const named = users.slice(0, USERS_NAMED_MAX).join(', ');
     throw new RpcError(
       'failed-precondition',
-      `Volume "${spec.annotations.name}" is in use by ${named}${more > 0 ? ` and ${more} more` : ''}; ` +
-        'remove them first, or their mounts of it.',
+      `Volume "${spec.annotations.name}" is in use by ${named}${more > 0 ? ` and ${more} more` : ''}. ` +
+        'Remove them, or their mounts of it, first.',
     );
   }
   if (removing) return { kind: 'unchanged', result };

@@ -28,7 +28,7 @@ export async function queryPrometheus(
     return readAnswer(response.status, await readText(response));
   } catch (error) {
     if (deadline.aborted) return failed(`${hostOf(baseUrl)} did not answer within ${options.deadlineMs / 1000} s`);
-    return failed(`${hostOf(baseUrl)} could not be asked: ${causeOf(error)}`);
+    return failed(`${hostOf(baseUrl)} could not be queried: ${causeOf(error)}`);
   }
 }
 
@@ -39,17 +39,17 @@ export function readAnswer(status: number, text: string): QueryAnswer {
   try {
     body = JSON.parse(text) as AnswerJson;
   } catch {
-    return failed(`the answer, with status ${status}, is not one of Prometheus`);
+    return failed(`the response (status ${status}) is not from Prometheus`);
   }
   if (body.status !== 'success') {
-    return failed(`Prometheus refused it: ${(body.error ?? `status ${status}`).slice(0, ERROR_LENGTH_MAX)}`);
+    return failed(`Prometheus rejected the query: ${(body.error ?? `status ${status}`).slice(0, ERROR_LENGTH_MAX)}`);
   }
   const { resultType, result } = body.data ?? {};
   const values = valuesOf(resultType, result);
-  if (values === undefined) return failed(`it gives a ${resultType ?? 'result'} where a number is wanted`);
-  if (values.length === 0) return failed('it gives no series just now');
+  if (values === undefined) return failed(`it returned a ${resultType ?? 'result'} instead of a number`);
+  if (values.length === 0) return failed('it returned no series');
   const value = values.reduce((sum, one) => sum + one, 0);
-  if (!Number.isFinite(value) || value < 0) return failed(`it gives ${value} where a number of 0 or more is wanted`);
+  if (!Number.isFinite(value) || value < 0) return failed(`it returned ${value} instead of a number of 0 or more`);
   return { kind: 'value', value };
 }
 
@@ -72,7 +72,7 @@ async function readText(response: Response): Promise<string> {
   let bytes = 0;
   for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
     bytes += chunk.length;
-    if (bytes > ANSWER_BYTES_MAX) throw new Error(`the answer is longer than ${ANSWER_BYTES_MAX} bytes`);
+    if (bytes > ANSWER_BYTES_MAX) throw new Error(`the response is longer than ${ANSWER_BYTES_MAX} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');

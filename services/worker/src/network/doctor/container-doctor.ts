@@ -95,7 +95,7 @@ async function readNameserver({ pid }: LocalContainer, ours: readonly string[]):
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(RESOLV_CONF_BYTES_MAX));
     const [server = ''] = parseResolvConf(buffer.toString('utf8', 0, bytesRead)).nameservers;
-    if (!ours.includes(server)) throw new Error("it does not name Skep's name server");
+    if (!ours.includes(server)) throw new Error("it does not list Skep's DNS server");
     return server;
   } finally {
     await file.close();
@@ -104,8 +104,8 @@ async function readNameserver({ pid }: LocalContainer, ours: readonly string[]):
 
 function resolvConfFindings([first, ...others]: readonly string[]): NetworkFinding[] {
   if (first === undefined) return [];
-  const more = others.length === 0 ? '' : ` The same or the like holds for ${others.length} more.`;
-  const message = `Names of the cluster do not resolve because of /etc/resolv.conf in ${first}.${more}`;
+  const more = others.length === 0 ? '' : ` ${others.length} more have a similar problem.`;
+  const message = `Service names do not resolve because of /etc/resolv.conf in ${first}.${more}`;
   const remedy = 'Restart the worker, and look for "network.container-without-names" in its log.';
   return [finding('container-resolv-conf', 'error', message, remedy)];
 }

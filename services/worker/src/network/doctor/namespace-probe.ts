@@ -25,7 +25,7 @@ export async function probeFromNamespace(
   const script = `(${probe.toString()})(${JSON.stringify(request)})`;
   const options = { input: script, timeoutMs: request.timeoutMs + START_MARGIN_MS, signal };
   const { code, stdout, stderr } = await commands.run(['nsenter', '-t', String(pid), '-n', process.execPath], options);
-  if (code !== 0) throw new Error(stderr.trim().slice(0, 300) || `the probe ended with code ${code}`);
+  if (code !== 0) throw new Error(stderr.trim().slice(0, 300) || `the probe exited with code ${code}`);
   return JSON.parse(stdout) as ProbeOutcome;
 }
 
@@ -54,7 +54,7 @@ async function probe({ addresses, port, lookup, timeoutMs }: NamespaceProbeReque
     attempts.push(
       resolver.resolve4(lookup.name).then(
         () => note(''),
-        (error: NodeJS.ErrnoException) => note(`asking ${lookup.server} gives ${error.code}`),
+        (error: NodeJS.ErrnoException) => note(`the query to ${lookup.server} failed with ${error.code}`),
       ),
     );
   }

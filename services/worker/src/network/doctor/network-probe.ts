@@ -191,7 +191,7 @@ function carryBytes(host: string, port: number, localAddress: string): Promise<s
       connection.destroy();
       resolve(error);
     };
-    connection.setTimeout(TCP_TIMEOUT_MS, () => end(`${received} of ${TCP_BYTES} bytes came back in time`));
+    connection.setTimeout(TCP_TIMEOUT_MS, () => end(`timed out after ${received} of ${TCP_BYTES} bytes`));
     connection.on('data', (chunk) => {
       received += chunk.length;
       if (received >= TCP_BYTES) end('');

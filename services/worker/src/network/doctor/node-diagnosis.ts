@@ -64,12 +64,11 @@ export async function findOnNode(
     ...(await nameFindings(facts.nameFailures, host)),
   ];
   for (const [name, why] of facts.engineConflicts) {
-    const remedy =
-      'Stop the containers on it, for tasks by draining the node, or rename it. The worker then creates it.';
+    const remedy = 'Stop the containers on it (for tasks, drain the node), or rename it. The worker then recreates it.';
     findings.push(finding('engine-network-differs', 'warning', `The engine's network "${name}": ${why}.`, remedy));
   }
   if (facts.desiredVersion !== undefined && facts.desiredVersion !== facts.appliedVersion) {
-    const message = `The kernel carries network state ${facts.appliedVersion ?? 'none'}, wanted ${facts.desiredVersion}.`;
+    const message = `The kernel has network state ${facts.appliedVersion ?? 'none'}, but the desired state is ${facts.desiredVersion}.`;
     findings.push(finding('state-behind', 'warning', message, 'Look for "network.pass-failed" in the worker’s log.'));
   }
   return findings;
@@ -78,8 +77,8 @@ export async function findOnNode(
 /** `problem` is why the accelerator that is wanted does nothing. */
 export function acceleratorFindings(problem: string | undefined): NetworkFinding[] {
   if (problem === undefined) return [];
-  const message = `Connections go by nftables, without the accelerator that is wanted: ${problem}`;
-  return [finding('accelerator', 'warning', message, 'Mend that, or start the worker with --accelerator off.')];
+  const message = `The accelerator is enabled but not running, so connections use nftables: ${problem}`;
+  return [finding('accelerator', 'warning', message, 'Fix that, or start the worker with --accelerator off.')];
 }
 
 /** Published ports that are not open here as their services ask. */
@@ -100,12 +99,12 @@ export async function nameFindings(
   const why =
     holder === undefined
       ? error
-      : `port ${NAME_PORT}/${holder.protocol} is held by ${describeOwner(await host.ownerOf(holder))}`;
+      : `port ${NAME_PORT}/${holder.protocol} is in use by ${describeOwner(await host.ownerOf(holder))}`;
   const others = failures.size === 1 ? '' : ` and ${failures.size - 1} more`;
-  const message = `Containers find no names of the cluster at ${hostAddress}${others}: ${why}.`;
+  const message = `Containers cannot resolve service names at ${hostAddress}${others}: ${why}.`;
   const remedy =
-    'Have other name servers of the node listen on their own addresses only (dnsmasq: listen-address and ' +
-    'bind-interfaces; BIND: listen-on), or stop them; the worker has the port within half a minute.';
+    "Make the node's other DNS servers listen only on their own addresses (dnsmasq: listen-address and " +
+    'bind-interfaces; BIND: listen-on), or stop them. The worker retries within 30 seconds.';
   return [finding('name-server', 'error', message, remedy)];
 }
 
@@ -113,8 +112,8 @@ export async function nameFindings(
 export function tunnelFindings(silent: readonly NetworkPeer[], vxlanPort: number): NetworkFinding[] {
   const ports = KEY_SLOTS.map((slot) => `${wireguardPort(vxlanPort, slot)}/udp`).join(' and ');
   return silent.map(({ nodeId, address }) => {
-    const message = `Nothing comes back through the WireGuard tunnel to ${address}: encrypted networks end there.`;
-    const remedy = `Open ${ports} on both nodes for each other, and between the two.`;
+    const message = `The WireGuard tunnel to ${address} gets no replies, so encrypted networks do not reach that node.`;
+    const remedy = `Open ${ports} on both nodes, and in any firewall between them.`;
     return { ...finding('tunnel-broken', 'error', message, remedy), peerNodeId: nodeId };
   });
 }
@@ -122,7 +121,7 @@ export function tunnelFindings(silent: readonly NetworkPeer[], vxlanPort: number
 function kernelFindings({ isolationProblem, macProblem }: AgentFacts): NetworkFinding[] {
   const findings: NetworkFinding[] = [];
   if (isolationProblem !== undefined) {
-    findings.push(finding('isolation-unavailable', 'error', 'It starts no tasks.', isolationProblem));
+    findings.push(finding('isolation-unavailable', 'error', 'The node cannot start tasks.', isolationProblem));
   }
   if (macProblem !== undefined) {
     const message = `Other nodes cannot reach its attached containers: ${macProblem.split('\n', 1)[0]}`;
@@ -138,14 +137,14 @@ async function settingFindings(facts: AgentFacts): Promise<NetworkFinding[]> {
       wanted: '1',
       isOk: (value) => value === '1',
       severity: 'error',
-      why: 'containers reach nothing outside without it',
+      why: 'containers have no egress without it',
     },
     {
       path: 'net/bridge/bridge-nf-call-iptables',
       wanted: '0',
       isOk: (value) => value === '0' || value === '',
       severity: 'warning',
-      why: 'frames between containers pass iptables, which costs a quarter of the speed and lets its rules drop them',
+      why: 'frames between containers go through iptables, which costs a quarter of the throughput and may drop them',
     },
   ];
   if (facts.meshIndex > 0) {
@@ -154,7 +153,7 @@ async function settingFindings(facts: AgentFacts): Promise<NetworkFinding[]> {
       wanted: '2',
       isOk: (value) => value === '2' || value === '0',
       severity: 'error',
-      why: 'connections to published ports that come over another node are dropped',
+      why: 'connections to published ports that arrive through another node are dropped',
     });
   }
   const findings: NetworkFinding[] = [];
@@ -162,9 +161,9 @@ async function settingFindings(facts: AgentFacts): Promise<NetworkFinding[]> {
     const value = await readSetting(path);
     if (isOk(value)) continue;
     const name = path.replaceAll('/', '.');
-    const message = `The kernel setting ${name} is ${value || 'not there'}, wanted ${wanted}: ${why}.`;
+    const message = `The kernel setting ${name} is ${value || 'missing'}, but should be ${wanted}: ${why}.`;
     findings.push(
-      finding('kernel-setting', severity, message, `sysctl -w ${name}=${wanted}, and see what sets it otherwise.`),
+      finding('kernel-setting', severity, message, `Run "sysctl -w ${name}=${wanted}", and find what changed it.`),
     );
   }
   return findings;
@@ -177,9 +176,14 @@ async function addressFindings(
 ): Promise<NetworkFinding[]> {
   const addresses = await host.addresses(signal);
   if (addresses.some(({ address }) => address === nodeAddress)) return [];
-  const message = `No interface of the node has the address ${nodeAddress}, which it advertises to the others.`;
+  const message = `No interface of the node has its advertised address, ${nodeAddress}.`;
   return [
-    finding('advertise-address', 'error', message, 'Restart the worker with --advertise-addr and an address it has.'),
+    finding(
+      'advertise-address',
+      'error',
+      message,
+      "Restart the worker with --advertise-address set to one of the node's addresses.",
+    ),
   ];
 }
 
@@ -207,7 +211,7 @@ async function firewallFindings(
       ? `ufw allow ${vxlanPort}/udp; on managers also ufw allow 2377/tcp.`
       : `iptables -I INPUT -p udp --dport ${vxlanPort} -j ACCEPT; on managers also 2377/tcp.`;
     findings.push(
-      finding('firewall', 'warning', `${what} drops packets, and no rule of it opens ${vxlanPort}/udp.`, remedy),
+      finding('firewall', 'warning', `${what} drops packets and has no rule that allows ${vxlanPort}/udp.`, remedy),
     );
   }
   return [...findings, ...engineFirewallFindings(rules, nftRuleset)];
@@ -230,7 +234,7 @@ function nftFindings({ vxlanPort }: AgentFacts, ruleset: string): NetworkFinding
     const remedy = isFirewalld
       ? `firewall-cmd --permanent --add-port=${vxlanPort}/udp && firewall-cmd --reload; on managers also 2377/tcp.`
       : `nft insert rule ${family} ${table} ${chain} udp dport ${vxlanPort} accept; on managers also tcp dport 2377.`;
-    const message = `${what} drops packets, and no rule of it opens ${vxlanPort}/udp.`;
+    const message = `${what} drops packets and has no rule that allows ${vxlanPort}/udp.`;
     return finding('firewall', 'warning', message, remedy);
   });
 }

@@ -122,7 +122,7 @@ export class EncryptionPlane {
   /** Has the next pass make a new key. Rejects with why it can't. */
   askForRotation(): void {
     if (this.problem !== undefined) throw new Error(this.problem);
-    if (this.keys.length !== 1) throw new Error('a change of keys is under way; try again when it is over');
+    if (this.keys.length !== 1) throw new Error('a key rotation is in progress; try again when it has finished');
     this.isRotationAsked = true;
     this.carried = undefined;
   }
@@ -359,6 +359,6 @@ function toOwnTunnel({ key, device, observed }: Tunnel): OwnTunnel {
 }
 
 function mustShow(device: string, observed: ObservedWireguard | undefined): ObservedWireguard {
-  if (observed === undefined) throw new Error(`Device ${device} has gone while it was being set up.`);
+  if (observed === undefined) throw new Error(`Device ${device} disappeared while it was being set up.`);
   return observed;
 }

@@ -10,7 +10,10 @@ export function findUnderlay(
   const device = addresses.find((one) => one.address === nodeAddress)?.device;
   const link = links.find(({ name }) => name === device);
   if (link !== undefined) return link;
-  throw new NetworkAgentError('no-such-address', `No device of this node has the advertised address ${nodeAddress}.`);
+  throw new NetworkAgentError(
+    'no-such-address',
+    `No interface of this node has the advertised address ${nodeAddress}.`,
+  );
 }
 
 /** The largest packet that this device takes, for the managers to tell others; nothing without such a device. */

@@ -28,7 +28,7 @@ export async function describeHostPortConflict(
   const who = describeOwner(await host.ownerOf(holder));
   const isEverywhere = [IPV4, IPV6].some(({ anyAddress }) => holder.address === anyAddress);
   const where = isEverywhere ? 'this node' : `${holder.address} of this node`;
-  return `Port ${holder.port}/${holder.protocol} on ${where} is held by ${who}.`;
+  return `Port ${holder.port}/${holder.protocol} on ${where} is in use by ${who}.`;
 }
 
 export function describeOwner(owner: SocketOwner | undefined): string {

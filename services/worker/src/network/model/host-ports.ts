@@ -30,7 +30,7 @@ export function planHostPorts(
     if (hostInterface !== undefined) {
       const addresses = addressesOfDevice.get(hostInterface) ?? [];
       if (addresses.length === 0) {
-        const reason = `This node has no device ${hostInterface} with an IPv4 address to bind port ${name} to.`;
+        const reason = `Cannot bind port ${name}: this node has no interface ${hostInterface} with an IPv4 address.`;
         return { kind: 'refused', reason };
       }
       ports.push(...addresses.map((hostAddress) => ({ ...binding, hostAddress })));
@@ -39,7 +39,10 @@ export function planHostPorts(
     } else if (hostAddress.startsWith('127.') || present.includes(hostAddress)) {
       ports.push({ ...binding, hostAddress });
     } else {
-      return { kind: 'refused', reason: `No device of this node has ${hostAddress} to bind port ${name} to.` };
+      return {
+        kind: 'refused',
+        reason: `Cannot bind port ${name}: no interface of this node has the address ${hostAddress}.`,
+      };
     }
   }
   return { kind: 'bound', ports };
