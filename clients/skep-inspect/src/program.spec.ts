@@ -245,7 +245,7 @@ describe('skep-inspect on a damaged directory', () => {
     await writeFile(join(state, 'raft', 'data.key'), new Uint8Array(32).fill(8));
     expect(await inspect('verify')).toMatchObject({
       code: 1,
-      out: expect.stringContaining('another data key') as unknown,
+      out: expect.stringContaining('a different data key') as unknown,
     });
     await rm(join(state, 'raft', 'data.key'));
     expect(await inspect('verify')).toMatchObject({ code: 1, out: expect.stringContaining('is missing') as unknown });

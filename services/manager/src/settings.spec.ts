@@ -24,8 +24,12 @@ describe('settings of a manager', () => {
   });
 
   it.each([
-    ['snapshot-entries', '0', /"0" as --snapshot-entries: wanted a number of log entries, 100 to 9999999/],
-    ['snapshot-bytes', '200000000', /"200000000" as --snapshot-bytes: wanted a number of bytes, 100000 to 199999999/],
+    ['snapshot-entries', '0', /"0" for --snapshot-entries\. Expected a number of log entries, 100 to 9999999/],
+    [
+      'snapshot-bytes',
+      '200000000',
+      /"200000000" for --snapshot-bytes\. Expected a number of bytes, 100000 to 199999999/,
+    ],
     ['snapshot-bytes', '64MiB', /"64MiB" as --snapshot-bytes/],
     ['keep-old-snapshots', '-1', /keep-old-snapshots/],
   ])('refuse --%s=%s and say what is wanted', (name, value, message) => {

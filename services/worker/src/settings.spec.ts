@@ -52,7 +52,7 @@ describe("a worker's settings", () => {
     expect(act).toThrow(
       [
         'Cannot use "here" as --socket: wanted an absolute path.',
-        'Cannot use "host" as --advertise-address: wanted an IPv4 address.',
+        'Invalid value "host" for --advertise-address. Expected an IPv4 address.',
         'Cannot use "loud" as --log-level: wanted debug, info, warn or error.',
       ].join('\n'),
     );

@@ -113,7 +113,7 @@ describe('a worker that is to accelerate', () => {
   });
 
   it('says in its log why it does not, and connects all the same', async () => {
-    expect(refusal).toBe('bpftool ended with code 255: not in this kernel');
+    expect(refusal).toBe('bpftool exited with code 255: not in this kernel');
     expect(await translatedOf(10, 'other-client')).toBe(10);
   });
 

@@ -101,7 +101,7 @@ describe('node demote, promote and rm', () => {
     await manager('m3').kill();
     const refused = await inTime('a refusal', async () => {
       const outcome = await swarmctl(manager('m1'), 'node', 'demote', 'm2');
-      expect(outcome.stderr).toContain('no majority');
+      expect(outcome.stderr).toContain('no quorum');
       return outcome;
     });
     expect(refused).toMatchObject({

@@ -242,7 +242,7 @@ describe('a published port', () => {
     const [finding] = (await o2.ask({ do: 'findings' })) as { code: string; message: string }[];
     expect(finding?.code).toBe('port-held');
     expect(finding?.message).toMatch(
-      /^Port 8081\/tcp is held by \S+ \(process \d+\), so it is not published on this node\.$/,
+      /^Port 8081\/tcp is in use by \S+ \(process \d+\), so it is not published on this node\.$/,
     );
     await listener.kill();
   });
@@ -260,10 +260,10 @@ describe('a published port', () => {
     expect(loopback).toMatchObject({ error: 'ECONNREFUSED' });
     const taken = cluster.place('robin', 8, o1, '10.0.9.71', {}, at(o1.host.address));
     await expect(cluster.start(taken)).rejects.toThrow(
-      /^Error: Port 8090\/tcp on .* is held by docker-proxy \(process/,
+      /^Error: Port 8090\/tcp on .* is in use by docker-proxy \(process/,
     );
     const absent = cluster.place('robin', 9, o2, '10.0.9.72', {}, at(o1.host.address));
-    await expect(cluster.start(absent)).rejects.toThrow(/No device of this node has .* to bind port 8090\/tcp to/);
+    await expect(cluster.start(absent)).rejects.toThrow(/Cannot bind port 8090\/tcp: no interface of this node has/);
     for (const placement of [bound, taken, absent]) await cluster.stop(placement);
   });
 

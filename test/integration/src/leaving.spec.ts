@@ -93,7 +93,10 @@ describe('a machine that leaves', () => {
     expect((await host.engine.exec('theirs', ['cat', '/etc/resolv.conf'])).output).toContain('nameserver 127.0.0.11');
     expect(readdirSync(`${worker.stateDirectory}/worker`)).toEqual([]);
     expect(existsSync(`${worker.stateDirectory}/node.json`)).toBe(false);
-    expect(await swarmctl(worker, 'leave')).toMatchObject({ code: 1, stderr: /is in no cluster/ });
+    expect(await swarmctl(worker, 'leave')).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/is not part of a cluster/) as unknown,
+    });
     await inTime('it shows as down', async () => {
       const node = (await fixture.nodes()).find(({ description }) => description?.hostname === 'w1');
       expect(node?.status.state).toBe('down');
@@ -107,7 +110,10 @@ describe('a machine that leaves', () => {
     if (task === undefined) throw new Error('no task');
     await worker.host.killEngine();
     const failed = await swarmctl(worker, 'leave');
-    expect(failed).toMatchObject({ code: 1, stderr: /has left its cluster, but not all .* is removed: cannot reach/ });
+    expect(failed).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/has left its cluster, but the cleanup of .* failed: cannot reach/) as unknown,
+    });
     expect(existsSync(`${worker.stateDirectory}/node.json`)).toBe(false);
     await worker.kill();
     await worker.host.startEngine();
@@ -123,11 +129,14 @@ describe('a machine that leaves', () => {
   it('is let go as the only manager by force alone, with what that means', async () => {
     const m1 = fixture.cluster.node('m1');
     const refused = await swarmctl(m1, 'leave');
-    expect(refused).toMatchObject({ code: 1, stderr: /it is the only manager, and with it go all services/ });
+    expect(refused).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/it is the only manager, so all of the cluster's services/) as unknown,
+    });
     await must(m1, 'node', 'ls');
     await must(m1, 'leave', '--force');
     expect(readdirSync(`${m1.stateDirectory}/raft`)).toEqual([]);
-    expect((await swarmctl(m1, 'node', 'ls')).stderr).toContain('belongs to no cluster');
+    expect((await swarmctl(m1, 'node', 'ls')).stderr).toContain('is not part of a cluster');
     await must(m1, 'init', '--advertise-addr', m1.host.address);
     expect(await fixture.nodes(m1)).toHaveLength(1);
   });

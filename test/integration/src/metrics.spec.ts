@@ -159,7 +159,7 @@ describe('an autoscaled service', () => {
     await cluster.mustSwarmctl(['service', 'create', '--name', 'busy', ...bounds, ...limits, ...mount, ...image]);
     await becomes('busy', 3, /^CPU is at \d+% with a target of 50%: \d replicas are needed/);
     const refused = await cluster.swarmctl(['service', 'scale', 'busy=4']);
-    expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining('wanted a number from 1 to 3')]);
+    expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining('autoscaling range of 1 to 3')]);
     rmSync(`${load}/on`);
     await becomes('busy', 1, /: [01] replicas? (is|are) needed$/);
     const { history, updateStatus } = await inspect('busy');
@@ -177,7 +177,7 @@ describe('an autoscaled service', () => {
     await eventually(
       async () => {
         expect(await cluster.mustSwarmctl(['why', 'asked'])).toMatch(
-          /^asked \(3 replicas\): unmeasured .*because it gives no series just now\.$/m,
+          /^asked \(3 replicas\): unmeasured .*because it returned no series\.$/m,
         );
       },
       { timeoutMs: SETTLE_TIMEOUT_MS, what: 'the missing answer is told' },

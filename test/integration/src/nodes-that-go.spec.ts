@@ -56,7 +56,7 @@ describe('a worker that is cut off from its managers', () => {
       const told = (await fixture.tasks('single')).find(({ id }) => id === single.id);
       expect(told?.status).toMatchObject({
         state: 'shutdown',
-        message: 'stopped by its node, which was cut off from all managers for longer than its limit of 5 s',
+        message: 'stopped by its node, which was partitioned from all managers for longer than its limit of 5 s',
       });
     });
     expect((await onlyTask('kept')).id).toBe(kept.id);

@@ -68,7 +68,10 @@ describe('secrets and configs', () => {
 
   it('can not be removed while a service uses them', async () => {
     const { code, stderr } = await fixture.cluster.swarmctl(['secret', 'rm', 'pass']);
-    expect([code, stderr.trim()]).toEqual([1, 'The secret "pass" is in use by service web; take it from them first.']);
+    expect([code, stderr.trim()]).toEqual([
+      1,
+      'The secret "pass" is in use by service web. Remove it from them first.',
+    ]);
   });
 
   it('stay with a container while its worker is started anew, and no manager can be reached', async () => {

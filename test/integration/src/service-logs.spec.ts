@@ -197,7 +197,7 @@ describe('service logs --follow', () => {
     const leader = await fixture.leader();
     await leader.kill();
     await eventually(() => expect(following.code).toBe(1), { timeoutMs: SETTLE_TIMEOUT_MS, what: 'it ends' });
-    expect(following.err).toMatch(/leader.*; ask again\.\n$/);
+    expect(following.err).toMatch(/leader.*\. Try again\.\n$/);
     const again = follow(other, ['--raw', 'orphaned']);
     await eventually(() => expect(again.out).toContain('tick 5'), {
       timeoutMs: SETTLE_TIMEOUT_MS,

@@ -292,7 +292,10 @@ describe('plans', () => {
     const fast = nodes.find(({ description }) => description?.hostname === 'w2')?.id;
     expect(tasks.filter(({ nodeId }) => nodeId === fast)).toHaveLength(2);
     const late = await swarmctl('apply', '-f', path, '--check-index', String(done.versionIndex));
-    expect(late).toMatchObject({ code: 1, stderr: expect.stringContaining('has changed meanwhile') as unknown });
+    expect(late).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('changed after the plan was made') as unknown,
+    });
     expect((await swarmctl('plan', '-f', path)).code).toBe(0);
   });
 

@@ -65,7 +65,9 @@ describe('calls on a shared stream', () => {
     const [good, bad, broken] = await Promise.allSettled([ask('good'), ask('bad'), ask('broken')]);
     expect(good).toMatchObject({ value: 'good' });
     expect(bad).toMatchObject({ reason: { code: 'failed-precondition', message: 'Größe passt nicht: 5 wanted.' } });
-    expect(broken).toMatchObject({ reason: { code: 'internal', message: /^Internal error [0-9a-f]{8} in/ } });
+    expect(broken).toMatchObject({
+      reason: { code: 'internal', message: expect.stringMatching(/^Internal error [0-9a-f]{8} in/) as unknown },
+    });
     expect(logger.lines).toMatchObject([{ event: 'rpc-failed', fields: { error: { message: 'secret detail' } } }]);
   });
 
@@ -124,7 +126,7 @@ describe('calls on a shared stream', () => {
     const late = ask('late', { deadlineMs: 50 });
     const lateOutcome = expect(late).rejects.toMatchObject({
       code: 'deadline-exceeded',
-      message: /did not answer before the deadline/,
+      message: expect.stringMatching(/did not answer before the deadline/) as unknown,
     });
     await seen.opened;
     controller.abort();

@@ -59,7 +59,7 @@ describe('a channel', () => {
     const call = channel.client<CaMethods>('Ca').getRootCertificate({}, { deadlineMs: 60_000 });
     await expect(call).rejects.toMatchObject({
       code: 'unavailable',
-      message: /^Cannot reach 127\.0\.0\.1:\d+: connect/,
+      message: expect.stringMatching(/^Cannot reach 127\.0\.0\.1:\d+: connect/) as unknown,
     });
 
     await startProcess(identity, port);

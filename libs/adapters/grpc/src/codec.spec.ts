@@ -217,9 +217,9 @@ describe('a codec', () => {
       [0x18, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x10],
       'RaftHeartbeat.term is "1152921504606847000": an integer from 0 to 9007199254740991 is required.',
     ],
-    ['with a field 0', 'NodeSpec', [0x00, 1], '2 bytes are no NodeSpec.'],
-    ['with a length beyond its end', 'Annotations', [0x0a, 9, 0x61], '3 bytes are no Annotations.'],
-    ['with a number that does not end', 'RaftHeartbeat', [0xff, 0xff, 0xff], '3 bytes are no RaftHeartbeat.'],
+    ['with a field 0', 'NodeSpec', [0x00, 1], '2 bytes are not a valid NodeSpec.'],
+    ['with a length beyond its end', 'Annotations', [0x0a, 9, 0x61], '3 bytes are not a valid Annotations.'],
+    ['with a number that does not end', 'RaftHeartbeat', [0xff, 0xff, 0xff], '3 bytes are not a valid RaftHeartbeat.'],
   ])('refuses to read bytes %s, naming what is wrong', (_what, name, bytes, message) => {
     expect(() => decode(name, new Uint8Array(bytes))).toThrow(message);
   });

@@ -98,13 +98,22 @@ describe.each([
 
       const own = new NodeCredentials(await pki.issue());
       const fromWorker = askCaller(fixture.connect(`127.0.0.1:${workerListener.port}`, own));
-      await expect(fromWorker).rejects.toMatchObject({ code: 'unavailable', message: /not a manager/ });
+      await expect(fromWorker).rejects.toMatchObject({
+        code: 'unavailable',
+        message: expect.stringMatching(/not a manager/) as unknown,
+      });
       const foreign = askCaller(fixture.connect(address, new NodeCredentials(await foreignPki.issue())));
-      await expect(foreign).rejects.toMatchObject({ code: 'unavailable', message: /certificate/ });
+      await expect(foreign).rejects.toMatchObject({
+        code: 'unavailable',
+        message: expect.stringMatching(/certificate/) as unknown,
+      });
       const otherCluster = askCaller(
         fixture.connect(address, new NodeCredentials(await pki.issue({ clusterId: 'cluster2' }))),
       );
-      await expect(otherCluster).rejects.toMatchObject({ code: 'unavailable', message: /belongs to cluster cluster1/ });
+      await expect(otherCluster).rejects.toMatchObject({
+        code: 'unavailable',
+        message: expect.stringMatching(/belongs to cluster cluster1/) as unknown,
+      });
     });
 
     it('decides before the request is looked at whether the call is let in', async () => {
@@ -198,7 +207,7 @@ describe.each([
       const internal = await askCaller(channel).catch((error: RpcError) => error);
       expect(internal).toMatchObject({
         code: 'internal',
-        message: /^Internal error [0-9a-f]{8} in getRootCertificate/,
+        message: expect.stringMatching(/^Internal error [0-9a-f]{8} in getRootCertificate/) as unknown,
       });
       expect(logger.lines).toMatchObject([{ event: 'rpc-failed', fields: { error: { message: 'secret detail' } } }]);
     });
@@ -220,7 +229,10 @@ describe.each([
       );
       const control = (await fixture.connectAsManager(address)).client<ControlMethods>('Control');
       const call = control.createService({} as Parameters<typeof control.createService>[0], DEADLINE);
-      await expect(call).rejects.toMatchObject({ code: 'invalid-argument', message: /^CreateServiceRequest\.spec/ });
+      await expect(call).rejects.toMatchObject({
+        code: 'invalid-argument',
+        message: expect.stringMatching(/^CreateServiceRequest\.spec/) as unknown,
+      });
     });
 
     it('say unimplemented for a service that is not served', async () => {

@@ -75,7 +75,7 @@ describe('a unix socket', () => {
     const refused = createCaServer().listenUnix(socketPath);
     await expect(refused).rejects.toMatchObject({
       code: 'failed-precondition',
-      message: /another process serves there/,
+      message: expect.stringMatching(/another process is listening/) as unknown,
     });
     expect(await ask()).toBe('local local');
     await first.stop(1_000);
@@ -85,12 +85,18 @@ describe('a unix socket', () => {
     const file = path.join(directory, 'plain');
     writeFileSync(file, 'precious');
     const refused = createCaServer().listenUnix(file);
-    await expect(refused).rejects.toMatchObject({ code: 'failed-precondition', message: /no socket is there/ });
+    await expect(refused).rejects.toMatchObject({
+      code: 'failed-precondition',
+      message: expect.stringMatching(/is not a socket/) as unknown,
+    });
   });
 
   it('is not made where its path would be cut off', async () => {
     const refused = createCaServer().listenUnix(path.join(directory, 'x'.repeat(100), 'manager.sock'));
-    await expect(refused).rejects.toMatchObject({ code: 'invalid-argument', message: /too long/ });
+    await expect(refused).rejects.toMatchObject({
+      code: 'invalid-argument',
+      message: expect.stringMatching(/too long/) as unknown,
+    });
     expect(readdirSync(path.join(directory, 'x'.repeat(100)))).toEqual([]);
   });
 

@@ -28,7 +28,7 @@ describe('a sealed value', () => {
     expect(await readSealedJson(disk, PATH, rotated)).toEqual({ value: VALUE, isSealedWithCurrent: false });
     await expect(readSealedJson(disk, PATH, KeyRing.of(NEW))).rejects.toMatchObject({
       code: 'corrupt',
-      message: '/raft/member.json is sealed with another data key than the one given',
+      message: '/raft/member.json is encrypted with a different data key',
     });
   });
 

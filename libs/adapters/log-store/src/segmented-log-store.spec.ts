@@ -298,7 +298,7 @@ describe('SegmentedLogStore on a simulated disk', () => {
     await log.recover();
     await log.close();
     const opened = reopened({ dataKey: new Uint8Array(32).fill(8) });
-    await expect(opened).rejects.toThrow(/sealed with another data key/);
+    await expect(opened).rejects.toThrow(/encrypted with a different data key/);
   });
 
   it('refuses a second process while the first holds the directory', async () => {

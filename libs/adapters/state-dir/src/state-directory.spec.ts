@@ -99,7 +99,10 @@ describe('StateDirectory', () => {
     const state = await StateDirectory.open(directory);
     await state.saveIdentity({ settings, certificates: first });
     writeFileSync(certificatePath('node.key'), second.privateKeyPem);
-    await expect(state.loadIdentity()).rejects.toMatchObject({ code: 'corrupt', message: /do not belong together/ });
+    await expect(state.loadIdentity()).rejects.toMatchObject({
+      code: 'corrupt',
+      message: expect.stringMatching(/do not match/) as unknown,
+    });
   });
 
   it.each([
@@ -171,7 +174,10 @@ describe('StateDirectory', () => {
 
   it('says which directory it can not use', async () => {
     writeFileSync(directory, 'a file');
-    await expect(StateDirectory.open(directory)).rejects.toMatchObject({ code: 'unusable', message: /EEXIST/ });
+    await expect(StateDirectory.open(directory)).rejects.toMatchObject({
+      code: 'unusable',
+      message: expect.stringMatching(/EEXIST/) as unknown,
+    });
   });
 });
 

@@ -45,6 +45,6 @@ describe('a group', () => {
   it('takes a member that ends by itself for one that failed', async () => {
     const done: Runnable = { name: 'done', run: () => Promise.resolve() };
     const group = new RunnableGroup('g', [patient([], 'a'), done], logger);
-    await expect(group.run(new AbortController().signal)).rejects.toThrow('done ended by itself');
+    await expect(group.run(new AbortController().signal)).rejects.toThrow('done stopped unexpectedly');
   });
 });

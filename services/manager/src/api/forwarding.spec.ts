@@ -111,7 +111,7 @@ describe('a write', () => {
     const failure = await failureOf(handlers.createService({ spec: aService().spec }, aCall()));
     expect(failure.code).toBe('unknown');
     expect(failure.message).toBe(
-      'The connection to 10.0.0.2:2377 was lost. The change may yet be made: look before you repeat it.',
+      'The connection to 10.0.0.2:2377 was lost. The change may still be applied. Check before you repeat it.',
     );
   });
 
@@ -132,7 +132,7 @@ describe('a write', () => {
     expect(await failureOf(create())).toEqual({
       code: 'unknown',
       message: expect.stringMatching(
-        /look before you repeat it\. Managers that do not answer: .*\(10\.0\.0\.2:2377\)/,
+        /Check before you repeat it\. Unreachable managers: .*\(10\.0\.0\.2:2377\)/,
       ) as unknown,
     });
     expect(forwarded).toEqual([]);
@@ -183,7 +183,7 @@ describe('a write', () => {
     const waiting = Array.from({ length: WAITING_WRITES_MAX }, () => failureOf(create()));
     expect(await failureOf(create())).toEqual({
       code: 'resource-exhausted',
-      message: `Too many changes wait for a leader: ${WAITING_WRITES_MAX}. Try again later.`,
+      message: `Too many changes are waiting for a leader (${WAITING_WRITES_MAX}). Try again later.`,
     });
     here.clock.pass(LEADER_WAIT_MS_MAX);
     await Promise.all(waiting);

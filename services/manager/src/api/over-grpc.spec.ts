@@ -146,6 +146,6 @@ describe('the Control API over gRPC', () => {
     })();
     const failure = await failureOf(rest);
     expect(failure.code).toBe('out-of-range');
-    expect(failure.message).toContain('read too slowly');
+    expect(failure.message).toContain('fell behind');
   });
 });

@@ -123,7 +123,10 @@ describe('a new cluster', () => {
 
   it('is not made with settings that no cluster can have', async () => {
     const made = createClusterObjects({ signer, clock, random, spec: { heartbeatPeriodMs: -1 } });
-    await expect(made).rejects.toMatchObject({ code: 'invalid-argument', message: /^heartbeatPeriodMs/ });
+    await expect(made).rejects.toMatchObject({
+      code: 'invalid-argument',
+      message: expect.stringMatching(/^heartbeatPeriodMs/) as unknown,
+    });
   });
 });
 
@@ -159,7 +162,9 @@ describe('a join', () => {
     const wrong = createJoinToken(identity.rootCertificatePem, random.bytes(SECRET_BYTES));
     await expect(join([address], wrong)).rejects.toMatchObject({
       code: 'refused',
-      message: /^Cannot join the cluster: The join token is not one of this cluster/,
+      message: expect.stringMatching(
+        /^Cannot join the cluster: The join token is not valid for this cluster/,
+      ) as unknown,
     });
     expect(store.view.count('node')).toBe(1);
   });
@@ -169,7 +174,10 @@ describe('a join', () => {
     const other = await createClusterObjects({ signer, clock, random });
     const failure = await join([address], other.joinTokens.worker).catch((error: unknown) => error);
     expect(failure).toBeInstanceOf(JoinError);
-    expect(failure).toMatchObject({ code: 'wrong-cluster', message: /different clusters/ });
+    expect(failure).toMatchObject({
+      code: 'wrong-cluster',
+      message: expect.stringMatching(/different clusters/) as unknown,
+    });
     expect(String(failure)).not.toContain(other.joinTokens.worker);
     expect(store.view.count('node')).toBe(1);
   });
@@ -177,7 +185,7 @@ describe('a join', () => {
   it('with text that is no token says what one looks like', async () => {
     await expect(join(['127.0.0.1:1'], 'hello')).rejects.toMatchObject({
       code: 'invalid-token',
-      message: 'The join token is not readable: SWMTKN-1-<digest>-<secret> is wanted.',
+      message: 'The join token is not valid. Expected the form SWMTKN-1-<digest>-<secret>.',
     });
   });
 
@@ -185,7 +193,9 @@ describe('a join', () => {
     const { joinTokens } = await createClusterObjects({ signer, clock, random });
     await expect(join(['127.0.0.1:1'], joinTokens.worker, 700)).rejects.toMatchObject({
       code: 'unreachable',
-      message: /^Cannot join the cluster: no manager answered within 700 ms: 127\.0\.0\.1:1 \(Cannot reach/,
+      message: expect.stringMatching(
+        /^Cannot join the cluster: no manager answered within 700 ms: 127\.0\.0\.1:1 \(Cannot reach/,
+      ) as unknown,
     });
   });
 
@@ -226,7 +236,7 @@ describe('a join', () => {
     leader.store.setLeadership({ role: 'follower', isReadyLeader: false });
     await expect(join([follower.address], leader.joinTokens.worker, 700)).rejects.toMatchObject({
       code: 'unreachable',
-      message: /no leader just now/,
+      message: expect.stringMatching(/has no leader/) as unknown,
     });
   });
 
@@ -248,7 +258,10 @@ describe('a join', () => {
     cleanups.push(() => channel.close());
     const request = { certificateRequest: 'nonsense', token: joinTokens.worker, hostname: '' };
     const refused = channel.client<CaMethods>('Ca').issueNodeCertificate(request, { deadlineMs: 60_000 });
-    await expect(refused).rejects.toMatchObject({ code: 'invalid-argument', message: /PKCS #10/ });
+    await expect(refused).rejects.toMatchObject({
+      code: 'invalid-argument',
+      message: expect.stringMatching(/PKCS #10/) as unknown,
+    });
     expect(store.view.count('node')).toBe(1);
   });
 });
@@ -294,7 +307,10 @@ describe('a renewal', () => {
   it('is refused to a node that was removed', async () => {
     const { worker, renew, store } = await startWithWorker();
     store.seed({ action: 'remove', kind: 'node', id: worker.nodeId });
-    await expect(renew()).rejects.toMatchObject({ code: 'refused', message: /was removed, and must join again/ });
+    await expect(renew()).rejects.toMatchObject({
+      code: 'refused',
+      message: expect.stringMatching(/was removed from this cluster\. Join it again/) as unknown,
+    });
   });
 
   it('is refused to a caller without a certificate', async () => {
@@ -308,7 +324,10 @@ describe('a renewal', () => {
       { certificateRequest: requestPem, token: '', hostname: '' },
       { deadlineMs: 60_000 },
     );
-    await expect(refused).rejects.toMatchObject({ code: 'invalid-argument', message: /Neither a join token/ });
+    await expect(refused).rejects.toMatchObject({
+      code: 'invalid-argument',
+      message: expect.stringMatching(/neither a join token/) as unknown,
+    });
   });
 });
 

@@ -19,6 +19,9 @@ export function describeLossOfManager(members: readonly ManagerMember[], raftId:
     return `${place}: without it there is no quorum of ${quorum}, and the cluster cannot be changed`;
   }
   const spare = answering - quorum;
-  const rest = spare === 0 ? 'loses its quorum if one more manager fails' : `tolerates ${spare} more failures`;
+  const rest =
+    spare === 0
+      ? 'loses its quorum if one more manager fails'
+      : `tolerates ${spare} more failure${spare === 1 ? '' : 's'}`;
   return `${place}: the cluster keeps working without it, but ${rest}`;
 }

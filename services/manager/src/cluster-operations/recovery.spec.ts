@@ -144,8 +144,8 @@ describe('a restore', () => {
   });
 
   it.each<[string, (messages: RestoreClusterRequest[]) => RestoreClusterRequest[], RegExp]>([
-    ['is cut off', (messages) => messages.slice(0, -1), /cut off/],
-    ['lacks its header', (messages) => messages.slice(1), /begin with its one header/],
+    ['is cut off', (messages) => messages.slice(0, -1), /truncated/],
+    ['lacks its header', (messages) => messages.slice(1), /begin with exactly one header/],
     [
       'has lost a piece',
       (messages) =>

@@ -243,7 +243,7 @@ describe('measures of containers', () => {
   it('end the session when there are more than a report may hold', async () => {
     const world = await aWorld();
     world.end(N1).say({ kind: 'resource-usage', usages: Array.from({ length: 1_001 }, () => measured) });
-    expect(await world.end(N1).ended).toContain('1001 measures given, wanted at most 1000.');
+    expect(await world.end(N1).ended).toContain('1001 measures; the limit is 1000.');
   });
 });
 
@@ -252,7 +252,7 @@ describe('a worker', () => {
     const world = await aWorld();
     const status = { state: 'running', timestampMs: 1, message: '', error: '' } as const;
     world.end(N1).say({ kind: 'task-statuses', updates: Array(10_001).fill({ taskId: TASK, status }) });
-    expect(await world.end(N1).ended).toContain('10001 task statuses given, wanted at most 10000.');
+    expect(await world.end(N1).ended).toContain('10001 task statuses; the limit is 10000.');
   });
 
   it('that registers again and again waits for its turn, and keeps its node up', async () => {

@@ -64,9 +64,9 @@ describe('resolveAddresses', () => {
       [docker, linkLocal],
       'Cannot choose the address to advertise: this machine has none that another node could reach. Use --advertise-addr.',
     ],
-    ['a port out of range', '10.0.0.5:70000', [ethernet], /Cannot use "10.0.0.5:70000" as advertise address/],
-    ['a path', '10.0.0.5/24', [ethernet], /wanted a host or host:port/],
-    ['every address', '0.0.0.0:2377', [ethernet], /it means every address/],
+    ['a port out of range', '10.0.0.5:70000', [ethernet], /"10.0.0.5:70000" is not a valid advertise address/],
+    ['a path', '10.0.0.5/24', [ethernet], /Use host or host:port/],
+    ['every address', '0.0.0.0:2377', [ethernet], /the wildcard address/],
   ])('refuses %s', (_name, advertiseAddress, local, message) => {
     expect(() => resolveAddresses({ listenAddress: '', advertiseAddress }, local)).toThrow(message);
   });

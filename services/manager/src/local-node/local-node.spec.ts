@@ -79,7 +79,10 @@ describe('init', () => {
   it('makes a cluster, starts it, and saves the identity once it runs', async () => {
     const machine = await createMachine();
     const response = await machine.handlers.init(init, context);
-    expect(response).toMatchObject({ advertiseAddress: '127.0.0.1:2377', workerJoinToken: /^SWMTKN-1-/ });
+    expect(response).toMatchObject({
+      advertiseAddress: '127.0.0.1:2377',
+      workerJoinToken: expect.stringMatching(/^SWMTKN-1-/) as unknown,
+    });
     expect(machine.store.view.cluster()?.id).toBe(response.clusterId);
     expect(await machine.stateDirectory.loadIdentity()).toMatchObject({
       settings: { nodeId: response.nodeId, role: 'manager', listenAddress: '0.0.0.0:2377' },
@@ -99,7 +102,7 @@ describe('init', () => {
     const { clusterId, nodeId } = await machine.handlers.init(init, context);
     await expect(machine.handlers.init(init, context)).rejects.toMatchObject({
       code: 'failed-precondition',
-      message: `This node is part of cluster ${clusterId} already, as ${nodeId}: it must leave before it can be part of another.`,
+      message: `This node is already part of cluster ${clusterId}, as ${nodeId}. Run "swarmctl leave" first.`,
     });
   });
 
@@ -142,7 +145,10 @@ describe('init', () => {
   it('takes address pools and prefix length into the cluster, or says what is wrong with them', async () => {
     const machine = await createMachine();
     const wrong = machine.handlers.init({ ...init, addressPools: ['10.0.0.0/99'] }, context);
-    await expect(wrong).rejects.toMatchObject({ code: 'invalid-argument', message: /10\.0\.0\.0\/99/ });
+    await expect(wrong).rejects.toMatchObject({
+      code: 'invalid-argument',
+      message: expect.stringMatching(/10\.0\.0\.0\/99/) as unknown,
+    });
     await machine.handlers.init(
       { ...init, addressPools: ['10.200.0.0/16', 'fd00:7::/56'], subnetPrefixLength: 24 },
       context,
@@ -207,7 +213,10 @@ describe('join', () => {
   it('says what is wrong with a token, and leaves no identity', async () => {
     const machine = await createMachine();
     const refused = machine.handlers.join(joinRequest('127.0.0.1:1', 'nonsense'), context);
-    await expect(refused).rejects.toMatchObject({ code: 'invalid-argument', message: /SWMTKN-1/ });
+    await expect(refused).rejects.toMatchObject({
+      code: 'invalid-argument',
+      message: expect.stringMatching(/SWMTKN-1/) as unknown,
+    });
     expect(await machine.stateDirectory.loadIdentity()).toBeUndefined();
   });
 });
@@ -218,14 +227,17 @@ describe('leave', () => {
     const { nodeId, clusterId } = await machine.handlers.init(init, context);
     await expect(machine.handlers.leave({ force: false }, context)).rejects.toMatchObject({
       code: 'failed-precondition',
-      message: /: it is the only manager\. Demote it first .*, or leave by force\.$/,
+      message: expect.stringMatching(/: it is the only manager\. Demote it first .*, or use --force\.$/) as unknown,
     });
     expect(machine.serving).toBe(true);
     const left = await machine.handlers.leave({ force: true }, context);
     expect(left).toEqual({ nodeId, clusterId, role: 'manager' });
     expect(machine.serving).toBe(false);
     const again = machine.handlers.leave({ force: true }, context);
-    await expect(again).rejects.toMatchObject({ code: 'failed-precondition', message: /is in no cluster/ });
+    await expect(again).rejects.toMatchObject({
+      code: 'failed-precondition',
+      message: expect.stringMatching(/is not part of a cluster/) as unknown,
+    });
     expect((await machine.handlers.init(init, context)).clusterId).not.toBe(clusterId);
   });
 });

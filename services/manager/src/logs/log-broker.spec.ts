@@ -308,7 +308,7 @@ describe('a subscription that follows', () => {
     leading.abort();
     const lost = {
       code: 'unavailable',
-      message: 'The manager that collected the lines does not lead any more; ask again.',
+      message: 'The manager that collected the logs is no longer the leader. Try again.',
     };
     expect([await outcome, await w1.outcome]).toEqual([lost, lost]);
   });

@@ -56,7 +56,7 @@ describe('what programs have written', () => {
       'an entry',
       () => decodeTransactionEntry(new Uint8Array([9, 123, 125])),
       StoreFormatError,
-      'An entry of the log has format 9; this program reads format 1: a program as new as the one that wrote it is wanted.',
+      'A log entry has format 9, and this program reads format 1. Upgrade Skep to the version that wrote it.',
     ],
     [
       'a transaction',
@@ -69,7 +69,7 @@ describe('what programs have written', () => {
       'a snapshot',
       () => new StateReader().push(Buffer.from('{"format":9,"members":[]}\n')),
       SnapshotFormatError,
-      'The snapshot has format 9, this program reads 1: a program as new as the one that wrote it is wanted.',
+      'The snapshot has format 9, and this program reads format 1. Upgrade Skep to the version that wrote it.',
     ],
     [
       "a snapshot's objects",

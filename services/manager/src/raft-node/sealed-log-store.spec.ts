@@ -112,7 +112,7 @@ describe("a manager's raft directory", () => {
     await (await only.disk.create(path)).write(0, new Uint8Array(32).fill(9));
     await expect(cluster.restart(only)).rejects.toMatchObject({
       code: 'corrupt',
-      message: expect.stringContaining('member.json is sealed with another data key') as unknown,
+      message: expect.stringContaining('member.json is encrypted with a different data key') as unknown,
     });
   });
 });

@@ -159,7 +159,7 @@ describe('a node that is cut off from all managers', () => {
     await machine.clock.advance(2_000);
     expect(await machine.states()).toEqual(['shutdown', 'running']);
     expect((await machine.statuses()).get('t1')?.message).toBe(
-      'stopped by its node, which was cut off from all managers for longer than its limit of 20 s',
+      'stopped by its node, which was partitioned from all managers for longer than its limit of 20 s',
     );
     expect(machine.engine.journal).toContain('stop web.1.t1');
     expect(machine.engine.journal).not.toContain('stop web.2.t2');

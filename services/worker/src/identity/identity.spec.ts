@@ -161,7 +161,7 @@ describe('finding the cluster at other addresses', () => {
     const { membership, state, managers } = await createMachine();
     const joined = await membership.join(joinRequest({ managerAddresses: [address], token }), 10_000, signal);
     const other = await startAuthority();
-    const message = `Cannot find the cluster: the manager at ${other.address} is of another cluster; node w1 is of c1.`;
+    const message = `Cannot find the cluster: the manager at ${other.address} belongs to another cluster; node w1 belongs to c1.`;
     await expect(membership.rejoin([other.address], 5_000, signal)).rejects.toMatchObject({
       code: 'wrong-cluster',
       message,
@@ -172,7 +172,10 @@ describe('finding the cluster at other addresses', () => {
   it('is refused to a machine that is in none', async () => {
     const { membership } = await createMachine();
     const rejoining = membership.rejoin(['127.0.0.1:1'], 1_000, signal);
-    await expect(rejoining).rejects.toMatchObject({ code: 'failed-precondition', message: /in no cluster/ });
+    await expect(rejoining).rejects.toMatchObject({
+      code: 'failed-precondition',
+      message: expect.stringMatching(/not part of a cluster/) as unknown,
+    });
   });
 });
 
@@ -184,7 +187,10 @@ describe('leaving a cluster', () => {
     await membership.join(request, 10_000, signal);
     expect(await membership.leave(false)).toEqual({ nodeId: 'w1', clusterId: 'c1', role: 'worker' });
     expect([machine.cleared, membership.current, await state.loadIdentity()]).toEqual([['w1'], undefined, undefined]);
-    await expect(membership.leave(false)).rejects.toMatchObject({ code: 'failed-precondition', message: /no cluster/ });
+    await expect(membership.leave(false)).rejects.toMatchObject({
+      code: 'failed-precondition',
+      message: expect.stringMatching(/not part of a cluster/) as unknown,
+    });
     await membership.join(request, 10_000, signal);
     expect(members.length).toBe(2);
   });
@@ -195,7 +201,7 @@ describe('leaving a cluster', () => {
     const request = joinRequest({ managerAddresses: [address], token });
     await membership.join(request, 10_000, signal);
     machine.obstacle = 'the engine is away';
-    const message = /has left its cluster, but not all that it had as node w1 is removed: the engine is away/;
+    const message = /has left its cluster, but the cleanup of node w1 failed: the engine is away/;
     await expect(membership.leave(false)).rejects.toMatchObject({ code: 'unavailable', message });
     expect(await state.loadIdentity()).toBeUndefined();
     await expect(membership.join(request, 10_000, signal)).rejects.toMatchObject({ message });

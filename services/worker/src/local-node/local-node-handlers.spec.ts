@@ -79,7 +79,7 @@ describe("the worker's local service", () => {
 
   it('accepts an address to rejoin without a port', async () => {
     const local = await startLocal();
-    await expect(local.rejoin({ managerAddresses: ['10.0.0.1'] }, options)).rejects.toThrow('is in no cluster');
+    await expect(local.rejoin({ managerAddresses: ['10.0.0.1'] }, options)).rejects.toThrow('is not part of a cluster');
   });
 
   it('does not start a manager process that it does not control', async () => {

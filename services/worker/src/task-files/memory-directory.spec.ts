@@ -35,6 +35,6 @@ describe('a directory in memory', () => {
     const { ran, error } = await ensureBelow(process.cwd());
     expect(ran).toHaveLength(1);
     expect(ran[0]).toContain('mount -t tmpfs');
-    expect(error).toContain('is on a disk, and no file system in memory can be mounted there (permission denied)');
+    expect(error).toContain('is on a disk, and mounting a tmpfs there failed (permission denied)');
   });
 });

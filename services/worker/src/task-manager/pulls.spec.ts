@@ -73,7 +73,7 @@ describe('a task whose image is to be pulled', () => {
     await world.clock.advance(60_000);
     expect(world.engine.journal.length).toBe(6);
     expect(world.state('t1')).toContain('rejected: cannot pull image');
-    expect(world.state('t1')).toContain('given up after 6 attempts');
+    expect(world.state('t1')).toContain('gave up after 6 attempts');
   });
 
   it('tells twice a minute how far a long pull has come, until it has ended', async () => {

@@ -148,9 +148,9 @@ describe('one look at an autoscaled service', () => {
       title: 'takes nothing away while a query has no answer, whatever the others say',
       service: autoscaled(4, config({ ...DOWN_AT_ONCE, query: { query: 'q', targetPerReplica: 100 } })),
       replicas: all(4, 10),
-      query: { kind: 'failed', reason: 'it gives no series just now' },
+      query: { kind: 'failed', reason: 'it returned no series' },
       want: ['unmeasured', 4],
-      says: 'CPU is at 10% with a target of 50%, the query value is unknown because it gives no series just now',
+      says: 'CPU is at 10% with a target of 50%, the query value is unknown because it returned no series',
     },
     {
       title: 'adds by the target that is known while a query has no answer',

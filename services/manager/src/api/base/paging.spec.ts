@@ -105,7 +105,7 @@ describe('the pages of a list', () => {
     for (let turn = 0; turn <= HISTORY_EVENTS_MAX / 2; turn += 1) networks(['create', 'x'], ['remove', 'x'])(store);
     const failure = await failureOf((async () => new PagedView(store, { pageSize: 1, pageToken }))());
     expect(failure.code).toBe('out-of-range');
-    expect(failure.message).toContain('list again from the first page');
+    expect(failure.message).toContain('List again from the first page');
     const lagging = new Store();
     expect((await failureOf((async () => new PagedView(lagging, { pageSize: 1, pageToken }))())).code).toBe(
       'out-of-range',

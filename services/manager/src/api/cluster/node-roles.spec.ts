@@ -51,7 +51,10 @@ describe('demoteNode', () => {
     await handlers.demoteNode({ reference: 'other' }, aCall());
     expect(store.members().filter(({ nodeId }) => nodeId === anId('other'))).toEqual([]);
     const failure = await failureOf(handlers.demoteNode({ reference: 'self' }, aCall()));
-    expect(failure).toMatchObject({ code: 'aborted', message: expect.stringContaining('handed over') as unknown });
+    expect(failure).toMatchObject({
+      code: 'aborted',
+      message: expect.stringContaining('transferred leadership') as unknown,
+    });
   });
 
   it('is refused with the missing managers named when the rest would be no majority, and changes nothing', async () => {
@@ -68,7 +71,10 @@ describe('demoteNode', () => {
   it('lets a leader hand over first', async () => {
     const { handlers, store } = threeManagers();
     const failure = await failureOf(handlers.demoteNode({ reference: 'self' }, aCall()));
-    expect(failure).toMatchObject({ code: 'aborted', message: expect.stringContaining('handed over') as unknown });
+    expect(failure).toMatchObject({
+      code: 'aborted',
+      message: expect.stringContaining('transferred leadership') as unknown,
+    });
     expect(store.leadership().role).toBe('follower');
     expect(store.members()).toHaveLength(3);
   });
@@ -174,7 +180,7 @@ describe('a hostname that a machine has joined with twice', () => {
     const { handlers } = twins('down', 'ready');
     expect((await handlers.getNode({ reference: 'w1' }, aCall())).node.id).toBe(anId('newer'));
     const forced = await failureOf(handlers.removeNode({ reference: 'w1', force: true }, aCall()));
-    expect(forced.message).toContain('is the name of several nodes');
+    expect(forced.message).toContain('matches several nodes');
     expect(await handlers.removeNode({ reference: 'w1', force: false }, aCall())).toEqual({ nodeId: anId('older') });
   });
 
@@ -185,6 +191,6 @@ describe('a hostname that a machine has joined with twice', () => {
 
   it.each(['ready', 'down'] as const)('is ambiguous while the older node is ready and the newer %s', async (state) => {
     const { message } = await failureOf(twins('ready', state).handlers.getNode({ reference: 'w1' }, aCall()));
-    expect(message).toContain('is the name of several nodes');
+    expect(message).toContain('matches several nodes');
   });
 });

@@ -103,7 +103,7 @@ describe('watch', () => {
     }
     const failure = await failureOf(done);
     expect(failure.code).toBe('out-of-range');
-    expect(failure.message).toContain('read too slowly');
+    expect(failure.message).toContain('fell behind');
     expect(out.messages).toHaveLength(2);
     expect(store.subscriberCount).toBe(0);
   });
@@ -130,7 +130,7 @@ describe('watch', () => {
 
   it.each([
     ['no longer held', 1, 'list again'],
-    ['still to come', 1_000_000, 'the newest version is'],
+    ['still to come', 1_000_000, 'The newest version is'],
   ])('refuses to begin at a version that is %s', async (_what, sinceVersion, message) => {
     const { handlers, store } = controlFixture();
     for (let number = 0; number <= HISTORY_EVENTS_MAX / 1_000; number += 1) {

@@ -75,7 +75,7 @@ describe('a secret', () => {
     const { secret } = await handlers.createSecret({ spec: aSpec('pass') }, call);
     const update = (spec: SecretSpec) =>
       failureOf(handlers.updateSecret({ secretId: secret.id, versionIndex: secret.meta.versionIndex, spec }, call));
-    expect((await update(aSpec('other'))).message).toContain('keeps its name for life');
+    expect((await update(aSpec('other'))).message).toContain('name of secret "pass" cannot be changed');
     expect(await update(aSpec('pass', { data: btoa('other') }))).toMatchObject({ code: 'failed-precondition' });
     expect((await update(aSpec('pass'))).code).toBe('ok');
   });
@@ -95,7 +95,7 @@ describe('a service with a secret', () => {
     expect(service.spec.task.container.files?.secrets).toMatchObject([{ source: secret.id, name: 'pass' }]);
     expect(await failureOf(handlers.removeSecret({ reference: 'pass' }, call))).toEqual({
       code: 'failed-precondition',
-      message: 'The secret "pass" is in use by service web; take it from them first.',
+      message: 'The secret "pass" is in use by service web. Remove it from them first.',
     });
     expect((await handlers.getSecret({ reference: 'pass' }, call)).services).toEqual(['web']);
     await handlers.removeService({ reference: 'web' }, call);
@@ -130,7 +130,7 @@ describe('a service with a secret', () => {
     noteUpdate('updating');
     expect(await failureOf(handlers.removeSecret({ reference: 'pass' }, call))).toEqual({
       code: 'failed-precondition',
-      message: expect.stringContaining('should the update of service web be rolled back') as unknown,
+      message: expect.stringContaining('if the update of service web is rolled back') as unknown,
     });
     noteUpdate('completed');
     await handlers.removeSecret({ reference: 'pass' }, call);

@@ -56,7 +56,7 @@ describe('the findings of a diagnosis', () => {
     const [finding] = computeFindings([], 7789, [conflict]).findings;
     expect(finding).toMatchObject({ code: 'subnet-overlap', severity: 'warning', nodeId: anId('n1') });
     expect(finding?.message).toContain('Network "skep" (10.64.0.0/20) overlaps the route 10.64.0.0/16 of node w1');
-    expect(finding?.remedy).toContain('take the route off w1');
+    expect(finding?.remedy).toContain('remove the route from w1');
   });
 
   it('are none when every way works both ways', () => {
@@ -78,7 +78,7 @@ describe('the findings of a diagnosis', () => {
     ['large packets that get lost', [answered('n1', 'n2'), answered('n2', 'n1', { heardLarge: 0 })], ['path-mtu']],
     ['TCP that carries nothing', [answered('n1', 'n2', { tcp: false }), answered('n2', 'n1')], ['path-tcp']],
     [
-      'wrong checksums',
+      'bad checksums',
       [answered('n1', 'n2', { tcp: false }), answered('n2', 'n1', {}, { checksumErrors: 7 })],
       ['checksum-offload'],
     ],

@@ -194,7 +194,7 @@ describe('planChanges', () => {
     await handlers.createService({ spec: { ...emptyServiceSpec('all', 'a:1'), mode: { kind: 'global' } } }, call);
     const wrong = handlers.planChanges({ changes: [{ ...more, reference: 'all' }] }, call);
     expect(await failureOf(wrong)).toMatchObject({
-      message: 'mode: "global" given, wanted a replicated service or a replicated-job to scale.',
+      message: 'mode: a "global" service cannot be scaled. Only replicated and replicated-job services can.',
     });
   });
 

@@ -56,7 +56,7 @@ describe('rollBackService', () => {
   it('restores a version, by default the last good one, and lists the versions if it cannot', async () => {
     const { handlers, change, clock } = await withServices(['web']);
     expect((await failureOf(handlers.rollBackService({ reference: 'web' }, call))).message).toContain(
-      'has no former version, other than the present one',
+      'has no previous version that was fully rolled out',
     );
     await change('web', image('app:2'));
     await change('web', image('app:3'));
@@ -73,8 +73,8 @@ describe('rollBackService', () => {
     expect(await failureOf(handlers.rollBackService({ reference: 'web', toVersion: 9 }, call))).toEqual({
       code: 'failed-precondition',
       message:
-        "Service web can't be rolled back to version 9, which it does not have; " +
-        'wanted is one of its former versions: 4, 3, 2, 1.',
+        'Service web cannot be rolled back to version 9, which is not in its history. ' +
+        'Choose one of its previous versions: 4, 3, 2, 1.',
     });
   });
 
@@ -89,7 +89,7 @@ describe('rollBackService', () => {
     await change('other', publish([8080]));
     const failure = await failureOf(handlers.rollBackService({ reference: 'web', toVersion: 2 }, call));
     expect(failure).toMatchObject({ code: 'failed-precondition' });
-    expect(failure.message).toContain('Port 8080/tcp is published by service other');
+    expect(failure.message).toContain('Port 8080/tcp is already published by service "other"');
   });
 });
 
@@ -137,9 +137,7 @@ describe('a dependency', () => {
     const closing = change('db', (spec) => ({ ...spec, dependsOn: { services: [{ service: 'web' }] } }));
     expect(await failureOf(closing)).toEqual({
       code: 'invalid-argument',
-      message:
-        'dependsOn.services[0].service: "web" given, wanted a service that does not itself wait for db: ' +
-        'db needs web needs api needs db.',
+      message: 'dependsOn.services[0].service: "web" creates a dependency cycle: ' + 'db needs web needs api needs db.',
     });
   });
 });

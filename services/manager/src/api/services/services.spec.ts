@@ -51,8 +51,8 @@ describe('an autoscaled service', () => {
     expect(failure).toMatchObject({
       code: 'invalid-argument',
       message:
-        'mode.replicas: "6" given, wanted a number from 2 to 5: the service is autoscaled. ' +
-        'Other bounds can be set with --autoscale-min and --autoscale-max, and --no-autoscale ends it.',
+        "mode.replicas: 6 is outside the service's autoscaling range of 2 to 5. " +
+        'Change the range with --autoscale-min and --autoscale-max, or turn it off with --no-autoscale.',
     });
     const narrower = { ...service.spec, autoscale: { ...AUTOSCALED.autoscale, maxReplicas: 3 } };
     const changed = await handlers.updateService({ serviceId, versionIndex, spec: narrower }, call);
@@ -138,13 +138,13 @@ describe('createService', () => {
       'a name that is taken, in other letters',
       { annotations: { name: 'WEB' } },
       'already-exists',
-      'The name "web" belongs to service made1',
+      'The name "web" is already used by service made1',
     ],
     [
       'a mesh port of another service',
       { annotations: { name: 'b' }, endpoint: { ports: [port] } },
       'failed-precondition',
-      'Port 8080/tcp is published by service web',
+      'Port 8080/tcp is already published by service "web"',
     ],
     [
       'a host port that the mesh holds',
@@ -181,8 +181,8 @@ describe('createService', () => {
   });
 
   it.each<[ReplicationError['code'], string, string]>([
-    ['no-quorum', 'unavailable', 'Managers that do not answer: other (10.0.0.2:2377).'],
-    ['outcome-unknown', 'unknown', 'The change may yet be made'],
+    ['no-quorum', 'unavailable', 'Unreachable managers: other (10.0.0.2:2377).'],
+    ['outcome-unknown', 'unknown', 'The change may still be applied'],
     ['overloaded', 'resource-exhausted', 'Because.'],
     ['stopped', 'unavailable', 'Because.'],
   ])('says so when the proposal ends in %s', async (reason, code, message) => {

@@ -39,13 +39,13 @@ describe('a volume', () => {
     expect(again.volume.meta.versionIndex).toBe(versionIndex);
     expect(await failureOf(handlers.removeSecret({ reference: 'storage' }, call))).toMatchObject({
       code: 'failed-precondition',
-      message: 'The secret "storage" is in use by volume data; remove that first.',
+      message: 'The secret "storage" is in use by volume data. Remove the volume first.',
     });
   });
 
   it.each([
-    ['bytes', 'wanted one that holds text'],
-    ['long', 'secrets: 20000 bytes given, wanted at most 16384 in all'],
+    ['bytes', 'Use a secret that contains text'],
+    ['long', 'secrets: 20000 bytes in total exceed the limit of 16384'],
     ['missing', 'There is no secret "missing"'],
   ])('is refused with a secret that no plugin can be told: %s', async (password, complaint) => {
     const { handlers } = fixture();
@@ -58,7 +58,7 @@ describe('a volume', () => {
   it('is refused while a manager knows none', async () => {
     const { handlers } = controlFixture();
     const { code, message } = await failureOf(handlers.createVolume({ spec }, call));
-    expect([code, message]).toEqual(['failed-precondition', expect.stringContaining('a newer one is wanted')]);
+    expect([code, message]).toEqual(['failed-precondition', expect.stringContaining('Upgrade every manager')]);
   });
 
   it('changes its labels and availability alone', async () => {

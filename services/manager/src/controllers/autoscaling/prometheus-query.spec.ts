@@ -20,32 +20,27 @@ describe("Prometheus' answer", () => {
       '{"status":"success","data":{"resultType":"scalar","result":[1,"7"]}}',
       { kind: 'value', value: 7 },
     ],
-    ['no series', 200, vector(), { kind: 'failed', reason: 'it gives no series just now' }],
-    ['no number', 200, vector('NaN'), { kind: 'failed', reason: 'it gives NaN where a number of 0 or more is wanted' }],
+    ['no series', 200, vector(), { kind: 'failed', reason: 'it returned no series' }],
+    ['no number', 200, vector('NaN'), { kind: 'failed', reason: 'it returned NaN instead of a number of 0 or more' }],
     [
       'less than nothing',
       200,
       vector('-1'),
-      { kind: 'failed', reason: 'it gives -1 where a number of 0 or more is wanted' },
+      { kind: 'failed', reason: 'it returned -1 instead of a number of 0 or more' },
     ],
     [
       'a range',
       200,
       '{"status":"success","data":{"resultType":"matrix","result":[]}}',
-      { kind: 'failed', reason: 'it gives a matrix where a number is wanted' },
+      { kind: 'failed', reason: 'it returned a matrix instead of a number' },
     ],
     [
       'a refusal',
       400,
       '{"status":"error","errorType":"bad_data","error":"parse error at char 3"}',
-      { kind: 'failed', reason: 'Prometheus refused it: parse error at char 3' },
+      { kind: 'failed', reason: 'Prometheus rejected the query: parse error at char 3' },
     ],
-    [
-      'something else',
-      502,
-      '<html>',
-      { kind: 'failed', reason: 'the answer, with status 502, is not one of Prometheus' },
-    ],
+    ['something else', 502, '<html>', { kind: 'failed', reason: 'the response (status 502) is not from Prometheus' }],
   ])('of %s', (_what, status, text, want) => {
     expect(readAnswer(status, text)).toEqual(want);
   });
@@ -88,7 +83,7 @@ describe('a query over HTTP', () => {
     });
     expect(await queryPrometheus('http://127.0.0.1:1', 'q', { deadlineMs: 60_000, signal })).toEqual({
       kind: 'failed',
-      reason: expect.stringMatching(/^127\.0\.0\.1:1 could not be asked: ./) as unknown,
+      reason: expect.stringMatching(/^127\.0\.0\.1:1 could not be queried: ./) as unknown,
     });
   });
 
@@ -101,7 +96,7 @@ describe('a query over HTTP', () => {
     });
     expect(await queryPrometheus(url, 'q', { deadlineMs: 20_000, signal })).toEqual({
       kind: 'failed',
-      reason: expect.stringContaining('the answer is longer than 1048576 bytes') as unknown,
+      reason: expect.stringContaining('the response is longer than 1048576 bytes') as unknown,
     });
   });
 });

@@ -14,7 +14,7 @@ it('says why the accelerator that is wanted does nothing, and nothing of one tha
       code: 'accelerator',
       severity: 'warning',
       message:
-        'Connections go by nftables, without the accelerator that is wanted: No cgroup v2 hierarchy is mounted here.',
+        'The accelerator is enabled but not running, so connections use nftables: No cgroup v2 hierarchy is mounted here.',
     },
   ]);
 });
@@ -23,7 +23,7 @@ it.each([
   ['port-held', 'Stop the process'],
   ['late-listener', 'listen on another port'],
   ['address-absent', 'another address'],
-  ['interface-absent', 'another device'],
+  ['interface-absent', 'another interface'],
   ['sctp-unsupported', 'NF_CT_PROTO_SCTP'],
 ])('says of %s what helps against it', (code, remedy) => {
   const about = { serviceId: 'web', protocol: 'tcp', publishedPort: 80, message: 'It is not open.' } as const;
@@ -33,8 +33,8 @@ it.each([
 });
 
 it.each([
-  ['one address', ['10.199.0.1'], 'at 10.199.0.1: port 53/udp is held by dnsmasq (process 812).'],
-  ['several', ['10.199.0.1', '10.0.9.1', '10.0.8.1'], 'at 10.199.0.1 and 2 more: port 53/udp is held by dnsmasq'],
+  ['one address', ['10.199.0.1'], 'at 10.199.0.1: port 53/udp is in use by dnsmasq (process 812).'],
+  ['several', ['10.199.0.1', '10.0.9.1', '10.0.8.1'], 'at 10.199.0.1 and 2 more: port 53/udp is in use by dnsmasq'],
   ['one that nobody has', ['10.0.9.1'], 'at 10.0.9.1: bind EADDRNOTAVAIL.'],
 ])('says who keeps the name server from %s', async (_what, addresses, why) => {
   const holder = { protocol: 'udp', address: '10.199.0.1', port: 53, inode: 7 } as const;

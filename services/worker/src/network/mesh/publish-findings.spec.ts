@@ -21,27 +21,37 @@ describe('what is said of a port that is not open as asked, or that somebody els
       'port-held',
       everywhere,
       nginx,
-      'Port 8080/tcp is held by nginx (process 12), so it is not published on this node.',
+      'Port 8080/tcp is in use by nginx (process 12), so it is not published on this node.',
     ],
-    ['port-held', here, nginx, 'Port 8080/tcp is held by nginx (process 12), so it is not published on 10.0.0.5 here.'],
+    [
+      'port-held',
+      here,
+      nginx,
+      'Port 8080/tcp is in use by nginx (process 12), so it is not published on 10.0.0.5 of this node.',
+    ],
     [
       'port-held',
       here,
       undefined,
-      'Port 8080/tcp is held by another process, so it is not published on 10.0.0.5 here.',
+      'Port 8080/tcp is in use by another process, so it is not published on 10.0.0.5 of this node.',
     ],
     [
       'late-listener',
       everywhere,
       nginx,
-      'Port 8080/tcp is open on this node: nginx (process 12), which began to listen later, gets none of its connections.',
+      'Port 8080/tcp is published on this node, so nginx (process 12), which started listening later, gets no connections.',
     ],
-    ['address-absent', undefined, undefined, 'No device of this node has 10.0.0.5, so port 8080/tcp is not open here.'],
+    [
+      'address-absent',
+      undefined,
+      undefined,
+      'No interface of this node has the address 10.0.0.5, so port 8080/tcp is not published here.',
+    ],
     [
       'interface-absent',
       undefined,
       undefined,
-      'This node has no device eth1 with an IPv4 address, so port 8080/tcp is not open here.',
+      'This node has no interface eth1 with an IPv4 address, so port 8080/tcp is not published here.',
     ],
   ] as const)('%s', (code, listener, owner, message) => {
     const obstacle = { code, port, ...(listener === undefined ? {} : { listener }) };

@@ -37,8 +37,8 @@ describe('the host-mode ports of a task', () => {
   });
 
   it.each([
-    [{ hostAddress: '10.9.9.9' }, 'No device of this node has 10.9.9.9 to bind port 8080/tcp to.'],
-    [{ hostInterface: 'eth7' }, 'This node has no device eth7 with an IPv4 address to bind port 8080/tcp to.'],
+    [{ hostAddress: '10.9.9.9' }, 'Cannot bind port 8080/tcp: no interface of this node has the address 10.9.9.9.'],
+    [{ hostInterface: 'eth7' }, 'Cannot bind port 8080/tcp: this node has no interface eth7 with an IPv4 address.'],
   ])('are refused where the node has nothing: %j', (given, reason) => {
     expect(planHostPorts(aTask({ ports: [{ ...port, ...given }] }), devices)).toEqual({ kind: 'refused', reason });
   });
