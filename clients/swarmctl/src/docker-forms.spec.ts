@@ -54,7 +54,7 @@ describe('a join of which one half fails', () => {
 
   it('ends with 1 when the manager process does not start', async () => {
     manager.localNode = {
-      join: async () => ({ ...joined, warnings: ['The manager process did not start: no unit.'] }),
+      join: async () => ({ ...joined, warnings: ['No unit.'], managerFailed: true }),
     };
     const { code, err } = await run('join --token SWMTKN-1-x 10.0.0.1');
     expect(code).toBe(1);

@@ -30,7 +30,7 @@ describe('settings of a manager', () => {
       '200000000',
       /"200000000" for --snapshot-bytes\. Expected a number of bytes, 100000 to 199999999/,
     ],
-    ['snapshot-bytes', '64MiB', /"64MiB" as --snapshot-bytes/],
+    ['snapshot-bytes', '64MiB', /"64MiB" for --snapshot-bytes/],
     ['keep-old-snapshots', '-1', /keep-old-snapshots/],
   ])('refuse --%s=%s and say what is wanted', (name, value, message) => {
     expect(() => parseSettings([`--${name}=${value}`], {})).toThrow(message);

@@ -36,14 +36,16 @@ describe("a worker's settings", () => {
         { kind: 'ssd', count: 3, values: [] },
       ],
     });
-    expect(() => parseSettings(['--generic-resources', 'gpu'], {})).toThrow(/wanted KIND=COUNT or KIND=NAME/);
+    expect(() => parseSettings(['--generic-resources', 'gpu'], {})).toThrow(
+      /Expected a comma-separated list of KIND=COUNT or KIND=NAME/,
+    );
   });
 
   it('name what starts the manager process: a unit or a program', () => {
     for (const managerProcess of ['systemd:skep-manager.service', 'command:/usr/local/bin/manager']) {
       expect(parseSettings(['--manager-process', managerProcess], {})).toMatchObject({ managerProcess });
     }
-    expect(() => parseSettings(['--manager-process', 'docker start manager'], {})).toThrow(/wanted systemd:UNIT or/);
+    expect(() => parseSettings(['--manager-process', 'docker start manager'], {})).toThrow(/Expected systemd:UNIT or/);
   });
 
   it('are refused with every problem at once', () => {
@@ -51,9 +53,9 @@ describe("a worker's settings", () => {
     expect(act).toThrow(SettingsError);
     expect(act).toThrow(
       [
-        'Cannot use "here" as --socket: wanted an absolute path.',
+        'Invalid value "here" for --socket. Expected an absolute path.',
         'Invalid value "host" for --advertise-address. Expected an IPv4 address.',
-        'Cannot use "loud" as --log-level: wanted debug, info, warn or error.',
+        'Invalid value "loud" for --log-level. Expected debug, info, warn or error.',
       ].join('\n'),
     );
   });

@@ -9139,6 +9139,13 @@ export const descriptor = {
        }
       },
       "JoinResponse": {
+       "oneofs": {
+        "_managerFailed": {
+         "oneof": [
+          "managerFailed"
+         ]
+        }
+       },
        "fields": {
         "nodeId": {
          "type": "string",
@@ -9156,6 +9163,13 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 4
+        },
+        "managerFailed": {
+         "type": "bool",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -73,6 +73,8 @@ export interface JoinResponse {
   readonly role: NodeRole;
   /** Problems that did not prevent the join but need the operator's attention, such as an unusable Docker Engine. */
   readonly warnings: readonly string[];
+  /** Present when the node joined as a manager but its manager process did not start. A warning has the reason. */
+  readonly managerFailed?: boolean;
 }
 
 export interface LeaveRequest {

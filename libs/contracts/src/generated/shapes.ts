@@ -431,7 +431,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   InitRequest: {"fields":[]},
   InitResponse: {"fields":[]},
   JoinRequest: {"fields":[]},
-  JoinResponse: {"fields":[{"field":"role","holder":"one","enum":"NodeRole","required":true}]},
+  JoinResponse: {"fields":[{"field":"role","holder":"one","enum":"NodeRole","required":true},{"field":"managerFailed","holder":"one","optional":true}]},
   LeaveRequest: {"fields":[]},
   LeaveResponse: {"fields":[{"field":"role","holder":"one","enum":"NodeRole","required":true}]},
   RejoinRequest: {"fields":[]},

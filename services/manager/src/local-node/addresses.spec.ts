@@ -74,7 +74,7 @@ describe('resolveAddresses', () => {
   it('gives a manager the default port where none is named', () => {
     expect(resolveManagerAddress('manager1')).toBe('manager1:2377');
     expect(resolveManagerAddress('10.0.0.1:99')).toBe('10.0.0.1:99');
-    expect(() => resolveManagerAddress('')).toThrow('Cannot use "" as manager\'s address');
+    expect(() => resolveManagerAddress('')).toThrow('"" is not a valid manager\'s address');
   });
 });
 

@@ -344,7 +344,7 @@ describe('members', () => {
     const removals = [second, third].map(({ node }) => removeMember(first.node, node.raftId, DEADLINE));
     expect(await Promise.allSettled(removals)).toMatchObject([
       { status: 'fulfilled' },
-      { reason: { code: 'no-quorum', message: expect.stringContaining('missing: n4 (n4:2377)') as unknown } },
+      { reason: { code: 'no-quorum', message: expect.stringContaining('Unreachable: n4 (n4:2377)') as unknown } },
     ]);
     await create(first, 'a');
   });

@@ -201,7 +201,9 @@ describe('leaving a cluster', () => {
     const request = joinRequest({ managerAddresses: [address], token });
     await membership.join(request, 10_000, signal);
     machine.obstacle = 'the engine is away';
-    const message = /has left its cluster, but the cleanup of node w1 failed: the engine is away/;
+    const message = expect.stringMatching(
+      /has left its cluster, but the cleanup of node w1 failed: the engine is away/,
+    );
     await expect(membership.leave(false)).rejects.toMatchObject({ code: 'unavailable', message });
     expect(await state.loadIdentity()).toBeUndefined();
     await expect(membership.join(request, 10_000, signal)).rejects.toMatchObject({ message });

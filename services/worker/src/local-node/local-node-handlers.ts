@@ -31,7 +31,7 @@ export function createLocalNodeHandlers(membership: Membership, setup: MachineSe
     join: async (request, context) => {
       const joining = membership.join(checkJoin(request), remainingMs(context, JOIN_DEADLINE_MS), context.signal);
       const { nodeId, clusterId, role } = (await withStatus(joining)).settings;
-      return { nodeId, clusterId, role, warnings: await setup.afterJoin(role, request.token !== '') };
+      return { nodeId, clusterId, role, ...(await setup.afterJoin(role, request.token !== '')) };
     },
     startManager: async () => {
       const settings = membership.current?.settings;

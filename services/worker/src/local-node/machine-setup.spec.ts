@@ -31,15 +31,18 @@ describe('after a join', () => {
     { role: 'worker', hadToken: true, isGiven: false, isRunning: true, want: true },
   ] as const)('the manager process follows the role: %j', async ({ role, hadToken, want, ...given }) => {
     const { setup, state } = machine(given);
-    expect(await setup.afterJoin(role, hadToken)).toEqual([]);
+    expect(await setup.afterJoin(role, hadToken)).toEqual({ warnings: [] });
     expect(state.isRunning).toBe(want);
   });
 
   it('an unusable engine and a manager that does not start are both reported', async () => {
     const { setup } = machine({ startFailure: 'unit is masked', engineFailure: 'no such socket.' });
-    expect(await setup.afterJoin('manager', true)).toEqual([
-      expect.stringContaining('its Docker Engine is unusable: no such socket. Start'),
-      expect.stringContaining('The manager process did not start: unit is masked. Check'),
-    ]);
+    expect(await setup.afterJoin('manager', true)).toEqual({
+      managerFailed: true,
+      warnings: [
+        expect.stringContaining('its Docker Engine is unusable: no such socket. Start'),
+        expect.stringContaining('The manager process did not start: unit is masked. Check'),
+      ],
+    });
   });
 });

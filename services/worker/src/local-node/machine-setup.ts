@@ -1,4 +1,4 @@
-import type { NodeRole } from '@skep/contracts';
+import type { JoinResponse, NodeRole } from '@skep/contracts';
 import { type Clock, type ContainerEngine, RpcError } from '@skep/ports';
 import { LISTEN_TIMEOUT_MS, type LocalManager, untilListening } from '../manager-process/local-manager.ts';
 import type { ManagerControl } from '../manager-process/manager-control.ts';
@@ -41,12 +41,14 @@ export class MachineSetup {
    * Starts or stops the manager process to match the role, and checks the engine. The machine has already joined, so
    * problems are returned as warnings. Without a token, the identity came from a manager process that is running.
    */
-  async afterJoin(role: NodeRole, hadToken: boolean): Promise<string[]> {
+  async afterJoin(role: NodeRole, hadToken: boolean): Promise<Pick<JoinResponse, 'warnings' | 'managerFailed'>> {
     const steps = [this.checkEngine()];
     if (this.parts.control.isGiven && role === 'worker') steps.push(this.stopIdleManager());
-    if (this.parts.control.isGiven && role === 'manager' && hadToken) steps.push(this.startManager());
+    const startsManager = this.parts.control.isGiven && role === 'manager' && hadToken;
+    if (startsManager) steps.push(this.startManager());
     const results = await Promise.allSettled(steps);
-    return results.flatMap((result) => (result.status === 'rejected' ? [`${reasonOf(result.reason)}.`] : []));
+    const warnings = results.flatMap((result) => (result.status === 'rejected' ? [`${reasonOf(result.reason)}.`] : []));
+    return startsManager && results.at(-1)?.status === 'rejected' ? { warnings, managerFailed: true } : { warnings };
   }
 
   private async stopIdleManager(): Promise<void> {

@@ -189,7 +189,7 @@ describe('the log agent', () => {
     await expect.poll(() => broker.finished().toSorted()).toEqual(['gone', 't1']);
     expect(broker.texts()).toEqual(['a', 'b']);
     expect(engine.asked).toEqual([{ follow: false, tail: 5 }]);
-    expect(broker.batches.flatMap(({ warnings }) => warnings)).toEqual(['the container of task gone is gone']);
+    expect(broker.batches.flatMap(({ warnings }) => warnings)).toEqual(['the container of task gone no longer exists']);
     await broker.tell({ kind: 'closed', subscriptionId: 's1' });
     await expect.poll(() => broker.openPublications).toBe(0);
   });

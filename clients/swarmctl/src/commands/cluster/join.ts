@@ -14,9 +14,6 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 /** Instead of the flag, where others see the command lines of this machine. */
 const TOKEN_VARIABLE = 'SKEP_JOIN_TOKEN';
 
-/** How a worker's warning begins when it could not start the manager process. */
-const MANAGER_DID_NOT_START = 'The manager process did not start';
-
 interface JoinFlags {
   readonly token?: string;
   readonly advertiseAddr?: string;
@@ -67,8 +64,7 @@ Examples:
       await joinSibling(connection, 'worker', addresses, terminal);
       if (joined.role !== 'manager') return;
       await joinSibling(connection, 'manager', addresses, terminal);
-      const didNotStart = joined.warnings.some((warning) => warning.startsWith(MANAGER_DID_NOT_START));
-      if (didNotStart && siblingSocket(connection.address, 'manager') === undefined) {
+      if (joined.managerFailed === true && siblingSocket(connection.address, 'manager') === undefined) {
         throw halfJoined('manager', 'The manager process on this node did not join.');
       }
     });

@@ -136,7 +136,7 @@ describe('removeNode', () => {
     const refused = await failureOf(handlers.removeNode({ reference: 'other', force: false }, aCall()));
     expect(refused).toMatchObject({
       code: 'failed-precondition',
-      message: expect.stringContaining('demote') as unknown,
+      message: expect.stringContaining('Demote it first') as unknown,
     });
     await handlers.removeNode({ reference: 'other', force: true }, aCall());
     expect(store.members()).toHaveLength(2);

@@ -47,7 +47,7 @@ describe('getNode and listNodes', () => {
   it.each([
     ['a hostname of two nodes', 'twin', 'invalid-argument', `${anId('aa')}, ${anId('ab')}`],
     ['the beginning of two ids', 'a', 'invalid-argument', `${anId('aa')}, ${anId('ab')}`],
-    ['nothing', '', 'invalid-argument', 'No node given'],
+    ['nothing', '', 'invalid-argument', 'No node was specified'],
     ['a stranger', 'zz', 'not-found', 'no node "zz"'],
   ])('refuse %s', async (_situation, reference, code, message) => {
     const { handlers, store } = controlFixture();

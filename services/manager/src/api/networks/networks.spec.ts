@@ -69,7 +69,7 @@ describe('a network', () => {
     const { network } = await handlers.createNetwork({ spec: front() }, call);
     const write = { networkId: network.id, versionIndex: network.meta.versionIndex };
     const refused = handlers.updateNetwork({ ...write, spec: front({ internal: true }) }, call);
-    expect((await failureOf(refused)).message).toContain('keeps its internal for life');
+    expect((await failureOf(refused)).message).toContain('cannot be changed: internal.');
     const labels = { team: 'shop' };
     const spec = front({ annotations: { name: 'front', labels } });
     expect((await handlers.updateNetwork({ ...write, spec }, call)).network.spec.annotations.labels).toEqual(labels);

@@ -106,8 +106,8 @@ export function planUpdate(view: StoreView, request: UpdateNetworkRequest): Writ
     );
     throw new RpcError(
       'failed-precondition',
-      `The ${fields.join(', ')} of network "${before.spec.annotations.name}" cannot be changed; only labels can. ` +
-        'Create a new network and move the services to it.',
+      `These fields of network "${before.spec.annotations.name}" cannot be changed: ${fields.join(', ')}. ` +
+        'Only labels can. Create a new network and move the services to it.',
     );
   }
   if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: { network: before } };

@@ -258,7 +258,7 @@ describe('planChanges', () => {
     await handlers.planChanges({ changes: [], checkIndex: versionIndex }, call);
     const spec = emptyServiceSpec('late', 'late:1');
     await handlers.createService({ spec, checkIndex: versionIndex }, call);
-    const failure = { code: 'aborted', message: expect.stringContaining(`index ${versionIndex} was given`) as unknown };
+    const failure = { code: 'aborted', message: expect.stringContaining(`(index ${versionIndex}, now`) as unknown };
     expect(await failureOf(handlers.planChanges({ changes: [], checkIndex: versionIndex }, call))).toMatchObject(
       failure,
     );

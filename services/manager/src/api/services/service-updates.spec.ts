@@ -137,7 +137,8 @@ describe('a dependency', () => {
     const closing = change('db', (spec) => ({ ...spec, dependsOn: { services: [{ service: 'web' }] } }));
     expect(await failureOf(closing)).toEqual({
       code: 'invalid-argument',
-      message: 'dependsOn.services[0].service: "web" creates a dependency cycle: ' + 'db needs web needs api needs db.',
+      message:
+        'dependsOn.services[0].service: "web" creates a dependency cycle: db needs web needs api needs db. Remove one of these dependencies.',
     });
   });
 });

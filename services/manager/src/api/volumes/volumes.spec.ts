@@ -69,7 +69,7 @@ describe('a volume', () => {
     const { code, message } = await failureOf(update({ scope: 'multi', driver: 'other' }));
     expect([code, message]).toEqual([
       'failed-precondition',
-      expect.stringContaining('keeps its driver, scope for life'),
+      expect.stringContaining('cannot be changed: driver, scope.'),
     ]);
     expect((await update({ availability: 'drain' })).volume.spec.availability).toBe('drain');
     expect(await failureOf(update({ availability: 'pause' }))).toMatchObject({ code: 'aborted' });
@@ -88,7 +88,7 @@ describe('a volume', () => {
     const remove = (force: boolean) => handlers.removeVolume({ reference: 'data', force }, call);
     const { code, message } = await failureOf(remove(false));
     expect(code).toBe('failed-precondition');
-    expect(message).toContain(`in use by service web, task ${anId('t')} of service db;`);
+    expect(message).toContain(`in use by service web, task ${anId('t')} of service db.`);
 
     await handlers.removeService({ reference: service.id }, call);
     store.seed({ action: 'remove', kind: 'task', id: anId('t') });

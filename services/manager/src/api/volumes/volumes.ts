@@ -132,8 +132,8 @@ export function planUpdate(view: StoreView, request: UpdateVolumeRequest): Write
     );
     throw new RpcError(
       'failed-precondition',
-      `The ${fields.join(', ')} of volume "${before.spec.annotations.name}" cannot be changed; ` +
-        'only labels and availability can. Create a new volume instead.',
+      `These fields of volume "${before.spec.annotations.name}" cannot be changed: ${fields.join(', ')}. ` +
+        'Only labels and availability can. Create a new volume instead.',
     );
   }
   if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: { volume: before } };
