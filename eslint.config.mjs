@@ -48,6 +48,10 @@ export default tseslint.config(
           selector: "CallExpression[callee.name='forwardRef']",
           message: 'A cycle of modules: extract a port instead.',
         },
+        {
+          selector: "CallExpression[callee.property.name='toMatchObject'] Property > Literal[regex]",
+          message: 'A bare regular expression matches any string here. Use expect.stringMatching.',
+        },
       ],
       '@nx/enforce-module-boundaries': [
         'error',

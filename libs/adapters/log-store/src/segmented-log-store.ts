@@ -20,7 +20,6 @@ import { LogReplay } from './log-replay.ts';
 import type { LogStoreOptions } from './log-store-options.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 import { listSealedFiles, type SealedFile, withoutUnusedKeys } from './sealed-files.ts';
-import { notingFailure, toLogStoreError } from './log-store-error.ts';
 import { SegmentWriter } from './segment-writer.ts';
 import {
   finishSnapshot,
@@ -388,5 +387,22 @@ export class SegmentedLogStore implements LogStore {
   private fail(error: unknown): LogStoreError {
     this.failure ??= toLogStoreError(error, `Cannot write the log in ${this.directory}`);
     return this.failure;
+  }
+}
+
+/** What the disk has refused, as the error that ends the log store. `action` is what could not be done. */
+function toLogStoreError(error: unknown, action: string): LogStoreError {
+  if (error instanceof LogStoreError) return error;
+  const text = error instanceof Error ? error.message : String(error);
+  return new LogStoreError('failed', `${action}: ${text}`, { cause: error });
+}
+
+/** Passes `data` on, and tells `onFailure` when it is `data` that fails, not whoever takes it. */
+async function* notingFailure<T>(data: AsyncIterable<T>, onFailure: () => void): AsyncGenerator<T> {
+  try {
+    for await (const part of data) yield part;
+  } catch (error) {
+    onFailure();
+    throw error;
   }
 }

@@ -1,3 +1,4 @@
+import { affectsAssignments } from '@skep/assignments';
 import { mustExist } from '@skep/base';
 import type {
   NodeAnswer,
@@ -15,18 +16,8 @@ import { timeSliced } from '../reconcile/time-slice.ts';
 import { PROPOSAL_DEADLINE_MS, proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { Admission } from './admission.ts';
-import { membershipChanged, nodesOfTaskEvent } from './event-effects.ts';
 import { ExposureTracker } from './exposure-tracker.ts';
 import { computeLiveness, computeTakeover } from './node-liveness.ts';
-import {
-  CONTAINER_ATTACHMENTS_MAX,
-  RETAINED_FILES_MAX,
-  RETAINED_NETWORKS_MAX,
-  RETAINED_TASKS_MAX,
-  refuseMore,
-  TASK_STATUSES_MAX,
-  USAGES_MAX,
-} from './message-bounds.ts';
 import { graceStartMs } from './heartbeat-period.ts';
 import { NetworkUpdates } from './network-updates.ts';
 import { NodeRequests } from './node-requests.ts';
@@ -35,6 +26,24 @@ import { registrationOf, reportOf } from './registration.ts';
 import { RegistrationPace } from './registration-pace.ts';
 import { StatusCollector } from './status-collector.ts';
 import { WaitingNodes } from './waiting-nodes.ts';
+
+/** Containers that are not tasks, in networks of the cluster, of one node: more than an engine sensibly runs. */
+const CONTAINER_ATTACHMENTS_MAX = 1_000;
+/** Measures in one report; the contract's bound. */
+const USAGES_MAX = 1_000;
+/** Statuses in one batch; the contract's bound. */
+const TASK_STATUSES_MAX = 10_000;
+/** The most tasks that a worker may report as retained; the contract's limit. */
+const RETAINED_TASKS_MAX = 10_000;
+/** The most secrets and configs that a worker may report as retained; the contract's limit. */
+const RETAINED_FILES_MAX = 10_000;
+/** The most networks that a worker may report as retained; the contract's limit. */
+const RETAINED_NETWORKS_MAX = 10_000;
+
+/** A worker that sends more than the contract allows loses its session. */
+function refuseMore(what: string, count: number, max: number): void {
+  if (count > max) throw new RpcError('invalid-argument', `The message has ${count} ${what}; the limit is ${max}.`);
+}
 
 /** How often silence is looked for; a share of the grace period that nobody notices. */
 const LIVENESS_PERIOD_MS = 200;
@@ -390,4 +399,17 @@ function callerNode(context: CallContext): string {
     throw new RpcError('permission-denied', 'A session needs a node certificate of this cluster.');
   }
   return context.caller.nodeId;
+}
+
+/** Nodes whose assignments a change of a task may have changed. */
+function nodesOfTaskEvent(event: Extract<ChangeEvent, { kind: 'task' }>): readonly string[] {
+  if (event.action !== 'updated') return event.object.nodeId === '' ? [] : [event.object.nodeId];
+  if (!affectsAssignments(event.previous, event.object)) return [];
+  return [...new Set([event.object.nodeId, event.previous.nodeId])].filter((nodeId) => nodeId !== '');
+}
+
+/** Whether a manager has come, gone or moved. */
+function membershipChanged(event: Extract<ChangeEvent, { kind: 'node' }>): boolean {
+  const before = event.action === 'updated' ? event.previous.manager?.address : undefined;
+  return before !== event.object.manager?.address;
 }

@@ -8,6 +8,7 @@ import {
   type MemoryLog,
   type Message,
   NO_RAFT_ID,
+  type RaftConfig,
   type RaftId,
   RawNode,
   type Ready,
@@ -17,10 +18,18 @@ import type { Leadership, ManagerMember } from '../replicated-store.ts';
 import type { AppliedState } from './applied-state.ts';
 import { CatchUpWatch } from './catch-up-watch.ts';
 import { CommitNotices } from './commit-notices.ts';
-import { coreConfig } from './core-config.ts';
 import { Inbox, type InboxEvent } from './inbox.ts';
 import { LeadershipNotifier } from './leadership-notifier.ts';
-import { TAIL_BYTES_MAX } from './limits.ts';
+import {
+  COMMITTED_BYTES_PER_READY,
+  ELECTION_TIMEOUT_TICKS,
+  ENTRIES_BYTES_PER_APPEND,
+  HEARTBEAT_TICKS,
+  INFLIGHT_APPENDS_MAX,
+  INFLIGHT_BYTES_MAX,
+  PROPOSAL_BYTES_MAX,
+  TAIL_BYTES_MAX,
+} from './limits.ts';
 import { LogWriter } from './log-writer.ts';
 import { isUpToDate, newcomersIn } from './member-choice.ts';
 import { RAFT_DEFAULTS, type RaftNodeOptions, type RaftObserver } from './options.ts';
@@ -385,4 +394,24 @@ export class RaftLoop {
   private publishLeadership(): void {
     this.news.publish(this.leadership());
   }
+}
+
+/** What the driver tells the core at start. */
+function coreConfig(options: RaftNodeOptions, id: RaftId): RaftConfig {
+  return {
+    id,
+    electionTimeoutTicks: ELECTION_TIMEOUT_TICKS,
+    heartbeatTicks: HEARTBEAT_TICKS,
+    maxEntriesBytesPerAppend: ENTRIES_BYTES_PER_APPEND,
+    maxInflightAppends: INFLIGHT_APPENDS_MAX,
+    maxInflightBytes: INFLIGHT_BYTES_MAX,
+    // Not the bound that callers meet: Proposals refuses before, also counting what the core has not seen yet.
+    maxUncommittedBytes: 2 * PROPOSAL_BYTES_MAX,
+    maxCommittedBytesPerReady: COMMITTED_BYTES_PER_READY,
+    // See CommitNotices.
+    announcesCommits: 'when-told',
+    preVote: true,
+    checkQuorum: true,
+    random: options.random,
+  };
 }

@@ -21,7 +21,14 @@ import { NETWORK_AGENT_DEFAULTS } from './model/defaults.ts';
 import type { DriftKind } from './model/drift.ts';
 import { type FilterPass, FilterPlane } from './filter/filter-plane.ts';
 import { EncryptionPlane } from './encryption/encryption-plane.ts';
-import { DUAL_GATEWAY, formerNeighbour, nameAddressesOf, plainGateway, withoutIpv6 } from './model/gateways.ts';
+import {
+  DUAL_GATEWAY,
+  formerNeighbour,
+  nameAddressesOf,
+  needsIpv6Mesh,
+  plainGateway,
+  withoutIpv6,
+} from './model/gateways.ts';
 import { meshMtuOf } from './host/host-plan.ts';
 import { HostPlane } from './host/host-plane.ts';
 import { bindHostPorts, describeHostPortConflict } from './mesh/host-port-holders.ts';
@@ -40,7 +47,6 @@ import { createRelays, type RelaysByFamily } from './mesh/relays-by-family.ts';
 import { ResolvConfFiles } from './dns/resolv-conf-files.ts';
 import { type StaleConnections, staleOfEnded } from './filter/stale-connections.ts';
 import { isUpToDate, type SavedNetworkState, type StateFile } from './model/state-file.ts';
-import { structureOf } from './model/structure.ts';
 import { containerNetworks, nameserverFor, namingOf, locateTask, taskResolvConf } from './model/task-networking.ts';
 import { whenListening, whenNoneWaits } from './filter/waiting-connections.ts';
 
@@ -574,4 +580,17 @@ function refuseImpossible(task: Task, state: NetworkState | undefined, limits: N
   if (network === undefined) return;
   const message = `${cannot}: its network "${network.name}" is encrypted. ${limits.encryptionProblem}`;
   throw new NetworkAgentError('no-encryption', message);
+}
+
+/**
+ * What devices, forwarding and engine networks are made from; services and ports come and go without touching them.
+ * `destinations` are those of the tunnels for encrypted networks.
+ */
+function structureOf(state: NetworkState | undefined, destinations: ReadonlyMap<string, string> | undefined): string {
+  if (state === undefined) return 'gateway only';
+  const networks = state.networks.map((network) => ({ ...network, services: [] }));
+  const peers = state.peers.map(({ encryption: _keys, ...peer }) => peer);
+  const { vxlanPort, meshIndex } = state;
+  const tunnels = destinations === undefined ? null : [...destinations];
+  return JSON.stringify({ vxlanPort, meshIndex, peers, networks, tunnels, hasIpv6Mesh: needsIpv6Mesh(state) });
 }
