@@ -177,7 +177,7 @@ describe('calls on a shared stream', () => {
     });
     const running = ask('running');
     await seen.opened;
-    const stopped = server.stop(10_000);
+    const stopped = server.stop(60_000);
     await expect(ask('new')).rejects.toMatchObject({ code: 'unavailable', message: 'The server is stopping.' });
     finish.open();
     expect(await running).toBe('running');

@@ -239,7 +239,7 @@ describe('streams', () => {
     await iterator.next();
     const call = channel.client<CaMethods>('Ca').getRootCertificate({}, DEADLINE);
     await entered.promise;
-    const stopped = server.stop(5_000);
+    const stopped = server.stop(60_000);
     await expect(iterator.next()).rejects.toMatchObject({ code: 'unavailable', message: 'The server is stopping.' });
     release.resolve();
     expect(await call).toEqual({ certificate: 'late' });

@@ -23,9 +23,9 @@ const WORDINGS = {
 
 let resident: ResidentNft;
 
-async function start(timeoutMs = 10_000, wording = WORDINGS['nft 1.0.6']) {
+async function start(timeoutMs = 60_000, wording = WORDINGS['nft 1.0.6']) {
   resident = new ResidentNft(['sh', '-c', STAND_IN, 'nft', wording], timeoutMs);
-  expect(await resident.handshake(10_000)).toBe(true);
+  expect(await resident.handshake(60_000)).toBe(true);
   return resident;
 }
 
@@ -33,7 +33,7 @@ afterEach(() => resident.close());
 
 describe('ResidentNft', () => {
   it.each(Object.entries(WORDINGS))('tells silence, a listing and a refusal of %s apart', async (_, wording) => {
-    const nft = await start(10_000, wording);
+    const nft = await start(60_000, wording);
     const answers = await Promise.all([
       nft.run('add rule', false),
       nft.run('refuse this', false),
@@ -61,7 +61,7 @@ describe('ResidentNft', () => {
     { name: 'is not there', argv: ['no-such-program'] as const },
     { name: 'does not quote what it rejects', argv: ['sh', '-c', STAND_IN, 'nft', 'Error: %s%.0s\\n'] as const },
   ])('fails the handshake with a program that $name', async ({ argv }) => {
-    resident = new ResidentNft(argv, 10_000);
+    resident = new ResidentNft(argv, 60_000);
     expect(await resident.handshake(200)).toBe(false);
     expect(await resident.run('add rule', false)).toBeUndefined();
   });

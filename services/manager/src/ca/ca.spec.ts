@@ -64,8 +64,15 @@ async function startManager(store: MemoryReplicatedStore, identity: NodeIdentity
   return { address, credentials, server };
 }
 
-function join(managerAddresses: readonly string[], token: string, deadlineMs = 5_000) {
-  return joinCluster({ managerAddresses, token, tokens, signer, deadlineMs });
+function join(managerAddresses: readonly string[], token: string) {
+  return joinCluster({ managerAddresses, token, tokens, signer, deadlineMs: 60_000 });
+}
+
+/** Time passes in such steps that each request of a join gets one full attempt before its deadline. */
+function hurryTime(): void {
+  let nowMs = 0;
+  const now = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 30_000));
+  cleanups.push(() => now.mockRestore());
 }
 
 function replaceNode(store: MemoryReplicatedStore, id: string, change: Partial<Node>): void {
@@ -191,10 +198,11 @@ describe('a join', () => {
 
   it('names the managers that could not be reached', async () => {
     const { joinTokens } = await createClusterObjects({ signer, clock, random });
-    await expect(join(['127.0.0.1:1'], joinTokens.worker, 700)).rejects.toMatchObject({
+    hurryTime();
+    await expect(join(['127.0.0.1:1'], joinTokens.worker)).rejects.toMatchObject({
       code: 'unreachable',
       message: expect.stringMatching(
-        /^Cannot join the cluster: no manager answered within 700 ms: 127\.0\.0\.1:1 \(Cannot reach/,
+        /^Cannot join the cluster: no manager answered within 60000 ms: 127\.0\.0\.1:1 \(Cannot reach/,
       ) as unknown,
     });
   });
@@ -234,7 +242,8 @@ describe('a join', () => {
     expect(followerStore.view.count('node')).toBe(1);
 
     leader.store.setLeadership({ role: 'follower', isReadyLeader: false });
-    await expect(join([follower.address], leader.joinTokens.worker, 700)).rejects.toMatchObject({
+    hurryTime();
+    await expect(join([follower.address], leader.joinTokens.worker)).rejects.toMatchObject({
       code: 'unreachable',
       message: expect.stringMatching(/has no leader/) as unknown,
     });

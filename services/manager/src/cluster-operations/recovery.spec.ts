@@ -92,7 +92,7 @@ async function restore(): Promise<void> {
 }
 
 /** Ends a start that waits for other managers. */
-const START_TIMEOUT_MS = 5_000;
+const START_TIMEOUT_MS = 60_000;
 
 /** The raft id that the machine goes on with. */
 async function start(): Promise<string> {

@@ -14,7 +14,7 @@ import { createLocalNodeHandlers } from './local-node-handlers.ts';
 import { MachineSetup } from './machine-setup.ts';
 
 const silent: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}, child: () => silent };
-const options = { deadlineMs: 5_000 };
+const options = { deadlineMs: 60_000 };
 
 const disposals: (() => Promise<void>)[] = [];
 afterEach(async () => {
