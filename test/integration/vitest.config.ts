@@ -11,15 +11,15 @@ export default defineConfig({
     include: ['src/**/*.spec.ts'],
     setupFiles: ['src/setup.ts'],
     // Each file has a lab of its own, which shares nothing with others but the kernel and its processors, and waits for
-    // something to happen nearly half of the time. Two files at once take half as long as one after the other; more would
-    // measure the machine.
+    // something to happen nearly half of the time. Two files at once take half as long as one after the other; more
+    // would measure the machine.
     maxWorkers: 2,
     pool: 'forks',
     // Virtual machines differ much in how fast they start programs, of which engines start hundreds.
     testTimeout: 400_000,
     hookTimeout: 400_000,
-    // All pass without on a machine with a load of twenty. A shared one may still stand still for seconds at any time, and
-    // what fails twice is ours; the report names what was tried again. `--retry=0` is for work on the tests.
+    // All pass without on a machine with a load of twenty. A shared one may still stand still for seconds at any time,
+    // and what fails twice is ours; the report names what was tried again. `--retry=0` is for work on the tests.
     retry: 1,
     watch: false,
   },

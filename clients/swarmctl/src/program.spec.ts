@@ -249,9 +249,11 @@ describe('listings', () => {
       task,
     ];
     expect((await swarmctl(['service', 'ps', 'web'])).out.split('\n')).toEqual([
-      'ID             NAME        IMAGE     NODE      DESIRED STATE   CURRENT STATE                ERROR                       PORTS',
+      'ID             NAME        IMAGE     NODE      DESIRED STATE   CURRENT ' +
+        'STATE                ERROR                       PORTS',
       'web1v1000000   web.1       nginx:1   node-1    Running         Running about a minute ago',
-      'older0000000    \\_ web.1   nginx:1   node-1    Shutdown        Failed about a minute ago    "task: non-zero exit (1)"',
+      'older0000000    \\_ web.1   nginx:1   node-1    Shutdown        Failed about a minute ' +
+        'ago    "task: non-zero exit (1)"',
       '',
     ]);
     expect((await swarmctl(['task', 'ls', '-q'])).out).toBe(`${anId('web1v1')}\n`);

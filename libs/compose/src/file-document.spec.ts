@@ -10,7 +10,8 @@ describe('a file', () => {
     const secret = 'kind: Secret\nname: pass\nfile: ./pass.txt\nlabels: { a: 1 }\n';
     const config = 'kind: Config\nname: motd\nenvironment: MOTD\ntemplate_driver: golang\n';
     const web =
-      'name: web\nimage: nginx\nsecrets: [pass]\nconfigs: [{ source: motd, target: /etc/motd, uid: "5", mode: 0440 }]\n';
+      'name: web\nimage: nginx\nsecrets: [pass]\nconfigs: [{ source: motd, target: ' +
+      '/etc/motd, uid: "5", mode: 0440 }]\n';
     const result = read([secret, config, web].join('---\n'), { MOTD: 'hello' });
     if (result.kind === 'problems') throw new Error(result.lines.join('\n'));
     const documentFile = 'web.yaml';

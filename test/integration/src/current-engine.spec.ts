@@ -68,7 +68,9 @@ async function doctor(...args: string[]) {
   return { nodes, findings, errors: errors.map(({ code, nodeId }) => `${code} ${nameOf(nodeId)}`) };
 }
 
-/** The worker repairs drift by itself, perhaps before the doctor looks; so the damage is done again until it is seen. */
+/**
+ * The worker repairs drift by itself, perhaps before the doctor looks; so the damage is done again until it is seen.
+ */
 function expectFinding(damage: () => Promise<unknown>, error: string) {
   return soon(async () => {
     await damage();
@@ -143,7 +145,8 @@ describe('on a current engine', () => {
       // The tables alone must hold: the ports are isolated only a moment after a container starts.
       await on(
         node,
-        'for port in $(ip -br link show master skep-gw0 | cut -d@ -f1); do bridge link set dev "$port" isolated off; done',
+        'for port in $(ip -br link show master skep-gw0 | cut -d@ -f1); ' +
+          'do bridge link set dev "$port" isolated off; done',
       );
       expect(await get(node, db, address)).toBe('');
       expect(await get(node, db, await endpointOf(node, web, 'front'))).toBe('');
@@ -205,7 +208,8 @@ describe('the doctor', () => {
   it('finds names that a firewall keeps from containers', async () => {
     await on(
       w1,
-      "nft 'add table ip wall; add chain ip wall c { type filter hook input priority 0; }; add rule ip wall c udp dport 53 drop'",
+      "nft 'add table ip wall; add chain ip wall c { type filter hook input priority 0; }; " +
+        "add rule ip wall c udp dport 53 drop'",
     );
     expect((await doctor('network')).errors).toContain('container-names w1');
     await on(w1, 'nft delete table ip wall');
@@ -213,7 +217,8 @@ describe('the doctor', () => {
 
   it('finds networks that are not isolated', async () => {
     const ports =
-      'for port in $(ip -br link show master skep-gw0 | cut -d@ -f1); do bridge link set dev "$port" isolated off; done';
+      'for port in $(ip -br link show master skep-gw0 | cut -d@ -f1); ' +
+      'do bridge link set dev "$port" isolated off; done';
     await expectFinding(() => on(w2, `${ports}; nft flush table bridge skep_isolation`), 'isolation-broken w2');
   });
 

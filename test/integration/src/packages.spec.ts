@@ -19,7 +19,9 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** Runs a script in a new folder, as in a user's shell: without npm's variables and the Node.js that the project pins. */
+/**
+ * Runs a script in a new folder, as in a user's shell: without npm's variables and the Node.js that the project pins.
+ */
 function shell(script: string, { cwd = `${directory}/${(scripts += 1)}`, prefix = [] as string[] } = {}) {
   mkdirSync(cwd, { recursive: true });
   const unset = Object.keys(process.env).flatMap((name) => (name.startsWith('npm_') ? ['-u', name] : []));

@@ -10,7 +10,9 @@ const directory = mkdtempSync('/var/tmp/skep-userns-');
 /** In memory already, as /run is: the engine would not see a file system that the worker mounts. */
 const secrets = mkdtempSync('/dev/shm/skep-userns-');
 
-/** Puts a dockerd on the PATH that remaps users. Its ranges are mounted over /etc/subuid and /etc/subgid, for it alone. */
+/**
+ * Puts a dockerd on the PATH that remaps users. Its ranges are mounted over /etc/subuid and /etc/subgid, for it alone.
+ */
 beforeAll(async () => {
   // Engine 29 does not use the containerd image store when users are remapped.
   if (chosenEngine() === 'containerd') await useEngine('current');

@@ -179,7 +179,8 @@ class Outages {
     const failed = failures.reduce((sum, count) => sum + count, 0);
     const most = Math.max(...gaps).toFixed(0);
     console.log(
-      `  ${name.padEnd(26)} ${failed} of ${requests} requests failed, first to last ${Math.max(...spans).toFixed(0)} ms at ` +
+      `  ${name.padEnd(26)} ${failed} of ${requests} requests failed, ` +
+        `first to last ${Math.max(...spans).toFixed(0)} ms at ` +
         `most; a way without an answer: most ${most} ms, p50 ${median(gaps).toFixed(0)} ms`,
     );
   }
@@ -204,7 +205,8 @@ class Outages {
     for (const [index, summary] of summaries.entries()) {
       const { failureCount, requests, longestGapMs } = summary;
       console.log(
-        `  cut off ${seconds} s, elsewhere by ${elsewhere[index]?.name}: ${failureCount} of ${requests} failed, first to ` +
+        `  cut off ${seconds} s, elsewhere by ${elsewhere[index]?.name}: ` +
+          `${failureCount} of ${requests} failed, first to ` +
           `last ${spanOf(summary).toFixed(0)} ms; without an answer: most ${longestGapMs.toFixed(0)} ms`,
       );
     }

@@ -57,7 +57,10 @@ function emitMessage(type: protobuf.Type, module: string, imports: Map<string, S
   const fields = type.fieldsArray.map((field) => {
     const single = field.resolvedType instanceof protobuf.Type && !field.repeated && !field.map;
     const absent = isOptional(field) || (single && !isRequired(field));
-    return `${comment(field.comment, '  ')}  readonly ${field.name}${absent ? '?' : ''}: ${fieldType(field, module, imports)};`;
+    return (
+      `${comment(field.comment, '  ')}  readonly ${field.name}${absent ? '?' : ''}: ` +
+      `${fieldType(field, module, imports)};`
+    );
   });
   return `export interface ${type.name} {\n${fields.join('\n')}\n}\n`;
 }

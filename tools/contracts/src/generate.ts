@@ -53,7 +53,10 @@ function emitDescriptor(parsed: protobuf.Root): string {
     declarations(parsed).map((object) => [object.name, withoutOptions(object.toJSON())]),
   );
   const descriptor = { nested: { skep: { nested: { v1: { nested } } } } };
-  return `/** The contract in protobufjs' JSON form. */\nexport const descriptor = ${JSON.stringify(descriptor, null, 1)};\n`;
+  return (
+    `/** The contract in protobufjs' JSON form. */\n` +
+    `export const descriptor = ${JSON.stringify(descriptor, null, 1)};\n`
+  );
 }
 
 /** Those of options.proto. */

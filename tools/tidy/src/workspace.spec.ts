@@ -36,6 +36,9 @@ const sources = globSync(
   },
 ).filter((file) => !file.includes('/dist/') && !file.includes('/generated/'));
 
+/** A URL cannot be wrapped, so one that has a line to itself may be of any length. */
+const isTooWide = (line: string): boolean => line.length > COLUMNS_MAX && !/^\W*https?:\/\/\S+$/.test(line);
+
 describe('every project', () => {
   it.each(projects)('%s has a tag, and references exactly the projects it depends on', (dir) => {
     const manifest = packageOf(dir);
@@ -75,17 +78,33 @@ describe('every source file', () => {
     expect(vague).toEqual([]);
   });
 
-  it('keeps to the line width outside of recorded text', () => {
-    const wide = sources.filter(
-      (file) =>
-        !file.endsWith('.spec.ts') &&
-        read(file)
-          .split('\n')
-          .some(
-            (line) => line.length > COLUMNS_MAX && !line.includes('http') && !line.includes('`') && !line.includes("'"),
-          ),
+  it('keeps to the line width, unless a URL alone is too long for it', () => {
+    const code = globSync(['**/*.{ts,mjs,cjs}', '.*.cjs'], {
+      cwd: root,
+      exclude: ['**/node_modules', '**/dist', '**/generated'],
+    });
+    const wide = code.flatMap((file) =>
+      read(file)
+        .split('\n')
+        .flatMap((line, index) => (isTooWide(line) ? [`${file}:${index + 1}`] : [])),
     );
+    expect(code).toEqual(expect.arrayContaining(sources));
     expect(wide).toEqual([]);
+  });
+});
+
+describe('the width check', () => {
+  const words = 'word '.repeat(30);
+
+  it.each([
+    ['a string', `const text = '${words}';`, true],
+    ['a template', `const text = \`${words}\`;`, true],
+    ['a comment with a URL', `// ${words}https://example.com/`, true],
+    ['a long URL after other words', `// ${words}https://example.com/${'a'.repeat(COLUMNS_MAX)}`, true],
+    ['a long URL on its own', `  // https://example.com/${'a'.repeat(COLUMNS_MAX)}`, false],
+    ['a full line', 'a'.repeat(COLUMNS_MAX), false],
+  ])('judges %s', (_what, line, expected) => {
+    expect(isTooWide(line)).toBe(expected);
   });
 });
 

@@ -121,7 +121,8 @@ describe('plan', () => {
     expect(await swarmctl(['plan', '--drain', 'node-1'])).toEqual({
       code: 1,
       out:
-        '+ network front: created\n\n+ volume data: created\n\n~ node node-1: updated\n    availability: "active" → "drain"\n\n' +
+        '+ network front: created\n\n+ volume data: created\n\n~ node node-1: updated\n' +
+        '    availability: "active" → "drain"\n\n' +
         'Tasks: none affected (index 4711).\n',
       err: '',
     });

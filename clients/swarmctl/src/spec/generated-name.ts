@@ -5,7 +5,8 @@ const QUALITIES =
   'merry mild neat noble patient proud quick quiet ready sharp silent steady sunny swift tidy warm wise';
 const BEINGS =
   'acacia alder aster badger beech birch borage clover cedar comfrey dahlia drone elder fennel finch forager hazel ' +
-  'heather honeybee hornet hyssop ivy keeper lavender linden lupin mallow maple mason melissa nectar oak pollen queen ' +
+  'heather honeybee hornet hyssop ivy keeper lavender linden lupin mallow maple mason ' +
+  'melissa nectar oak pollen queen ' +
   'rosemary sage scout sorrel sparrow swallow thistle thyme willow wren';
 
 /** A name for a service that was given none, such as quiet_linden. Two of them may be the same. */

@@ -116,7 +116,8 @@ function negotiate(version: VersionJson): ApiVersion {
   if (newest < API_MINOR_MIN || oldest > API_MINOR_MAX) {
     const message =
       `cannot use this engine: it has API ${version.MinAPIVersion ?? '?'} to ${engine}, and Skep needs one of ` +
-      `1.${API_MINOR_MIN} to 1.${API_MINOR_MAX}. Upgrade ${newest < API_MINOR_MIN ? 'Docker Engine to 20.10 or later' : 'Skep'}.`;
+      `1.${API_MINOR_MIN} to 1.${API_MINOR_MAX}. ` +
+      `Upgrade ${newest < API_MINOR_MIN ? 'Docker Engine to 20.10 or later' : 'Skep'}.`;
     throw new EngineError('invalid', message, 'terminal');
   }
   return { minor: Math.min(newest, API_MINOR_MAX), engine };

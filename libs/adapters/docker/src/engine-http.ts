@@ -206,7 +206,8 @@ function cancelled(request: EngineRequest): EngineError {
 }
 
 function deadlineExceeded(request: EngineRequest): EngineError {
-  const message = `the container engine did not answer ${request.method} ${request.path} within ${request.deadlineMs} ms`;
+  const message =
+    `the container engine did not answer ${request.method} ${request.path} ` + `within ${request.deadlineMs} ms`;
   return new EngineError('unavailable', message, 'temporary');
 }
 

@@ -31,11 +31,14 @@ export class EngineNetworks {
       // Stopped containers cannot start once their network is replaced, so gateway modes count only where they must.
       if (networkDifferences(wanted, found).length === 0 && !(await this.usesNftables(signal))) return;
       if (!Object.keys(wanted.labels).some((label) => found.Labels?.[label] !== undefined)) {
-        const message = `cannot create network "${wanted.name}": the engine has a network of this name that Skep does not manage`;
+        const message =
+          `cannot create network "${wanted.name}": ` +
+          'the engine has a network of this name that Skep does not manage';
         throw new EngineError('conflict', message, 'terminal');
       }
       if (Object.keys(found.Containers ?? {}).length > 0) {
-        const message = `cannot replace network "${wanted.name}" while containers use it: its ${differences.join('; its ')}`;
+        const message =
+          `cannot replace network "${wanted.name}" while containers use it: ` + `its ${differences.join('; its ')}`;
         throw new EngineError('conflict', message, 'temporary');
       }
       await this.remove(wanted.name, signal);

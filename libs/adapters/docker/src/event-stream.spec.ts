@@ -53,7 +53,9 @@ describe('following events', () => {
   });
 
   it('puts events together that arrive in pieces, and skips what is not one', async () => {
-    const text = `${line('start', 'a', '6000000000')}not json\n\n${line('exec_create: ls', 'a', '6000000001')}${line('health_status: healthy', 'a', '6000000002')}`;
+    const text =
+      `${line('start', 'a', '6000000000')}not json\n\n` +
+      `${line('exec_create: ls', 'a', '6000000001')}${line('health_status: healthy', 'a', '6000000002')}`;
     const { events } = play([[text.slice(0, 30), text.slice(30, 31), text.slice(31)]]);
     expect(await actions(events)).toEqual(['start a', 'health a', 'interrupted']);
   });

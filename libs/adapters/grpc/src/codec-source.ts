@@ -108,7 +108,8 @@ return {
       ${members
         .map(
           (member, i) =>
-            `case ${JSON.stringify(kinds[i])}: w.writeVarint(${tagOf(member)}); w.writeRawMessage(nested[${i}].write, value); return;`,
+            `case ${JSON.stringify(kinds[i])}: w.writeVarint(${tagOf(member)}); ` +
+            `w.writeRawMessage(nested[${i}].write, value); return;`,
         )
         .join('\n      ')}
       default: throw runtime.notMember(value.kind, ${JSON.stringify(`${message}.kind`)}, ${wanted});
@@ -122,7 +123,8 @@ return {
         ${members
           .map(
             (member, i) =>
-              `case ${tagOf(member)}: kind = ${JSON.stringify(kinds[i])}; member = ${readOne(message, member, i, 'end')}; break;`,
+              `case ${tagOf(member)}: kind = ${JSON.stringify(kinds[i])}; ` +
+              `member = ${readOne(message, member, i, 'end')}; break;`,
           )
           .join('\n        ')}
         default: runtime.skip(r, tag, ${name});
@@ -161,11 +163,16 @@ function writeField(field: FieldPlan, i: number): string {
       field.isInRuns === true
         ? `runs[${i}].write(list, w, (item) => { ${one} });`
         : `for (const item of list) { ${one} }`;
-    return `${access} if (${there}) { if (!Array.isArray(v)) throw runtime.notList(v, ${where}); const list = v; ${each} }`;
+    return (
+      `${access} if (${there}) { if (!Array.isArray(v)) throw runtime.notList(v, ` +
+      `${where}); const list = v; ${each} }`
+    );
   }
   if (field.holder === 'map') {
     const refuse = `if (typeof v !== 'object') throw runtime.notObject(v, ${where});`;
-    const each = `for (const entry of Object.entries(v)) { w.writeVarint(${tagOf(field)}); w.writeRawMessage(writeEntry${i}, entry); }`;
+    const each =
+      `for (const entry of Object.entries(v)) { w.writeVarint(${tagOf(field)}); ` +
+      `w.writeRawMessage(writeEntry${i}, entry); }`;
     return `${access} if (${there}) { ${refuse} ${each} }`;
   }
   const otherwise =
@@ -201,7 +208,10 @@ function checkRange(field: FieldPlan, scalar: Scalar): string {
 function entryWriter(field: FieldPlan, i: number): string {
   if (field.holder !== 'map') return '';
   const value = writeSingle({ ...field, id: 2, holder: 'one' }, i);
-  return `function writeEntry${i}(entry, w) { let v = entry[0]; w.writeVarint(10); runtime.writeText(w, v, ${JSON.stringify(field.where)}); v = entry[1]; ${value} }\n`;
+  return (
+    `function writeEntry${i}(entry, w) { let v = entry[0]; w.writeVarint(10); runtime.writeText(w, v, ` +
+    `${JSON.stringify(field.where)}); v = entry[1]; ${value} }\n`
+  );
 }
 
 // --- reading ---
@@ -223,7 +233,10 @@ function readOne(message: string, field: FieldPlan, i: number, limit: string): s
   const name = JSON.stringify(message);
   if (field.form === 'message') return `nested[${i}].read(r, runtime.endOf(r, ${limit}, ${name}))`;
   if (field.form === 'enum') {
-    return `runtime.member(tables[${i}], r.readVarint(), ${JSON.stringify(field.where)}, ${JSON.stringify(field.expected)})`;
+    return (
+      `runtime.member(tables[${i}], r.readVarint(), ${JSON.stringify(field.where)}, ` +
+      `${JSON.stringify(field.expected)})`
+    );
   }
   const scalar = SCALARS[field.type as ScalarType];
   const value = scalar.read(name, limit);

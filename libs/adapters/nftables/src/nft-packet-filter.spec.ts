@@ -97,7 +97,8 @@ describe('NftPacketFilter', () => {
     const contentsOf = async (result: Partial<CommandResult>): Promise<unknown> =>
       new NftPacketFilter(new OneAnswer(result)).tableContents(RUNNING, table, signal);
     const rest =
-      '\tset s {\n\t\ttype ipv4_addr\n\t\telements = { 1.1.1.9, 1.1.1.10,\n\t\t\t     1.1.1.2 }\n\t}\n\n\tchain a {\n\t\taccept\n\t}\n';
+      '\tset s {\n\t\ttype ipv4_addr\n\t\telements = { 1.1.1.9, 1.1.1.10,\n\t\t\t     1.1.1.2 }\n' +
+      '\t}\n\n\tchain a {\n\t\taccept\n\t}\n';
     const mark = `\n\tchain ${revisionChain(table)} {\n\t}\n`;
     expect(await contentsOf({ stdout: `table ip skep {\n${rest}${mark}}\n` })).toEqual(
       new Map([

@@ -87,7 +87,8 @@ describe('X509Signer', () => {
     const der = Buffer.from(requestPem.replaceAll(/-----[^-]+-----|\n/g, ''), 'base64');
     // The last byte belongs to the signature.
     der[der.length - 1] = (der.at(-1) ?? 0) ^ 1;
-    const forged = `-----BEGIN CERTIFICATE REQUEST-----\n${der.toString('base64')}\n-----END CERTIFICATE REQUEST-----\n`;
+    const forged =
+      `-----BEGIN CERTIFICATE REQUEST-----\n${der.toString('base64')}\n` + '-----END CERTIFICATE REQUEST-----\n';
     const validity = { nowMs: NOW_MS, durationMs: DAY_MS };
     const refused = { name: 'CertificateError', code: 'invalid-request' };
     await expect(signer.issue(root, forged, manager, validity)).rejects.toMatchObject(refused);

@@ -37,8 +37,8 @@ export function awaitsFiles({ spec, status, desiredState }: Task): boolean {
 }
 
 /**
- * What to tell a node that holds the contents of `retainedIds`, in messages of a bearable size; none when it holds what it
- * should. What a secret or config holds never changes, so its id says all.
+ * What to tell a node that holds the contents of `retainedIds`, in messages of a bearable size; none when it holds what
+ * it should. What a secret or config holds never changes, so its id says all.
  */
 export function nodeFilesMessages(
   retainedIds: ReadonlySet<string>,

@@ -77,7 +77,9 @@ export class MemoryLog implements LogReader {
     return this.heldBytes;
   }
 
-  /** The first of the newest entries up to `last` that come to `maxBytes` at most; `last + 1` when not even one does. */
+  /**
+   * The first of the newest entries up to `last` that come to `maxBytes` at most; `last + 1` when not even one does.
+   */
   firstWithin(last: LogIndex, maxBytes: number): LogIndex {
     let bytes = 0;
     for (let position = last - this.compactedIndex - 1; position >= 0; position--) {

@@ -10,8 +10,8 @@ interface Group {
 }
 
 /**
- * Tasks that wait for a node, identical ones together. Kept up by the store's events, since a large rollout has hundreds
- * of thousands of them, and a run of the scheduler places a small part.
+ * Tasks that wait for a node, identical ones together. Kept up by the store's events, since a large rollout has
+ * hundreds of thousands of them, and a run of the scheduler places a small part.
  */
 export class WaitingTasks {
   private readonly groups = new Map<string, Group>();

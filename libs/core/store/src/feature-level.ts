@@ -20,7 +20,9 @@ export const LEVEL_OF_HISTORY_IN_SNAPSHOTS = 2;
 /** From this level on updates are written as patches, in the log and in snapshots of format 3. */
 export const LEVEL_OF_PATCHES = 3;
 
-/** From this level on there may be secrets and configs: older programs stop at a kind of object that they don't know. */
+/**
+ * From this level on there may be secrets and configs: older programs stop at a kind of object that they don't know.
+ */
 export const LEVEL_OF_FILES = 4;
 
 /** From this level on tasks of a service are created as copies. */

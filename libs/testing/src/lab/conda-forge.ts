@@ -19,7 +19,8 @@ export async function condaForgeProgram(program: string, condaPackage: string): 
   // Written last: an interrupted installation starts over.
   const complete = `${prefix}/complete`;
   if (!existsSync(complete) && findOnPath('micromamba') === undefined) {
-    const problem = `${program} is not on the PATH. Install it, or install micromamba to get ${condaPackage} from conda-forge.`;
+    const problem =
+      `${program} is not on the PATH. Install it, ` + `or install micromamba to get ${condaPackage} from conda-forge.`;
     if (process.env['CI'] === 'true') throw new LabError('unavailable', problem);
     process.stderr.write(`Skipping tests: ${problem}\n`);
     return undefined;

@@ -33,7 +33,8 @@ export async function ensureDebianPackages(
     return [];
   }
   if (process.getuid?.() !== 0) {
-    const message = `Cannot install the Debian packages ${missing.join(' ')} without root. Install them, or run as root.`;
+    const message =
+      `Cannot install the Debian packages ${missing.join(' ')} without root. ` + 'Install them, or run as root.';
     throw new LabError('unavailable', message);
   }
   // Asked again under the lock: the process that held it may have installed some of them.

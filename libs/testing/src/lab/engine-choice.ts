@@ -99,7 +99,8 @@ async function linkPrograms(): Promise<void> {
   }
   symlinkSync(findProgram('tini-static'), `${BIN}/docker-init`);
   for (const name of ['iptables', 'ip6tables'].flatMap((base) => [base, `${base}-save`, `${base}-restore`])) {
-    const script = `#!/bin/sh\nexport XTABLES_LIBDIR=${libraries}/xtables\nexec ${BIN}/xtables-nft-multi ${name} "$@"\n`;
+    const script =
+      `#!/bin/sh\nexport XTABLES_LIBDIR=${libraries}/xtables\n` + `exec ${BIN}/xtables-nft-multi ${name} "$@"\n`;
     writeFileSync(`${BIN}/${name}`, script, { mode: 0o755 });
   }
 }

@@ -61,7 +61,10 @@ export function labPaths(name: string): LabPaths {
 export function nameProblem(kind: 'lab' | 'host', name: string): string | undefined {
   const lengthMax = kind === 'lab' ? 24 : 12;
   if (/^[a-z0-9][a-z0-9-]*$/.test(name) && name.length <= lengthMax) return undefined;
-  return `Cannot name a ${kind} "${name}": want 1 to ${lengthMax} characters of a-z, 0-9 and "-", not starting with "-".`;
+  return (
+    `Cannot name a ${kind} "${name}": want 1 to ${lengthMax} characters of a-z, ` +
+    '0-9 and "-", not starting with "-".'
+  );
 }
 
 export function formatLabState(state: LabState): string {

@@ -240,5 +240,8 @@ function checkOptions(options: LabOptions): void {
 
 function inUse(name: string): string {
   const owner = readLabState(name)?.owner.pid;
-  return `Cannot create the lab "${name}": process ${owner} has one of this name, want another name or that one destroyed.`;
+  return (
+    `Cannot create the lab "${name}": process ${owner} has one of this name, ` +
+    'want another name or that one destroyed.'
+  );
 }

@@ -20,7 +20,9 @@ describe('/proc/PID/stat', () => {
 });
 
 const DATA = '/var/lib/skep-lab/it/w1';
-const OVERLAY_ROOT = `76 50 0:39 / / rw,relatime master:4 - overlay overlay rw,lowerdir=${DATA}/engine/l/A,upperdir=${DATA}/engine/b/diff,workdir=${DATA}/engine/b/work`;
+const OVERLAY_ROOT =
+  '76 50 0:39 / / rw,relatime master:4 - overlay overlay ' +
+  `rw,lowerdir=${DATA}/engine/l/A,upperdir=${DATA}/engine/b/diff,workdir=${DATA}/engine/b/work`;
 const HOST_VIEW = `27 1 254:0 / / rw shared:1 - ext4 /dev/vda rw
 48 27 0:39 / ${DATA}/engine/overlay2/b/merged rw shared:4 - overlay overlay rw,upperdir=${DATA}/engine/b/diff
 96 27 0:4 net:[4026532253] /run/skep-lab/it/w1/exec/netns/c623 rw - nsfs nsfs rw`;

@@ -78,7 +78,8 @@ class CertificateAuthority {
     if (context.caller.kind === 'certificate') return this.renew(request, context.caller, context);
     throw new RpcError(
       'invalid-argument',
-      'The request has neither a join token nor a valid node certificate. Use a token to join, or a certificate to renew.',
+      'The request has neither a join token nor a valid node certificate. ' +
+        'Use a token to join, or a certificate to renew.',
     );
   }
 

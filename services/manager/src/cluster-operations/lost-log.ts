@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { LogStoreError } from '@skep/ports';
 
 /**
- * Rejects with LogStoreError `corrupt` when a machine that is a raft member has no log any more: somebody removed it, or
- * the file system did. Under its old name such a member would have forgotten its votes and what it acknowledged, and
+ * Rejects with LogStoreError `corrupt` when a machine that is a raft member has no log any more: somebody removed it,
+ * or the file system did. Under its old name such a member would have forgotten its votes and what it acknowledged, and
  * could make a majority for a leader that lacks committed changes; a cluster's first manager would begin another one.
  */
 export async function refuseLostLog(raftDirectory: string): Promise<void> {

@@ -202,7 +202,8 @@ function refuseWithQuorum(store: ReplicatedStore): void {
   if (reachable.length < quorumSize(voters.length)) return;
   throw new RpcError(
     'failed-precondition',
-    `${reachable.length} of ${voters.length} managers are reachable, which is a quorum. Wait for the election to finish.`,
+    `${reachable.length} of ${voters.length} managers are reachable, which is a quorum. ` +
+      'Wait for the election to finish.',
   );
 }
 

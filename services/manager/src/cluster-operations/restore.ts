@@ -33,7 +33,8 @@ export async function restoreCluster(
   if (present !== undefined) {
     throw new RpcError(
       'failed-precondition',
-      `This node is already part of cluster ${present.clusterId}. Restore the backup on a machine that is not in a cluster.`,
+      `This node is already part of cluster ${present.clusterId}. ` +
+        'Restore the backup on a machine that is not in a cluster.',
     );
   }
   const { header, store } = await receive(requests);

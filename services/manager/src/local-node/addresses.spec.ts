@@ -56,13 +56,15 @@ describe('resolveAddresses', () => {
       'several addresses to choose from',
       '',
       [ethernet, second],
-      'Cannot choose the address to advertise: this machine has several (10.0.0.5 on eth0, 192.168.1.5 on eth1). Use --advertise-addr.',
+      'Cannot choose the address to advertise: this machine has several (10.0.0.5 on eth0, ' +
+        '192.168.1.5 on eth1). Use --advertise-addr.',
     ],
     [
       'none that others could reach',
       '',
       [docker, linkLocal],
-      'Cannot choose the address to advertise: this machine has none that another node could reach. Use --advertise-addr.',
+      'Cannot choose the address to advertise: ' +
+        'this machine has none that another node could reach. Use --advertise-addr.',
     ],
     ['a port out of range', '10.0.0.5:70000', [ethernet], /"10.0.0.5:70000" is not a valid advertise address/],
     ['a path', '10.0.0.5/24', [ethernet], /Use host or host:port/],

@@ -178,7 +178,8 @@ class NodeSetup {
     if (role === 'manager' && !force) {
       throw new RpcError(
         'failed-precondition',
-        `Node ${nodeId} cannot leave: ${describeLoss()}. Demote it first ("swarmctl node demote ${nodeId}"), or use --force.`,
+        `Node ${nodeId} cannot leave: ${describeLoss()}. ` +
+          `Demote it first ("swarmctl node demote ${nodeId}"), or use --force.`,
       );
     }
     await halt();

@@ -50,7 +50,9 @@ export function systemFindings(facts: SystemFacts): NetworkFinding[] {
     ...engineFindings(facts.engine),
     ...toolFindings(facts),
     ...facts.missingFeatures.map(({ feature, modules, error }) => {
-      const remedy = `Run "modprobe -a ${modules}". If that fails, install the kernel's modules, or reboot after a kernel upgrade.`;
+      const remedy =
+        `Run "modprobe -a ${modules}". If that fails, install the kernel's modules, ` +
+        'or reboot after a kernel upgrade.';
       return finding('kernel-module', 'error', `The kernel does not provide ${feature}: ${error}`, remedy);
     }),
     ...diskFindings("Skep's state", facts.stateDisk, 'Free space there, or enlarge the disk.'),
@@ -68,7 +70,8 @@ function engineFindings(engine: SystemFacts['engine']): NetworkFinding[] {
     return [finding('engine-unusable', 'error', `The Docker Engine is not usable: ${engine}`, remedy)];
   }
   if (!(Number.parseInt(engine.version, 10) > ENGINE_MAJOR_KNOWN)) return [];
-  const message = `Docker Engine ${engine.version} is newer than any that this release of Skep knows (${ENGINE_MAJOR_KNOWN}).`;
+  const message =
+    `Docker Engine ${engine.version} is newer than any that this release of Skep ` + `knows (${ENGINE_MAJOR_KNOWN}).`;
   return [finding('engine-version', 'warning', message, 'If other checks fail on this node, upgrade Skep.')];
 }
 
@@ -96,7 +99,9 @@ function diskFindings(content: string, disk: DiskUsage | string, remedy: string)
   const freeBytes = disk.totalBytes - disk.usedBytes;
   const isFull = freeBytes < DISK_ERROR_FREE_BYTES;
   if (!isFull && usedPercent(disk) < DISK_WARNING_PERCENT) return [];
-  const message = `The disk that holds ${content} is ${usedPercent(disk)} % full, with ${Math.floor(freeBytes / 2 ** 20)} MiB free.`;
+  const message =
+    `The disk that holds ${content} is ${usedPercent(disk)} % full, ` +
+    `with ${Math.floor(freeBytes / 2 ** 20)} MiB free.`;
   return [finding('disk-space', isFull ? 'error' : 'warning', message, remedy)];
 }
 

@@ -161,7 +161,9 @@ describe('finding the cluster at other addresses', () => {
     const { membership, state, managers } = await createMachine();
     const joined = await membership.join(joinRequest({ managerAddresses: [address], token }), 10_000, signal);
     const other = await startAuthority();
-    const message = `Cannot find the cluster: the manager at ${other.address} belongs to another cluster; node w1 belongs to c1.`;
+    const message =
+      'Cannot find the cluster: ' +
+      `the manager at ${other.address} belongs to another cluster; node w1 belongs to c1.`;
     await expect(membership.rejoin([other.address], 5_000, signal)).rejects.toMatchObject({
       code: 'wrong-cluster',
       message,

@@ -38,7 +38,8 @@ export function createLocalNodeHandlers(membership: Membership, setup: MachineSe
       if (settings !== undefined) {
         throw new RpcError(
           'failed-precondition',
-          `This machine is already node ${settings.nodeId} of cluster ${settings.clusterId}. Run "swarmctl leave" first.`,
+          `This machine is already node ${settings.nodeId} of cluster ` +
+            `${settings.clusterId}. Run "swarmctl leave" first.`,
         );
       }
       await setup.startManager();

@@ -41,7 +41,9 @@ const HEARTBEAT_LEAD = 0.1;
 const REPORT_PERIOD_MS = 100;
 /** How often the node looks whether it has changed: the engine away or upgraded, memory added, labels set. */
 const DESCRIBE_PERIOD_MS = 10_000;
-/** The same while its engine can't be used: until the leader hears that it can be again, nothing new is placed there. */
+/**
+ * The same while its engine can't be used: until the leader hears that it can be again, nothing new is placed there.
+ */
 const DESCRIBE_UNUSABLE_PERIOD_MS = 1_000;
 
 /** Heartbeats that are yet to be answered. */

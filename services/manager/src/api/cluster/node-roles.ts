@@ -78,7 +78,8 @@ class Departure {
       const names = missing.map(({ nodeId: id, address }) => `${nameOf(view, id)} (${address})`).join(', ');
       throw new RpcError(
         'failed-precondition',
-        `Cannot ${verb} ${name}: the remaining managers would have no quorum. First restore or remove the unreachable ` +
+        `Cannot ${verb} ${name}: the remaining managers would have no quorum. ` +
+          'First restore or remove the unreachable ' +
           `managers: ${names}.`,
       );
     }

@@ -41,7 +41,9 @@ export function networkConnectionHandlers(
           const { id: networkId, spec } = resolveNetwork(view, network);
           return planNetworks(view, { reference: target, now: clock.wallTimeMs() }, (present, service) => {
             if (!present.some((one) => one.target === networkId)) {
-              const names = `Service "${service.spec.annotations.name}" is not connected to network "${spec.annotations.name}".`;
+              const names =
+                `Service "${service.spec.annotations.name}" is not connected to network ` +
+                `"${spec.annotations.name}".`;
               throw new RpcError('failed-precondition', names);
             }
             // Left with none it joins the default network, as every service without one.

@@ -182,7 +182,9 @@ function pathFindings(
     const from = byId.get(path.fromNodeId);
     const to = byId.get(path.toNodeId);
     if (from === undefined || to === undefined) return [];
-    const way = `from node ${nameOf(from.node)} (${from.node.status.address}) to ${nameOf(to.node)} (${to.node.status.address})`;
+    const way =
+      `from node ${nameOf(from.node)} (${from.node.status.address}) to ` +
+      `${nameOf(to.node)} (${to.node.status.address})`;
     const about = { severity: 'error', nodeId: from.node.id, peerNodeId: to.node.id } as const;
     const hasBadSums = (to.report?.checksumErrors ?? 0) > 0;
     if (hasBadSums && !(path.smallPackets && path.largePackets && path.tcp)) {
@@ -191,7 +193,9 @@ function pathFindings(
           ...about,
           code: 'checksum-offload',
           message: `Packets ${way} arrive with bad checksums: checksum offload is faulty for tunnelled packets.`,
-          remedy: `On ${nameOf(from.node)}: ethtool -K <interface> tx-checksum-ip-generic off tx-udp_tnl-csum-segmentation off`,
+          remedy:
+            `On ${nameOf(from.node)}: ` +
+            'ethtool -K <interface> tx-checksum-ip-generic off tx-udp_tnl-csum-segmentation off',
         },
       ];
     }
@@ -201,7 +205,9 @@ function pathFindings(
           ...about,
           code: 'path-broken',
           message: `No tunnelled packets arrive ${way}.`,
-          remedy: `Open ${vxlanPort}/udp on ${nameOf(to.node)} for ${from.node.status.address}, and in any firewall between them.`,
+          remedy:
+            `Open ${vxlanPort}/udp on ${nameOf(to.node)} for ${from.node.status.address}, ` +
+            'and in any firewall between them.',
         },
       ];
     }

@@ -60,7 +60,8 @@ describe('a network', () => {
       handlers.createNetwork({ spec: front({ annotations, ipv6: { subnet: 'fd00:70::/60' } }) }, call),
     );
     expect(message).toBe(
-      'ipv6.subnet: "fd00:70::/60" is not available: it overlaps network "front" (fd00:70::/64). Choose another subnet.',
+      'ipv6.subnet: "fd00:70::/60" is not available: ' +
+        'it overlaps network "front" (fd00:70::/64). Choose another subnet.',
     );
   });
 
@@ -112,7 +113,8 @@ describe('a network', () => {
     const create = (network: string) =>
       handlers.createService({ spec: { ...aServiceIn('web', network), endpoint } }, call);
     expect((await failureOf(create('front'))).message).toBe(
-      'endpoint.ports[0].hostAddress: "fd00::5" needs IPv6. Use an IPv4 address, or connect the service to a network with IPv6.',
+      'endpoint.ports[0].hostAddress: "fd00::5" needs IPv6. Use an IPv4 address, ' +
+        'or connect the service to a network with IPv6.',
     );
     await create('dual');
   });

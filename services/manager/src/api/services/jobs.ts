@@ -42,7 +42,8 @@ function planRun(
   if (!isJob(service.spec.mode)) {
     throw new RpcError(
       'failed-precondition',
-      `Cannot run service ${name}: its mode is ${service.spec.mode.kind}. Only a replicated-job or global-job can be run.`,
+      `Cannot run service ${name}: its mode is ${service.spec.mode.kind}. ` +
+        'Only a replicated-job or global-job can be run.',
     );
   }
   const started = startRun(service, { kind: 'request' }, nowMs);

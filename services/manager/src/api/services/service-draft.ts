@@ -102,7 +102,8 @@ function attachmentsOf(view: StoreView, spec: ServiceSpec): readonly NetworkAtta
     if (attachments.findIndex((other) => other.target === target) === index) return;
     throw new RpcError(
       'invalid-argument',
-      `task.networks[${index}].target: "${spec.task.networks[index]?.target ?? ''}" is a duplicate. List each network once.`,
+      `task.networks[${index}].target: ` +
+        `"${spec.task.networks[index]?.target ?? ''}" is a duplicate. List each network once.`,
     );
   });
   return attachments;
@@ -138,7 +139,8 @@ function refuseTakenPorts(view: StoreView, spec: ServiceSpec, serviceId: string)
     if (clash === undefined) continue;
     throw new RpcError(
       'failed-precondition',
-      `Port ${clash.publishedPort}/${clash.protocol} is already published by service "${other.spec.annotations.name}". ` +
+      `Port ${clash.publishedPort}/${clash.protocol} is already published by service ` +
+        `"${other.spec.annotations.name}". ` +
         'Choose another port.',
     );
   }

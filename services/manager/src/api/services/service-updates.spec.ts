@@ -101,7 +101,8 @@ describe('steerUpdate', () => {
     expect(await failureOf(handlers.steerUpdate({ reference: 'web', steering: 'pause' }, call))).toEqual({
       code: 'failed-precondition',
       message:
-        'The update of service web cannot be paused: no update is in progress. The state must be updating or canary or ' +
+        'The update of service web cannot be paused: no update is in progress. ' +
+        'The state must be updating or canary or ' +
         'rollback-started.',
     });
     const updateStatus = { state: 'canary', startedAtMs: 1, message: '' } as const;
@@ -138,7 +139,8 @@ describe('a dependency', () => {
     expect(await failureOf(closing)).toEqual({
       code: 'invalid-argument',
       message:
-        'dependsOn.services[0].service: "web" creates a dependency cycle: db needs web needs api needs db. Remove one of these dependencies.',
+        'dependsOn.services[0].service: "web" creates a dependency cycle: ' +
+        'db needs web needs api needs db. Remove one of these dependencies.',
     });
   });
 });

@@ -96,14 +96,18 @@ export function probeFindings(probe: ContainerProbe, outcome: ProbeOutcome, stat
     .filter(({ addresses }) => !addresses.some(answered) && addresses.some((address) => running.has(address)))
     .map(({ network, nodeId, kind, addresses }): NetworkFinding => {
       const node = state.peers.find((peer) => peer.nodeId === nodeId)?.address ?? nodeId;
-      const message = `${source} cannot reach the ${kind} on node ${node} in network "${network}" (${addresses.join(', ')}).`;
+      const message =
+        `${source} cannot reach the ${kind} on node ${node} in network ` + `"${network}" (${addresses.join(', ')}).`;
       const remedy =
-        'Upgrade Skep on both nodes. Then look for a firewall that drops forwarded or bridged traffic there, or inside the containers.';
+        'Upgrade Skep on both nodes. ' +
+        'Then look for a firewall that drops forwarded or bridged traffic there, or inside the containers.';
       return { ...finding('container-path-broken', 'error', message, remedy), peerNodeId: nodeId };
     });
   const reached = probe.forbidden.filter(answered);
   if (reached.length > 0) {
-    const message = `Networks are not isolated: ${source} reaches another container at ${reached.join(' and ')}, outside the networks they share.`;
+    const message =
+      'Networks are not isolated: ' +
+      `${source} reaches another container at ${reached.join(' and ')}, outside the networks they share.`;
     const remedy = 'The worker restores its rules within a minute. If this recurs, find the program that removes them.';
     findings.push(finding('isolation-broken', 'error', message, remedy));
   }

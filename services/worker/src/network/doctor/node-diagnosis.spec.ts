@@ -14,7 +14,8 @@ it('says why the accelerator that is wanted does nothing, and nothing of one tha
       code: 'accelerator',
       severity: 'warning',
       message:
-        'The accelerator is enabled but not running, so connections use nftables: No cgroup v2 hierarchy is mounted here.',
+        'The accelerator is enabled but not running, so connections use nftables: ' +
+        'No cgroup v2 hierarchy is mounted here.',
     },
   ]);
 });

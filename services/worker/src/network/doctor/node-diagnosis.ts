@@ -68,7 +68,9 @@ export async function findOnNode(
     findings.push(finding('engine-network-differs', 'warning', `The engine's network "${name}": ${why}.`, remedy));
   }
   if (facts.desiredVersion !== undefined && facts.desiredVersion !== facts.appliedVersion) {
-    const message = `The kernel has network state ${facts.appliedVersion ?? 'none'}, but the desired state is ${facts.desiredVersion}.`;
+    const message =
+      `The kernel has network state ${facts.appliedVersion ?? 'none'}, ` +
+      `but the desired state is ${facts.desiredVersion}.`;
     findings.push(finding('state-behind', 'warning', message, 'Look for "network.pass-failed" in the worker’s log.'));
   }
   return findings;

@@ -171,7 +171,8 @@ export class FilterPlane {
       this.programContainer(container, pass, stale, signal),
     );
     if (failures.length === 0) return;
-    const message = `${failures.length} of ${running.length} containers cannot be programmed, first: ${String(failures[0])}`;
+    const message =
+      `${failures.length} of ${running.length} containers cannot be programmed, ` + `first: ${String(failures[0])}`;
     throw new NetworkAgentError('incomplete', message, { cause: failures[0] });
   }
 

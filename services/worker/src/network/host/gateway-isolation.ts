@@ -18,11 +18,17 @@ export class GatewayIsolation {
   /** Why this node cannot isolate networks, with the remedy; undefined when it can. */
   get problem(): string | undefined {
     if (this.routed.refusal !== undefined) {
-      return `The kernel refuses the nftables rules that isolate networks (${firstLine(this.routed.refusal)}). Load the kernel modules nf_tables and nft_ct.`;
+      return (
+        `The kernel refuses the nftables rules that isolate networks (${firstLine(this.routed.refusal)}). ` +
+        'Load the kernel modules nf_tables and nft_ct.'
+      );
     }
     // With br_netfilter the routed table sees bridged frames too, and is enough.
     if (this.bridged.refusal === undefined || !this.lacksBridgeNetfilter) return undefined;
-    return `The kernel cannot filter bridged traffic, so networks would not be isolated (${firstLine(this.bridged.refusal)}). Load the kernel module br_netfilter.`;
+    return (
+      'The kernel cannot filter bridged traffic, ' +
+      `so networks would not be isolated (${firstLine(this.bridged.refusal)}). Load the kernel module br_netfilter.`
+    );
   }
 
   async reconcile(facts: HostFacts, checksDrift: boolean, signal: AbortSignal): Promise<void> {

@@ -77,7 +77,8 @@ describe('planLinks', () => {
         'link add name skv-a mtu 1450 type vxlan id 4097 local 10.1.0.1 dstport 7789 nolearning proxy ttl 64',
         'link set skv-a master skb-a',
         'link set skv-a up',
-        'link add name skep-ing0 address 02:4d:00:00:00:01 mtu 1450 type vxlan id 4096 local 10.1.0.1 dstport 7789 nolearning ttl 64',
+        'link add name skep-ing0 address 02:4d:00:00:00:01 mtu 1450 type vxlan id 4096 local ' +
+          '10.1.0.1 dstport 7789 nolearning ttl 64',
         'link set skep-ing0 up',
         'address replace 10.198.0.1/16 dev skep-ing0',
       ],

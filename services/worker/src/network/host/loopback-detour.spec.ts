@@ -13,7 +13,8 @@ const end: ObservedLink = {
 const pair = [end, { ...end, name: 'skep-lo1', index: 6 }];
 const other: ObservedLink = { ...end, name: 'eth0', mac: '02:00:00:00:00:01' };
 const created = [
-  'link add name skep-lo0 address 02:4e:00:00:00:01 mtu 1500 type veth peer name skep-lo1 address 02:4e:00:00:00:01 mtu 1500',
+  'link add name skep-lo0 address 02:4e:00:00:00:01 mtu 1500 type veth peer name skep-lo1 ' +
+    'address 02:4e:00:00:00:01 mtu 1500',
   'link set skep-lo0 addrgenmode none arp off up',
   'link set skep-lo1 addrgenmode none arp off up',
 ];

@@ -39,7 +39,8 @@ describe('what is said of a port that is not open as asked, or that somebody els
       'late-listener',
       everywhere,
       nginx,
-      'Port 8080/tcp is published on this node, so nginx (process 12), which started listening later, gets no connections.',
+      'Port 8080/tcp is published on this node, so nginx (process 12), ' +
+        'which started listening later, gets no connections.',
     ],
     [
       'address-absent',

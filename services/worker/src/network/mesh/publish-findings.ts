@@ -18,9 +18,13 @@ export function toPublishFinding(
   const name = `${publishedPort}/${protocol}`;
   const messages: Record<PortObstacle['code'], string> = {
     'port-held': `Port ${name} is in use by ${holder}, so it is not published on ${where}.`,
-    'late-listener': `Port ${name} is published on ${where}, so ${holder}, which started listening later, gets no connections.`,
-    'address-absent': `No interface of this node has the address ${port.hostAddress}, so port ${name} is not published here.`,
-    'interface-absent': `This node has no interface ${port.hostInterface} with an IPv4 address, so port ${name} is not published here.`,
+    'late-listener':
+      `Port ${name} is published on ${where}, so ${holder}, ` + 'which started listening later, gets no connections.',
+    'address-absent':
+      `No interface of this node has the address ${port.hostAddress}, ` + `so port ${name} is not published here.`,
+    'interface-absent':
+      `This node has no interface ${port.hostInterface} with an IPv4 address, ` +
+      `so port ${name} is not published here.`,
     'sctp-unsupported': `The kernel of this node cannot translate SCTP, so port ${name} is not published here.`,
   };
   return { serviceId, protocol, publishedPort, code, message: messages[code] };

@@ -47,7 +47,9 @@ export function renderResets(ports: readonly MeshPort[], { name, addressType, me
   ];
 }
 
-/** Rules that lead a repeated first packet where it went before. What comes from a peer (`local`) stays on this node. */
+/**
+ * Rules that lead a repeated first packet where it went before. What comes from a peer (`local`) stays on this node.
+ */
 export function renderRepeats(kind: 'public' | 'local', port: MeshPort): string[] {
   if (!takesTurns(port)) return [];
   const again = `    meta l4proto tcp dnat to ${KEY} map`;

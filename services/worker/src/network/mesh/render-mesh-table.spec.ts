@@ -79,7 +79,8 @@ describe('renderMeshTable', () => {
 
   it('lets a container of internal networks begin nothing by the gateway, whatever it is for', () => {
     expect(body).toContain(
-      '    ct state != new accept\n    meta iiftype ether @ll,48,16 0x243 iifname { "skep-gw0", "skep-gw6" } reject with ' +
+      '    ct state != new accept\n' +
+        '    meta iiftype ether @ll,48,16 0x243 iifname { "skep-gw0", "skep-gw6" } reject with ' +
         'icmp type net-unreachable\n    ip daddr',
     );
   });
