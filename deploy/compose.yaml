@@ -1,12 +1,12 @@
-# A cluster of one machine, to try Skep out beside the Docker Engine that runs this file:
+# A single-node cluster for trying out Skep on the Docker Engine that runs this file:
 #
 #   npm ci && npm run build
 #   docker compose -f deploy/compose.yaml up --build --detach
 #   docker compose -f deploy/compose.yaml exec manager swarmctl init --advertise-addr ADDRESS-OF-THIS-MACHINE
 #   docker compose -f deploy/compose.yaml exec manager swarmctl service create --name web --publish 8080:80 nginx
 #
-# Both share the machine's identity, and are one node. Services are containers of the machine's engine: they outlive
-# "docker compose down", and only removing them with swarmctl takes them away.
+# The manager and worker share one identity and form one node. Tasks run as containers on the host's engine, so they
+# keep running after "docker compose down". Remove the services with swarmctl first.
 services:
   manager:
     image: ${SKEP_MANAGER_IMAGE:-skep/manager}
@@ -34,8 +34,8 @@ services:
       dockerfile: images/worker.Dockerfile
       args:
         BASE: ${SKEP_BASE_IMAGE:-debian:13-slim}
-    # It configures the machine's network (NET_ADMIN). Through the machine's processes it reaches containers' networks
-    # and resolv.conf files, the engine's disk, and the machine's nft and iptables (SYS_*). CHOWN sets files' owners.
+    # The worker configures the host network (NET_ADMIN). It uses the host's PID namespace to reach container networks
+    # and resolv.conf files, the engine's disk, and the host's nft and iptables (SYS_*). CHOWN sets file owners.
     network_mode: host
     pid: host
     cap_add: [CHOWN, NET_ADMIN, SYS_ADMIN, SYS_CHROOT, SYS_PTRACE]
@@ -45,9 +45,9 @@ services:
       SKEP_STATE_DIR: ${SKEP_STATE_DIR:-/var/lib/skep}
       SKEP_SECRETS_DIR: ${SKEP_SECRETS_DIR:-/run/skep-secrets}
     volumes:
-      # By the same name inside: the engine looks for what the worker hands to containers on the machine.
+      # Same path as on the host, because the engine resolves the worker's bind mounts there.
       - ${SKEP_STATE_DIR:-/var/lib/skep}:${SKEP_STATE_DIR:-/var/lib/skep}
-      # In memory, as /run is.
+      # In memory, like /run.
       - ${SKEP_SECRETS_DIR:-/run/skep-secrets}:${SKEP_SECRETS_DIR:-/run/skep-secrets}
       - run:/run/skep
       - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock

@@ -1,11 +1,11 @@
 #!/bin/sh
 # Installs or upgrades a release and its systemd units. Containers keep running.
 #
-#   install.sh [--start | --root DIRECTORY] [--uninstall] [RELEASE]     default: the release beside this script
+#   install.sh [--start | --root DIRECTORY] [--uninstall] [RELEASE]     default: the release next to this script
 #
 #   --start      also enable and start the units, or restart those that are running
-#   --root       install below this directory, for images; systemd is not told
-#   --uninstall  remove what this script installs; the state in /var/lib/skep and the settings in /etc/skep stay
+#   --root       install under this directory, for building images; does not reload systemd
+#   --uninstall  remove the installed files, but keep the state in /var/lib/skep and the settings in /etc/skep
 set -eu
 
 deploy=$(cd "$(dirname "$0")" && pwd)
@@ -69,18 +69,18 @@ if [ "$uninstall" = yes ]; then
 fi
 
 if [ ! -x "$release/bin/skep-manager" ]; then
-  echo "Cannot install from $release: it holds no bin/skep-manager. Run \"npm run build\" first." >&2
+  echo "Cannot install from $release: bin/skep-manager is missing. Run \"npm run build\" first." >&2
   exit 1
 fi
 if [ -z "$root" ] && ! "$release/bin/node" --version > /dev/null; then
-  echo "Cannot install from $release: it does not run here. Use the release for $(uname -m), on Linux with glibc." >&2
+  echo "Cannot install from $release: it does not run on this host. Use the $(uname -m) release on Linux with glibc." >&2
   exit 1
 fi
 
 mode=install
 if [ -e "$library" ] && [ -e /var/lib/skep/node.json ]; then mode=upgrade; fi
 
-# A copy beside the old one, then a rename: nobody finds half of a release.
+# Copy first and then rename, so that a partly copied release is never in use.
 umask 022
 mkdir -p "$root/usr/lib" "$units" "$root/usr/bin" "$root/etc/skep"
 rm -rf "$library.new" "$library.old"
@@ -92,7 +92,7 @@ install -m 644 "$deploy/systemd/skep-manager.service" "$deploy/systemd/skep-work
 for program in $programs; do ln -sfn "../lib/skep/bin/$program" "$root/usr/bin/$program"; done
 tell_systemd
 
-echo "Skep is in $library."
+echo "Skep is installed in $library."
 if [ "$start" = yes ]; then
   "$deploy/start-units.sh" "$mode"
 elif [ "$mode" = upgrade ]; then

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Brings the units up after Skep's files were installed, and returns once the daemons answer.
+# Starts the units after Skep's files are installed, and waits until the daemons respond.
 #
 #   start-units.sh install|upgrade [COMMAND]
 #
 #   install   enables the units, unless one is already enabled or running, and starts those that are enabled
-#   upgrade   starts nothing that was stopped
+#   upgrade   leaves stopped units stopped
 #   COMMAND   starts and restarts units (default: systemctl)
 #
 # Either way, daemons that are running are restarted. Containers keep running.
@@ -27,7 +27,7 @@ setting() { # PROCESS VARIABLE DEFAULT
   echo "${value:-$3}"
 }
 
-# The worker starts the manager when the machine becomes one. Only state from an earlier installation needs it now.
+# The worker starts the manager on promotion. Enable it here only if an earlier installation left manager state.
 enable_units() {
   for unit in $units; do
     if is_enabled "$unit" || is_running "$unit"; then return; fi
@@ -41,7 +41,7 @@ enable_units() {
   done
 }
 
-# A worker that is away for 4 s has its tasks replaced, and some versions take 10 s to stop. Killing one is safe.
+# A worker's tasks are rescheduled after 4 s of downtime, and some versions take 10 s to stop. Killing it is safe.
 kill_if_slow_to_stop() { # UNIT
   sleep 1
   if [ "$(systemctl is-active "$1")" = deactivating ]; then systemctl kill --kill-who=main --signal=KILL "$1"; fi
@@ -53,10 +53,10 @@ wait_until_answering() { # PROCESS SOCKET-VARIABLE
   socket=$(setting "$1" "$2" "/run/skep/$1.sock")
   deadline=$(($(date +%s) + 30))
   while is_running "skep-$1.service"; do
-    # The file test comes first, so that swarmctl does not take processor time from a daemon that is starting.
+    # Test for the socket first, so that swarmctl does not take CPU time from a daemon that is starting.
     if [ -S "$socket" ] && answers "$socket"; then return; fi
     if [ "$(date +%s)" -ge "$deadline" ]; then
-      echo "skep-$1 does not answer on $socket. See \"journalctl -u skep-$1\"." >&2
+      echo "skep-$1 is not responding on $socket. See \"journalctl -u skep-$1\"." >&2
       return
     fi
     sleep 0.2

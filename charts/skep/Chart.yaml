@@ -1,6 +1,6 @@
 apiVersion: v2
 name: skep
-description: Skep's managers and workers on machines of a Kubernetes cluster
+description: Runs Skep managers and workers on the nodes of a Kubernetes cluster
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,19 +1,19 @@
 image:
-  # Where your cluster finds the images "skep/manager" and "skep/worker", which deploy/images builds. Required.
+  # Required. The registry with the "skep/manager" and "skep/worker" images, built from deploy/images.
   registry: ''
   # Default: the chart's appVersion.
   tag: ''
   pullPolicy: IfNotPresent
-  # Names of Secrets for a registry that wants a password.
+  # Names of image pull Secrets, for a registry that requires authentication.
   pullSecrets: []
 
 managers:
-  # Three go on when one is lost, five when two are. Demote a manager before you take it away.
+  # Three managers tolerate one failure, and five tolerate two. Demote a manager before you scale down.
   replicas: 3
   storage:
-    # Room for the log and its snapshots. Only the disk's latency decides how fast changes are.
+    # Volume size for the Raft log and snapshots. Write speed depends on the disk's latency, not its size.
     size: 8Gi
-    # Default: the cluster's default class.
+    # Default: the cluster's default StorageClass.
     className: ''
   resources:
     requests: { cpu: 250m, memory: 256Mi }
@@ -22,27 +22,27 @@ managers:
 
 workers:
   enabled: true
-  # The machines that get a worker: label them. Each must run a Docker Engine beside Kubernetes' own runtime.
+  # Workers run on nodes with these labels. Each node must run a Docker Engine alongside the Kubernetes runtime.
   nodeSelector:
     skep-worker: 'true'
   tolerations: []
-  # Socket of the machine's Docker Engine.
+  # Path of the Docker Engine socket on the host.
   dockerSocket: /var/run/docker.sock
-  # Identity and knowledge of tasks, on the machine itself: a worker that comes back is the same node.
+  # Host directory for the worker's identity and task state, so that a restarted worker is still the same node.
   stateDirectory: /var/lib/skep
   resources:
     requests: { cpu: 100m, memory: 128Mi }
 
 cluster:
-  # Where Skep's networks get their subnets from: nothing that Kubernetes uses for pods or services, nor your network.
-  # Counts when the cluster begins; later "swarmctl cluster update" changes it.
+  # Address pools for Skep network subnets. They must not overlap the Kubernetes pod or service CIDRs, or your network.
+  # Used only when the cluster is created. To change them later, run "swarmctl cluster update".
   addressPools: [10.208.0.0/12]
 
-# Workers for a cluster whose managers are elsewhere. The chart then starts no managers.
+# Joins the workers to a cluster whose managers run elsewhere. The chart then starts no managers.
 existingCluster:
-  # host:port of managers that pods on the machines' network reach.
+  # Manager addresses (host:port). They must be reachable from the host network.
   managerAddresses: []
-  # Name of a Secret with the key "worker": what "swarmctl join-token --quiet worker" prints.
+  # Name of a Secret whose "worker" key contains the output of "swarmctl join-token --quiet worker".
   tokenSecret: ''
 
 # debug, info, warn or error.
@@ -50,9 +50,9 @@ logLevel: info
 
 # For the Prometheus Operator.
 monitoring:
-  # Scrape managers and workers.
+  # Create a ServiceMonitor that scrapes managers and workers.
   serviceMonitor: false
-  # The alerts of deploy/prometheus/rules.yml.
+  # Create a PrometheusRule with the alerts from deploy/prometheus/rules.yml.
   prometheusRule: false
-  # What your Prometheus selects these objects by, such as "release: prometheus".
+  # Labels that your Prometheus uses to select these objects, such as "release: prometheus".
   labels: {}

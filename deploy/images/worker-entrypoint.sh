@@ -1,13 +1,13 @@
 #!/bin/sh
-# Prepares a container that shares the machine's network and processes, and starts the worker in it.
+# Prepares a container that shares the host's network and PID namespaces, and starts the worker in it.
 set -eu
 
-# Docker mounts the kernel's parameters read-only, and the worker sets those of the machine's network.
+# Docker mounts /proc/sys read-only, but the worker must set the host's network sysctls.
 mount -o remount,bind,rw /proc/sys
 
-# The worker runs the nft and iptables that the machine's Docker Engine runs. The image's own may not fit the machine:
-# nft crashes on sets that a newer nft made, and iptables sees only the rules of its own backend, legacy or nft.
-# Without a running engine, those of the machine's first process serve.
+# The worker uses the same nft and iptables as the host's Docker Engine. The image's versions may be incompatible:
+# nft crashes on sets created by a newer nft, and iptables sees only the rules of its own backend, legacy or nft.
+# If no engine is running, use the mounts and PATH of the host's PID 1.
 machine=/proc/1
 network=$(readlink /proc/self/ns/net)
 for process in /proc/[0-9]*; do
@@ -15,7 +15,7 @@ for process in /proc/[0-9]*; do
   if [ "$name" = dockerd ] && [ "$(readlink "$process/ns/net")" = "$network" ]; then machine=$process; fi
 done
 machine_path=$(tr '\0' '\n' < "$machine/environ" | sed -n 's/^PATH=//p')
-# The worker inherits the descriptor, so the machine's mounts stay reachable when the engine restarts.
+# The worker inherits the descriptor, so the host's mounts stay reachable when the engine restarts.
 exec 9< "$machine/ns/mnt"
 
 tools=/usr/lib/skep/machine-tools
@@ -30,11 +30,11 @@ END
 done
 
 if ! "$tools/nft" list tables > /dev/null 2>&1 || "$tools/nft" --version | grep -q ' v0\.'; then
-  echo "The machine has no nft 1.0 or newer that can read its rules. Using the image's." >&2
+  echo "The host has no nft 1.0 or newer that can read its rules. Using nft from the image." >&2
   rm "$tools/nft"
 fi
 if ! "$tools/iptables" --version > /dev/null 2>&1; then
-  echo "The machine has no iptables. Using the image's." >&2
+  echo "The host has no iptables. Using iptables from the image." >&2
   rm "$tools"/ip*tables*
 fi
 

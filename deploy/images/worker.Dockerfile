@@ -1,9 +1,9 @@
-# A worker, from a release that "npm run build" has made:
+# The worker image. Run "npm run build" first, then:
 #   docker build -f deploy/images/worker.Dockerfile -t skep/worker deploy
-# It works on the machine's own network and engine: run it as compose.yaml does.
+# The worker uses the host's network and Docker Engine. See compose.yaml for how to run it.
 ARG BASE=debian:13-slim
 FROM ${BASE}
-# What the worker runs; nft and iptables only where the machine has none. A base that has it all needs no network.
+# Programs that the worker runs (nft and iptables only as a fallback). If the base has them, the build works offline.
 RUN for program in bridge conntrack flock ip iptables-restore mount nft nsenter unshare wg wireguard-go; do command -v "$program" || missing=yes; done; \
     [ -z "$missing" ] || { apt-get update && apt-get install -y --no-install-recommends \
       conntrack iproute2 iptables libstdc++6 mount nftables util-linux wireguard-go wireguard-tools && rm -rf /var/lib/apt/lists/*; }

@@ -1,6 +1,6 @@
-# Scrapes every manager and worker of one cluster, and loads the alerts beside this file. Paths are relative to it:
+# Scrapes every manager and worker of one cluster, and loads the alert rules. Paths are relative to this file.
 #   prometheus --config.file=deploy/prometheus/prometheus.yml
-# The processes are listed in targets/, which Prometheus reads again whenever they change.
+# List the processes in targets/. Prometheus reloads those files when they change.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -8,14 +8,14 @@ global:
 rule_files:
   - rules.yml
 
-# Where alerts go. Without one they can only be seen on Prometheus' own page.
+# Where to send alerts. Without an Alertmanager, they appear only in the Prometheus web UI.
 # alerting:
 #   alertmanagers:
 #     - static_configs:
 #         - targets: ['127.0.0.1:9093']
 
 scrape_configs:
-  # The alerts know the jobs by these names.
+  # The alert rules depend on these job names.
   - job_name: skep-manager
     file_sd_configs:
       - files: [targets/managers.yml]

@@ -1,12 +1,12 @@
-# When each alert of rules.yml fires, and when it does not: promtool test rules rules.test.yml
-# A series is a minute per value: "1x4 0x55" is 1 for the first five minutes and then 0.
+# Tests when each alert in rules.yml fires and when it does not. Run: promtool test rules rules.test.yml
+# Each value in a series lasts one minute: "1x4 0x55" is 1 for the first five minutes and then 0.
 rule_files:
   - rules.yml
 
 evaluation_interval: 15s
 
 tests:
-  - name: a cluster in order raises nothing
+  - name: a healthy cluster raises no alerts
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -100,7 +100,7 @@ tests:
         eval_time: 59m
         exp_samples: []
 
-  - name: managers that answer, none of which leads
+  - name: managers respond, but none is the leader
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -128,7 +128,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepManagerWithoutLeader", alertstate="firing", severity="warning", job="skep-manager", instance="m2:9323"}'
             value: 1
 
-  - name: no manager answers at all
+  - name: no manager responds
     interval: 1m
     input_series:
       - series: 'up{job="skep-manager", instance="m1:9323"}'
@@ -142,7 +142,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepProcessDown", alertstate="firing", severity="warning", job="skep-manager", instance="m1:9323"}'
             value: 1
 
-  - name: two managers that lead, for longer than a change of leaders takes
+  - name: two leaders for longer than a leader change takes
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -188,7 +188,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepQuorumAtRisk", alertstate="firing", severity="critical"}'
             value: 1
 
-  - name: 'one of five managers is lost: one more may go'
+  - name: one of five managers is lost, so the cluster tolerates another failure
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -214,7 +214,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepManagerUnreachable", alertstate="firing", severity="warning", node_id="n5", address="n5:2377"}'
             value: 1
 
-  - name: what a manager that does not lead says of the others is not heard
+  - name: a follower's view of the other managers is ignored
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -244,7 +244,7 @@ tests:
         eval_time: 10m
         exp_samples: []
 
-  - name: a change of leaders does not start the wait anew
+  - name: a leader change does not reset an alert's timer
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -262,7 +262,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepNodeDown", alertstate="firing", severity="warning", state="down"}'
             value: 1
 
-  - name: an election a minute
+  - name: one election per minute
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -280,7 +280,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepLeaderChangesOften", alertstate="firing", severity="warning"}'
             value: 1
 
-  - name: slow changes, and slow disks
+  - name: slow proposals and slow disks
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -310,7 +310,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepLogWritesSlow", alertstate="firing", severity="warning", instance="m1:9323"}'
             value: 1
 
-  - name: changes without an outcome
+  - name: failing proposals
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -330,7 +330,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepProposalsFail", alertstate="firing", severity="warning"}'
             value: 1
 
-  - name: a manager that knows changes and does not apply them, and one that does not know them
+  - name: one manager lags in applying entries, and another in receiving them
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -359,7 +359,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepManagerBehind", alertstate="firing", severity="warning", job="skep-manager", instance="m2:9323"}'
             value: 1
 
-  - name: a disk that fills
+  - name: a disk that is filling up
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -410,7 +410,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepSessionsFlap", alertstate="firing", severity="warning", cause="lost", job="skep-worker", instance="w2:9324"}'
             value: 1
 
-  - name: a process that is too busy
+  - name: an overloaded process
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -428,7 +428,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepEventLoopSlow", alertstate="firing", severity="warning", job="skep-manager", instance="m1:9323"}'
             value: 1
 
-  - name: a service that lacks a task, one that lacks all, and one that wants none
+  - name: services with one task missing, all tasks missing, and no desired tasks
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -469,7 +469,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepTasksPending", alertstate="firing", severity="warning", state="pending"}'
             value: 1
 
-  - name: tasks that run behind an address that leads nowhere
+  - name: running tasks whose virtual IP has no backends
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -501,7 +501,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepServiceUnrouted", alertstate="firing", severity="critical", network="net", service="web"}'
             value: 1
 
-  - name: an engine that refuses one start in two
+  - name: an engine that fails half of all container starts
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
@@ -523,7 +523,7 @@ tests:
           - labels: 'ALERTS{alertname="SkepEngineCallsFail", alertstate="firing", severity="warning", instance="w1:9324", verb="start"}'
             value: 1
 
-  - name: a full network, a used-up pool and a route into a network, as the leader sees them
+  - name: a full network, an exhausted pool and an overlapping route, as reported by the leader
     interval: 1m
     input_series:
       - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'

@@ -1,8 +1,8 @@
-# Alerts for one cluster. They use the series of docs/reference/metrics.md, from the jobs skep-manager and
-# skep-worker of prometheus.yml. "critical" wants somebody now, "warning" wants somebody today. rules.test.yml shows when each fires.
+# Alerts for one cluster. They use the metrics in docs/reference/metrics.md, from the skep-manager and skep-worker jobs
+# in prometheus.yml. "critical" needs action now, "warning" needs action today. rules.test.yml shows when each fires.
 groups:
-  # What the cluster holds is known to every manager, but only the leader's knowledge is current: a manager that was cut
-  # off tells of the past. Without the instance a leader's change does not start an alert's wait anew.
+  # Every manager reports the cluster state, but only the leader's is current: a partitioned manager reports stale data.
+  # These rules drop the instance label so that a leader change does not reset an alert's "for" timer.
   - name: skep-leader
     rules:
       - record: skep:nodes:count
@@ -23,35 +23,38 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: No manager leads the cluster.
+          summary: The cluster has no leader.
           description: >-
-            Nothing can be changed, and what fails is not replaced; what runs goes on. A majority of the managers must
-            run and reach each other: see "swarmctl node ls" on any of them, and SkepProcessDown.
+            Running tasks continue, but the cluster accepts no changes and does not replace failed tasks. Make sure that
+            a majority of the managers are running and can reach each other. Check "swarmctl node ls" on any manager,
+            and the SkepProcessDown alert.
       - alert: SkepTwoLeaders
         expr: sum(skep_manager_leader) > 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} managers take themselves for the leader.'
+          summary: '{{ $value }} managers report that they are the leader.'
           description: >-
-            A leader without a majority steps down within two seconds, so these belong to different clusters, or one of
-            them hangs. Compare skep_raft_term: the leader with the lower term can change nothing.
+            A leader without a quorum steps down within two seconds, so either these managers belong to different
+            clusters or one is hung. Compare skep_raft_term; the leader with the lower term cannot commit changes.
       - alert: SkepManagerWithoutLeader
         expr: skep_manager_leader_known == 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: The manager {{ $labels.instance }} knows no leader.
-          description: It is cut off from the others, or there is none. Check port 2377 between the managers.
+          summary: Manager {{ $labels.instance }} has no known leader.
+          description: >-
+            The manager is partitioned from the others, or the cluster has no leader. Check that the managers can reach
+            each other on port 2377.
       - alert: SkepManagerUnreachable
         expr: skep:raft_member_reachable:bool == 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: The leader does not reach the manager at {{ $labels.address }}.
+          summary: The leader cannot reach the manager at {{ $labels.address }}.
           description: >-
-            Its process or the network between them is down. Start it again, or, if it is gone for good, take it out of
-            the cluster.
+            The manager or the network path to it is down. Restart the manager, or remove it from the cluster if it is
+            permanently lost.
       - alert: SkepQuorumAtRisk
         expr: >-
           sum(skep:raft_member_reachable:bool) < count(skep:raft_member_reachable:bool)
@@ -59,67 +62,71 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: With {{ $value }} managers left, the loss of one more stops the cluster.
-          description: Bring the missing managers back, or put others in their place.
+          summary: Only {{ $value }} managers are reachable. One more failure will cause a loss of quorum.
+          description: Restore or replace the unreachable managers.
       - alert: SkepLeaderChangesOften
         expr: max(changes(skep_raft_term[15m])) > 5
         labels: { severity: warning }
         annotations:
-          summary: There were {{ $value }} elections within 15 minutes.
+          summary: There were {{ $value }} leader elections in the last 15 minutes.
           description: >-
-            The leader is too slow or its network loses too much. See SkepLogWritesSlow and SkepEventLoopSlow on the
-            managers.
+            The leader is overloaded or its network is dropping packets. Check the SkepLogWritesSlow and
+            SkepEventLoopSlow alerts for the managers.
       - alert: SkepProposalsSlow
         expr: >-
           histogram_quantile(0.99, sum by (le) (rate(skep_raft_proposal_duration_seconds_bucket[5m]))) > 0.5
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: One change in a hundred takes {{ $value | humanizeDuration }} or longer.
-          description: A change waits for the disks of a majority of the managers and the network between them.
+          summary: The p99 latency of Raft proposals is {{ $value | humanizeDuration }}.
+          description: >-
+            Each proposal must be written to disk by a majority of the managers. Check their disk latency and the
+            network between them.
       - alert: SkepProposalsFail
         expr: sum(rate(skep_raft_proposals_total{outcome="failed"}[5m])) > 0.1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value | humanize }} changes a second come to no outcome.'
-          description: The leader lost its majority or is asked for more than it can take. Its log says which.
+          summary: '{{ $value | humanize }} Raft proposals per second are failing.'
+          description: The leader has lost quorum or is overloaded. Check its log for the cause.
       - alert: SkepLogWritesSlow
         expr: >-
           histogram_quantile(0.99, sum by (instance, le) (rate(skep_raft_log_write_duration_seconds_bucket[5m]))) > 0.1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} to make a write durable.
-          description: Give the state directory a disk of its own, or find what else writes to this one.
+          summary: The p99 latency of Raft log writes on {{ $labels.instance }} is {{ $value | humanizeDuration }}.
+          description: Move the state directory to a dedicated disk, or find out what else is writing to this disk.
       - alert: SkepApplyLag
         expr: skep_raft_commit_index - skep_raft_applied_index > 1000
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has {{ $value }} changes that it knows and has not applied.'
-          description: Its processor is too slow or too busy.
+          summary: Manager {{ $labels.instance }} has {{ $value }} committed entries that it has not applied.
+          description: The manager's CPU is too slow or overloaded. Reduce the load on the machine, or give it more CPU.
       - alert: SkepManagerBehind
         expr: scalar(max(skep_raft_commit_index)) - skep_raft_commit_index > 1000
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: The log of {{ $labels.instance }} lacks {{ $value }} committed changes.
-          description: It does not keep up, or does not reach the leader. Until it does it is no use as a replacement.
+          summary: The Raft log of {{ $labels.instance }} is {{ $value }} committed entries behind.
+          description: >-
+            The manager is too slow or cannot reach the leader, and cannot take over until it catches up. Check its load
+            and its connection to the leader.
       - alert: SkepStateDiskFilling
         expr: skep_state_available_bytes / skep_state_total_bytes < 0.15
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The disk with the state of {{ $labels.instance }} has {{ $value | humanizePercentage }} left.
-          description: A manager that cannot write its log ends.
+          summary: The state disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free space.
+          description: A manager exits if it cannot write its Raft log. Free up space or enlarge the disk.
       - alert: SkepStateDiskFull
         expr: skep_state_available_bytes / skep_state_total_bytes < 0.05
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: The disk with the state of {{ $labels.instance }} has only {{ $value | humanizePercentage }} left.
-          description: A manager that cannot write its log ends. Make room now.
+          summary: The state disk of {{ $labels.instance }} has only {{ $value | humanizePercentage }} free space.
+          description: A manager exits if it cannot write its Raft log. Free up space now.
 
   - name: skep-nodes
     rules:
@@ -128,33 +135,37 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.job }} at {{ $labels.instance }} does not answer.'
-          description: The process or its machine is down. Containers of a worker run on without their worker.
+          summary: '{{ $labels.job }} at {{ $labels.instance }} is not responding.'
+          description: >-
+            The process or its machine is down. Containers keep running when only the worker process is down. Check the
+            machine and restart the process.
       - alert: SkepNodeDown
         expr: skep:nodes:count{state="down"} > 0
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} nodes are down.'
-          description: Their tasks were replaced elsewhere where there is room. "swarmctl node ls" names them.
+          description: >-
+            Their tasks were rescheduled on other nodes where capacity allowed. Run "swarmctl node ls" to see which
+            nodes are down.
       - alert: SkepWorkerWithoutSession
         expr: skep_worker_session_connected == 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: The worker {{ $labels.instance }} has no session with the leader.
+          summary: Worker {{ $labels.instance }} has no session with the leader.
           description: >-
-            Its containers run on, and the cluster takes it for down. Check that it reaches port 2377 of the managers,
-            and its log for a refused certificate.
+            Its containers keep running, but the cluster considers the node down. Check that it can reach the managers
+            on port 2377, and check its log for a rejected certificate.
       - alert: SkepNodeFault
         expr: skep_worker_faults > 0
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: The node of the worker {{ $labels.instance }} has a fault.
-          description: Its /healthz and "swarmctl node inspect --pretty" say what is wrong.
-      # Certificates are renewed with a fifth of their validity left, or earlier: 18 of the default 90 days. With a
-      # --certificate-validity below 35 days, lower the 7 days to less than a fifth of it.
+          summary: Worker {{ $labels.instance }} reports a fault on its node.
+          description: For details, check the worker's /healthz endpoint or run "swarmctl node inspect --pretty".
+      # Certificates are renewed before the last fifth of their validity (18 of the default 90 days). If
+      # --certificate-validity is below 35 days, lower the 7-day threshold to less than a fifth of it.
       - alert: SkepCertificateExpiring
         expr: >-
           skep_worker_certificate_expiry_timestamp_seconds - time() < 7 * 86400 > 0
@@ -172,20 +183,25 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The certificate of {{ $labels.instance }} has expired.
-          description: Check the node's clock. If it is right, a worker must leave the cluster and join again.
+          description: Check the node's clock. If the clock is correct, a worker must leave the cluster and rejoin.
       - alert: SkepSessionsFlap
         expr: increase(skep_worker_session_ends_total{cause="lost"}[15m]) > 5
         labels: { severity: warning }
         annotations:
-          summary: The worker {{ $labels.instance }} lost its session {{ $value | humanize }} times within 15 minutes.
-          description: The network to the managers loses connections, or the leader changes often.
+          summary: Worker {{ $labels.instance }} lost its session {{ $value | humanize }} times in 15 minutes.
+          description: >-
+            Connections to the managers are being dropped, or the leader changes often. Check the network and the
+            SkepLeaderChangesOften alert.
       - alert: SkepEventLoopSlow
         expr: nodejs_eventloop_lag_p99_seconds{job=~"skep-(manager|worker)"} > 0.25
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.job }} at {{ $labels.instance }} is busy for {{ $value | humanizeDuration }} at a time.'
-          description: Raft ticks every 100 ms. A manager this busy misses heartbeats. It needs a faster processor.
+          summary: >-
+            The p99 event loop lag of {{ $labels.job }} at {{ $labels.instance }} is {{ $value | humanizeDuration }}.
+          description: >-
+            Raft ticks every 100 ms, so a manager with this much lag misses heartbeats. Reduce the load on the machine,
+            or use a faster CPU.
 
   - name: skep-networks
     rules:
@@ -195,9 +211,10 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'Of the addresses of network {{ $labels.network }}, {{ $value | humanizePercentage }} are given.'
+          summary: '{{ $value | humanizePercentage }} of the addresses in network {{ $labels.network }} are allocated.'
           description: >-
-            Tasks that find no address wait. Move services to another network, or make one with a larger subnet.
+            When the addresses run out, new tasks cannot start. Move services to another network, or create a network
+            with a larger subnet.
       - alert: SkepAddressPoolNearlyUsedUp
         expr: >-
           max by (family) (
@@ -206,19 +223,21 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'Of the subnets of the {{ $labels.family }} address pools, {{ $value | humanizePercentage }} are gone.'
+          summary: >-
+            {{ $value | humanizePercentage }} of the subnets in the {{ $labels.family }} address pools are unavailable.
           description: >-
-            New networks will find no subnet. Give all pools that there should be with "swarmctl cluster update
-            --default-addr-pool"; "swarmctl cluster inspect --pretty" names routes that are in the way.
+            When the subnets run out, new networks cannot get one. Add a pool with "swarmctl cluster update
+            --default-addr-pool", and list the existing pools too. Run "swarmctl cluster inspect --pretty" to see which
+            routes overlap the pools.
       - alert: SkepNetworkOverlapsRoute
         expr: max by (network) (skep_network_route_conflicts and on (instance) skep_manager_leader == 1) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} routes of nodes overlap the subnet of network {{ $labels.network }}.'
+          summary: '{{ $value }} node routes overlap the subnet of network {{ $labels.network }}.'
           description: >-
-            From those nodes either the network or what the route leads to is not reached. "swarmctl doctor network"
-            names them.
+            The affected nodes cannot reach either the network or the destination of the route. Run "swarmctl doctor
+            network" to list the nodes and routes.
 
   - name: skep-services
     rules:
@@ -227,22 +246,23 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No task of {{ $labels.service }} runs.
-          description: '"swarmctl service ps {{ $labels.service }}" says why.'
+          summary: Service {{ $labels.service }} has no running tasks.
+          description: Run "swarmctl service ps {{ $labels.service }}" to see why.
       - alert: SkepServiceDegraded
         expr: skep:service_tasks_running:count < on (service) skep:service_tasks_desired:count
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.service }} runs fewer tasks than it should: {{ $value }}.'
-          description: '"swarmctl service ps {{ $labels.service }}" says why.'
+          summary: Service {{ $labels.service }} has fewer running tasks than desired ({{ $value }} running).
+          description: Run "swarmctl service ps {{ $labels.service }}" to see why.
       - alert: SkepTasksPending
         expr: skep:tasks:count{state="pending"} > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} tasks wait for a node.'
-          description: No node has the room or meets the constraints. "swarmctl service ps" says which is missing.
+          summary: '{{ $value }} tasks are waiting to be scheduled.'
+          description: >-
+            No node has enough resources or satisfies the constraints. Run "swarmctl service ps" to see the reason.
       - alert: SkepServiceUnrouted
         expr: >-
           max by (network, service) (skep_worker_virtual_ip_backends) == 0
@@ -250,8 +270,8 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: The virtual address of {{ $labels.service }} in {{ $labels.network }} leads nowhere.
-          description: Tasks of it run, and no worker has put one behind its address. Look into the workers' logs.
+          summary: The virtual IP of service {{ $labels.service }} in network {{ $labels.network }} has no backends.
+          description: The service has running tasks, but no worker routes traffic to them. Check the worker logs.
       - alert: SkepEngineCallsFail
         expr: >-
           sum by (instance, verb) (rate(skep_worker_container_operations_total{outcome="failed"}[5m]))
@@ -259,5 +279,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of "{{ $labels.verb }}" fail at the engine of {{ $labels.instance }}.'
-          description: Look into the worker's and the Docker Engine's logs.
+          summary: >-
+            {{ $value | humanizePercentage }} of "{{ $labels.verb }}" calls to the Docker Engine on
+            {{ $labels.instance }} are failing.
+          description: Check the logs of the worker and the Docker Engine.

@@ -1,22 +1,21 @@
-// Runs in each pod beside its manager or worker, and makes that a member of the cluster. Everything is decided anew
-// from what is there each time, so it may be killed at any moment. Tokens are handed on by the environment, never
-// printed.
+// A sidecar that joins the pod's manager or worker to the cluster. Each pass starts from the current state, so it is
+// safe to kill at any time. Tokens are passed through the environment and never printed.
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
-/** Something is missing that will soon be there. */
+/** The retry interval while waiting for something to become available. */
 const RETRY_MS = 2_000;
-/** All is well: how soon a token that "swarmctl join-token --rotate" made reaches the Secret. */
+/** The resync interval: how soon a token from "swarmctl join-token --rotate" reaches the Secret. */
 const LOOK_AGAIN_MS = 5 * 60_000;
 const API_TIMEOUT_MS = 10_000;
-/** Longer than swarmctl waits for a join. */
+/** Longer than swarmctl's join timeout. */
 const SWARMCTL_TIMEOUT_MS = 100_000;
 
-/** What Kubernetes mounts for the pod's account. */
+/** Where Kubernetes mounts the pod's service account. */
 const ACCOUNT_TOKEN_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/token';
-/** The Secret with the tokens, as a worker sees it. */
+/** The token Secret, as mounted in a worker pod. */
 const WORKER_TOKEN_FILE = '/run/tokens/worker';
 
 interface Tokens {
@@ -25,11 +24,11 @@ interface Tokens {
 }
 
 const setting = (name: string): string => process.env[name] ?? '';
-/** host:port of whoever lets nodes join: a name that stands for all managers, or several. */
+/** Addresses (host:port) to join through: one name that resolves to all managers, or a list. */
 const managers = setting('MANAGER_ADDRESSES').split(',');
 /** host:port of this manager; empty for a worker. */
 const ownAddress = setting('OWN_ADDRESS');
-/** Of a StatefulSet's pods the one with number 0, of which there is always just one. */
+/** Whether this is pod 0 of the StatefulSet. There is never more than one. */
 const mayBegin = /^[^.]+-0\./.test(ownAddress);
 const hasIdentity = (): boolean => existsSync(`${setting('SKEP_STATE_DIR')}/node.json`);
 
@@ -39,7 +38,7 @@ async function swarmctl(args: readonly string[], token = ''): Promise<string> {
   return (await promisify(execFile)('swarmctl', args, options)).stdout.trim();
 }
 
-/** Reads the Secret with the tokens, or changes it. Straight from the API: a mounted one is up to minutes old. */
+/** Reads or updates the token Secret. Uses the API directly, because a mounted Secret can be minutes out of date. */
 async function tokenSecret(change?: Tokens): Promise<Tokens> {
   const response = await fetch(setting('TOKEN_SECRET_URL'), {
     method: change === undefined ? 'GET' : 'PATCH',
@@ -50,13 +49,13 @@ async function tokenSecret(change?: Tokens): Promise<Tokens> {
     body: change === undefined ? null : JSON.stringify({ stringData: change }),
     signal: AbortSignal.timeout(API_TIMEOUT_MS),
   });
-  if (!response.ok) throw new Error(`Kubernetes answers ${response.status} when asked for the Secret with the tokens`);
+  if (!response.ok) throw new Error(`the Kubernetes API returned ${response.status} for the token Secret`);
   const { data } = (await response.json()) as { data?: Partial<Tokens> };
   const decode = (text = ''): string => Buffer.from(text, 'base64').toString();
   return { manager: decode(data?.manager), worker: decode(data?.worker) };
 }
 
-/** Begins the cluster only if none has ever left its tokens: a first manager that lost its disk joins the others. */
+/** Creates a cluster only if no tokens were ever stored, so a first manager that lost its disk rejoins the others. */
 async function tendManager(): Promise<void> {
   const published = await tokenSecret();
   if (!hasIdentity()) {
@@ -65,11 +64,11 @@ async function tendManager(): Promise<void> {
       say('This manager has joined the cluster.');
     } else if (mayBegin) {
       const pools = setting('ADDRESS_POOLS').split(',').filter(Boolean);
-      // It prints a token, which is nothing for a log.
+      // The output contains a token, so it must not be logged.
       await swarmctl(['init', '--advertise-addr', ownAddress, ...pools.flatMap((pool) => ['--address-pool', pool])]);
-      say('This manager has begun a new cluster.');
+      say('This manager has created a new cluster.');
     } else {
-      throw new Error('waiting for the first manager to begin the cluster');
+      throw new Error('waiting for the first manager to create the cluster');
     }
   }
   const manager = await swarmctl(['join-token', '--quiet', 'manager']);
@@ -79,13 +78,13 @@ async function tendManager(): Promise<void> {
 
 async function tendWorker(): Promise<void> {
   if (hasIdentity()) return;
-  if (!existsSync(WORKER_TOKEN_FILE)) throw new Error('waiting for the token of the cluster');
+  if (!existsSync(WORKER_TOKEN_FILE)) throw new Error('waiting for the join token');
   await swarmctl(['join', ...managers], readFileSync(WORKER_TOKEN_FILE, 'utf8').trim());
   say('This worker has joined the cluster.');
 }
 
 let lastSaid = '';
-/** Says what is new, without tokens, whatever a message may hold. */
+/** Logs a message unless it repeats the previous one, and redacts any tokens. */
 function say(text: string): void {
   if (text !== lastSaid) console.log(text.replaceAll(/SWMTKN-[\w-]+/g, 'SWMTKN-…'));
   lastSaid = text;

@@ -1,9 +1,9 @@
-{{/* What names begin with. */}}
+{{/* The prefix of resource names. */}}
 {{- define "skep.name" -}}
 {{- .Release.Name | trunc 40 | trimSuffix "-" -}}
 {{- end }}
 
-{{/* Labels that pods are selected by; the argument has the root and the component: manager or worker. */}}
+{{/* Pod selector labels. The argument contains the root context and the component: manager or worker. */}}
 {{- define "skep.selector" -}}
 app.kubernetes.io/name: skep
 app.kubernetes.io/instance: {{ .root.Release.Name }}
@@ -24,13 +24,13 @@ helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version }}
 {{ $registry }}/skep/{{ .component }}:{{ (.root.Values.image).tag | default .root.Chart.AppVersion }}
 {{- end }}
 
-{{/* host:port of whoever lets nodes join. The name stands for all managers of this chart. */}}
+{{/* The address (host:port) that nodes join through. The name resolves to all managers of this chart. */}}
 {{- define "skep.managerAddresses" -}}
 {{- $own := printf "%s-manager.%s.svc:2377" (include "skep.name" .) .Release.Namespace -}}
 {{ join "," ((.Values.existingCluster).managerAddresses | default (list $own)) }}
 {{- end }}
 
-{{/* The container that makes its neighbour a member of the cluster. */}}
+{{/* The sidecar that joins the pod's manager or worker to the cluster. */}}
 {{- define "skep.member" -}}
 name: member
 image: {{ include "skep.image" . }}
@@ -44,7 +44,7 @@ securityContext:
   capabilities: { drop: [ALL] }
 {{- end }}
 
-{{/* Answers 503 while the process cannot do its work. That is for others to mend: only one that hangs is restarted. */}}
+{{/* The endpoint returns 503 while the process is unhealthy. A restart won't fix that, so only a hung one restarts. */}}
 {{- define "skep.probes" -}}
 readinessProbe:
   httpGet: { path: /healthz, port: metrics }

@@ -11,7 +11,7 @@ spec:
   replicas: {{ . }}
   {{- end }}
   serviceName: {{ $name }}-manager
-  # One after the other, the first would wait for a majority before there is one.
+  # With ordered startup, the first pod would wait for a quorum that cannot form yet.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "skep.selector" $manager | nindent 6 }}
@@ -27,7 +27,7 @@ spec:
         - name: {{ . }}
       {{- end }}
       {{- end }}
-      # It hands leadership over and ends within 10 s, or ends itself.
+      # The manager transfers leadership and stops within 10 s, or else forces its own exit.
       terminationGracePeriodSeconds: 15
       nodeSelector: {{- merge (dict "kubernetes.io/arch" "amd64") ((.Values.managers).nodeSelector | default dict) | toYaml | nindent 8 }}
       {{- with (.Values.managers).tolerations }}
@@ -96,7 +96,7 @@ metadata:
   name: {{ $name }}-manager
   labels: {{- include "skep.labels" $manager | nindent 4 }}
 spec:
-  # Names for the pods. They find each other before any of them is ready.
+  # DNS names for the pods, which must find each other before any of them is ready.
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {{- include "skep.selector" $manager | nindent 4 }}

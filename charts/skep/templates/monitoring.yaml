@@ -1,6 +1,6 @@
 {{- $name := include "skep.name" . }}
 {{- $both := dict "root" . }}
-# For whoever scrapes: all managers and workers, each at the port that it calls "metrics".
+# Exposes all managers and workers for scraping, each on its "metrics" port.
 apiVersion: v1
 kind: Service
 metadata:
@@ -27,7 +27,7 @@ spec:
   endpoints:
     - port: metrics
       relabelings:
-        # The alerts know the jobs by these names.
+        # The alert rules depend on these job names.
         - sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component]
           targetLabel: job
           replacement: skep-$1

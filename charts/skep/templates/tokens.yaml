@@ -1,8 +1,8 @@
 {{- if not (.Values.existingCluster).managerAddresses }}
 {{- $name := include "skep.name" . }}
 {{- $manager := dict "root" . "component" "manager" }}
-# Managers write the join tokens here. It stays when the release goes, as the managers' volumes do: while it holds
-# tokens, no manager begins a new cluster.
+# Managers write the join tokens here. Like the managers' volumes, this Secret is kept on uninstall. While it contains
+# tokens, no manager creates a new cluster.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -27,11 +27,11 @@ spec:
         - name: {{ . }}
       {{- end }}
       {{- end }}
-      # It configures the machine's network. Through the machine's processes it reaches containers' networks and
-      # resolv.conf files, the engine's disk, and the machine's nft and iptables.
+      # The worker configures the host network. It uses the host's PID namespace to reach container networks and
+      # resolv.conf files, the engine's disk, and the host's nft and iptables.
       hostNetwork: true
       hostPID: true
-      # The managers have names of the cluster.
+      # The managers' addresses are cluster DNS names.
       dnsPolicy: ClusterFirstWithHostNet
       terminationGracePeriodSeconds: 15
       nodeSelector: {{- merge (dict "kubernetes.io/arch" "amd64") ((.Values.workers).nodeSelector | default dict) | toYaml | nindent 8 }}
@@ -56,13 +56,13 @@ spec:
           securityContext:
             privileged: true
           volumeMounts:
-            # By the same name inside: the engine looks for what the worker hands to containers on the machine.
+            # Same path as on the host, because the engine resolves the worker's bind mounts there.
             - { name: state, mountPath: {{ $state }} }
-            # In memory, as the machine's /run is.
+            # In memory, like the host's /run.
             - { name: secrets, mountPath: /run/skep-secrets }
             - { name: run, mountPath: /run/skep }
             - { name: engine, mountPath: /run/engine.sock }
-            # Kubernetes changes rules too.
+            # Kubernetes also changes iptables rules.
             - { name: iptables-lock, mountPath: /run/xtables.lock }
         - {{- include "skep.member" $worker | nindent 10 }}
           env:
@@ -89,7 +89,7 @@ spec:
         - name: tokens
           secret:
             secretName: {{ $tokens }}
-            # The managers' one is not for this pod.
+            # Do not expose the manager token to this pod.
             items: [{ key: worker, path: worker }]
             optional: true
 {{- end }}

@@ -163,7 +163,7 @@ export async function listMembers(files: StateFiles, found: LogDirectory): Promi
   ]);
   return {
     json: listed,
-    tables: [{ header: ['RAFT ID', 'NODE', 'HOSTNAME', 'ADDRESS', 'PART'], rows }],
+    tables: [{ header: ['RAFT ID', 'NODE', 'HOSTNAME', 'ADDRESS', 'ROLE'], rows }],
   };
 }
 

@@ -1,3 +1,3 @@
-# host:port of the metrics of every manager; the port is 9323 unless --metrics-address says otherwise.
+# The metrics endpoint (host:port) of every manager. The default port is 9323; --metrics-address changes it.
 - targets:
     - '127.0.0.1:9323'

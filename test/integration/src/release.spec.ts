@@ -67,7 +67,7 @@ describe('the scripts', () => {
   it('refuse what is no release', async () => {
     const result = await runCommand([`${deploy}/install.sh`, '--root', `${directory}/nowhere`, directory]);
     expect(result).toMatchObject({ code: 1, stdout: '' });
-    expect(result.stderr).toContain('holds no bin/skep-manager');
+    expect(result.stderr).toContain('bin/skep-manager is missing');
   });
 });
 

@@ -7,12 +7,12 @@ it('reads which seeds to run, and with which deliberate bug', () => {
 });
 
 it.each([
-  [['--mutation', 'skips fsyncs'], 'There is no deliberate bug "skips fsyncs"'],
-  [['--mutation', ''], 'There is no deliberate bug ""'],
-  [['--seeds', 'many'], 'Cannot use "many" for --seeds'],
-  [['--seed', '0'], 'Cannot use "0" for --seed'],
-  [['--control-plane', '--mutation', 'skips fsync'], 'There is no deliberate bug "skips fsync" with --control-plane'],
+  [['--mutation', 'skips fsyncs'], 'Unknown mutation "skips fsyncs"'],
+  [['--mutation', ''], 'Unknown mutation ""'],
+  [['--seeds', 'many'], 'Invalid value "many" for --seeds'],
+  [['--seed', '0'], 'Invalid value "0" for --seed'],
+  [['--control-plane', '--mutation', 'skips fsync'], 'Unknown mutation "skips fsync" with --control-plane'],
   [['--mutants'], "Unknown option '--mutants'"],
-])('refuses %j in one sentence', (args, sentence) => {
+])('refuses %j with a clear error', (args, sentence) => {
   expect(() => parseCommandLine(args)).toThrow(sentence);
 });

@@ -48,7 +48,7 @@ export function parseCommandLine(args: readonly string[]): SimulationRequest {
 function toCount(text: string, option: string): number {
   const count = Number(text);
   if (Number.isSafeInteger(count) && count > 0) return count;
-  throw new Error(`Cannot use "${text}" for --${option}: a positive number is wanted.`);
+  throw new Error(`Invalid value "${text}" for --${option}. Use a positive integer.`);
 }
 
 /** A name with a slip in it must not pass for a program without the bug. */
@@ -56,7 +56,5 @@ function findMutation(name: string, isControlPlane: boolean): Mutation {
   const mutation = mutationsOf(isControlPlane).find((one) => one.name === name);
   if (mutation !== undefined) return mutation;
   const where = isControlPlane ? 'with' : 'without';
-  throw new Error(
-    `There is no deliberate bug "${name}" ${where} --control-plane; test/simulation/README.md lists them.`,
-  );
+  throw new Error(`Unknown mutation "${name}" ${where} --control-plane. See test/simulation/README.md for the list.`);
 }

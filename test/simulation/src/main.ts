@@ -31,7 +31,7 @@ class Tally {
     const elapsedMs = performance.now() - this.startedMs;
     const ratio = Math.round(this.virtualMs / elapsedMs);
     const cpuRatio = Math.round(this.virtualMs / this.cpuMs);
-    const speed = `${ratio} times real time (${cpuRatio} times their processor time)`;
+    const speed = `${ratio}x real time (${cpuRatio}x CPU time)`;
     return `${this.seeds} seeds, ${speed}; ${what}; ${this.failures} failed`;
   }
 
@@ -68,7 +68,7 @@ function report(
   say(`seed ${seed} failed: ${finding.checker}: ${finding.text}`);
   for (const line of marks.slice(-30)) say(`  ${line}`);
   const spoiled = mutation === undefined ? '' : ` --mutation '${mutation.name}'`;
-  say(`to see it again: npm run simulate --${kind} --seed ${seed}${spoiled} --trace`);
+  say(`to reproduce: npm run simulate --${kind} --seed ${seed}${spoiled} --trace`);
 }
 
 async function runOne({ first: seed, mutation, isTraced }: SimulationRequest): Promise<number> {
@@ -76,7 +76,7 @@ async function runOne({ first: seed, mutation, isTraced }: SimulationRequest): P
   const { finding, traceHash, virtualMs, callCount, entryCount } = result;
   report(result, mutation);
   if (finding === undefined)
-    say(`seed ${seed} is well: ${callCount} calls, ${entryCount} entries, ${(virtualMs / 1000).toFixed(1)} s`);
+    say(`seed ${seed} passed: ${callCount} calls, ${entryCount} entries, ${(virtualMs / 1000).toFixed(1)} s`);
   say(`trace ${traceHash}`);
   return finding === undefined ? 0 : 1;
 }
@@ -86,7 +86,7 @@ async function runMutations({ first, mutation: only, isControlPlane }: Simulatio
   const mutations = only === undefined ? mutationsOf(isControlPlane) : [only];
   const run = isControlPlane ? simulateControlPlane : simulate;
   let missed = 0;
-  say(`${'bug'.padEnd(52)} ${'seeds'.padStart(5)}  found by`);
+  say(`${'mutation'.padEnd(52)} ${'seeds'.padStart(5)}  found by`);
   for (const mutation of mutations) {
     let seeds = 0;
     let finding: RunResult['finding'];
@@ -95,7 +95,7 @@ async function runMutations({ first, mutation: only, isControlPlane }: Simulatio
       seeds += 1;
     }
     if (finding === undefined) missed += 1;
-    const by = finding === undefined ? 'nothing' : `${finding.checker}: ${finding.text.slice(0, 120).split('\n')[0]}`;
+    const by = finding === undefined ? 'not found' : `${finding.checker}: ${finding.text.slice(0, 120).split('\n')[0]}`;
     say(`${mutation.name.padEnd(52)} ${String(seeds).padStart(5)}  ${by}`);
   }
   return missed;
@@ -112,7 +112,7 @@ async function runPlanes(first: number, count: number, mutation: Mutation | unde
     sum.transitions += result.transitions;
     report(result, mutation, ' --control-plane');
     if (tally.seeds % PROGRESS_SEEDS !== 0 && tally.seeds !== count) return;
-    say(tally.summary(`${sum.placements} placements, ${sum.transitions} changes of tasks`));
+    say(tally.summary(`${sum.placements} placements, ${sum.transitions} task transitions`));
   });
   say(tally.rareEvents);
   return tally.failures;
@@ -122,7 +122,7 @@ async function runPlane({ first: seed, isTraced, mutation }: SimulationRequest):
   const result = await simulateControlPlane(seed, { ...(isTraced && { write: say }), ...(mutation && { mutation }) });
   report(result, mutation, ' --control-plane');
   if (result.finding !== undefined) return 1;
-  say(`seed ${seed} is well: ${result.placements} placements, ${result.transitions} changes of tasks`);
+  say(`seed ${seed} passed: ${result.placements} placements, ${result.transitions} task transitions`);
   say(`trace ${result.traceHash}`);
   return 0;
 }

@@ -58,7 +58,7 @@ export async function simulateSeeds<Result>(
 async function outcomeOf<Result>(child: ChildProcess, order: SeedOrder): Promise<SeedOutcome<Result>> {
   const answered = new AbortController();
   const ended = once(child, 'exit', { signal: answered.signal }).then(([code, signal]: unknown[]) => {
-    throw new Error(`The process that simulated seed ${order.seed} ended: ${String(code ?? signal)}.`);
+    throw new Error(`The process simulating seed ${order.seed} exited: ${String(code ?? signal)}.`);
   });
   const answer = once(child, 'message', { signal: answered.signal });
   child.send(order);

@@ -64,7 +64,7 @@ describe('a simulated cluster', () => {
   it.each(starts)(`keeps its promises under the faults of ${SEEDS_PER_TEST} seeds from %d`, async (start) => {
     for (let seed = start; seed < start + SEEDS_PER_TEST; seed++) {
       const { finding, isUndecided, markCounts } = await simulate(seed);
-      expect(finding, `to see it again: npm run simulate -- --seed ${seed} --trace`).toBeUndefined();
+      expect(finding, `to reproduce: npm run simulate -- --seed ${seed} --trace`).toBeUndefined();
       expect(isUndecided, `whether what the clients of seed ${seed} saw was too hard to judge`).toBe(false);
       for (const what of markCounts.keys()) happened.add(what);
     }

@@ -48,7 +48,7 @@ export class BenchCluster {
         if (running.length !== count) throw new Error(`${running.length} run`);
         return running;
       },
-      { timeoutMs: SETTLE_TIMEOUT_MS, what: `${count} tasks of ${name} run`, intervalMs: 50 },
+      { timeoutMs: SETTLE_TIMEOUT_MS, what: `${count} tasks of ${name} are running`, intervalMs: 50 },
     );
     return await Promise.all(tasks.map((task) => this.#locate(task)));
   }
@@ -57,7 +57,7 @@ export class BenchCluster {
   async virtualIp(name: string): Promise<string> {
     const { service } = await this.control.getService({ reference: name }, { deadlineMs: CALL_DEADLINE_MS });
     const [first] = service.endpoint.virtualIps;
-    if (first === undefined) throw new Error(`service ${name} has no virtual address`);
+    if (first === undefined) throw new Error(`service ${name} has no virtual IP`);
     return first.address;
   }
 

@@ -11,9 +11,9 @@ describe('the options of a benchmark', () => {
   });
 
   it.each([
-    [['--rounds', 'x'], '--rounds is "x", wanted a whole number from 1 to 1000.'],
-    [['--rounds', '0'], '--rounds is "0", wanted a whole number from 1 to 1000.'],
-    [['--drains', '1001'], '--drains is "1001", wanted a whole number from 1 to 1000.'],
+    [['--rounds', 'x'], 'Invalid value "x" for --rounds. Use an integer from 1 to 1000.'],
+    [['--rounds', '0'], 'Invalid value "0" for --rounds. Use an integer from 1 to 1000.'],
+    [['--drains', '1001'], 'Invalid value "1001" for --drains. Use an integer from 1 to 1000.'],
   ])('%s are refused', (words, message) => {
     expect(() => parseBenchOptions(words)).toThrow(message);
   });

@@ -30,5 +30,5 @@ export function parseBenchOptions(words: readonly string[]): BenchOptions {
 function countOf(name: string, text: string, least: number): number {
   const count = Number(text);
   if (Number.isInteger(count) && count >= least && count <= 1_000) return count;
-  throw new Error(`--${name} is "${text}", wanted a whole number from ${least} to 1000.`);
+  throw new Error(`Invalid value "${text}" for --${name}. Use an integer from ${least} to 1000.`);
 }

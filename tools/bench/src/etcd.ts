@@ -25,7 +25,7 @@ export class EtcdPeer {
     const pids = await Promise.all(hosts.map((host) => startMember(host, members)));
     const leader = await eventually(() => leaderAmong(hosts), {
       timeoutMs: 30_000,
-      what: `etcd in ${lab.name} elects`,
+      what: `etcd in ${lab.name} elects a leader`,
     });
     return new EtcdPeer(new Client(`unix:${socketOf(leader)}`, credentials.createInsecure()), pids);
   }
@@ -71,7 +71,7 @@ async function leaderAmong(hosts: readonly LabHost[]): Promise<LabHost> {
     const { body } = await metrics.request('GET', '/metrics', undefined, { timeoutMs: CALL_DEADLINE_MS });
     if (/^etcd_server_is_leader 1$/m.test(body)) return host;
   }
-  throw new Error('no member leads');
+  throw new Error('etcd has no leader');
 }
 
 async function startMember(host: LabHost, members: string): Promise<number> {
@@ -91,7 +91,7 @@ async function startMember(host: LabHost, members: string): Promise<number> {
   const process = await host.spawn(['etcd', ...options.flat()], { cwd: directory });
   await eventually(
     () => {
-      if (process.exit !== undefined) throw new Error(`etcd on ${host.name} ended:\n${process.logTail()}`);
+      if (process.exit !== undefined) throw new Error(`etcd on ${host.name} exited:\n${process.logTail()}`);
       if (!existsSync(socketOf(host))) throw new Error('no socket yet');
     },
     { timeoutMs: 30_000, what: `etcd on ${host.name} listens` },

@@ -51,7 +51,7 @@ const FAULTS: readonly Fault[] = [
  * Times are from the fault until a survivor says that it leads, and until a write at a survivor is acknowledged.
  */
 export async function benchFailover(): Promise<void> {
-  console.log(`\nFailover of three managers, from the fault, ${ROUNDS} rounds each`);
+  console.log(`\nFailover: three managers, time since the fault, ${ROUNDS} rounds each`);
   const cluster = await LabCluster.create({ name: 'bench-failover', managerCount: 3, workerCount: 0 });
   const managers = new Managers(cluster);
   try {
@@ -64,14 +64,14 @@ export async function benchFailover(): Promise<void> {
         written.push(took.writtenMs);
       }
       console.log(
-        `  leader ${fault.name.padEnd(18)} next leads ${describe(elected)}   first write ${describe(written)}`,
+        `  leader ${fault.name.padEnd(18)} new leader ${describe(elected)}   first write ${describe(written)}`,
       );
     }
     for (const who of ['a follower', 'the leader'] as const) {
       const changes = [];
       for (let round = 0; round < STALL_ROUNDS; round += 1) changes.push(await managers.stall(who));
       const terms = changes.map(String).join(', ');
-      console.log(`  ${who} stalled for ${STALL_MS / 1000} s: terms that began, by round: ${terms}`);
+      console.log(`  ${who} stalled for ${STALL_MS / 1000} s: new terms per round: ${terms}`);
     }
   } finally {
     managers.close();
@@ -85,7 +85,7 @@ function describe(values: readonly number[]): string {
   const p95Ms = sorted[Math.ceil(sorted.length * 0.95) - 1] ?? Number.NaN;
   const figures = [median(sorted), p95Ms, sorted.at(-1) ?? Number.NaN];
   const [p50, p95, most] = figures.map((value) => value.toFixed(0));
-  return `p50 ${p50} p95 ${p95} most ${most} ms`;
+  return `p50 ${p50} p95 ${p95} max ${most} ms`;
 }
 
 /** The managers of a cluster, each asked over its own socket. */
@@ -155,7 +155,7 @@ class Managers {
         if (leader === undefined || leaders.length !== 1 || !isSame) throw new Error(JSON.stringify(statuses));
         return { leader, term: first?.term ?? 0 };
       },
-      { timeoutMs: SETTLE_TIMEOUT_MS, what: 'three managers in step' },
+      { timeoutMs: SETTLE_TIMEOUT_MS, what: 'three managers in sync' },
     );
   }
 
@@ -179,7 +179,7 @@ class Managers {
     let isDone = false;
     for (let attempt = 0; !isDone; attempt += 1) {
       const manager = survivors[attempt % survivors.length];
-      if (manager === undefined) throw new Error('there must be survivors');
+      if (manager === undefined) throw new Error('no manager is left running');
       const call = this.#control(manager).rotateJoinToken({ role: 'worker' }, { deadlineMs: CALL_DEADLINE_MS });
       const attempted = call.then(
         () => void (isDone = true),
@@ -191,7 +191,7 @@ class Managers {
 
   #control(manager: ClusterNode): RpcClient<ControlMethods> {
     const control = this.#controls.get(manager);
-    if (control === undefined) throw new Error(`${manager.name} is no manager`);
+    if (control === undefined) throw new Error(`${manager.name} is not a manager`);
     return control;
   }
 }

@@ -10,7 +10,7 @@ const ENTRY_BYTES = 2_000;
 
 /** What the disk alone allows: entries per second that the log store has written and synced, nothing else running. */
 export async function benchLogWrites(): Promise<void> {
-  console.log('\nLog: synced entries of one log store, no network and no consensus');
+  console.log('\nLog: fsynced appends to one log store, without network or consensus');
   for (const writers of [1, 64]) {
     const directory = mkdtempSync(join(DIRECTORY, 'skep-bench-log-'));
     const log = new SegmentedLogStore({ directory, dataKey: new Uint8Array(32) });

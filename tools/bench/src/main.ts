@@ -55,12 +55,12 @@ if (options.includes('--help')) {
   process.exit(0);
 }
 if (wanted.length === 0 && options.length > 0) {
-  process.stderr.write(`${options.join(' ')} was given without a benchmark; there are: ${names}.\n`);
+  process.stderr.write(`${options.join(' ')} requires a benchmark name. Choose from: ${names}.\n`);
   process.exit(2);
 }
 const unknown = wanted.find((name) => !(name in BENCHMARKS));
 if (unknown !== undefined) {
-  process.stderr.write(`There is no benchmark "${unknown}"; there are: ${names}.\n`);
+  process.stderr.write(`Unknown benchmark "${unknown}". Choose from: ${names}.\n`);
   process.exit(2);
 }
 if (wanted.length === 0 || wanted.some((name) => !WITHOUT_LAB.has(name))) {

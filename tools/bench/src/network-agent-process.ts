@@ -61,9 +61,9 @@ async function main(): Promise<void> {
       }
     }),
   );
-  console.log(`${count} containers on the node, ${BACKENDS} endpoints a service`);
+  console.log(`${count} containers on the node, ${BACKENDS} endpoints per service`);
   console.log(
-    `${'services'.padStart(10)}${'all of it'.padStart(12)}${'one endpoint: p50'.padStart(20)}${'max'.padStart(10)}`,
+    `${'services'.padStart(10)}${'full sync'.padStart(12)}${'one endpoint: p50'.padStart(20)}${'max'.padStart(10)}`,
   );
   for (const services of SERVICE_COUNTS) {
     const wholeMs = await apply(stateOf(services, BACKENDS));
@@ -144,7 +144,7 @@ async function startContainer(index: number): Promise<void> {
   );
   await engine.startContainer(id, signal);
   const inspection = await engine.inspectContainer(id, signal);
-  if (inspection === undefined) throw new Error(`container ${index} is gone`);
+  if (inspection === undefined) throw new Error(`container ${index} no longer exists`);
   await agent.taskStarted(task, inspection, signal);
 }
 

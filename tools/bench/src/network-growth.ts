@@ -37,12 +37,10 @@ const SIZES: readonly Size[] = [
  * follows, and what each node concerned is to hold is compared with what it was told. No exposures, network or log.
  */
 export function benchNetworkGrowth(): void {
+  console.log(`\nNetwork state on the leader: one of ${REPLICAS} replicas changes, CPU time, median of ${CHANGES}`);
   console.log(
-    `\nNetwork state on the leader: one replica of ${REPLICAS} changes, processor time, median of ${CHANGES}`,
-  );
-  console.log(
-    `${'nodes'.padStart(7)}${'services'.padStart(10)}${'a network'.padStart(11)}${'model'.padStart(10)}` +
-      `${'all states'.padStart(12)}${'nodes told'.padStart(12)}${'bytes a node'.padStart(14)}${'in full'.padStart(11)}`,
+    `${'nodes'.padStart(7)}${'services'.padStart(10)}${'per net'.padStart(11)}${'model'.padStart(10)}` +
+      `${'all states'.padStart(12)}${'notified'.padStart(12)}${'bytes/node'.padStart(14)}${'full state'.padStart(11)}`,
   );
   for (const size of SIZES) measure(size);
 }
@@ -100,7 +98,7 @@ function endReplica(store: Store, service: number): readonly ChangeEvent[] {
   const object = { ...task, desiredState: 'shutdown' as const };
   const change = { preconditions: [], actions: [{ action: 'update', kind: 'task', object } as const], atMs: 1 };
   const outcome = store.apply(store.versionIndex + 1, change);
-  if (outcome.kind !== 'applied') throw new Error('the change was refused');
+  if (outcome.kind !== 'applied') throw new Error('the change was rejected');
   return outcome.commit.events;
 }
 
@@ -139,7 +137,7 @@ function storeOf({ nodes, services, servicesPerNetwork }: Size): Store {
   }
   const store = new Store();
   if (store.apply(1, { preconditions: [], actions, atMs: 1 }).kind !== 'applied')
-    throw new Error('no cluster was made');
+    throw new Error('the cluster was not created');
   return store;
 }
 

@@ -58,7 +58,7 @@ interface Comparison {
 export async function benchNetwork(options: BenchOptions): Promise<void> {
   const { rounds, seconds } = options;
   console.log(
-    `\nNetwork: ratio to the first way of the same round, median of ${rounds} alternated rounds of ${seconds} s`,
+    `\nNetwork: ratio to the first path in the same round, median of ${rounds} interleaved rounds of ${seconds} s`,
   );
   const [image] = await buildBenchImages(['1']);
   const cluster = await BenchCluster.create({ name: 'bench-net', managerCount: 1, workerCount: 2, images: [image] });
@@ -74,7 +74,7 @@ export async function benchNetwork(options: BenchOptions): Promise<void> {
     const place = (node: string): string[] => ['--constraint', `node.hostname==${node}`];
     const [server] = await cluster.createService('web', 1, [...place('w2'), ...published, image.reference]);
     const [client] = await cluster.createService('client', 1, [...place('w1'), image.reference]);
-    if (server === undefined || client === undefined) throw new Error('no replica runs');
+    if (server === undefined || client === undefined) throw new Error('no replica is running');
     const ways = await virtualAddressWays(cluster, client, server);
     // Only processes in the client's cgroup are accelerated; those of the other ways are in its network alone.
     const accelerated = { name: 'accelerator', url: `http://${await cluster.virtualIp('web')}:8006` };
@@ -105,9 +105,9 @@ async function virtualAddressWays(
     server,
     ways: [
       { name: 'direct', url: `http://${address}:8001` },
-      { name: 'virtual address', url: `http://${virtualIp}:8002` },
+      { name: 'virtual IP', url: `http://${virtualIp}:8002` },
       // How far this is from 1 says how small a difference the run can tell.
-      { name: 'direct once more', url: `http://${address}:8007` },
+      { name: 'direct (repeat)', url: `http://${address}:8007` },
       { name: 'haproxy', url: 'http://127.0.0.1:9003', proxy: haproxy },
       { name: 'nginx stream', url: 'http://127.0.0.1:9004', proxy: nginx },
       { name: 'docker-proxy', url: 'http://127.0.0.1:9005', proxy: dockerProxy },
@@ -129,7 +129,7 @@ async function meshWays(cluster: BenchCluster, server: RunningTask): Promise<Com
   const nginx = await startNginx(site, proxied(8_025));
   const dockerProxy = await startDockerProxy(site, proxied(8_026));
   return {
-    title: 'from outside to a published port, by a node without the replica',
+    title: 'from outside to a published port, via a node without the replica',
     host: cluster.lab.client,
     enter: [],
     server,
@@ -170,9 +170,9 @@ async function compare(comparison: Comparison, options: BenchOptions): Promise<v
     }
   }
   console.log(`\n${comparison.title}`);
-  console.log(`  ${quiet} of ${options.rounds * MODES.length} rounds began on a quiet machine`);
-  printRatios(ways, measured, 'speed', ({ perSecond }) => perSecond);
-  printRatios(ways, measured, 'work for each second of processor', ({ perProcessorSecond }) => perProcessorSecond);
+  console.log(`  ${quiet} of ${options.rounds * MODES.length} rounds started on an idle machine`);
+  printRatios(ways, measured, 'throughput', ({ perSecond }) => perSecond);
+  printRatios(ways, measured, 'work per CPU second', ({ perProcessorSecond }) => perProcessorSecond);
 }
 
 /** What one way did in one slice: requests, or bytes in mode bulk. */
@@ -230,7 +230,7 @@ function printRatios(
     const value = median(valuesOf(ways[0], mode));
     return (mode === 'bulk' ? `${(value / 2 ** 30).toFixed(2)} GiB/s` : `${value.toFixed(0)}/s`).padStart(34);
   });
-  console.log(`    ${'(1.00 is)'.padEnd(32)}${absolute.join('')}`);
+  console.log(`    ${'(baseline)'.padEnd(32)}${absolute.join('')}`);
 }
 
 /** The median of the rounds' ratios, their range, and the ratio of what each did in its best rounds. */
@@ -258,13 +258,13 @@ async function measureSpread(
   const outside = cluster.lab.client.probe();
   const even = SPREAD_CONNECTIONS / replicas;
   for (const [way, probe, url] of [
-    ['virtual address', inside, `http://${await cluster.virtualIp(name)}/`],
+    ['virtual IP', inside, `http://${await cluster.virtualIp(name)}/`],
     ['published port', outside, `http://${cluster.lab.workers[0]?.host.address}:${port}/`],
   ] as const) {
     const reached = new Set<string>();
     await eventually(async () => reached.add((await probe.get(url)).body).size === replicas, {
       timeoutMs: ENTRY_TIMEOUT_MS,
-      what: `every replica answers by the ${way}`,
+      what: `every replica responds via the ${way}`,
     });
     const counts = new Map<string, number>();
     for (const outcome of await probe.getMany(url, SPREAD_CONNECTIONS)) {
@@ -275,7 +275,7 @@ async function measureSpread(
     const off = Math.max(...seen.map((count) => Math.abs(count - even)), replicas > seen.length ? even : 0) / even;
     console.log(
       `  ${SPREAD_CONNECTIONS} connections over ${replicas} replicas, ${way}: ${seen.join(', ')}; ` +
-        `${(off * 100).toFixed(1)} % off at most`,
+        `max deviation ${(off * 100).toFixed(1)} %`,
     );
   }
 }

@@ -59,7 +59,7 @@ const FAULTS: readonly Fault[] = [
     },
   },
   {
-    name: 'worker killed and back',
+    name: 'worker killed, restarted',
     strike: async (_outages, node) => {
       await node.kill();
       await delay(AWAY_MS);
@@ -68,7 +68,7 @@ const FAULTS: readonly Fault[] = [
     },
   },
   {
-    name: 'engine killed and back',
+    name: 'engine killed, restarted',
     strike: async (_outages, { host }) => {
       await host.killEngine();
       await delay(AWAY_MS);
@@ -104,7 +104,7 @@ export async function benchLongOutage(): Promise<void> {
 }
 
 async function withOutages(work: (outages: Outages) => Promise<void>): Promise<void> {
-  console.log(`\nOutages: three managers, three workers, ${REPLICAS} replicas, four ways to them`);
+  console.log(`\nOutages: three managers, three workers, ${REPLICAS} replicas, four network paths`);
   const image = await buildTestImage();
   const cluster = await LabCluster.create({
     name: 'bench-outages',
@@ -154,7 +154,7 @@ class Outages {
         await this.lookAt(worker);
       }
     };
-    await eventually(everywhere, { timeoutMs: SETTLE_TIMEOUT_MS, what: 'every way to the replicas' });
+    await eventually(everywhere, { timeoutMs: SETTLE_TIMEOUT_MS, what: 'every path to the replicas' });
   }
 
   async measure({ name, strike }: Fault): Promise<void> {
@@ -179,9 +179,8 @@ class Outages {
     const failed = failures.reduce((sum, count) => sum + count, 0);
     const most = Math.max(...gaps).toFixed(0);
     console.log(
-      `  ${name.padEnd(26)} ${failed} of ${requests} requests failed, ` +
-        `first to last ${Math.max(...spans).toFixed(0)} ms at ` +
-        `most; a way without an answer: most ${most} ms, p50 ${median(gaps).toFixed(0)} ms`,
+      `  ${name.padEnd(26)} ${failed} of ${requests} requests failed within ${Math.max(...spans).toFixed(0)} ms; ` +
+        `response gap on any path: max ${most} ms, p50 ${median(gaps).toFixed(0)} ms`,
     );
   }
 
@@ -205,14 +204,13 @@ class Outages {
     for (const [index, summary] of summaries.entries()) {
       const { failureCount, requests, longestGapMs } = summary;
       console.log(
-        `  cut off ${seconds} s, elsewhere by ${elsewhere[index]?.name}: ` +
-          `${failureCount} of ${requests} failed, first to ` +
-          `last ${spanOf(summary).toFixed(0)} ms; without an answer: most ${longestGapMs.toFixed(0)} ms`,
+        `  ${seconds} s partition, other nodes via ${elsewhere[index]?.name}: ${failureCount} of ${requests} failed ` +
+          `within ${spanOf(summary).toFixed(0)} ms; response gap: max ${longestGapMs.toFixed(0)} ms`,
       );
     }
     const wholeSeconds = ((performance.now() - atMs) / 1_000).toFixed(0);
     console.log(
-      `  cut off ${seconds} s: everything works there ${tookMs.toFixed(0)} ms after it is back (${wholeSeconds} s)`,
+      `  ${seconds} s partition: node recovered ${tookMs.toFixed(0)} ms after reconnecting (${wholeSeconds} s total)`,
     );
     await this.settle();
   }
@@ -261,7 +259,7 @@ class Outages {
         probe: outside,
         url: `http://${host.address}:${PORT}/`,
       })),
-      { name: 'the virtual address', probe: inside, url: `http://${await this.virtualIp(inside)}/` },
+      { name: 'the virtual IP', probe: inside, url: `http://${await this.virtualIp(inside)}/` },
     ];
   }
 
@@ -273,14 +271,14 @@ class Outages {
 
   private async asker(node: ClusterNode): Promise<Probe> {
     const [container] = await this.containers(node, 'asker');
-    if (container === undefined) throw new Error(`no container on ${node.name} to ask from`);
+    if (container === undefined) throw new Error(`no container on ${node.name} to send requests from`);
     return await node.host.containerProbe(container);
   }
 
   private async virtualIp(inside: Probe, service = 'web'): Promise<string> {
     const { addresses } = await inside.lookUp(service, NAME_SERVER, { timeoutMs: 1_000 });
     const [first] = addresses;
-    if (first === undefined) throw new Error('the name has no address');
+    if (first === undefined) throw new Error('the service name did not resolve');
     return first;
   }
 

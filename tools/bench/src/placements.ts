@@ -18,10 +18,10 @@ interface Situation {
 }
 
 const SITUATIONS: readonly Situation[] = [
-  { name: 'services of 100', nodes: 5_000, services: 1_000, replicas: 100, constrained: false },
-  { name: 'services of 1', nodes: 5_000, services: 20_000, replicas: 1, constrained: false },
-  { name: 'constraint and spread, services of 10', nodes: 5_000, services: 5_000, replicas: 10, constrained: true },
-  { name: 'constraint and spread, services of 1', nodes: 5_000, services: 20_000, replicas: 1, constrained: true },
+  { name: '100 replicas each', nodes: 5_000, services: 1_000, replicas: 100, constrained: false },
+  { name: '1 replica each', nodes: 5_000, services: 20_000, replicas: 1, constrained: false },
+  { name: 'constraint and spread, 10 replicas each', nodes: 5_000, services: 5_000, replicas: 10, constrained: true },
+  { name: 'constraint and spread, 1 replica each', nodes: 5_000, services: 20_000, replicas: 1, constrained: true },
   { name: 'half the nodes', nodes: 2_500, services: 5_000, replicas: 30, constrained: true },
   { name: 'twice the nodes', nodes: 5_000, services: 5_000, replicas: 30, constrained: true },
   { name: 'four times the nodes', nodes: 10_000, services: 5_000, replicas: 30, constrained: true },
@@ -33,10 +33,10 @@ const SITUATIONS: readonly Situation[] = [
  * makes them, and the index follows the store in between. Applying the plans to the store is told apart.
  */
 export async function benchPlacements(): Promise<void> {
-  console.log('\nPlacements: decisions of the scheduler, one process, nothing else running');
+  console.log('\nPlacements: scheduler decisions, one process, no other load');
   console.log(
-    `${'situation'.padEnd(40)}${'nodes'.padStart(7)}${'tasks'.padStart(9)}${'per second'.padStart(12)}` +
-      `${'longest run'.padStart(13)}${'applied'.padStart(10)}${'index'.padStart(9)}${'one more'.padStart(10)}`,
+    `${'scenario'.padEnd(40)}${'nodes'.padStart(7)}${'tasks'.padStart(9)}${'per second'.padStart(12)}` +
+      `${'longest pass'.padStart(13)}${'apply'.padStart(10)}${'index'.padStart(9)}${'next task'.padStart(10)}`,
   );
   for (const situation of SITUATIONS) {
     // Gives the garbage of the last one time to go.
@@ -59,7 +59,7 @@ function measure(situation: Situation): void {
     const decidedMs = performance.now() - startedAt;
     decisionMs += decidedMs;
     longestMs = Math.max(longestMs, decidedMs);
-    if (changes.length === 0) throw new Error('tasks are left for which there is no node');
+    if (changes.length === 0) throw new Error('some tasks cannot be scheduled on any node');
     const times = applyAll(store, changes, index);
     applyMs += times.applyMs;
     decisionMs += times.followMs;
@@ -91,7 +91,7 @@ function applyAll(
       atMs: 1,
     });
     const appliedAt = performance.now();
-    if (outcome.kind !== 'applied') throw new Error('a placement was refused');
+    if (outcome.kind !== 'applied') throw new Error('a placement was rejected');
     for (const event of outcome.commit.events) index.follow(event);
     applyMs += appliedAt - startedAt;
     followMs += performance.now() - appliedAt;
@@ -110,7 +110,7 @@ function placeOneMore(store: Store, index: PlacementIndex): number {
       actions: [{ action: 'create', kind: 'task', object: task }],
       atMs: 1,
     });
-    if (created.kind !== 'applied') throw new Error('the task was refused');
+    if (created.kind !== 'applied') throw new Error('the task was rejected');
     const startedAt = performance.now();
     for (const event of created.commit.events) index.follow(event);
     const { changes } = computePlacements(store, 1, DEFAULT_PLACEMENT_OPTIONS, index);
@@ -147,7 +147,7 @@ function storeOf({ nodes, services, replicas, constrained }: Situation): Store {
     }
   }
   const outcome = store.apply(1, { preconditions: [], actions, atMs: 1 });
-  if (outcome.kind !== 'applied') throw new Error('the cluster could not be made');
+  if (outcome.kind !== 'applied') throw new Error('the cluster could not be created');
   return store;
 }
 

@@ -7,6 +7,6 @@ describe('the time of a command', () => {
   });
 
   it('is missed when the command told none', () => {
-    expect(() => parseTimedMs('bash: wrk: command not found\n')).toThrow('no time was told');
+    expect(() => parseTimedMs('bash: wrk: command not found\n')).toThrow('no CPU time in the output');
   });
 });

@@ -32,6 +32,6 @@ export function timed(argv: readonly string[]): string[] {
 /** What `timed` told. */
 export function parseTimedMs(text: string): number {
   const found = /^processor ([\d.]+) ([\d.]+)$/m.exec(text);
-  if (found === null) throw new Error(`no time was told: ${JSON.stringify(text.slice(0, 500))}`);
+  if (found === null) throw new Error(`no CPU time in the output: ${JSON.stringify(text.slice(0, 500))}`);
   return (Number(found[1]) + Number(found[2])) * 1_000;
 }

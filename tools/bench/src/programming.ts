@@ -23,7 +23,7 @@ export async function benchProgramming(): Promise<void> {
 }
 
 async function benchNode(image: TestImage): Promise<void> {
-  console.log('\nA node: from a new state to the acknowledgement that its kernel carries it');
+  console.log('\nNetwork programming: time from a new state until the node confirms that it is applied');
   const lab = await Lab.create({
     name: 'bench-agent',
     hosts: [{ name: 'e1', engine: true }],
@@ -48,7 +48,7 @@ async function benchNode(image: TestImage): Promise<void> {
     const { code } = await agent.exited;
     clearTimeout(timer);
     console.log(agent.logTail());
-    if (code !== 0) throw new Error(`the agent ended with ${code}`);
+    if (code !== 0) throw new Error(`the agent exited with ${code}`);
   } finally {
     await lab.destroy();
   }
@@ -79,8 +79,8 @@ async function benchPropagation(images: readonly TestImage[]): Promise<void> {
     tookMs.sort((a, b) => a - b);
     const [p50, p99, least] = [quantile(tookMs, 0.5), quantile(tookMs, 0.99), quantile(tookMs, 0)];
     console.log(
-      `\nPropagation: from the engine's "healthy" to the virtual address in a container on each of three nodes, ` +
-        `${ENTRIES} times: p50 ${p50.toFixed(0)} ms, p99 ${p99.toFixed(0)} ms, least ${least.toFixed(0)} ms`,
+      `\nPropagation: from the engine's "healthy" to the virtual IP in a container on each of three nodes, ` +
+        `${ENTRIES} times: p50 ${p50.toFixed(0)} ms, p99 ${p99.toFixed(0)} ms, min ${least.toFixed(0)} ms`,
     );
   } finally {
     await cluster.destroy();
@@ -93,7 +93,7 @@ async function firstHealthyAtMs({ node, task }: RunningTask): Promise<number> {
     State: { Health: { Log: readonly { readonly End: string; readonly ExitCode: number }[] } };
   }>('GET', `/containers/${task.status.container?.containerId}/json`);
   const good = State.Health.Log.find((check) => check.ExitCode === 0);
-  if (good === undefined) throw new Error('no good check');
+  if (good === undefined) throw new Error('no health check passed');
   return Date.parse(good.End);
 }
 
@@ -119,7 +119,7 @@ class TableWatch {
         if (atMs === undefined) throw new Error('not yet');
         return atMs;
       },
-      { timeoutMs: SEEN_TIMEOUT_MS, what: `${address} in a virtual address` },
+      { timeoutMs: SEEN_TIMEOUT_MS, what: `${address} is a backend of a virtual IP` },
     );
   }
 

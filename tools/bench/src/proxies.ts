@@ -109,7 +109,7 @@ async function start(site: ProxySite, what: string, words: string[], from: Forwa
   await eventually(
     async () => {
       if (proxy.exit !== undefined) throw new Error(`${what} ended: ${proxy.logTail()}`);
-      if ((await site.host.exec(isListening)).stdout === '') throw new Error(`${what} does not listen yet`);
+      if ((await site.host.exec(isListening)).stdout === '') throw new Error(`${what} is not listening yet`);
     },
     { timeoutMs: START_TIMEOUT_MS, what: `${what} listens on ${from.port}` },
   );

@@ -8,6 +8,6 @@ describe('the times of all processors', () => {
   });
 
   it('are not taken from anything else', () => {
-    expect(() => parseProcessorTimes('intr 5\n')).toThrow('wanted "cpu"');
+    expect(() => parseProcessorTimes('intr 5\n')).toThrow('expected "cpu"');
   });
 });

@@ -21,7 +21,7 @@ export async function waitForQuiet(waitMaxMs: number): Promise<boolean> {
 /** Ticks of all processors since the start, from /proc/stat (proc_stat(5)). */
 export function parseProcessorTimes(text: string): { readonly idle: number; readonly total: number } {
   const [name, ...fields] = (text.split('\n')[0] ?? '').trim().split(/\s+/);
-  if (name !== 'cpu') throw new Error(`/proc/stat begins with "${name}", wanted "cpu"`);
+  if (name !== 'cpu') throw new Error(`/proc/stat begins with "${name}", expected "cpu"`);
   // user nice system idle iowait irq softirq steal; guests are within user and nice.
   const ticks = fields.slice(0, 8).map(Number);
   return { idle: (ticks[3] ?? 0) + (ticks[4] ?? 0), total: ticks.reduce((sum, one) => sum + one, 0) };

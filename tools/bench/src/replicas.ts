@@ -14,9 +14,7 @@ const TIMEOUT_MS = 120_000;
  * creates and starts ten containers on each of the same three engines with the same parallelism.
  */
 export async function benchReplicas(): Promise<void> {
-  console.log(
-    `\nReplicas: create to ${REPLICAS} running on three engines, beside the bare Engine API, median of rounds`,
-  );
+  console.log(`\nReplicas: time to start ${REPLICAS} on three engines vs. the bare Engine API, median of rounds`);
   const image = await buildTestImage();
   const cluster = await LabCluster.create({ name: 'bench-replicas', managerCount: 3, workerCount: 3, images: [image] });
   try {
@@ -56,7 +54,7 @@ async function timeService(cluster: LabCluster, name: string, image: TestImage):
         const { status } = await control.getService({ reference: name }, { deadlineMs: 5_000 });
         if (status.runningTasks < REPLICAS) throw new Error(`${status.runningTasks} run`);
       },
-      { timeoutMs: TIMEOUT_MS, what: `${REPLICAS} replicas run`, intervalMs: 20 },
+      { timeoutMs: TIMEOUT_MS, what: `${REPLICAS} replicas are running`, intervalMs: 20 },
     );
     const tookMs = performance.now() - startedAtMs;
     await cluster.mustSwarmctl(['service', 'rm', name]);

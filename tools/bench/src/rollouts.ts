@@ -43,13 +43,13 @@ async function benchOurs({ updates, drains }: BenchOptions, images: readonly Tes
       return { host: cluster.lab.client, enter: [], url: `http://${cluster.lab.node(node).host.address}:${PORT}` };
     };
     const places: LoadOrigin[] = [
-      { name: 'virtual address, keep-alive', ...inside, mode: 'keep-alive' },
-      { name: 'virtual address, connection per request', ...inside, mode: 'connection-per-request' },
+      { name: 'virtual IP, keep-alive', ...inside, mode: 'keep-alive' },
+      { name: 'virtual IP, connection per request', ...inside, mode: 'connection-per-request' },
       { name: 'published port of w1, keep-alive', ...outside('w1'), mode: 'keep-alive' },
       { name: 'published port of w2, connection per request', ...outside('w2'), mode: 'connection-per-request' },
     ];
     await everyWayAnswers(places);
-    await underLoads(`skep, ${updates} rolling updates, stop-first and start-first in turn`, places, async () => {
+    await underLoads(`skep, ${updates} rolling updates, alternating stop-first and start-first`, places, async () => {
       for (let update = 1; update <= updates; update += 1) {
         const order = update % 2 === 0 ? 'start-first' : 'stop-first';
         const image = images[update % images.length]?.reference ?? '';
@@ -75,7 +75,7 @@ async function drainOurs(cluster: BenchCluster, node: string): Promise<void> {
       if (running.some((one) => one.node.name === node)) throw new Error(`a replica is still on ${node}`);
       const { host } = cluster.lab.node(node);
       if ((await host.engine.list([])).some(({ State }) => State === 'running'))
-        throw new Error('one is being stopped');
+        throw new Error('a replica is still stopping');
     },
     { timeoutMs: SETTLE_TIMEOUT_MS, what: `${node} is drained`, intervalMs: 100 },
   );
@@ -109,8 +109,8 @@ async function benchSwarmPeer({ updates, drains }: BenchOptions, images: readonl
     );
     const outside = { ...site, url: `http://${front.address}:${front.port}` };
     const places: LoadOrigin[] = [
-      { name: 'haproxy before host ports, keep-alive', ...outside, mode: 'keep-alive' },
-      { name: 'haproxy before host ports, connection per request', ...outside, mode: 'connection-per-request' },
+      { name: 'haproxy to host ports, keep-alive', ...outside, mode: 'keep-alive' },
+      { name: 'haproxy to host ports, connection per request', ...outside, mode: 'connection-per-request' },
     ];
     await everyWayAnswers(places);
     await underLoads(`Docker Swarm, ${updates} rolling updates, stop-first`, places, async () => {
@@ -140,7 +140,7 @@ async function everyWayAnswers(places: readonly LoadOrigin[]): Promise<void> {
         const report = parseWrkReport(stdout);
         if (report.requests === 0 || errorCount(report) > 0) throw new Error(stdout);
       },
-      { timeoutMs: SETTLE_TIMEOUT_MS, what: `${name} answers` },
+      { timeoutMs: SETTLE_TIMEOUT_MS, what: `${name} responds` },
     );
   }
 }
@@ -149,7 +149,7 @@ async function everyNodeAnswers(hosts: readonly LabHost[], client: LabHost): Pro
   for (const host of hosts) {
     await eventually(() => client.probe().get(`http://${host.address}:${PORT}/health`), {
       timeoutMs: SETTLE_TIMEOUT_MS,
-      what: `the replica on ${host.name} answers`,
+      what: `the replica on ${host.name} responds`,
     });
   }
 }

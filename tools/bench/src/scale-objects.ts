@@ -43,7 +43,7 @@ export function descriptionOf(node: number): NodeDescription {
   const { description } = aNode({
     description: { hostname: `host-${node}`, resources: { nanoCpus: 64e9, memoryBytes: 512 * GIB } },
   });
-  if (description === undefined) throw new Error('a node that was made has a description');
+  if (description === undefined) throw new Error('the generated node has no description');
   return description;
 }
 

@@ -67,7 +67,7 @@ const result: Partial<ScaleResult> = {};
 
 function progress(text: string): void {
   const [wall, cpu] = [performance.now(), cpuMs()].map((ms) => (ms / 1000).toFixed(1).padStart(6));
-  process.stderr.write(`  ${wall} s, ${cpu} s of processor time  ${text}\n`);
+  process.stderr.write(`  ${wall} s, ${cpu} s CPU  ${text}\n`);
 }
 
 /** Ends the run, with the figures that there are. */
@@ -78,7 +78,7 @@ async function until(what: string, holds: () => boolean, noteSoFar: () => void =
   while (!holds()) {
     if (performance.now() > endsAtMs) {
       noteSoFar();
-      throw new OutOfTime(`${what}; there were ${describeStore()}`);
+      throw new OutOfTime(`${what}; the store has ${describeStore()}`);
     }
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
   }
@@ -102,7 +102,7 @@ function cpuMs(): number {
 
 async function write(actions: readonly StoreAction[]): Promise<void> {
   const { kind } = await store.propose({ preconditions: [], actions }, { deadlineMs: endsAtMs });
-  if (kind !== 'applied') throw new Error(`a change of the benchmark's own was refused: ${kind}`);
+  if (kind !== 'applied') throw new Error(`a change made by the benchmark was rejected: ${kind}`);
 }
 
 async function createServices(first: number, count: number, replicas: number): Promise<void> {
@@ -193,11 +193,11 @@ async function lose(workers: WorkerLink, taskCount: number): Promise<void> {
   Object.assign(result, { lost, downMs: phase().wallMs });
   progress(`${lostNodes.length} nodes down`);
   await until(
-    'lost tasks running elsewhere',
+    'lost tasks rescheduled',
     () => observer.runningCount >= taskCount,
     () => Object.assign(result, { replace: phase(), replaceDelay: observer.takeDelay() }),
   );
-  progress(`${lost} tasks run elsewhere`);
+  progress(`${lost} tasks rescheduled`);
 }
 
 /** Starts what only a leader does, and returns the way to end it. */
@@ -218,14 +218,14 @@ async function takeOver(): Promise<void> {
   const phase = beginPhase();
   lead();
   await until(
-    'nodes back with a new leader',
+    'nodes reconnected to a new leader',
     () => dispatcher.sessionCount >= presentCount,
     () => {
       const takenForDown = observer.timesDown - downBefore;
       Object.assign(result, { takeover: phase(), takeoverDelay: observer.takeDelay(), takenForDown });
     },
   );
-  progress(`${presentCount} nodes back with a new leader`);
+  progress(`${presentCount} nodes reconnected to a new leader`);
 }
 
 async function run(): Promise<void> {

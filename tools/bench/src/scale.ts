@@ -32,7 +32,7 @@ const SITUATIONS: readonly ScaleScenario[] = [
  */
 export async function benchScale(args: readonly string[] = []): Promise<void> {
   const { situations, minutes } = readOptions(args);
-  console.log('\nScale: a leader with its log on the disk, and simulated workers');
+  console.log('\nScale: a leader with its log on disk, and simulated workers');
   for (const situation of situations) report(situation, await runApart(situation, minutes));
 }
 
@@ -58,7 +58,7 @@ function readOptions(args: readonly string[]): { situations: readonly ScaleScena
 function toCount(text: string, name: string): number {
   const count = Number(text);
   if (Number.isSafeInteger(count) && count > 0) return count;
-  throw new Error(`Cannot use "${text}" for --${name}: a positive number is wanted.`);
+  throw new Error(`Invalid value "${text}" for --${name}. Use a positive number.`);
 }
 
 async function runApart(situation: ScaleScenario, minutes: number): Promise<Outcome> {
@@ -82,7 +82,7 @@ async function runApart(situation: ScaleScenario, minutes: number): Promise<Outc
     output += text;
   });
   const [code] = (await once(child, 'close')) as [number | null];
-  if (code !== 0) throw new Error(`the run of ${JSON.stringify(situation)} ended with ${code ?? 'a signal'}`);
+  if (code !== 0) throw new Error(`the run of ${JSON.stringify(situation)} exited with ${code ?? 'a signal'}`);
   return JSON.parse(output) as Outcome;
 }
 
@@ -94,11 +94,7 @@ function report({ nodes, tasks, constrained }: ScaleScenario, result: Outcome): 
   const perSecond = (durationMs = 1): string => ((placed / durationMs) * 1000).toFixed(0);
   const lines: readonly (readonly [name: string, isReached: unknown, text: string])[] = [
     ['joined', result.join, `${cost(result.join)}, event loop ${late(result.joinDelay)}`],
-    [
-      'placed',
-      place,
-      `${placed}: ${perSecond(place?.wallMs)} a second, ${perSecond(place?.cpuMs)} a second of processor`,
-    ],
+    ['placed', place, `${placed}: ${perSecond(place?.wallMs)} per second, ${perSecond(place?.cpuMs)} per CPU second`],
     ['create to assigned, all at once', place, `p50 ${ms(result.assignedP50Ms)}, p99 ${ms(result.assignedP99Ms)}`],
     ['all running', result.run, `${cost(result.run)}, event loop ${late(result.placeDelay)}`],
     [
@@ -107,20 +103,20 @@ function report({ nodes, tasks, constrained }: ScaleScenario, result: Outcome): 
       `p50 ${ms(result.singleP50Ms)}, p99 ${ms(result.singleP99Ms)}`,
     ],
     ['idle', result.idleDelay, `${(idleShare * 100).toFixed(1)} % of a core, event loop ${late(result.idleDelay)}`],
-    ['a tenth of the nodes lost', result.downMs, `${lost} tasks; down after ${ms(result.downMs)}`],
-    ['all running elsewhere', result.replace, `${cost(result.replace)}, event loop ${late(result.replaceDelay)}`],
+    ['10% of the nodes lost', result.downMs, `${lost} tasks; down after ${ms(result.downMs)}`],
+    ['all rescheduled and running', result.replace, `${cost(result.replace)}, event loop ${late(result.replaceDelay)}`],
     [
-      'all back with a new leader',
+      'all reconnected to a new leader',
       result.takeover,
       `${cost(result.takeover)}, event loop ${late(result.takeoverDelay)}`,
     ],
-    ['taken for down meanwhile', result.takeover, `${result.takenForDown} nodes`],
-    ['memory', true, `${mib(rssMiB)} resident, ${mib(rssMaxMiB)} at most, ${mib(heapMiB)} heap in use`],
+    ['marked down during failover', result.takeover, `${result.takenForDown} nodes`],
+    ['memory', true, `${mib(rssMiB)} resident, ${mib(rssMaxMiB)} peak, ${mib(heapMiB)} heap in use`],
     ['log', true, `${result.transactions} transactions, ${result.conflicts} conflicts, ${result.snapshots} snapshots`],
   ];
   console.log(`\n${nodes} nodes, ${tasks} tasks${constrained ? ', constraint and spread' : ''}`);
   for (const [name, isReached, text] of lines) if (isReached !== undefined) console.log(`  ${name.padEnd(36)}${text}`);
-  if (result.unfinished !== '') console.log(`  NOT FINISHED in time: ${result.unfinished}`);
+  if (result.unfinished !== '') console.log(`  TIMED OUT: ${result.unfinished}`);
 }
 
 function ms(value = 0): string {
@@ -132,9 +128,9 @@ function mib(value: number): string {
 }
 
 function cost(phase?: PhaseCost): string {
-  return `${ms(phase?.wallMs)} (${ms(phase?.cpuMs)} of processor time)`;
+  return `${ms(phase?.wallMs)} (${ms(phase?.cpuMs)} CPU)`;
 }
 
 function late(delay?: LoopDelay): string {
-  return `late by ${ms(delay?.p99Ms)} at p99, ${ms(delay?.maxMs)} at most`;
+  return `lag p99 ${ms(delay?.p99Ms)}, max ${ms(delay?.maxMs)}`;
 }

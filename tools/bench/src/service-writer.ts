@@ -42,10 +42,10 @@ export class ServiceWriter {
     return await eventually(
       async () => {
         const { service } = await this.#control.getService({ reference: id }, { deadlineMs: DEADLINE_MS });
-        if (service.endpoint.virtualIps.length === 0) throw new Error('no virtual address yet');
+        if (service.endpoint.virtualIps.length === 0) throw new Error('no virtual IP yet');
         return service;
       },
-      { timeoutMs: DEADLINE_MS, what: 'the service has its address' },
+      { timeoutMs: DEADLINE_MS, what: 'the service has a virtual IP' },
     );
   }
 

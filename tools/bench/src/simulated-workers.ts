@@ -86,8 +86,7 @@ export class SimulatedWorkers {
         for (const task of response.tasks) this.obey(worker, task);
         return;
       case 'assignment-change':
-        if (!worker.tracker.takeChange(response))
-          throw new Error(`node ${node} was told a change that does not follow`);
+        if (!worker.tracker.takeChange(response)) throw new Error(`node ${node} received an out-of-order update`);
         for (const task of response.updated) this.obey(worker, task);
         for (const taskId of response.removedTaskIds) worker.states.delete(taskId);
         return;

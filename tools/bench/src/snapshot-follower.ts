@@ -36,7 +36,7 @@ async function install(index: number): Promise<void> {
 }
 await measure('installed from a leader', () => install(meta.index), { sizeBytes: () => sizeBytes });
 // As a follower that has fallen behind: it serves from the objects that it has until the new ones are all there.
-await measure('installed over the same', () => install(meta.index + 1), { sizeBytes: () => sizeBytes });
+await measure('reinstalled, same state', () => install(meta.index + 1), { sizeBytes: () => sizeBytes });
 abort.abort();
 await running;
 await leaderLog.close();

@@ -22,7 +22,7 @@ const abort = new AbortController();
 const running = full.run(abort.signal);
 while (!full.leadership().isReadyLeader) await new Promise((resolve) => setTimeout(resolve, 20));
 const still = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, STILL_MS));
-await measure('nothing but writes', still, { writer: full });
+await measure('writes only', still, { writer: full });
 // A rotation takes a snapshot at once.
 await measure('snapshot', () => full.rotateDataKey(), { writer: full, sizeBytes: () => savedBytes });
 abort.abort();

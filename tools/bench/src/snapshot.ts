@@ -14,7 +14,7 @@ const TASK_COUNTS: readonly number[] = [100_000, 1_000_000];
  * them from its leader: the real driver, log store and store, in processes of their own for each size.
  */
 export async function benchSnapshot(): Promise<void> {
-  console.log('\nSnapshots: one manager, small writes beside; "blocked" is the longest turn of its event loop');
+  console.log('\nSnapshots: one manager, concurrent small writes; "blocked" is the longest event loop stall');
   for (const taskCount of TASK_COUNTS) {
     const directory = mkdtempSync(join(DIRECTORY, 'skep-bench-snapshot-'));
     try {
@@ -33,7 +33,7 @@ async function inProcess(program: string, ...parameters: readonly string[]): Pro
   const figures: SnapshotFigures[] = [];
   child.on('message', (message) => figures.push(message as SnapshotFigures));
   const [code] = (await once(child, 'exit')) as [number | null];
-  if (code !== 0) throw new Error(`the measuring process ended with ${code}`);
+  if (code !== 0) throw new Error(`the measuring process exited with ${code}`);
   return figures;
 }
 
@@ -45,8 +45,8 @@ function print(
   const parts = [
     `${taskCount} tasks`.padStart(14),
     phase.padEnd(23),
-    `${(totalMs / 1000).toFixed(1)} s, ${(cpuMs / 1000).toFixed(1)} of processor time`.padStart(32),
-    `blocked ${blockedMs.toFixed(0)} ms, ${blockedCpuMs.toFixed(0)} of processor time`.padStart(42),
+    `${(totalMs / 1000).toFixed(1)} s, ${(cpuMs / 1000).toFixed(1)} s CPU`.padStart(20),
+    `blocked ${blockedMs.toFixed(0)} ms, ${blockedCpuMs.toFixed(0)} ms CPU`.padStart(30),
     `rss ${mib(rssBytes)}, heap ${mib(heapBytes)}`.padStart(30),
     sizeBytes > 0 ? `snapshot ${mib(sizeBytes)}` : '',
     writes.count > 0 ? `${writes.count} writes, p50 ${writes.p50Ms.toFixed(2)}, p99 ${writes.p99Ms.toFixed(1)} ms` : '',

@@ -52,7 +52,7 @@ async function link(host: LabHost, address: string, peer: LabHost): Promise<void
 async function loadTable(host: LabHost, lines: readonly string[]): Promise<void> {
   const text = ['table ip bench_snat {', ...lines, '}', ''].join('\n');
   const result = await host.exec(['nft', '-f', '-'], { input: text });
-  if (result.code !== 0) throw new Error(`nft refused the source-NAT mesh: ${result.stderr}`);
+  if (result.code !== 0) throw new Error(`nft rejected the source-NAT mesh: ${result.stderr}`);
 }
 
 async function mustExec(host: LabHost, argv: readonly string[]): Promise<void> {

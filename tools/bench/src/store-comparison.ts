@@ -71,7 +71,7 @@ export async function compareStores(comparison: Comparison): Promise<void> {
     closing.push(peer);
     const pids = cluster.managers.map((manager) => manager.process.pid);
     const sides: readonly Side[] = [
-      { name: 'own streams', pids, call: (client) => call(writer, client) },
+      { name: 'stream/call', pids, call: (client) => call(writer, client) },
       { name: 'one stream', pids, call: (client) => call(pipelinedWriter, client) },
       peer,
     ];

@@ -171,7 +171,7 @@ class EngineCalls {
         response.on('end', () => {
           const { statusCode = 0 } = response;
           if (statusCode < 300) resolve(text);
-          else reject(new Error(`${method} ${path} was answered ${statusCode}: ${text.trim()}`));
+          else reject(new Error(`${method} ${path} returned ${statusCode}: ${text.trim()}`));
         });
       });
       call.once('error', reject);

@@ -10,7 +10,7 @@ const SWARM_CLIENT_COUNTS = [64] as const;
  * into a three-member etcd.
  */
 export async function benchWrites(): Promise<void> {
-  console.log('\nWrites: UpdateService beside etcd Put, three members each, median of rounds');
+  console.log('\nWrites: UpdateService vs. etcd Put, three members each, median of rounds');
   await compareStores({
     name: 'writes',
     clientCounts: CLIENT_COUNTS,
@@ -23,7 +23,7 @@ export async function benchWrites(): Promise<void> {
 
 /** The same updates beside a real Docker Swarm of three managers that creates configs of equal size. */
 export async function benchSwarm(): Promise<void> {
-  console.log('\nWrites: UpdateService beside configs/create of a Docker Swarm, three managers each, median of rounds');
+  console.log('\nWrites: UpdateService vs. configs/create in Docker Swarm, three managers each, median of rounds');
   await compareStores({
     name: 'swarm',
     clientCounts: SWARM_CLIENT_COUNTS,

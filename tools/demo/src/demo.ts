@@ -35,7 +35,7 @@ function heading(text: string): void {
  */
 export async function runDemo(options: { readonly keep: boolean }): Promise<void> {
   const startedAtMs = performance.now();
-  heading('Three managers and three workers, each on a host of its own');
+  heading('Starting three managers and three workers, each on its own host');
   const image = await buildTestImage();
   const cluster = await LabCluster.create({
     name: 'demo',
@@ -70,7 +70,7 @@ class Demo {
 
   async show(image: string): Promise<void> {
     await this.#run(['node', 'ls']);
-    heading('A service of three replicas');
+    heading('Creating a service with three replicas');
     await this.#run(['service', 'create', '--name', 'web', '--replicas', '3', '-p', `${PUBLISHED_PORT}:80`, image]);
     await this.#showTasks();
     await this.#showSpread();
@@ -91,9 +91,9 @@ class Demo {
   }
 
   async #showSpread(): Promise<void> {
-    heading('Twenty requests through the virtual address, from inside a container');
+    heading('Sending 20 requests to the virtual IP from inside a container');
     const task = (await this.#running())[0];
-    if (task === undefined) throw new Error('no replica runs');
+    if (task === undefined) throw new Error('no replica is running');
     const worker = await this.#workerOf(task);
     const script = ['/bin/get-many', 'http://web/', '20'];
     const inside = await runCommand(
@@ -109,7 +109,7 @@ class Demo {
     );
     console.log(`$ docker exec CONTAINER ${script.join(' ')}`);
     printSpread(inside.stdout.trim().split('\n'));
-    heading('Twenty requests through the published port, from outside, at each worker in turn');
+    heading('Sending 20 external requests to the published port, rotating through the workers');
     const answers: string[] = [];
     for (let index = 0; index < 20; index += 1) {
       const asked = this.#aliveWorkers()[index % this.#aliveWorkers().length];
@@ -120,9 +120,9 @@ class Demo {
   }
 
   async #killReplica(): Promise<void> {
-    heading('A replica is killed behind our back');
+    heading('Killing a replica outside Skep');
     const task = (await this.#running())[0];
-    if (task === undefined) throw new Error('no replica runs');
+    if (task === undefined) throw new Error('no replica is running');
     const worker = await this.#workerOf(task);
     const containerId = task.status.container?.containerId ?? '';
     await runCommand(['docker', '-H', `unix://${worker.host.dockerSocket}`, 'kill', containerId]);
@@ -133,12 +133,12 @@ class Demo {
   async #killWorker(): Promise<void> {
     const running = await this.#running();
     const [task] = running;
-    if (task === undefined) throw new Error('no replica runs');
+    if (task === undefined) throw new Error('no replica is running');
     const worker = await this.#workerOf(task);
-    heading(`The machine ${worker.name} loses its power`);
+    heading(`Simulating a power failure on ${worker.name}`);
     await this.#cluster.lab.crash(worker.host);
     const lost = running.filter((one) => one.nodeId === task.nodeId).map((one) => one.id);
-    await this.#recovered(`${lost.length} replica(s) of ${worker.name}`, lost);
+    await this.#recovered(`${lost.length} replica(s) on ${worker.name}`, lost);
     await this.#run(['node', 'ls']);
     await this.#run(['service', 'ps', 'web']);
   }
@@ -146,7 +146,7 @@ class Demo {
   async #killLeader(): Promise<void> {
     const nodes = await this.#cluster.swarmctlJson<readonly NodeRow[]>(['node', 'ls']);
     const leaderName = nodes.find((node) => node.manager?.leader === true)?.description?.hostname ?? '';
-    heading(`The leader, ${leaderName}, is killed`);
+    heading(`Killing the leader, ${leaderName}`);
     const killedAtMs = performance.now();
     await this.#cluster.node(leaderName).kill();
     await eventually(
@@ -155,9 +155,11 @@ class Demo {
         const leader = now.find((node) => node.manager?.leader === true)?.description?.hostname;
         if (leader === undefined || leader === leaderName) throw new Error('no new leader yet');
       },
-      { timeoutMs: RECOVERY_TIMEOUT_MS, what: 'another manager leads' },
+      { timeoutMs: RECOVERY_TIMEOUT_MS, what: 'a new leader is elected' },
     );
-    console.log(`Another manager leads after ${Math.round(performance.now() - killedAtMs)} ms, as swarmctl sees it.`);
+    console.log(
+      `A new leader was elected after ${Math.round(performance.now() - killedAtMs)} ms, as observed by swarmctl.`,
+    );
     await this.#run(['service', 'scale', 'web=4']);
     await this.#run(['node', 'ls']);
   }
@@ -168,8 +170,8 @@ class Demo {
     await eventually(
       async () => {
         const running = await this.#running();
-        if (running.some((task) => lost.includes(task.id))) throw new Error('the loss is not noticed yet');
-        if (running.length < 3) throw new Error(`${running.length} of 3 replicas run`);
+        if (running.some((task) => lost.includes(task.id))) throw new Error('the failure has not been detected yet');
+        if (running.length < 3) throw new Error(`${running.length} of 3 replicas are running`);
       },
       { timeoutMs: RECOVERY_TIMEOUT_MS, what: `${what} replaced` },
     );
@@ -203,11 +205,11 @@ function printSpread(answers: readonly string[]): void {
 
 function tryNext(cluster: LabCluster, keep: boolean): void {
   if (!keep) {
-    console.log('Run "npm run demo -- --keep" to have the cluster to yourself afterwards.');
+    console.log('Run "npm run demo -- --keep" to keep the cluster running and explore it.');
     return;
   }
   const manager = cluster.managers.find((candidate) => candidate.isRunning);
-  console.log(`The cluster runs on. In another terminal:
+  console.log(`The cluster is still running. Try these commands in another terminal:
 
   alias swarmctl=${releasedProgram('swarmctl')}
   export SKEP_HOST=unix://${manager?.socketPath}
@@ -216,5 +218,5 @@ function tryNext(cluster: LabCluster, keep: boolean): void {
   swarmctl service ps web
   ${cluster.client.enterCommand.join(' ')} curl http://${cluster.workers[0]?.host.address}:${PUBLISHED_PORT}/
 
-Ctrl-C here ends it and removes everything.`);
+Press Ctrl-C here to stop the cluster and remove everything.`);
 }

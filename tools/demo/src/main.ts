@@ -7,10 +7,10 @@ import { runDemo } from './demo.ts';
 
 const HELP = `Usage: npm run demo [-- --keep]
 
-Starts three managers and three workers with a Docker Engine each, in network namespaces of their own on this machine,
-runs a service on them, breaks things and shows the recovery. Needs Linux and root. Leaves nothing behind.
+Starts three managers and three workers, each worker with its own Docker Engine, in network namespaces on this machine.
+Then runs a service, injects failures and shows the recovery. Requires Linux and root. Cleans up when it exits.
 
-  --keep   leave the cluster running, say how to reach it, and remove it on Ctrl-C
+  --keep   keep the cluster running until Ctrl-C, and print how to connect to it
 `;
 
 async function main(args: readonly string[]): Promise<number> {
@@ -20,7 +20,7 @@ async function main(args: readonly string[]): Promise<number> {
   }
   const unknown = args.find((arg) => arg !== '--keep');
   if (unknown !== undefined) {
-    process.stderr.write(`Cannot take "${unknown}": the demo knows --keep and --help.\n`);
+    process.stderr.write(`Unknown argument "${unknown}". The options are --keep and --help.\n`);
     return 2;
   }
   await ensureDebianPackages(LAB_PACKAGES, { log: (line) => console.log(`  ${line}`) });

@@ -2,10 +2,10 @@
 const user = process.getuid?.();
 if (process.platform !== 'linux' || process.arch !== 'x64' || user !== 0) {
   process.stderr.write(
-    'The demo makes network namespaces and runs Docker Engines: it needs Linux on x86-64 and root, and this is ' +
+    'The demo requires root on x86-64 Linux to create network namespaces and run Docker Engines, but this is ' +
       `${process.platform} on ${process.arch} as user ${user ?? '?'}.\n` +
-      'On Linux run "sudo npm run demo". Elsewhere use a virtual machine with Debian 12.\n' +
-      'Without either, "npm run unit" tests everything that needs neither engine nor kernel.\n',
+      'On Linux, run "sudo npm run demo". On other systems, use a Debian 12 virtual machine.\n' +
+      'You can also run "npm run unit", which needs no Docker Engine or Linux kernel features.\n',
   );
   process.exit(2);
 }

@@ -12,7 +12,7 @@ import { buildTarball, tarballName } from './tarball.ts';
 
 const HELP = `Usage: npm run package -- [--output DIRECTORY] [TARGET...]
 
-Packages the release that "npm run build" made, and writes SHA256SUMS. The default directory is deploy/dist.
+Packages the release built by "npm run build", and writes SHA256SUMS. The default directory is deploy/dist.
 The targets are deb-amd64, deb-arm64, tar-amd64, tar-arm64 and npm. The default is all of them.
 `;
 

@@ -12,7 +12,7 @@ interface BundledPackage {
 export function thirdPartyNotices(inputs: readonly string[]): string {
   const folders = inputs.flatMap((input) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input) ?? []);
   const notices = [...new Set(folders)].sort().map((folder) => noticeOf(path.resolve(ROOT, folder)));
-  return ['The programs of Skep include the following packages.', ...notices].join(`\n\n${'-'.repeat(79)}\n\n`);
+  return ['Skep includes the following packages.', ...notices].join(`\n\n${'-'.repeat(79)}\n\n`);
 }
 
 function noticeOf(folder: string): string {

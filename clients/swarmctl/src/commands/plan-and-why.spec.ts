@@ -175,7 +175,7 @@ describe('why', () => {
     const byPlace = await swarmctl(['why', 'web.7']);
     expect(byPlace).toMatchObject({ code: 0, err: '' });
     expect(byPlace.out).toContain('web.7 (pending): No suitable node.\n');
-    expect(byPlace.out).toMatch(/NODES +REFUSED BECAUSE +SUCH AS\n1 +insufficient memory +/);
+    expect(byPlace.out).toMatch(/NODES +REFUSED BECAUSE +EXAMPLES\n1 +insufficient memory +/);
     expect(byPlace.out).toMatch(/ no +0 +5 +1 +3 +12\.5% +insufficient memory\n/);
     expect(JSON.parse((await swarmctl(['why', task.id, '--format', 'json'])).out)).toEqual(answer);
     expect(await swarmctl(['why', 'web.8'])).toMatchObject({ code: 1, out: '' });

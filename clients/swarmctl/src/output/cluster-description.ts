@@ -42,7 +42,7 @@ export function describeCluster(
     member.raftId === status.leaderRaftId ? 'Leader' : capitalise(member.reachability),
     member.raftId,
   ]);
-  return `${pairs}\n${renderTable(['MANAGER', 'ADDRESS', 'PART', 'STATUS', 'RAFT ID'], rows)}`;
+  return `${pairs}\n${renderTable(['MANAGER', 'ADDRESS', 'ROLE', 'STATUS', 'RAFT ID'], rows)}`;
 }
 
 function describeRebalancing({ spec, rebalanceRequestedAtMs }: Cluster): string {

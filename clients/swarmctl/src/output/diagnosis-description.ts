@@ -45,7 +45,7 @@ export function describeDiagnosis({ nodes, paths, findings }: DiagnoseNetworkRes
   return [
     ...(systemRows.length === 0 ? [] : [renderTable(SYSTEM_COLUMNS, systemRows)]),
     renderTable(['NODE', 'ADDRESS', 'ANSWERED', 'CLOCK', 'MTU', 'RULES'], nodeRows),
-    ...(pathRows.length === 0 ? [] : [renderTable(['FROM', 'TO', 'SMALL', 'FULL', 'TCP', 'THERE AND BACK'], pathRows)]),
+    ...(pathRows.length === 0 ? [] : [renderTable(['FROM', 'TO', 'SMALL', 'FULL', 'TCP', 'RTT'], pathRows)]),
     found.length === 0 ? 'No problems found.\n' : found.join(''),
   ].join('\n');
 }

@@ -4,7 +4,7 @@ import { capitalise } from './format.ts';
 import { renderTable } from './table.ts';
 import { taskName } from './task-rows.ts';
 
-const REASON_HEADER = ['NODES', 'REFUSED BECAUSE', 'SUCH AS'] as const;
+const REASON_HEADER = ['NODES', 'REFUSED BECAUSE', 'EXAMPLES'] as const;
 const NODE_HEADER = ['NODE', 'FITS', 'FAILURES', 'AFFINITY', 'COPIES', 'TASKS', 'RESERVED', 'REASON'] as const;
 
 /** The summary, the rejection reasons with their counts, and the nodes in order of preference. */

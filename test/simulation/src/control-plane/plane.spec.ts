@@ -66,7 +66,7 @@ describe('a simulated control plane', () => {
     async (start) => {
       for (let seed = start; seed < start + SEEDS_PER_TEST; seed++) {
         const { finding, markCounts, placements } = await simulateControlPlane(seed);
-        const again = `to see it again: npm run simulate -- --control-plane --seed ${seed} --trace`;
+        const again = `to reproduce: npm run simulate -- --control-plane --seed ${seed} --trace`;
         expect(finding, again).toBeUndefined();
         placementCount += placements;
         for (const what of markCounts.keys()) happened.add(what);
