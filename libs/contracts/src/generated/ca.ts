@@ -3,12 +3,13 @@
 import type { Rpc } from '../rpc.ts';
 import type { NodeRole } from './types.ts';
 
+/** Issues node certificates. */
 export interface CaMethods {
-  /** The root certificate, to be compared with the digest in the token before anything else is believed. */
+  /** Returns the root certificate. Compare it with the digest in the join token before you trust anything else. */
   readonly getRootCertificate: Rpc<'one-one', GetRootCertificateRequest, GetRootCertificateResponse>;
   /**
-   * Signs a certificate: with a token for a new node, or with the caller's own node certificate for its renewal.
-   * INVALID_ARGUMENT when neither is good. Forwarded to the leader.
+   * Signs a certificate for a new node (with a token), or renews the caller's own. Forwarded to the leader.
+   * INVALID_ARGUMENT if neither the token nor the caller's certificate is valid.
    */
   readonly issueNodeCertificate: Rpc<'one-one', IssueNodeCertificateRequest, IssueNodeCertificateResponse>;
 }
@@ -25,7 +26,7 @@ export interface IssueNodeCertificateRequest {
   readonly certificateRequest: string;
   /** SWMTKN-1-…; empty for a renewal. */
   readonly token: string;
-  /** The machine's name, for people; a node that runs no worker is never described otherwise. */
+  /** The machine's host name. For a node without a worker, this is its only description. */
   readonly hostname: string;
 }
 

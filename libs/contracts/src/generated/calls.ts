@@ -2,30 +2,31 @@
 
 import type { Rpc } from '../rpc.ts';
 
+/** Carries unary calls of other services over one stream. */
 export interface CallsMethods {
   /**
-   * Starts calls as they arrive and answers them in the order in which they end. Closing the sending side lets the
-   * calls that run come to an end; a stream that breaks cancels them.
+   * Starts calls as they arrive, and responds in the order in which they finish. Closing the sending side lets active
+   * calls finish. A broken stream cancels them.
    */
   readonly exchange: Rpc<'stream-stream', ExchangeRequest, ExchangeResponse>;
 }
 
 export interface ExchangeRequest {
   readonly calls: readonly Call[];
-  /** Calls, by id, whose answers nobody waits for any more. */
+  /** IDs of calls to cancel. */
   readonly cancelled: readonly number[];
 }
 
 export interface Call {
   /** Chosen by the caller, unique among its calls on this stream. */
   readonly id: number;
-  /** Of the method, as gRPC has it: "/skep.v1.Control/GetService". */
+  /** The gRPC method path: "/skep.v1.Control/GetService". */
   readonly path: string;
   /** The encoded request message. */
   readonly request: Uint8Array;
-  /** How long the caller waits, from the sending on. */
+  /** The timeout, counted from when the call was sent. */
   readonly deadlineMs: number;
-  /** Present when a manager passes a call on: the identity of the one who made it. */
+  /** The original caller's identity. Set when a manager forwards a call. */
   readonly forwardedCaller?: string;
 }
 
@@ -34,7 +35,7 @@ export interface ExchangeResponse {
 }
 
 export interface Answer {
-  /** Of the call. */
+  /** The call's ID. */
   readonly id: number;
   /** The encoded response message. Empty when the call failed. */
   readonly response: Uint8Array;
@@ -45,8 +46,8 @@ export interface CallFailure {
   /** A gRPC status code. */
   readonly code: number;
   readonly message: string;
-  /** Present when nothing was done because whoever was asked does not lead: the leader may be asked the same. */
+  /** Set if nothing was done because this manager is not the leader. The call can be retried on the leader. */
   readonly notLeader?: boolean;
-  /** Present when the call was forwarded and the leader did not answer. */
+  /** Set if the call was forwarded and the leader did not respond. */
   readonly unanswered?: boolean;
 }

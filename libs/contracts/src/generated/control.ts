@@ -6,184 +6,201 @@ import type { ClusterSpec, ConfigSpec, NetworkSpec, NodeSpec, SecretSpec, Servic
 import type { ContainerAttachment, NetworkFinding, NodeAvailability, NodeRole, PlacementReason, PlacementStrategy, Reachability, RegistryCredentials, SystemSummary, TaskState } from './types.ts';
 import type { Volume, VolumeSpec } from './volumes.ts';
 
+/** Manages services, tasks, nodes, networks, secrets, configs, volumes and the cluster. */
 export interface ControlMethods {
+  /** Creates a service. */
   readonly createService: Rpc<'one-one', CreateServiceRequest, CreateServiceResponse>;
+  /** Returns one service. */
   readonly getService: Rpc<'one-one', GetServiceRequest, GetServiceResponse>;
+  /** Lists services, with their task counts. */
   readonly listServices: Rpc<'one-one', ListServicesRequest, ListServicesResponse>;
-  /** Replaces the spec. The name and the mode's kind can't change. */
+  /** Replaces a service's spec. The name and the kind of mode cannot change. */
   readonly updateService: Rpc<'one-one', UpdateServiceRequest, UpdateServiceResponse>;
   /**
-   * Makes the spec of a former version the present one, as a new version, with the present number of replicas.
-   * FAILED_PRECONDITION when there is no such version (the message says which there are).
+   * Restores the spec of a previous version as a new version, keeping the current replica count. FAILED_PRECONDITION if
+   * there is no such version; the message lists those that exist.
    */
   readonly rollBackService: Rpc<'one-one', RollBackServiceRequest, RollBackServiceResponse>;
-  /** Pauses, resumes, aborts or promotes an update. FAILED_PRECONDITION when it is in no state for that. */
+  /** Pauses, resumes, aborts or promotes an update. FAILED_PRECONDITION if its state does not allow that. */
   readonly steerUpdate: Rpc<'one-one', SteerUpdateRequest, SteerUpdateResponse>;
+  /** Removes a service and its tasks. */
   readonly removeService: Rpc<'one-one', RemoveServiceRequest, RemoveServiceResponse>;
   /**
-   * Starts one run of a job now, whatever its schedule says, also when it is suspended. A run under way is met as the
-   * schedule's concurrency says (forbid without a schedule): FAILED_PRECONDITION when it forbids another.
+   * Starts a run of a job now, even if it is suspended. The schedule's concurrency policy applies to an active run, or
+   * forbid if there is no schedule. FAILED_PRECONDITION if the policy forbids another run.
    */
   readonly runJob: Rpc<'one-one', RunJobRequest, RunJobResponse>;
+  /** Returns one node. */
   readonly getNode: Rpc<'one-one', GetNodeRequest, GetNodeResponse>;
+  /** Lists nodes. */
   readonly listNodes: Rpc<'one-one', ListNodesRequest, ListNodesResponse>;
-  /** Changes labels and availability. */
+  /** Changes a node's labels and availability. */
   readonly updateNode: Rpc<'one-one', UpdateNodeRequest, UpdateNodeResponse>;
-  /** Gives the node the role of a manager: its next certificate names it, and with that its manager process may join. */
+  /** Gives a node the manager role. Its next certificate has that role, which lets its manager process join. */
   readonly promoteNode: Rpc<'one-one', PromoteNodeRequest, PromoteNodeResponse>;
   /**
-   * Takes the node out of the raft configuration and makes it a worker. FAILED_PRECONDITION when it is the last voter
-   * or those left that answer would be no majority (the missing ones are named); ABORTED when the node led and has just
-   * handed over: ask again. Asked again after it was cut off, it finishes.
+   * Removes a node from the Raft configuration and makes it a worker. FAILED_PRECONDITION if it is the last voter, or
+   * if the remaining reachable voters would not be a majority. ABORTED if it was the leader and has just transferred
+   * leadership: retry. A retry also completes an interrupted demotion.
    */
   readonly demoteNode: Rpc<'one-one', DemoteNodeRequest, DemoteNodeResponse>;
   /**
-   * Forgets a node that is down; its tasks run elsewhere and its certificate is refused from then on. `force` also
-   * removes one that is up, and takes a manager out of the raft configuration first (see DemoteNode).
+   * Removes a node that is down. Its tasks are replaced, and its certificate is rejected from then on. `force` also
+   * removes a node that is up, and first demotes a manager as DemoteNode does.
    */
   readonly removeNode: Rpc<'one-one', RemoveNodeRequest, RemoveNodeResponse>;
+  /** Returns one task. */
   readonly getTask: Rpc<'one-one', GetTaskRequest, GetTaskResponse>;
+  /** Lists tasks. */
   readonly listTasks: Rpc<'one-one', ListTasksRequest, ListTasksResponse>;
-  /** Why a task has no node, or why it has the one it has: judged anew, by what the cluster is now. */
+  /** Explains why a task is pending, or why it is on its node, based on the current state of the cluster. */
   readonly explainTask: Rpc<'one-one', ExplainTaskRequest, ExplainTaskResponse>;
   /**
-   * What the managers would do if something were changed: the same decisions, carried out on a copy of the store on the
-   * manager that answers. Changes nothing. Tasks are taken to start and stop without trouble.
+   * Dry run: applies hypothetical changes to a copy of the store, and returns what the managers would do. Assumes that
+   * tasks start and stop successfully. Changes nothing.
    */
   readonly planChanges: Rpc<'one-one', PlanChangesRequest, PlanChangesResponse>;
-  /** INVALID_ARGUMENT when the subnet overlaps another network's or a node's own route; the message names it. */
+  /** Creates a network. INVALID_ARGUMENT if the subnet overlaps another network or a node's route. */
   readonly createNetwork: Rpc<'one-one', CreateNetworkRequest, CreateNetworkResponse>;
-  /** Changes labels alone: addresses of what runs can't change under it. FAILED_PRECONDITION names any other difference. */
+  /** Changes a network's labels. FAILED_PRECONDITION if anything else differs. */
   readonly updateNetwork: Rpc<'one-one', UpdateNetworkRequest, UpdateNetworkResponse>;
-  /** FAILED_PRECONDITION while a service or a container is in it, naming them, or while it is the default network. */
+  /** Removes a network. FAILED_PRECONDITION if it is the default network, or a service or container uses it. */
   readonly removeNetwork: Rpc<'one-one', RemoveNetworkRequest, RemoveNetworkResponse>;
   /**
-   * Adds the network to a service's spec, whose tasks are then replaced; or joins a container of a node that is not a
-   * task to an attachable network, at once.
+   * Adds a network to a service's spec, which replaces its tasks. Or immediately connects a standalone container to an
+   * attachable network.
    */
   readonly connectNetwork: Rpc<'one-one', ConnectNetworkRequest, ConnectNetworkResponse>;
+  /** Reverses ConnectNetwork. */
   readonly disconnectNetwork: Rpc<'one-one', DisconnectNetworkRequest, DisconnectNetworkResponse>;
   /**
-   * Asks all nodes with a session, at the same time, to look at their network and to reach each other. Takes about
-   * duration_ms, and never longer than three times that. Answered by the leader.
+   * Asks all connected nodes to check their networking and probe each other at the same time. Takes about
+   * `duration_ms`, and at most three times that. Runs on the leader.
    */
   readonly diagnoseNetwork: Rpc<'one-one', DiagnoseNetworkRequest, DiagnoseNetworkResponse>;
   /**
-   * Has nodes change their keys for encrypted networks, without a packet lost. They do so every 12 hours by themselves.
-   * Answered by the leader.
+   * Makes nodes rotate their keys for encrypted networks now, without packet loss. They also do so every 12 hours. Runs
+   * on the leader.
    */
   readonly rotateNetworkKeys: Rpc<'one-one', RotateNetworkKeysRequest, RotateNetworkKeysResponse>;
+  /** Returns one network. */
   readonly getNetwork: Rpc<'one-one', GetNetworkRequest, GetNetworkResponse>;
+  /** Lists networks. */
   readonly listNetworks: Rpc<'one-one', ListNetworksRequest, ListNetworksResponse>;
   /**
-   * Secrets reach the containers of services that name them, and nobody else: no answer holds their data.
-   * FAILED_PRECONDITION while a manager of the cluster is too old for them.
+   * Creates a secret. Only the containers of services that use it get its data; no response includes it.
+   * FAILED_PRECONDITION if any manager is too old to support secrets.
    */
   readonly createSecret: Rpc<'one-one', CreateSecretRequest, CreateSecretResponse>;
+  /** Returns one secret, without its data. */
   readonly getSecret: Rpc<'one-one', GetSecretRequest, GetSecretResponse>;
+  /** Lists secrets, without their data. */
   readonly listSecrets: Rpc<'one-one', ListSecretsRequest, ListSecretsResponse>;
-  /** Changes labels alone. FAILED_PRECONDITION when the data is given and is another. */
+  /** Changes a secret's labels. FAILED_PRECONDITION if data is given and differs. */
   readonly updateSecret: Rpc<'one-one', UpdateSecretRequest, UpdateSecretResponse>;
-  /** FAILED_PRECONDITION while services use it, naming them. */
+  /** Removes a secret. FAILED_PRECONDITION if a service uses it. */
   readonly removeSecret: Rpc<'one-one', RemoveSecretRequest, RemoveSecretResponse>;
-  /** As secrets, but for GetConfig, which shows the data. */
+  /** Creates a config. Configs work like secrets, except that GetConfig returns the data. */
   readonly createConfig: Rpc<'one-one', CreateConfigRequest, CreateConfigResponse>;
+  /** Returns one config, with its data. */
   readonly getConfig: Rpc<'one-one', GetConfigRequest, GetConfigResponse>;
+  /** Lists configs, without their data. */
   readonly listConfigs: Rpc<'one-one', ListConfigsRequest, ListConfigsResponse>;
+  /** Changes a config's labels. */
   readonly updateConfig: Rpc<'one-one', UpdateConfigRequest, UpdateConfigResponse>;
+  /** Removes a config. FAILED_PRECONDITION if a service uses it. */
   readonly removeConfig: Rpc<'one-one', RemoveConfigRequest, RemoveConfigResponse>;
-  /** Returns before the plugin has made it. FAILED_PRECONDITION while a manager of the cluster is too old for volumes. */
+  /**
+   * Creates a cluster volume, and returns before the plugin has provisioned it. FAILED_PRECONDITION if any manager is
+   * too old to support volumes.
+   */
   readonly createVolume: Rpc<'one-one', CreateVolumeRequest, CreateVolumeResponse>;
+  /** Returns one volume. */
   readonly getVolume: Rpc<'one-one', GetVolumeRequest, GetVolumeResponse>;
+  /** Lists volumes. */
   readonly listVolumes: Rpc<'one-one', ListVolumesRequest, ListVolumesResponse>;
-  /** Changes labels and availability. FAILED_PRECONDITION names any other difference. */
+  /** Changes a volume's labels and availability. FAILED_PRECONDITION if anything else differs. */
   readonly updateVolume: Rpc<'one-one', UpdateVolumeRequest, UpdateVolumeResponse>;
   /**
-   * Has the volume detached from all nodes and deleted, with its data. FAILED_PRECONDITION while a service or a task
-   * uses it, naming them. `force` forgets it at once instead, whoever uses it, and asks no plugin: what it has made
-   * stays.
+   * Detaches a volume from all nodes and deletes it with its data. FAILED_PRECONDITION if a service or task uses it.
+   * `force` instead removes the object at once, even if it is in use, and leaves the plugin's storage as it is.
    */
   readonly removeVolume: Rpc<'one-one', RemoveVolumeRequest, RemoveVolumeResponse>;
-  /** The cluster's object, without its private key and join tokens. */
+  /** Returns the cluster object, without its private key and join tokens. */
   readonly getCluster: Rpc<'one-one', GetClusterRequest, GetClusterResponse>;
   /**
-   * Replaces the cluster's settings. The name and the VXLAN port can't change. New address pools and another prefix
-   * length are for networks made from then on; those there are keep their subnets.
+   * Replaces the cluster's settings. The name and the VXLAN port cannot change. New address pools and prefix lengths
+   * apply only to networks created afterwards.
    */
   readonly updateCluster: Rpc<'one-one', UpdateClusterRequest, UpdateClusterResponse>;
+  /** Returns the join tokens and the managers' addresses. */
   readonly getJoinTokens: Rpc<'one-one', GetJoinTokensRequest, GetJoinTokensResponse>;
   /**
-   * Has running tasks moved to better places until no move makes any of them better off, whatever the cluster's mode of
-   * rebalancing; services whose own mode is off are left alone. Returns at once; the cluster carries the request until
-   * it is done.
+   * Starts one rebalancing of all services, except those whose own mode is off, whatever the cluster's mode. Returns
+   * immediately. The request stays on the cluster object until no task has a better node.
    */
   readonly rebalanceCluster: Rpc<'one-one', RebalanceClusterRequest, RebalanceClusterResponse>;
-  /** Makes a new token for one role; the old one is dead at once, joined nodes are not affected. */
+  /** Replaces one role's join token. The old token stops working at once. Nodes that have joined are not affected. */
   readonly rotateJoinToken: Rpc<'one-one', RotateJoinTokenRequest, RotateJoinTokenResponse>;
   /**
-   * Changes as they are committed, from now on or from `since_version`. The first answer carries no event, only the
-   * version from which the stream is complete, so that a caller can list at leisure and miss nothing. An answer without
-   * events says that nothing else matched up to its version. A stream that ended is resumed, on any manager, with the
-   * version of its last answer: nothing is missed and nothing is told twice.
+   * Streams changes as they are committed, from now or from `since_version`. The first response has no events. It gives
+   * the version from which the stream is complete, so the caller can then list without missing anything. Any response
+   * without events means that nothing else matched up to its version. To resume on any manager without gaps or
+   * duplicates, pass the version of the last response.
    *
-   * OUT_OF_RANGE when the changes after `since_version` are no longer held, when the caller fell so far behind that
-   * what it was to get next is not, also when it has stopped reading; or when no such version has come to pass. Watch
-   * from now on, and list again once the first answer is there: that order leaves no gap.
+   * OUT_OF_RANGE if the changes after `since_version` are no longer retained, if the caller falls too far behind, or if
+   * that version does not exist yet. To recover, watch from now, wait for the first response, and list again.
    */
   readonly watch: Rpc<'one-stream', WatchRequest, WatchResponse>;
-  /** What this manager knows of itself; also answered without a leader. */
+  /** Returns this manager's own status. Works without a leader. */
   readonly getManagerStatus: Rpc<'one-one', GetManagerStatusRequest, GetManagerStatusResponse>;
   /**
-   * Everything that is in the store at one log index, keys included, as Recovery.RestoreCluster takes it: a header,
-   * then data, then the end. Holds every write acknowledged before the call, unless `stale` is set.
+   * Streams the whole store at one log index, including keys, in the form that Recovery.RestoreCluster accepts: a
+   * header, data, and an end marker. Includes every write acknowledged before the call, unless `stale` is set.
    */
   readonly backUpCluster: Rpc<'one-stream', BackUpClusterRequest, BackUpClusterResponse>;
 }
 
-/**
- * What is done to one manager and its own disk, mostly when the others can't help it any more. Served on the manager's
- * local socket alone.
- */
+/** Recovery operations on one manager and its disk. Served only on the manager's local socket. */
 export interface RecoveryMethods {
-  /** What this manager knows of its cluster, with or without a quorum; changes nothing. */
+  /** Returns what this manager knows about its cluster. Works without a quorum. */
   readonly getRecoveryStatus: Rpc<'one-one', GetRecoveryStatusRequest, GetRecoveryStatusResponse>;
   /**
-   * Starts this manager again as the only voter, with its log and store. Every other member is dropped and has to
-   * rejoin. FAILED_PRECONDITION while there is a leader.
+   * Restarts this manager as the only voter, with its log and store. All other members are dropped and must rejoin.
+   * FAILED_PRECONDITION if there is a leader.
    */
   readonly forceNewCluster: Rpc<'one-one', ForceNewClusterRequest, ForceNewClusterResponse>;
   /**
-   * Makes this machine a member anew: its raft directory is moved aside, its identity kept, the log comes from the
-   * leader. Nothing is moved before a leader has agreed.
+   * Adds this manager to the cluster again. It keeps its identity, sets its Raft directory aside, and copies the log
+   * from the leader. Nothing is moved until a leader has agreed.
    */
   readonly rejoinCluster: Rpc<'one-one', RejoinClusterRequest, RejoinClusterResponse>;
   /**
-   * Starts the cluster of a backup on a manager that belongs to none, as its only member. The first message is the
+   * Restores a backup on a manager that is not in a cluster, and makes it the only member. The first message is the
    * header.
    */
   readonly restoreCluster: Rpc<'stream-one', RestoreClusterRequest, RestoreClusterResponse>;
   /**
-   * Gives this manager a new data key, the one its log and snapshots are sealed with: from then on everything is
-   * written with the new one, and a snapshot is taken with it at once. Files sealed before stay readable until they are
-   * compacted; with the last of them their key is forgotten. Goes on while the manager works. FAILED_PRECONDITION when
-   * it takes no part in a cluster, or while it is being recovered or another rotation is under way.
+   * Rotates the key that encrypts this manager's log and snapshots, and takes a snapshot, without interrupting the
+   * manager. An earlier key is deleted when the last file that needs it is compacted. FAILED_PRECONDITION if the
+   * manager is not active in a cluster, or during a recovery or another rotation.
    */
   readonly rotateDataKey: Rpc<'one-one', RotateDataKeyRequest, RotateDataKeyResponse>;
 }
 
-/** In an answer that may be out of date. */
+/** Marks a response that may be out of date. */
 export interface StaleRead {
   /** The answering manager's last applied log index. */
   readonly appliedIndex: number;
-  /** Its node. */
+  /** The answering manager's node. */
   readonly nodeId: string;
 }
 
 export interface CreateServiceRequest {
   readonly spec: ServiceSpec;
-  /** Kept with the service. */
+  /** Stored with the service. */
   readonly registryCredentials?: RegistryCredentials;
-  /** Only if nothing in the store is newer than this, as the answer of PlanChanges names it; else ABORTED. */
+  /** The request fails with ABORTED if the store has changed since this index, which PlanChanges returns. */
   readonly checkIndex?: number;
 }
 
@@ -202,36 +219,36 @@ export interface GetServiceResponse {
   readonly staleRead?: StaleRead;
 }
 
-/** Counts over a service's tasks. */
+/** Task counts of a service. */
 export interface ServiceStatus {
   readonly serviceId: string;
-  /** Tasks that run and are to. */
+  /** Tasks whose observed and desired states are both running. */
   readonly runningTasks: number;
-  /** For a job: the tasks that its latest run wants completed. */
+  /** For a job, the completions that its latest run needs. */
   readonly desiredTasks: number;
-  /** For a job: how many of them have completed. Absent for other services. */
+  /** For a job, the number of completed tasks. Unset for other services. */
   readonly completedTasks?: number;
-  /** When a job with a schedule runs next, by the answering manager's clock. Absent when it never will, or is suspended. */
+  /** A scheduled job's next run, by the answering manager's clock. Unset if there is none or the job is suspended. */
   readonly nextRunAtMs?: number;
-  /** While an update or rollback is unfinished: how many of the running tasks have the current spec. */
+  /** The number of running tasks with the current spec. Set while an update or rollback is unfinished. */
   readonly updatedTasks?: number;
 }
 
 export interface ListServicesRequest {
-  /** Any of these; empty means all. References. */
+  /** Matches any of these references. Empty matches all. */
   readonly references: readonly string[];
-  /** Each must be present with this value. */
+  /** Matches objects that have all of these labels. */
   readonly labels: Readonly<Record<string, string>>;
   /** 1 to 1000; 0 means 1000. */
   readonly pageSize: number;
-  /** From the last answer; empty for the first page. */
+  /** From the previous response. Empty for the first page. */
   readonly pageToken: string;
   readonly stale?: boolean;
 }
 
 export interface ListServicesResponse {
   readonly services: readonly Service[];
-  /** In the order of the services. */
+  /** In the same order as the services. */
   readonly statuses: readonly ServiceStatus[];
   /** Empty on the last page. */
   readonly nextPageToken: string;
@@ -242,20 +259,20 @@ export interface UpdateServiceRequest {
   readonly serviceId: string;
   readonly versionIndex: number;
   readonly spec: ServiceSpec;
-  /** Take the place of those that are kept. Absent: those stay, as long as the image is of the same registry. */
+  /** Replaces the stored credentials. If unset, they are kept as long as the image is from the same registry. */
   readonly registryCredentials?: RegistryCredentials;
   /** As in CreateServiceRequest. */
   readonly checkIndex?: number;
 }
 
 export interface UpdateServiceResponse {
-  /** Without its former versions, which GetService tells. */
+  /** Without its previous versions, which GetService returns. */
   readonly service: Service;
 }
 
 export interface RollBackServiceRequest {
   readonly reference: string;
-  /** Absent: the youngest that was brought to all tasks and differs from the present one. */
+  /** Default: the latest version that reached all tasks and differs from the current one. */
   readonly toVersion?: number;
 }
 
@@ -264,13 +281,13 @@ export interface RollBackServiceResponse {
 }
 
 export type UpdateSteering =
-  /** Change no further slots. Tasks that run stay as they are. */
+  /** Update no more slots. Running tasks stay as they are. */
   | 'pause'
-  /** Go on with a paused update or rollback. What has failed before does not count any more. */
+  /** Continue a paused update or rollback, and reset its failure count. */
   | 'resume'
-  /** Roll an update back to the version before it. */
+  /** Roll back to the previous version. */
   | 'abort'
-  /** Go on to the slots that are no canaries. */
+  /** Continue past the canaries. */
   | 'promote';
 
 export interface SteerUpdateRequest {
@@ -301,7 +318,7 @@ export interface RunJobResponse {
 }
 
 export interface GetNodeRequest {
-  /** "self" is the node of the manager that answers. */
+  /** "self" refers to the answering manager's node. */
   readonly reference: string;
   readonly stale?: boolean;
 }
@@ -309,10 +326,7 @@ export interface GetNodeRequest {
 export interface GetNodeResponse {
   readonly node: Node;
   readonly staleRead?: StaleRead;
-  /**
-   * What is wrong between the node and the cluster: a network whose subnet overlaps a route of its own. Empty when
-   * nothing is. At most 20.
-   */
+  /** Conflicts between the node and the cluster, such as a route that overlaps a network's subnet. At most 20. */
   readonly warnings: readonly string[];
 }
 
@@ -325,7 +339,7 @@ export interface ListNodesRequest {
 export interface ListNodesResponse {
   readonly nodes: readonly Node[];
   readonly nextPageToken: string;
-  /** The node of the manager that answered. */
+  /** The answering manager's node. */
   readonly selfNodeId: string;
   readonly staleRead?: StaleRead;
 }
@@ -366,7 +380,7 @@ export interface RemoveNodeResponse {
 }
 
 export interface GetTaskRequest {
-  /** A task has no name of its own: its id, or a prefix of it. */
+  /** The task's ID or an ID prefix. Tasks have no names. */
   readonly reference: string;
   readonly stale?: boolean;
 }
@@ -377,10 +391,10 @@ export interface GetTaskResponse {
 }
 
 export interface ListTasksRequest {
-  /** References; any of these, empty means all. */
+  /** Matches any of these references. Empty matches all. */
   readonly services: readonly string[];
   readonly nodes: readonly string[];
-  /** Any of these, empty means all. */
+  /** Matches any of these. Empty matches all. */
   readonly desiredStates: readonly TaskState[];
   readonly pageSize: number;
   readonly pageToken: string;
@@ -394,29 +408,29 @@ export interface ListTasksResponse {
 }
 
 export interface ExplainTaskRequest {
-  /** Its id, or a prefix of it. */
+  /** The task's ID or an ID prefix. */
   readonly reference: string;
   readonly stale?: boolean;
 }
 
-/** How one node does for a task. */
+/** The scheduler's evaluation of one node for a task. */
 export interface NodeVerdict {
   readonly nodeId: string;
-  /** Whether the task may go there. The node that it has is judged as if it were not there yet. */
+  /** Whether the task can run there. Its current node is evaluated as if the task were not on it. */
   readonly fits: boolean;
-  /** Why not, as in PlacementReason; both empty when it may. */
+  /** The reason, as in PlacementReason. Both fields are empty if the task fits. */
   readonly code: string;
   readonly reason: string;
   /**
-   * What the ranking goes by, in this order: the fewer failures of the service there of late (as they are weighed), the
-   * higher the sum of affinities, then by the strategy.
+   * The service's weighted recent failures on the node. Nodes are ranked by this, then by the sum of affinities, then
+   * by the strategy.
    */
   readonly failures: number;
   readonly affinity: number;
-  /** Tasks of the service, and all tasks, that should run there, this one left out. */
+  /** The number of this service's tasks, and of all tasks, that should run on the node, excluding this one. */
   readonly copies: number;
   readonly tasks: number;
-  /** The larger of the shares of CPU and memory that are reserved there, in thousandths. */
+  /** The larger of the node's reserved CPU and memory fractions, in thousandths. */
   readonly reservedPermille: number;
 }
 
@@ -424,17 +438,17 @@ export interface ExplainTaskResponse {
   readonly task: Task;
   /** One sentence. */
   readonly summary: string;
-  /** Nodes of the cluster. */
+  /** The number of nodes in the cluster. */
   readonly nodeCount: number;
-  /** The grounds on which nodes are refused, the commonest first. */
+  /** The reasons why nodes were rejected, most common first. */
   readonly reasons: readonly PlacementReason[];
-  /** The best first, then those that do not fit. At most 100, with the task's own node always among them. */
+  /** Best first, followed by nodes that do not fit. At most 100, always including the task's own node. */
   readonly nodes: readonly NodeVerdict[];
   readonly strategy: PlacementStrategy;
   readonly staleRead?: StaleRead;
 }
 
-/** A service as it is wanted. Created when no service has its name, else updated. */
+/** A desired service. It is updated if one has this name, and created otherwise. */
 export interface ServiceWanted {
   readonly spec: ServiceSpec;
 }
@@ -445,7 +459,7 @@ export interface ServiceRemoval {
 
 export interface ServiceScaling {
   readonly reference: string;
-  /** For a replicated job: the tasks that are to complete in each run. */
+  /** For a replicated job, the completions in each run. */
   readonly replicas: number;
 }
 
@@ -454,38 +468,38 @@ export interface NodeAvailabilityChange {
   readonly availability: NodeAvailability;
 }
 
-/** A node that is lost, without any notice. */
+/** The sudden failure of a node. */
 export interface NodeLoss {
   readonly reference: string;
 }
 
-/** A network as it is wanted. One that is there already stays as it is. */
+/** A desired network. An existing one is left unchanged. */
 export interface NetworkWanted {
   readonly spec: NetworkSpec;
 }
 
 /**
- * A secret as it is wanted. Created when none has its name, else its labels are changed. Its data plays no part in a
- * plan, and may be left out.
+ * A desired secret. It is created if none has this name; otherwise its labels are updated. Plans ignore the data, so it
+ * can be omitted.
  */
 export interface SecretWanted {
   readonly spec: SecretSpec;
 }
 
-/** As SecretWanted. */
+/** A desired config, handled like SecretWanted. */
 export interface ConfigWanted {
   readonly spec: ConfigSpec;
 }
 
 /**
- * A volume as it is wanted. Created when none has its name, else its labels and availability are changed. A new one is
- * taken to be made without trouble.
+ * A desired volume. It is created if none has this name; otherwise its labels and availability are updated.
+ * Provisioning is assumed to succeed.
  */
 export interface VolumeWanted {
   readonly spec: VolumeSpec;
 }
 
-/** As RebalanceCluster does it. */
+/** A rebalancing, as by RebalanceCluster. */
 export type RebalancingWanted = Readonly<Record<never, never>>;
 
 export type HypotheticalChange =
@@ -501,66 +515,67 @@ export type HypotheticalChange =
   | ({ readonly kind: 'volume' } & VolumeWanted);
 
 export interface PlanChangesRequest {
-  /** All of them at once. At most 1,000. */
+  /** Applied together. At most 1,000. */
   readonly changes: readonly HypotheticalChange[];
-  /** Only if nothing in the store is newer than this; else ABORTED. */
+  /** The request fails with ABORTED if the store has changed since this index. */
   readonly checkIndex?: number;
 }
 
+/** A planned action. */
 export type PlannedDeed =
   | 'create'
-  /** Of tasks: another takes its place on the same node. */
+  /** For a task: it is replaced on the same node. */
   | 'update'
   | 'remove'
-  /** Of tasks: the same slot, elsewhere. */
+  /** For a task: its slot moves to another node. */
   | 'move'
-  /** Of tasks: it goes, and nothing takes its place. */
+  /** For a task: it stops and is not replaced. */
   | 'stop'
-  /** Of tasks: there would be no node for it. */
+  /** For a task: it stays pending, because no node fits. */
   | 'wait'
-  /** Of services: only its tasks are affected. */
+  /** For a service: only its tasks change. */
   | 'affect';
 
-/** What would become of one place of a service: a slot, or a node. */
+/** The planned action for one slot of a service, or for one node of a global service. */
 export interface PlannedTask {
   readonly deed: PlannedDeed;
   /** 0 for a global service. */
   readonly slot: number;
-  /** Where the task is; empty when there is none, or it waits. */
+  /** The task's current node. Empty if there is no task or it is pending. */
   readonly fromNodeId: string;
-  /** Where it would be; empty when it stops or waits. */
+  /** The planned node. Empty if the task would stop or stay pending. */
   readonly toNodeId: string;
-  /** The task that goes; empty when there is none. */
+  /** The task that would stop, if any. */
   readonly taskId: string;
-  /** Why, for people: of one that waits, why there is no node. */
+  /** A human-readable reason, such as why no node fits. */
   readonly reason: string;
 }
 
 export interface PlannedField {
-  /** As a service's spec names it: task.container.image. */
+  /** The field's path in the spec: task.container.image. */
   readonly path: string;
-  /** As text; empty when there is none. */
+  /** As text. Empty if the field is unset. */
   readonly before: string;
   readonly after: string;
 }
 
 export interface PlannedService {
-  /** Empty for one that does not exist yet. */
+  /** Empty if the service does not exist yet. */
   readonly serviceId: string;
   readonly name: string;
   readonly deed: PlannedDeed;
-  /** What an update changes in the spec. At most 100. */
+  /** The changes to the spec. At most 100. */
   readonly fields: readonly PlannedField[];
-  /** By slot, then node. At most 1,000; task_count counts all. */
+  /** Ordered by slot, then node. At most 1,000; `task_count` is the total. */
   readonly tasks: readonly PlannedTask[];
   readonly taskCount: number;
 }
 
-/** A network, node, secret or config that the changes make, or whose spec they change. */
+/** A network, node, secret or config that would be created or updated. */
 export interface PlannedObject {
-  /** Empty for one that does not exist yet. */
+  /** Empty if the object does not exist yet. */
   readonly id: string;
-  /** Of a node its host name. */
+  /** For a node, its host name. */
   readonly name: string;
   /** Create or update. */
   readonly deed: PlannedDeed;
@@ -568,17 +583,17 @@ export interface PlannedObject {
   readonly fields: readonly PlannedField[];
 }
 
-/** Nothing would change when all lists are empty, and the plan is not incomplete. */
+/** Nothing would change if all lists are empty and `incomplete` is false. */
 export interface PlanChangesResponse {
-  /** The version that the plan is of. */
+  /** The store version that the plan is based on. */
   readonly versionIndex: number;
-  /** Services of which anything would change, in order of their names. */
+  /** The services that would change, ordered by name. */
   readonly services: readonly PlannedService[];
-  /** Places that would stay without a node, and did not before. */
+  /** The number of slots that would newly be left without a node. */
   readonly waitingTasks: number;
-  /** The plan ends before the cluster has come to rest: it would take longer than a plan may. */
+  /** The plan reached its time limit before the cluster converged. */
   readonly incomplete: boolean;
-  /** In order of their names, as the nodes. */
+  /** Ordered by name, as are the nodes. */
   readonly networks: readonly PlannedObject[];
   readonly nodes: readonly PlannedObject[];
   readonly secrets: readonly PlannedObject[];
@@ -597,21 +612,21 @@ export interface GetNetworkResponse {
   readonly use: NetworkUse;
 }
 
-/** Who is in a network, and how full it is. */
+/** A network's members and address usage. */
 export interface NetworkUse {
-  /** Services whose spec names it, by name. */
+  /** Names of the services that use it. */
   readonly services: readonly string[];
-  /** Tasks in it that have not ended. */
+  /** The number of its tasks that have not ended. */
   readonly tasks: number;
   readonly containers: readonly NodeContainer[];
-  /** Addresses that tasks, virtual addresses and blocks of nodes may have, and how many of them they have. */
+  /** The number of addresses available to tasks, virtual IPs and node blocks, and the number in use. */
   readonly addresses: number;
   readonly addressesUsed: number;
-  /** What is wrong or soon will be: a node has a route into its subnet, it is nearly full. Empty when all is well. */
+  /** Current or imminent problems, such as an overlapping route or a nearly full subnet. */
   readonly warnings: readonly string[];
 }
 
-/** A container that is not a task, and its node. */
+/** A standalone container and its node. */
 export interface NodeContainer {
   readonly nodeId: string;
   readonly attachment: ContainerAttachment;
@@ -646,16 +661,16 @@ export interface RemoveNetworkResponse {
 export interface ConnectNetworkRequest {
   /** The network's reference. */
   readonly network: string;
-  /** A service's reference; or, with `node`, the id or name of a container of that node. */
+  /** A service's reference. With `node`, the ID or name of a container on that node. */
   readonly target: string;
   /** A node's reference; empty for a service. */
   readonly node: string;
-  /** Names in the network beside its own. */
+  /** Additional DNS names on the network. */
   readonly aliases: readonly string[];
 }
 
 export interface ConnectNetworkResponse {
-  /** Absent for a container. */
+  /** Unset for a container. */
   readonly service?: Service;
 }
 
@@ -667,12 +682,12 @@ export interface DisconnectNetworkRequest {
 }
 
 export interface DisconnectNetworkResponse {
-  /** Absent for a container. */
+  /** Unset for a container. */
   readonly service?: Service;
 }
 
 export interface RotateNetworkKeysRequest {
-  /** Ids, names or prefixes of ids. Empty: every node. */
+  /** Node references. Empty means all nodes. */
   readonly nodes: readonly string[];
 }
 
@@ -682,14 +697,14 @@ export interface RotateNetworkKeysResponse {
 
 export interface NodeKeyRotation {
   readonly nodeId: string;
-  /** Why the node does not change its key; empty when it does. */
+  /** Why the node cannot rotate its key. Empty on success. */
   readonly error: string;
 }
 
 export interface DiagnoseNetworkRequest {
   /** 500 to 30000; 0 means 3000. */
   readonly durationMs: number;
-  /** References; any of these, empty means all. */
+  /** Node references. Empty means all nodes. */
   readonly nodes: readonly string[];
   /** Also check each node's engine, tools, kernel, disks and certificates. */
   readonly systemChecks?: boolean;
@@ -698,37 +713,37 @@ export interface DiagnoseNetworkRequest {
 export interface DiagnoseNetworkResponse {
   readonly nodes: readonly NodeDiagnosis[];
   readonly paths: readonly PathDiagnosis[];
-  /** Errors first. Empty when all is well. */
+  /** Errors first. Empty if nothing is wrong. */
   readonly findings: readonly NetworkFinding[];
 }
 
 export interface NodeDiagnosis {
   readonly nodeId: string;
   readonly hostname: string;
-  /** On the cluster network. */
+  /** The node's advertised address. */
   readonly address: string;
   /** False when the node has no session or did not answer in time. */
   readonly answered: boolean;
-  /** How far its clock is ahead of the leader's, half the way there and back taken off. */
+  /** How far the node's clock is ahead of the leader's, corrected by half the round-trip time. */
   readonly clockAheadMs: number;
-  /** This and what follows as in NetworkProbeReport; empty and 0 without an answer. */
+  /** This and the following fields are as in NetworkProbeReport. They are empty or 0 if the node did not answer. */
   readonly rulesDigest: string;
   readonly wantedRulesDigest: string;
   readonly underlayMtuBytes: number;
-  /** Absent unless the node made the system checks. Nodes and managers that predate them ignore the request for them. */
+  /** Unset unless the node made the system checks. Nodes and managers that predate them ignore the request for them. */
   readonly system?: SystemSummary;
 }
 
-/** From one node to another, through the tunnels. */
+/** The tunnel path from one node to another. */
 export interface PathDiagnosis {
   readonly fromNodeId: string;
   readonly toNodeId: string;
-  /** Probes sent by the one arrived at the other. */
+  /** Whether small probes arrived. */
   readonly smallPackets: boolean;
   readonly largePackets: boolean;
-  /** A connection carried data there and back. */
+  /** Whether a TCP connection transferred data in both directions. */
   readonly tcp: boolean;
-  /** Shortest time there and back in microseconds; 0 without an answer. */
+  /** The shortest round-trip time in microseconds, or 0 if there was no reply. */
   readonly roundTripUs: number;
 }
 
@@ -779,7 +794,7 @@ export interface ListSecretsResponse {
 export interface UpdateSecretRequest {
   readonly secretId: string;
   readonly versionIndex: number;
-  /** Its data may be left out. */
+  /** The data can be omitted. */
   readonly spec: SecretSpec;
 }
 
@@ -830,7 +845,7 @@ export interface ListConfigsResponse {
 export interface UpdateConfigRequest {
   readonly configId: string;
   readonly versionIndex: number;
-  /** Its data may be left out. */
+  /** The data can be omitted. */
   readonly spec: ConfigSpec;
 }
 
@@ -861,7 +876,7 @@ export interface GetVolumeRequest {
 
 export interface GetVolumeResponse {
   readonly volume: Volume;
-  /** Who has it, or asks for it by name: "service web", "task ID of service web". */
+  /** The services that name it and the tasks that use it: "service web", "task ID of service web". */
   readonly users: readonly string[];
   readonly staleRead?: StaleRead;
 }
@@ -907,15 +922,12 @@ export interface GetClusterResponse {
   readonly addressPools: AddressPoolUse;
 }
 
-/** How full the cluster's address pools are. */
+/** Usage of the cluster's address pools. */
 export interface AddressPoolUse {
-  /**
-   * Subnets of the cluster's prefix length that networks may still get, and how many there would be without networks
-   * and nodes' own routes.
-   */
+  /** The number of subnets still available, and the total before subtracting networks and nodes' routes. */
   readonly subnetsFree: number;
   readonly subnets: number;
-  /** Nodes' own routes that lie in a pool: "10.0.0.0/16 of node web-1 (eth1)". */
+  /** Node routes that overlap a pool: "10.0.0.0/16 of node web-1 (eth1)". */
   readonly obstacles: readonly string[];
   readonly warnings: readonly string[];
 }
@@ -926,14 +938,14 @@ export interface UpdateClusterRequest {
 }
 
 export interface UpdateClusterResponse {
-  /** As GetCluster shows it. */
+  /** Redacted as in GetCluster. */
   readonly cluster: Cluster;
 }
 
 export type RebalanceClusterRequest = Readonly<Record<never, never>>;
 
 export interface RebalanceClusterResponse {
-  /** As GetCluster shows it. */
+  /** Redacted as in GetCluster. */
   readonly cluster: Cluster;
 }
 
@@ -941,7 +953,7 @@ export type GetJoinTokensRequest = Readonly<Record<never, never>>;
 
 export interface GetJoinTokensResponse {
   readonly tokens: JoinTokens;
-  /** host:port of the managers, for the joining command's last word. */
+  /** host:port of the managers, for the join command. */
   readonly managerAddresses: readonly string[];
 }
 
@@ -950,7 +962,7 @@ export interface RotateJoinTokenRequest {
 }
 
 export interface RotateJoinTokenResponse {
-  /** Those of both roles. */
+  /** The tokens of both roles. */
   readonly tokens: JoinTokens;
 }
 
@@ -969,7 +981,7 @@ export type ChangeAction =
   | 'updated'
   | 'removed';
 
-/** One object of any kind. The cluster's private key and tokens are left out, and the data of secrets and configs. */
+/** An object of any kind, without the cluster's private key and tokens, or the data of secrets and configs. */
 export type AnyObject =
   | ({ readonly kind: 'node' } & NodeObject)
   | ({ readonly kind: 'service' } & ServiceObject)
@@ -1013,26 +1025,26 @@ export interface VolumeObject {
 }
 
 /**
- * Which changes are told. An update that takes an object out of the selection (it loses a label, gets another name,
- * leaves a node) is told as well, once: as an update, whose object shows that it is no longer one of those asked for.
+ * Selects the changes to watch. An update that makes an object stop matching, such as the removal of a label, is sent
+ * one last time.
  */
 export interface WatchRequest {
-  /** Any of these, empty means all. */
+  /** Matches any of these. Empty matches all. */
   readonly kinds: readonly ObjectKind[];
-  /** Only objects with one of these ids, when any are given. */
+  /** If set, matches only objects with one of these IDs. */
   readonly ids: readonly string[];
-  /** Only tasks of this service (and the service itself), when given. An id. */
+  /** If set, matches only this service and its tasks. */
   readonly serviceId: string;
   /**
-   * Only objects with one of these names, when any are given: a node's is its host name, a task's its service's.
-   * Without regard to case.
+   * If set, matches only objects with one of these names, case-insensitively. A node's name is its host name, and a
+   * task's is its service's.
    */
   readonly names: readonly string[];
-  /** Only objects that have each of these labels with this value; a task has those of its container. */
+  /** Matches only objects with all of these labels. A task has its container's labels. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Only tasks on this node (and the node itself), when given. An id. */
+  /** If set, matches only this node and its tasks. */
   readonly nodeId: string;
-  /** Tell what was changed after this version, then what follows. Absent: from now on. */
+  /** Start with the changes after this version. Default: start now. */
   readonly sinceVersion?: number;
   /**
    * Without since_version: start with the retained changes made at or after this time. Removals carry no time, so those
@@ -1043,18 +1055,18 @@ export interface WatchRequest {
 
 export interface WatchEvent {
   readonly action: ChangeAction;
-  /** As it is after the change; as it last was when it was removed. */
+  /** The object after the change, or its last state if it was removed. */
   readonly object: AnyObject;
 }
 
 export interface WatchResponse {
-  /** All changes of one transaction that match. */
+  /** The matching changes of one transaction. */
   readonly events: readonly WatchEvent[];
-  /** Log index of that transaction. Never falls, and rises from one transaction to the next. */
+  /** The transaction's log index. It increases with each transaction, and never decreases. */
   readonly versionIndex: number;
   /**
-   * True when the changes are too large for one answer, and the next one goes on with them. A stream that ends before
-   * the last of them is resumed with the version before.
+   * The transaction is too large for one response, and continues in the next. If the stream ends before the last part,
+   * resume from the previous version.
    */
   readonly continues?: boolean;
   /**
@@ -1070,9 +1082,9 @@ export interface RaftMemberStatus {
   readonly raftId: string;
   readonly nodeId: string;
   readonly address: string;
-  /** False for a learner, which gets the log and does not vote yet. */
+  /** False for a learner, which receives the log but does not vote yet. */
   readonly voter: boolean;
-  /** As this manager sees it. */
+  /** As seen by this manager. */
   readonly reachability: Reachability;
   /** The highest feature level that it supports. */
   readonly featureLevel: number;
@@ -1091,26 +1103,26 @@ export interface GetManagerStatusResponse {
   readonly members: readonly RaftMemberStatus[];
   /** Product version of this manager. */
   readonly version: string;
-  /** The highest feature level that this manager supports. The one in use stands in the cluster's object. */
+  /** The highest feature level that this manager supports. The level in use is in the cluster object. */
   readonly featureLevel: number;
 }
 
 export interface BackUpClusterRequest {
-  /** Without a leader: what this manager has, which may lack the newest writes. */
+  /** Back up this manager's own state without a leader. It may lack the latest writes. */
   readonly stale?: boolean;
 }
 
 export interface BackupHeader {
   readonly clusterId: string;
   readonly clusterName: string;
-  /** Log index that the backup is of, and its term. */
+  /** The backup's log index and its term. */
   readonly appliedIndex: number;
   readonly term: number;
   readonly takenAtMs: number;
-  /** The node that took it, and its product version. */
+  /** The node that took the backup, and its product version. */
   readonly nodeId: string;
   readonly version: string;
-  /** As the request asked for: the newest writes may be missing. */
+  /** Copied from the request. If true, the latest writes may be missing. */
   readonly stale: boolean;
 }
 
@@ -1119,7 +1131,7 @@ export interface BackupData {
   readonly data: Uint8Array;
 }
 
-/** Without it a backup is cut off. */
+/** The end marker. A backup without it is truncated. */
 export interface BackupEnd {
   readonly sizeBytes: number;
   /** SHA-256 of all data. */
@@ -1140,7 +1152,7 @@ export interface RecoveryMember {
   /** host:port. */
   readonly address: string;
   readonly voter: boolean;
-  /** As this manager sees it. */
+  /** As seen by this manager. */
   readonly reachable: boolean;
 }
 
@@ -1154,7 +1166,7 @@ export interface GetRecoveryStatusResponse {
   readonly commitIndex: number;
   readonly appliedIndex: number;
   readonly members: readonly RecoveryMember[];
-  /** Why this manager takes no part: a damaged log, with file and offset; its removal. Empty when it does. */
+  /** Why this manager is inactive, such as a damaged log (with file and offset) or its removal. Empty if it is active. */
   readonly refusal: string;
 }
 
@@ -1162,29 +1174,29 @@ export type ForceNewClusterRequest = Readonly<Record<never, never>>;
 
 export interface ForceNewClusterResponse {
   readonly raftId: string;
-  /** Members that are none any more. */
+  /** The members that were dropped. */
   readonly dropped: readonly RecoveryMember[];
-  /** Entries of the log that were taken over without proof that a majority had them. */
+  /** The number of log entries that were kept without proof that they were committed. */
   readonly unconfirmedEntries: number;
-  /** Where the former raft directory lies. */
+  /** The new path of the old Raft directory. */
   readonly setAsidePath: string;
 }
 
 export interface RejoinClusterRequest {
-  /** host:port of other managers; empty: those last heard of. */
+  /** host:port of other managers. Default: the last known addresses. */
   readonly managerAddresses: readonly string[];
 }
 
 export interface RejoinClusterResponse {
   readonly raftId: string;
-  /** Empty when there was none. */
+  /** The new path of the old Raft directory. Empty if there was none. */
   readonly setAsidePath: string;
 }
 
 export interface RestoreHeader {
-  /** host or host:port at which other nodes reach this one. Empty: found by itself when the machine has one address. */
+  /** host or host:port at which other nodes reach this one. If empty, it is detected on a machine with one address. */
   readonly advertiseAddress: string;
-  /** host:port to listen on. Empty: 0.0.0.0:2377. */
+  /** host:port to listen on. Default: 0.0.0.0:2377. */
   readonly listenAddress: string;
   readonly backup: BackupHeader;
 }
@@ -1197,19 +1209,19 @@ export type RestoreClusterRequest =
 export interface RestoreClusterResponse {
   readonly nodeId: string;
   readonly clusterId: string;
-  /** host:port, with what was found filled in. */
+  /** host:port, including detected values. */
   readonly advertiseAddress: string;
-  /** Nodes that were managers of the cluster that was backed up, and are workers of this one. */
+  /** The backed-up cluster's managers, which are now workers. */
   readonly formerManagerIds: readonly string[];
 }
 
 export type RotateDataKeyRequest = Readonly<Record<never, never>>;
 
 export interface RotateDataKeyResponse {
-  /** The node of the manager. */
+  /** The manager's node. */
   readonly nodeId: string;
-  /** Tells the new key from others without giving it away: 8 bytes in hexadecimal, as skep-inspect shows them. */
+  /** A fingerprint of the new key: 8 bytes in hexadecimal, as skep-inspect shows it. */
   readonly keyCheck: string;
-  /** Files that are still sealed with an earlier key, by name; they go as newer snapshots are taken. */
+  /** Names of the files that still use an earlier key. Later snapshots replace them. */
   readonly filesWithEarlierKeys: readonly string[];
 }

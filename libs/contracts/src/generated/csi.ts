@@ -2,22 +2,23 @@
 
 import type { Rpc } from '../rpc.ts';
 
+/** Identifies a plugin and its capabilities. */
 export interface CsiIdentityMethods {
   readonly getPluginInfo: Rpc<'one-one', GetPluginInfoRequest, GetPluginInfoResponse>;
   readonly getPluginCapabilities: Rpc<'one-one', GetPluginCapabilitiesRequest, GetPluginCapabilitiesResponse>;
 }
 
-/** Reaches the storage from anywhere. Every call may be repeated. */
+/** Manages storage from any node. Every call is idempotent. */
 export interface CsiControllerMethods {
   readonly controllerGetCapabilities: Rpc<'one-one', ControllerGetCapabilitiesRequest, ControllerGetCapabilitiesResponse>;
-  /** The name makes it one volume, however often it is asked for. */
+  /** Repeated calls with the same name return the same volume. */
   readonly createVolume: Rpc<'one-one', CsiControllerCreateVolumeRequest, CsiControllerCreateVolumeResponse>;
   readonly deleteVolume: Rpc<'one-one', DeleteVolumeRequest, DeleteVolumeResponse>;
   readonly controllerPublishVolume: Rpc<'one-one', ControllerPublishVolumeRequest, ControllerPublishVolumeResponse>;
   readonly controllerUnpublishVolume: Rpc<'one-one', ControllerUnpublishVolumeRequest, ControllerUnpublishVolumeResponse>;
 }
 
-/** Works on the node where it runs. Every call may be repeated. */
+/** Manages mounts on the plugin's own node. Every call is idempotent. */
 export interface CsiNodeMethods {
   readonly nodeGetInfo: Rpc<'one-one', NodeGetInfoRequest, NodeGetInfoResponse>;
   readonly nodeGetCapabilities: Rpc<'one-one', NodeGetCapabilitiesRequest, NodeGetCapabilitiesResponse>;
@@ -34,7 +35,7 @@ export interface GetPluginInfoResponse {
   readonly vendorVersion: string;
 }
 
-/** One capability, as a number: plugins may have some that are unknown here. */
+/** A capability as a number, because plugins may report ones that Skep does not know. */
 export interface CsiCapabilityType {
   readonly type: number;
 }
@@ -46,7 +47,7 @@ export interface GetPluginCapabilitiesResponse {
 }
 
 export interface CsiPluginCapability {
-  /** 1: it has the controller's calls. 2: not every node reaches every volume. */
+  /** 1: the plugin has a controller service. 2: volumes have topology constraints. */
   readonly service?: CsiCapabilityType;
 }
 
@@ -57,7 +58,7 @@ export interface CsiRpcCapability {
 export type ControllerGetCapabilitiesRequest = Readonly<Record<never, never>>;
 
 export interface ControllerGetCapabilitiesResponse {
-  /** 1: makes and deletes volumes. 2: volumes must be attached to nodes. */
+  /** 1: the plugin creates and deletes volumes. 2: volumes must be attached to nodes. */
   readonly capabilities: readonly CsiRpcCapability[];
 }
 
@@ -74,11 +75,11 @@ export interface CsiMountVolume {
 export type CsiBlockVolume = Readonly<Record<never, never>>;
 
 export interface CsiAccessMode {
-  /** On one node: 1 writes, 2 reads. On several: 3 all read, 4 one writes, 5 all write. */
+  /** Single node: 1 read-write, 2 read-only. Multiple nodes: 3 read-only, 4 one writer, 5 all write. */
   readonly mode: number;
 }
 
-/** Has either of `block` and `mount`. */
+/** Exactly one of `block` and `mount` is set. */
 export interface CsiVolumeCapability {
   readonly block?: CsiBlockVolume;
   readonly mount?: CsiMountVolume;

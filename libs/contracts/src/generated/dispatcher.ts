@@ -6,7 +6,9 @@ import type { Task } from './objects.ts';
 import type { AddressBlock, ContainerAttachment, EndpointMode, ImageCollection, Ipv6Subnet, LogDriver, NetworkFinding, NodeDescription, NodeEncryption, NodeRole, PortProtocol, ProxyProtocol, RegistryCredentials, SessionAffinity, SystemSummary, TaskStatus } from './types.ts';
 import type { NodeVolumes, VolumeOrder, VolumeOrderResult } from './volumes.ts';
 
+/** Serves workers' sessions. */
 export interface DispatcherMethods {
+  /** One node's session with the leader. */
   readonly session: Rpc<'stream-stream', SessionRequest, SessionResponse>;
 }
 
@@ -20,18 +22,18 @@ export type SessionRequest =
   | ({ readonly kind: 'node-answer' } & NodeAnswer)
   | ({ readonly kind: 'resource-usage' } & ResourceUsageReport);
 
-/** What a task's container used since it was last measured. */
+/** A task's resource usage since its previous sample. */
 export interface TaskUsage {
   readonly taskId: string;
-  /** Billionths of a core, on average over the time since. */
+  /** Average CPU usage, in billionths of a core. */
   readonly nanoCpus: number;
-  /** Just now, without page cache that could be given back. */
+  /** Current memory usage, excluding reclaimable page cache. */
   readonly memoryBytes: number;
 }
 
 /**
- * Of the running tasks of `measured_services`, once in their period. Never stored: a new leader waits for the next
- * ones. At most 1000 a message.
+ * Samples of the running tasks of `measured_services`, sent once in each period, at most 1,000 in a message. They are
+ * never stored, so a new leader waits for the next ones.
  */
 export interface ResourceUsageReport {
   readonly usages: readonly TaskUsage[];
@@ -42,20 +44,20 @@ export interface Register {
   readonly description: NodeDescription;
   /** The node's address on the cluster network, for the VXLAN between nodes and for published ports. */
   readonly advertiseAddress: string;
-  /** IPv6 address of the device that has that address, for published ports. Absent: it has none. */
+  /** The IPv6 address of the same interface, for published ports. Unset if it has none. */
   readonly ipv6Address?: string;
-  /** Whether it understands NetworkChange. Absent: no; then each change comes as a full NetworkState. */
+  /** Whether the worker supports NetworkChange. If not, each change is sent as a full NetworkState. */
   readonly takesNetworkChanges?: boolean;
   /**
-   * What it holds since an earlier session: the leader, also a new one, then sends what it lacks instead of everything.
-   * Absent: it does not know, or holds more than 10 000 tasks.
+   * The assignments cached from an earlier session, so that any leader can send only what is missing. Unset if unknown,
+   * or if there are more than 10,000 tasks.
    */
   readonly heldAssignments?: HeldAssignments;
-  /** What an earlier session has told it of networks, for the same reason. Absent: nothing, or it is an older worker. */
+  /** The network state cached from an earlier session. Unset if there is none or the worker is too old. */
   readonly heldNetworkState?: HeldNetworkState;
-  /** Secrets and configs whose contents it holds since an earlier session. Absent: none. */
+  /** The secrets and configs cached from an earlier session. Unset if there are none. */
   readonly heldFiles?: HeldFiles;
-  /** Whether it understands AssignmentSet.continues. Absent: no; then a set must fit into one message. */
+  /** Whether the worker supports AssignmentSet.continues. If not, a set must fit in one message. */
   readonly takesAssignmentParts?: boolean;
 }
 
@@ -65,8 +67,8 @@ export interface HeldFiles {
 }
 
 /**
- * Digests instead of contents. That of a message is the first 16 bytes of the SHA-256 of its encoding, with fields in
- * the order of their numbers; that of a list is the exclusive or of those of its items.
+ * Digests of a cached network state. A message's digest is the first 16 bytes of the SHA-256 of its encoding, with
+ * fields in number order. A list's digest is the XOR of its items' digests.
  */
 export interface HeldNetworkState {
   readonly peersDigest: Uint8Array;
@@ -77,50 +79,50 @@ export interface HeldNetworkState {
 
 export interface HeldNetwork {
   readonly networkId: string;
-  /** Of its NodeNetwork. */
+  /** The digest of its NodeNetwork. */
   readonly digest: Uint8Array;
 }
 
 export interface HeldAssignments {
-  /** Ended ones too, as long as they are assigned. */
+  /** Includes ended tasks that are still assigned. */
   readonly tasks: readonly HeldTask[];
-  /** The newest `as_of_index` of its last session. */
+  /** The latest `as_of_index` of the previous session. */
   readonly asOfIndex: number;
 }
 
 export interface HeldTask {
   readonly taskId: string;
-  /** Version of the task as it came. */
+  /** The version of the task that was received. */
   readonly versionIndex: number;
 }
 
-/** Says that the node is there, as any other message does, and asks for a HeartbeatAcknowledgement. */
+/** Shows that the node is alive, as any message does, and requests a HeartbeatAcknowledgement. */
 export type Heartbeat = Readonly<Record<never, never>>;
 
-/** Passed over when the task is another node's, or when its state would go back. */
+/** Ignored if the task belongs to another node, or if its state would go backwards. */
 export interface TaskStatusUpdate {
   readonly taskId: string;
   readonly status: TaskStatus;
 }
 
-/** Newest state of each task that changed, and of all tasks right after `registered`. At most 10 000 a batch. */
+/** The latest status of each changed task, or of all tasks right after `registered`. At most 10,000 in a batch. */
 export interface TaskStatusBatch {
   readonly updates: readonly TaskStatusUpdate[];
 }
 
-/** The kernel now carries this version of the network state. */
+/** The node has applied this version of the network state to its kernel. */
 export interface NetworkAcknowledgement {
   readonly version: number;
 }
 
-/** Something about the node changed: resources, engine version, labels of the engine. */
+/** The node's description changed, for example its resources, engine version or engine labels. */
 export interface DescriptionChanged {
   readonly description: NodeDescription;
 }
 
 /**
- * All containers of the node that are not tasks and are in a network of the cluster: right after `registered` when
- * there are any, and whenever they have changed. At most 1000.
+ * All of the node's standalone containers on cluster networks, at most 1,000. Sent right after `registered` if there
+ * are any, and on every change.
  */
 export interface ContainerAttachmentReport {
   readonly attachments: readonly ContainerAttachment[];
@@ -139,14 +141,14 @@ export type SessionResponse =
   | ({ readonly kind: 'network-change' } & NetworkChange)
   | ({ readonly kind: 'node-files' } & NodeFiles);
 
-/** This manager does not lead. */
+/** This manager is not the leader. */
 export interface Redirect {
-  /** host:port of the leader; empty when there is none just now. */
+  /** host:port of the leader. Empty if there is none. */
   readonly leaderAddress: string;
 }
 
 export interface Registered {
-  /** For logs; no message refers to it. */
+  /** Used only in logs. */
   readonly sessionId: string;
   /** Send the first heartbeat within this time. */
   readonly heartbeatPeriodMs: number;
@@ -155,66 +157,66 @@ export interface Registered {
   readonly managerAddresses: readonly string[];
 }
 
-/** One for each heartbeat, in their order. */
+/** One for each heartbeat, in order. */
 export interface HeartbeatAcknowledgement {
-  /** Until the next heartbeat: the cluster's period with jitter, longer where there are thousands of nodes. */
+  /** Time until the next heartbeat: the cluster's period with jitter, lengthened in clusters of thousands of nodes. */
   readonly heartbeatPeriodMs: number;
-  /** What the node was sent is still all that it must hold, as of this log index. Absent: something is on its way. */
+  /** The node's assignments are up to date as of this log index. Unset while changes are in flight. */
   readonly asOfIndex?: number;
 }
 
 export interface ManagersChanged {
-  /** host:port of every manager, in place of those told before. */
+  /** host:port of every manager. Replaces the previous list. */
   readonly managerAddresses: readonly string[];
 }
 
 /**
- * What the node needs beside its tasks, in full; each replaces the one before. Comes before the assignments that need
- * it, and is never written to a disk.
+ * Settings that the node needs in addition to its tasks. Each message replaces the previous one, arrives before the
+ * assignments that need it, and is never written to disk.
  */
 export interface NodeDirectives {
-  /** For the services that have a task here which is still to be prepared, and whose registry asks for credentials. */
+  /** Registry credentials of the services that have a task still to be prepared on this node. */
   readonly credentials: readonly ServiceCredentials[];
-  /** Images that a service with a task here would need for a rollback. */
+  /** Images that a service with a task on this node would need for a rollback. */
   readonly keptImages: readonly string[];
-  /** With nothing left open. */
+  /** With all defaults resolved. */
   readonly imageCollection: ImageCollection;
-  /** For tasks that name none. Absent: the engine's. */
+  /** For tasks without their own. Default: the engine's. */
   readonly defaultLogDriver?: LogDriver;
-  /** Services with a task here that are scaled by what their tasks use. */
+  /** Services with a task on this node that are autoscaled by CPU or memory. */
   readonly measuredServices: readonly MeasuredService[];
   /**
-   * Whether a manager process is to work on the node's machine. MANAGER also for one that is to become a worker, as
-   * long as it is a raft member. Absent: the leader does not say, and all stays as it is.
+   * Whether the node should run a manager process. It stays MANAGER during a demotion, while the node is still a Raft
+   * member. If unset, the node changes nothing.
    */
   readonly role?: NodeRole;
-  /** Cluster volumes that are attached to the node. Absent: there are none. */
+  /** Cluster volumes attached to the node. Unset if there are none. */
   readonly volumes?: NodeVolumes;
 }
 
 /**
- * Contents of the secrets and configs that tasks here are yet to start with. Comes before the assignments that need
- * them, and is never written to a disk. Only for nodes that say that they take files.
+ * The contents of the secrets and configs of tasks that have yet to start on this node. Arrives before the assignments
+ * that need them, and is never written to disk. Sent only to nodes that report `takes_files`.
  */
 export interface NodeFiles {
-  /** Ids of all whose contents the node is to hold; others go. */
+  /** IDs of all files that the node should keep. It discards the others. */
   readonly fileIds: readonly string[];
-  /** Of those that it does not have yet; large ones come in several messages. */
+  /** Contents that the node does not have yet. Large sets span several messages. */
   readonly contents: readonly FileContent[];
 }
 
 export interface FileContent {
-  /** Of the secret or config. */
+  /** The ID of the secret or config. */
   readonly id: string;
   /** Base64. */
   readonly data: string;
-  /** Its templates are to be filled in. Absent: no. */
+  /** Whether to expand templates in it. */
   readonly template?: boolean;
 }
 
 export interface MeasuredService {
   readonly serviceId: string;
-  /** How often its tasks are measured. */
+  /** The sampling period. */
   readonly periodMs: number;
 }
 
@@ -223,79 +225,79 @@ export interface ServiceCredentials {
   readonly credentials: RegistryCredentials;
 }
 
-/** Everything this node must hold. What is not in it is stopped and removed. */
+/** All of the node's tasks. Containers of any other task are stopped and removed. */
 export interface AssignmentSet {
-  /** Ordered by id. Ended ones stay in it while they are kept as history, and with them their containers. */
+  /** Ordered by ID. Ended tasks, and their containers, remain while they are in the task history. */
   readonly tasks: readonly Task[];
-  /** Names the state this leads to; the first change says it applies to it. */
+  /** Identifies the resulting state. The next change names it in `applies_to`. */
   readonly resultsIn: number;
-  /** Log index of which this is right. Absent: from an older manager. */
+  /** The log index that this reflects. Unset if the manager is too old. */
   readonly asOfIndex?: number;
-  /** The next message holds more of this set, which counts only once it is complete. Absent: this is the last part. */
+  /** The set continues in the next message, and takes effect only when complete. */
   readonly continues?: boolean;
 }
 
-/** A difference. A worker that does not hold `applies_to` ends the session and registers again. */
+/** An incremental change. A worker whose state is not `applies_to` ends the session and registers again. */
 export interface AssignmentChange {
-  /** 0: to what the worker registered with. */
+  /** 0 refers to the state that the worker registered with. */
   readonly appliesTo: number;
   /** As in AssignmentSet. */
   readonly resultsIn: number;
-  /** New ones, and those with another desired state, earliest start, networks or ports. */
+  /** New tasks, and tasks whose desired state, earliest start, networks or ports changed. */
   readonly updated: readonly Task[];
-  /** To be stopped if they run, and their containers removed. */
+  /** Tasks to stop, and whose containers to remove. */
   readonly removedTaskIds: readonly string[];
   /** As in AssignmentSet. */
   readonly asOfIndex?: number;
 }
 
-/** Everything the kernel of this node must know, in full. Versions rise within a session. */
+/** The full desired state of this node's data plane. Versions increase within a session. */
 export interface NetworkState {
-  /** From 1. Acknowledged when the kernel carries it. */
+  /** Starts at 1. The node acknowledges it once it is applied to the kernel. */
   readonly version: number;
-  /** UDP, of every node. */
+  /** The UDP port, the same on every node. */
   readonly vxlanPort: number;
   /** This node's mesh index; 0 while it has none. */
   readonly meshIndex: number;
   /** Every other node that has a mesh index and an address. */
   readonly peers: readonly NetworkPeer[];
-  /** Networks with a task on this node, and the attachable ones of which this node has a block. */
+  /** Networks with a task on this node, and attachable networks on which it has an address block. */
   readonly networks: readonly NodeNetwork[];
   /** Ports published on every node. */
   readonly ports: readonly PublishedPort[];
 }
 
 /**
- * What has changed in the network state since a version of this session, which has to be the last one that was sent. A
- * worker that does not hold it ends the session and registers again. Lists are ordered as in the full state.
+ * An incremental change to the last network state sent in this session. A worker with another version ends the session
+ * and registers again. Lists are ordered as in the full state.
  */
 export interface NetworkChange {
-  /** The version that it changes, and the one that comes of it. 0: what the worker registered with. */
+  /** The base version, followed by the resulting one. 0 refers to the state that the worker registered with. */
   readonly appliesTo: number;
   readonly version: number;
-  /** As they are now. */
+  /** The current values. */
   readonly vxlanPort: number;
   readonly meshIndex: number;
-  /** New and changed ones. */
+  /** New and changed peers. */
   readonly updatedPeers: readonly NetworkPeer[];
-  /** Ids of nodes. */
+  /** Node IDs. */
   readonly removedPeerIds: readonly string[];
-  /** In full: new ones, and those of which more has changed than their endpoints and services. */
+  /** Complete networks: new ones, and those where more than endpoints and services changed. */
   readonly networks: readonly NodeNetwork[];
-  /** Those of which only endpoints and services have changed. */
+  /** Networks where only endpoints and services changed. */
   readonly changedNetworks: readonly NodeNetworkChange[];
-  /** Networks that this node is no longer told of. */
+  /** Networks that no longer apply to this node. */
   readonly removedNetworkIds: readonly string[];
-  /** Services whose published ports are now those of `ports`, and no others. */
+  /** Services whose published ports are replaced by those in `ports`. */
   readonly portServiceIds: readonly string[];
   readonly ports: readonly PublishedPort[];
 }
 
-/** Who has come to, changed in or left a network; what is updated is given whole. */
+/** Changes to a network's endpoints and services. Updated items are sent in full. */
 export interface NodeNetworkChange {
   readonly networkId: string;
   readonly updatedEndpoints: readonly NetworkEndpoint[];
-  /** Tasks that are endpoints no longer. */
+  /** Tasks that are no longer endpoints. */
   readonly removedTaskIds: readonly string[];
   readonly updatedServices: readonly NetworkService[];
   readonly removedServiceIds: readonly string[];
@@ -303,15 +305,15 @@ export interface NodeNetworkChange {
 
 export interface NetworkPeer {
   readonly nodeId: string;
-  /** From 1; the node's address in the mesh follows from it. */
+  /** Starts at 1. The node's mesh address is derived from it. */
   readonly meshIndex: number;
   /** Underlay IPv4. */
   readonly address: string;
-  /** IPv6 address of the same device. Absent: there is none. */
+  /** The IPv6 address of the same interface. Unset if it has none. */
   readonly ipv6Address?: string;
-  /** As the node has said. Absent: it has not. */
+  /** As reported by the node, if it has. */
   readonly encryption?: NodeEncryption;
-  /** As the node has said: larger packets do not reach it. Absent: it has not. */
+  /** The node's MTU, if it has reported one. */
   readonly underlayMtuBytes?: number;
 }
 
@@ -324,95 +326,95 @@ export interface NodeNetwork {
   readonly subnet: string;
   /** The same address on every node. */
   readonly gateway: string;
-  /** No way out of the network. */
+  /** The network has no egress. */
   readonly internal: boolean;
-  /** Of all nodes, ordered by task id. */
+  /** Endpoints on all nodes, ordered by task ID. */
   readonly endpoints: readonly NetworkEndpoint[];
-  /** Ordered by id. */
+  /** Ordered by ID. */
   readonly services: readonly NetworkService[];
-  /** Absent: IPv4 only. */
+  /** Default: IPv4 only. */
   readonly ipv6?: Ipv6Subnet;
-  /** Containers that are not tasks may join. */
+  /** Standalone containers can join. */
   readonly attachable: boolean;
-  /** Of every node, this one's included. Each address of a block is reached at its node. */
+  /** The blocks of all nodes, including this one. Each block's addresses are routed to its node. */
   readonly addressBlocks: readonly AddressBlock[];
-  /** Containers that are not tasks, for their names. */
+  /** Standalone containers, for DNS. */
   readonly containers: readonly NetworkContainer[];
-  /** 0: what the underlay leaves. */
+  /** 0 means the underlay's MTU minus the tunnel overhead. */
   readonly mtuBytes: number;
-  /** Its traffic between nodes goes through WireGuard, or not at all. Absent: no. */
+  /** Traffic between nodes must go through WireGuard. */
   readonly encrypted?: boolean;
 }
 
-/** A container that is not a task. */
+/** A standalone container. */
 export interface NetworkContainer {
   readonly nodeId: string;
   readonly address: string;
   /** Its own name first, then its aliases. */
   readonly names: readonly string[];
-  /** Absent unless the network has IPv6. */
+  /** Unset unless the network has IPv6. */
   readonly ipv6Address?: string;
 }
 
-/** A task's place in a network. Listed from before it starts until it has ended. */
+/** A task's endpoint on a network, listed from before it starts until it ends. */
 export interface NetworkEndpoint {
   readonly taskId: string;
   readonly nodeId: string;
   readonly address: string;
-  /** Absent unless the network has IPv6. */
+  /** Unset unless the network has IPv6. */
   readonly ipv6Address?: string;
   readonly names?: EndpointNames;
 }
 
-/** What one task is called by itself. */
+/** The DNS names of one task. */
 export interface EndpointNames {
   /** The task's service. */
   readonly serviceId: string;
   /**
    * First "web.1" for slot 1, or "web.NODEID" for a task of a global service. Then the host name from the spec, with
-   * templates expanded, and from the container's start its short id, which is the engine's default host name.
+   * templates expanded, and from the container's start its short ID, which is the engine's default host name.
    */
   readonly names: readonly string[];
-  /** The container is starting or running, healthy or not, on a node that is not down. Absent: no. */
+  /** The container is starting or running, healthy or not, on a node that is not down. Default: false. */
   readonly started?: boolean;
 }
 
-/** How connections are placed on backends that are not all alike, or on which they are to stay. */
+/** Load-balancing weights and session affinity. */
 export interface Balancing {
   readonly sessionAffinity: SessionAffinity;
-  /** Of the backends, in their order: from 0 to 10 000, not all 0. Empty: all weigh the same. */
+  /** One weight for each backend, in order, from 0 to 10,000 and not all 0. Empty means equal weights. */
   readonly weights: readonly number[];
 }
 
-/** A port of a service that has a name of its own, for SRV records. */
+/** A service's port, for SRV records. */
 export interface ServicePort {
-  /** Empty when only its number names it. */
+  /** Empty for an unnamed port. */
   readonly name: string;
   readonly protocol: PortProtocol;
   /** The port the container listens on. */
   readonly targetPort: number;
 }
 
-/** A service in a network, as its members see it. */
+/** A service as seen on one network. */
 export interface NetworkService {
   readonly serviceId: string;
   readonly name: string;
-  /** Other names for it in this network; services may share one, which then stands for all of them. */
+  /** Additional DNS names on this network. An alias that several services share resolves to all of them. */
   readonly aliases: readonly string[];
   readonly mode: EndpointMode;
   /** Empty in mode dnsrr. */
   readonly virtualIp: string;
-  /** Addresses of the running replicas, ordered by task id. */
+  /** Addresses of the running replicas, ordered by task ID. */
   readonly backends: readonly string[];
-  /** Absent: evenly. */
+  /** Default: equal weights. */
   readonly balancing?: Balancing;
-  /** What else its names are made from. Absent: its name and aliases are all. */
+  /** Further data for DNS names. Unset if the name and aliases are all. */
   readonly naming?: ServiceNaming;
-  /** Absent unless the network has IPv6. */
+  /** Unset unless the network has IPv6. */
   readonly ipv6?: ServiceIpv6;
 }
 
-/** A service's IPv6 beside its IPv4. */
+/** A service's IPv6 addresses. */
 export interface ServiceIpv6 {
   /** Empty in mode dnsrr. */
   readonly virtualIp: string;
@@ -421,7 +423,7 @@ export interface ServiceIpv6 {
 }
 
 export interface ServiceNaming {
-  /** Stack of the service; its name without "STACK_" stands for it too, among members of that stack. Empty: none. */
+  /** The service's stack, if any. Within the stack, the name without "STACK_" also resolves. */
   readonly stack: string;
   readonly ports: readonly ServicePort[];
 }
@@ -433,17 +435,17 @@ export interface PublishedPort {
   /** The port the container listens on. */
   readonly targetPort: number;
   readonly serviceId: string;
-  /** Running replicas, ordered by task id. */
+  /** Running replicas, ordered by task ID. */
   readonly backends: readonly PublishedBackend[];
-  /** Absent: evenly. */
+  /** Default: equal weights. */
   readonly balancing?: Balancing;
-  /** The only address it is open on. Absent: see host_interface. */
+  /** If set, the port is open only on this address. */
   readonly hostAddress?: string;
-  /** The only device on whose addresses it is open. Absent: open on every address. */
+  /** If set, the port is open only on this interface's addresses. */
   readonly hostInterface?: string;
-  /** Absent: none. */
+  /** Default: none. */
   readonly proxyProtocol?: ProxyProtocol;
-  /** Nodes that are down, with replicas that were told to stop since: connections to these are over. Absent: none. */
+  /** Down nodes whose replicas have been told to stop. Connections to them are reset. */
   readonly lostNodes?: LostNodes;
 }
 
@@ -454,22 +456,23 @@ export interface LostNodes {
 export interface PublishedBackend {
   readonly taskId: string;
   readonly nodeId: string;
-  /** Whether clients reach it by IPv6 too: its task is on a network with IPv6. Absent: no. */
+  /** Whether the task is on a dual-stack network, and so reachable over IPv6. */
   readonly hasIpv6?: boolean;
 }
 
 /**
- * Something the leader wants to know of a node, or to have done there once. Not part of what the node must hold: it is
- * lost with the session, and the asker then hears that there is no answer. At most 16 are under way at a node.
+ * A one-time request from the leader to a node. It is not an assignment: if the session ends, the request fails. At
+ * most 16 are in flight for each node.
  */
 export interface NodeQuestion {
-  /** Comes back in the answer. */
+  /** Echoed in the response. */
   readonly questionId: string;
-  /** How long the asker waits for the answer. */
+  /** How long the leader waits for the response. */
   readonly deadlineMs: number;
   readonly inquiry: NodeInquiry;
 }
 
+/** The content of a node request. */
 export type NodeInquiry =
   | ({ readonly kind: 'probe-network' } & ProbeNetwork)
   | ({ readonly kind: 'connect-container' } & ConnectContainer)
@@ -479,12 +482,12 @@ export type NodeInquiry =
   | ({ readonly kind: 'volume-order' } & VolumeOrder);
 
 /**
- * Begin to change to a new key for encrypted networks. Answered once that is decided; the change itself takes as long
- * as the peers need to hear of the new key.
+ * Starts a key rotation for encrypted networks. The node responds at once; the rotation finishes when its peers have
+ * the new key.
  */
 export type RotateKeys = Readonly<Record<never, never>>;
 
-/** Ask the registry what a tag stands for. Only for nodes whose description has `resolves_images`. */
+/** Resolves an image tag at its registry. Only for nodes that report `resolves_images`. */
 export interface FindImage {
   readonly image: string;
   /** As in RegistryCredentials; empty for none. */
@@ -493,26 +496,26 @@ export interface FindImage {
 
 export interface NodeAnswer {
   readonly questionId: string;
-  /** Why it could not be done; empty when it was. */
+  /** Why the request failed. Empty on success. */
   readonly error: string;
-  /** The report, when it was asked for. */
+  /** The result of ProbeNetwork. */
   readonly networkProbe?: NetworkProbeReport;
-  /** What the registry said, when it was asked. */
+  /** The result of FindImage. */
   readonly foundImage?: ResolveImageResponse;
-  /** What came of an order about a volume. */
+  /** The result of a VolumeOrder. */
   readonly volumeOrder?: VolumeOrderResult;
 }
 
-/** Joins a container of the node that is not a task to an attachable network. Done already is done. */
+/** Connects a standalone container to an attachable network. Idempotent. */
 export interface ConnectContainer {
   readonly networkId: string;
-  /** Id or name, as the node's engine knows it. */
+  /** The container's ID or name on the node's engine. */
   readonly container: string;
-  /** Names that the container has in the network beside its own. */
+  /** Additional DNS names on the network. */
   readonly aliases: readonly string[];
 }
 
-/** Takes such a container out of the network again. */
+/** Disconnects a standalone container from a network. */
 export interface DisconnectContainer {
   readonly networkId: string;
   /** As in ConnectContainer. */
@@ -520,13 +523,13 @@ export interface DisconnectContainer {
 }
 
 /**
- * Look at the node's own network, and at the ways to others. All nodes of a diagnosis are asked at once and answer each
- * other's probes until the deadline.
+ * Checks the node's networking and its paths to other nodes. All nodes in a diagnosis are asked at once, and answer
+ * each other's probes until the deadline.
  */
 export interface ProbeNetwork {
-  /** Probes of another diagnosis are not counted. */
+  /** Identifies the diagnosis. Probes with another ID are ignored. */
   readonly probeId: string;
-  /** UDP and TCP port on the mesh addresses, one that no service publishes. */
+  /** An unpublished UDP and TCP port to use on the mesh addresses. */
   readonly port: number;
   /** Nodes to send probes to, at most 64. */
   readonly targets: readonly NetworkPeer[];
@@ -539,18 +542,18 @@ export interface ProbeNetwork {
 }
 
 export interface NetworkProbeReport {
-  /** By the node's clock: when it heard the question, and when it answered. */
+  /** When the node received the request and when it responded, by its own clock. */
   readonly heardAtMs: number;
   readonly answeredAtMs: number;
   /** One for each target; none while the node has no mesh index. */
   readonly paths: readonly PathProbe[];
   readonly managers: readonly ManagerProbe[];
-  /** What is wrong on the node itself. */
+  /** Problems on the node itself. */
   readonly findings: readonly NetworkFinding[];
-  /** Digests of the rules that the node's kernel has, and should have; equal when all is well. */
+  /** Digests of the actual and the desired kernel rules. They differ if there is drift. */
   readonly rulesDigest: string;
   readonly wantedRulesDigest: string;
-  /** Largest packet of the interface that has the node's address. */
+  /** The MTU of the interface that has the node's address. */
   readonly underlayMtuBytes: number;
   /** Packets with a wrong checksum that the kernel counted during the probe. */
   readonly checksumErrors: number;
@@ -558,19 +561,19 @@ export interface NetworkProbeReport {
   readonly system?: SystemSummary;
 }
 
-/** The way between this node and another through the tunnels. */
+/** The tunnel path between this node and another. */
 export interface PathProbe {
   /** The other node. */
   readonly nodeId: string;
-  /** Probes of the other node that arrived here: small ones, and ones as large as the tunnel takes. */
+  /** The number of small probes, and of MTU-sized probes, received from the other node. */
   readonly heardSmall: number;
   readonly heardLarge: number;
-  /** Own probes that were answered. */
+  /** The number of this node's probes that were answered. */
   readonly answeredSmall: number;
   readonly answeredLarge: number;
-  /** Shortest time to an answer in microseconds; 0 without one. */
+  /** The shortest round-trip time in microseconds, or 0 if there was no reply. */
   readonly roundTripUs: number;
-  /** Whether a TCP connection carried data there and back; the reason when not. */
+  /** Whether a TCP connection transferred data in both directions, and the error if not. */
   readonly tcp: boolean;
   readonly tcpError: string;
 }
@@ -579,6 +582,6 @@ export interface PathProbe {
 export interface ManagerProbe {
   /** host:port. */
   readonly address: string;
-  /** Empty when a connection was made. */
+  /** Empty on success. */
   readonly error: string;
 }

@@ -2,12 +2,14 @@
 
 import type { Rpc } from '../rpc.ts';
 
+/** Reports whether a manager is serving. */
 export interface HealthMethods {
+  /** Checks one component, or the whole process. */
   readonly check: Rpc<'one-one', CheckRequest, CheckResponse>;
 }
 
 export interface CheckRequest {
-  /** "raft", "control", "dispatcher"; empty asks for the process as a whole. */
+  /** "raft", "control" or "dispatcher". Empty means the whole process. */
   readonly service: string;
 }
 
@@ -17,6 +19,6 @@ export type ServingStatus =
 
 export interface CheckResponse {
   readonly status: ServingStatus;
-  /** Why it does not serve; empty when it does. */
+  /** Why it is not serving. Empty if it is. */
   readonly reason: string;
 }

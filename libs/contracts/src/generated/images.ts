@@ -4,27 +4,28 @@ import type { Rpc } from '../rpc.ts';
 import type { Platform, RegistryCredentials } from './types.ts';
 
 /**
- * Any manager takes the call; one that does not lead forwards it. The leader asks a node's engine, so that the engine's
- * mirrors, proxies and certificates apply. Nodes of managers are asked first, and only they are given credentials.
+ * Resolves image tags. Any manager accepts the call and forwards it to the leader. The leader asks a node's engine, so
+ * that the engine's mirrors, proxies and certificates apply. Manager nodes are asked first, and only they receive
+ * credentials.
  *
  * Callers: a manager's certificate, or its local socket.
  */
 export interface ImagesMethods {
-  /** FAILED_PRECONDITION when no node can be asked, or none got an answer from the registry. */
+  /** Returns a tag's digest and platforms. FAILED_PRECONDITION if no node can be asked, or the registry answered none. */
   readonly resolveImage: Rpc<'one-one', ResolveImageRequest, ResolveImageResponse>;
 }
 
 export interface ResolveImageRequest {
   /** A reference with a tag. */
   readonly image: string;
-  /** For the registry. Absent: those stored with the service. */
+  /** Registry credentials. Default: those stored with the service. */
   readonly credentials?: RegistryCredentials;
-  /** Name of the service that is to run the image; it need not exist. */
+  /** The service that will run the image. It need not exist. */
   readonly serviceName: string;
 }
 
 export interface ResolveImageResponse {
-  /** sha256:… of the manifest, or of the list of manifests. */
+  /** sha256:… of the manifest or manifest list. */
   readonly digest: string;
   /** Empty when the engine reports none. */
   readonly platforms: readonly Platform[];

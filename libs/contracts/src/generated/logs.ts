@@ -3,33 +3,36 @@
 import type { Rpc } from '../rpc.ts';
 
 /**
- * For operators. Any manager takes the call; one that does not lead passes the stream on from the leader, with the
- * caller's identity. When the leader changes, the stream ends with UNAVAILABLE: ask again.
+ * Logs for operators. Any manager accepts the call, and a follower relays the leader's stream with the caller's
+ * identity. If the leader changes, the stream ends with UNAVAILABLE: subscribe again.
  *
  * Callers: a manager's certificate, or its local socket.
  */
 export interface LogsMethods {
   /**
-   * Lines of all tasks the selector names. Without `follow` the stream ends when every node has said it is done, or a
-   * warning says why it can't be. With `follow` it goes on, also with tasks that start later, until the caller ends it
-   * or all that was selected is gone.
+   * Streams the logs of all selected tasks. Without `follow`, the stream ends when every node has finished or a warning
+   * explains why it cannot. With `follow`, it also includes tasks that start later, and continues until the caller
+   * cancels or everything selected is gone.
    */
   readonly subscribeLogs: Rpc<'one-stream', SubscribeLogsRequest, SubscribeLogsResponse>;
 }
 
 /**
- * For nodes; the leader serves it, other managers answer UNAVAILABLE. A worker listens at the manager that has its
- * session, and opens one PublishLogs stream for each subscription that it is told of.
+ * Log collection from nodes. Only the leader serves it; other managers return UNAVAILABLE. A worker listens on the
+ * manager that has its session, and opens one PublishLogs stream for each subscription.
  *
- * Callers: a node certificate of either role. The node is the certificate's common name, never a field of a message.
+ * Callers: any node certificate. The node is identified by the certificate's common name, never by a message field.
  */
 export interface LogBrokerMethods {
-  /** What to read. A second call of the same node ends the first; the new one is told everything again. */
+  /**
+   * Streams the subscriptions that the node should serve. A second call from the same node ends the first, and receives
+   * all subscriptions again.
+   */
   readonly listenSubscriptions: Rpc<'one-stream', ListenSubscriptionsRequest, ListenSubscriptionsResponse>;
   /**
-   * What was read. PERMISSION_DENIED for a task that the node was not told to read, NOT_FOUND for a subscription that
-   * is over. The leader reads no faster than the operator does, and answers when the subscription is over. Nodes send
-   * 10 MiB a second at most.
+   * Uploads log lines, at most 10 MiB per second for each node. The leader reads only as fast as the client does, and
+   * responds when the subscription ends. PERMISSION_DENIED for a task that the node was not asked about; NOT_FOUND if
+   * the subscription has ended.
    */
   readonly publishLogs: Rpc<'stream-one', PublishLogsRequest, PublishLogsResponse>;
 }
@@ -39,16 +42,19 @@ export type LogStream =
   | 'stderr';
 
 export interface SubscribeLogsRequest {
-  /** Services and tasks, as references; at least one of either. */
+  /** References to services and tasks. At least one of either is required. */
   readonly services: readonly string[];
   readonly tasks: readonly string[];
-  /** Go on with what is printed later. */
+  /** Keep streaming new output. */
   readonly follow: boolean;
-  /** Lines of each task from its end. Absent: all. Tasks that start while following are read from their beginning. */
+  /**
+   * The number of most recent lines of each task. Default: all. Tasks that start while following are read from the
+   * beginning.
+   */
   readonly tail?: number;
-  /** Lines since this time. Absent: all. */
+  /** Lines since this time. Default: all. */
   readonly sinceAtMs?: number;
-  /** Fill in the details of each line. Absent: no. */
+  /** Fill in the details of each line. Default: false. */
   readonly details?: boolean;
 }
 
@@ -59,18 +65,18 @@ export interface LogLine {
   /** When the line was printed, by the node's clock. */
   readonly timestampMs: number;
   readonly stream: LogStream;
-  /** With its line end; without one when the engine has cut a long line. */
+  /** Includes the line ending, unless the engine split a long line. */
   readonly data: Uint8Array;
   /**
    * Attributes that the log driver's options `labels`, `env` and `tag` add: URL-encoded NAME=VALUE, comma-separated.
-   * Absent: not requested, or the node or the leader is too old to send them.
+   * Default: not requested, or the node or the leader is too old to send them.
    */
   readonly details?: string;
 }
 
 export interface SubscribeLogsResponse {
   readonly lines: readonly LogLine[];
-  /** Lines that can't be had, and why: "node w2 is down". */
+  /** Why some logs are unavailable: "node w2 is down". */
   readonly warning: string;
 }
 
@@ -80,27 +86,27 @@ export type ListenSubscriptionsResponse =
   | ({ readonly kind: 'subscription' } & LogSubscription)
   | ({ readonly kind: 'closed' } & LogSubscriptionClosed);
 
-/** Tasks to read. The first of an id begins a subscription, later ones add to it. */
+/** Tasks to read. The first message with an ID starts a subscription, and later ones add to it. */
 export interface LogSubscription {
   readonly subscriptionId: string;
-  /** Read on as long as the containers run. */
+  /** Keep reading while the containers run. */
   readonly follow: boolean;
   readonly tasks: readonly LogTask[];
 }
 
 export interface LogTask {
   readonly taskId: string;
-  /** Absent: from the beginning. */
+  /** Default: from the beginning. */
   readonly tail?: number;
-  /** Absent: of any time. */
+  /** Default: no time limit. */
   readonly sinceAtMs?: number;
-  /** So many lines of exactly `since_at_ms` have arrived before, and are to be left out. */
+  /** The number of lines with exactly the timestamp `since_at_ms` to skip, because they were already received. */
   readonly skippedLines: number;
   /** As in SubscribeLogsRequest. */
   readonly details?: boolean;
 }
 
-/** Nobody reads it any more. */
+/** The subscription has no reader any more. */
 export interface LogSubscriptionClosed {
   readonly subscriptionId: string;
 }
@@ -116,9 +122,9 @@ export interface LogPublicationBegin {
 
 export interface LogBatch {
   readonly lines: readonly PublishedLine[];
-  /** No lines of these tasks follow. */
+  /** Tasks that have no more lines. */
   readonly finishedTaskIds: readonly string[];
-  /** Why lines of this node can't be had, one sentence each without its stop. */
+  /** Why some of this node's logs are unavailable. Each is one sentence without a final period. */
   readonly warnings: readonly string[];
 }
 

@@ -3,55 +3,58 @@
 import type { Rpc } from '../rpc.ts';
 import type { NodeRole } from './types.ts';
 
+/** Controls this machine's membership in a cluster. */
 export interface LocalNodeMethods {
-  /** Starts a new cluster with this manager as its first member. FAILED_PRECONDITION when the node belongs to one. */
+  /** Creates a cluster with this manager as its first member. FAILED_PRECONDITION if the node is already in one. */
   readonly init: Rpc<'one-one', InitRequest, InitResponse>;
   /**
-   * Makes the node a member of a cluster. The token decides the role. A process on a machine that already has an
-   * identity takes it up, and needs no token. A worker that controls the machine's manager process starts it after
-   * joining with a manager token, and stops it after joining as a worker.
+   * Joins a cluster, in the role that the token gives. A process on a machine that already has an identity adopts it,
+   * and needs no token. A worker that controls the manager process starts it after joining with a manager token, and
+   * stops it after joining as a worker.
    */
   readonly join: Rpc<'one-one', JoinRequest, JoinResponse>;
   /**
-   * Ends this machine's part in its cluster. A worker stops and removes its tasks' containers, takes back what it made
-   * in kernel and engine, and forgets its identity; it has a manager process beside it leave first. The cluster is not
-   * told: it sees the node go down. FAILED_PRECONDITION when the machine is in no cluster, or is a manager and `force`
-   * is not set: then nothing has changed. Any other failure comes after the machine has left, and says what is still
-   * there; calling again goes on with that, as does a start of the worker.
+   * Leaves the cluster. A worker first makes the local manager leave. It then removes its tasks' containers, reverts
+   * its changes to the kernel and the engine, and deletes its identity. The cluster is not notified, and sees the node
+   * go down.
+   *
+   * FAILED_PRECONDITION, with nothing changed, if the machine is not in a cluster, or is a manager and `force` is not
+   * set. Any other error means that the machine has left, and says what remains. Call again or restart the worker to
+   * finish the cleanup.
    */
   readonly leave: Rpc<'one-one', LeaveRequest, LeaveResponse>;
   /**
-   * Has a worker look for its cluster at other addresses, when all that it knew are gone: after a restore elsewhere.
-   * Identity and containers stay. A manager there must know the node; INVALID_ARGUMENT when it is of another cluster,
-   * PERMISSION_DENIED when the node was removed, UNAVAILABLE when none answers: then nothing has changed.
-   * FAILED_PRECONDITION when the machine is in no cluster, and from a manager process: Recovery.RejoinCluster is for
-   * those.
+   * Points a worker at new manager addresses, as after a restore on another machine. It keeps its identity and
+   * containers. Nothing changes on an error: INVALID_ARGUMENT if the manager is in another cluster, PERMISSION_DENIED
+   * if the node was removed, UNAVAILABLE if no manager answers, and FAILED_PRECONDITION if the machine is not in a
+   * cluster or the process is a manager (use Recovery.RejoinCluster).
    */
   readonly rejoin: Rpc<'one-one', RejoinRequest, RejoinResponse>;
+  /** Returns the process's version and the node's identity and role. */
   readonly getLocalStatus: Rpc<'one-one', GetLocalStatusRequest, GetLocalStatusResponse>;
   /**
-   * Has a worker start the machine's manager process, for Init or Recovery.RestoreCluster, and returns once that
-   * process listens. FAILED_PRECONDITION when the machine is in a cluster, UNAVAILABLE when the process does not start,
-   * UNIMPLEMENTED when the worker does not control it. A manager process has nothing to do.
+   * Makes a worker start the machine's manager process, for Init or Recovery.RestoreCluster, and returns once it is
+   * listening. Does nothing on a manager process. FAILED_PRECONDITION if the machine is in a cluster, UNAVAILABLE if
+   * the process does not start, UNIMPLEMENTED if the worker does not control it.
    */
   readonly startManager: Rpc<'one-one', StartManagerRequest, StartManagerResponse>;
 }
 
 export interface InitRequest {
-  /** host or host:port at which other nodes reach this one. Empty: found by itself when the machine has one address. */
+  /** host or host:port at which other nodes reach this one. If empty, it is detected on a machine with one address. */
   readonly advertiseAddress: string;
-  /** host:port to listen on. Empty: 0.0.0.0:2377. */
+  /** host:port to listen on. Default: 0.0.0.0:2377. */
   readonly listenAddress: string;
-  /** CIDRs, those of IPv6 for networks with IPv6; without any of a kind: its defaults. */
+  /** IPv4 and IPv6 CIDRs. A family without any uses its default pool. */
   readonly addressPools: readonly string[];
-  /** Prefix length of a network's subnet; 0: the default. */
+  /** The prefix length of a network's subnet. 0 means the default. */
   readonly subnetPrefixLength: number;
 }
 
 export interface InitResponse {
   readonly nodeId: string;
   readonly clusterId: string;
-  /** host:port, with what was found filled in. */
+  /** host:port, including detected values. */
   readonly advertiseAddress: string;
   readonly workerJoinToken: string;
   readonly managerJoinToken: string;
@@ -62,7 +65,7 @@ export interface JoinRequest {
   readonly managerAddresses: readonly string[];
   /** SWMTKN-1-…; empty when the machine has an identity already. */
   readonly token: string;
-  /** This and the next as in InitRequest. */
+  /** This field and the next are as in InitRequest. */
   readonly advertiseAddress: string;
   readonly listenAddress: string;
 }
@@ -78,7 +81,7 @@ export interface JoinResponse {
 }
 
 export interface LeaveRequest {
-  /** Also a manager, whatever that costs the cluster. */
+  /** Leave even if this node is a manager, at the risk of losing the quorum. */
   readonly force: boolean;
 }
 
@@ -96,7 +99,7 @@ export interface RejoinRequest {
 export interface RejoinResponse {
   readonly nodeId: string;
   readonly clusterId: string;
-  /** host:port of every manager, as the cluster has them now. */
+  /** host:port of every current manager. */
   readonly managerAddresses: readonly string[];
 }
 
@@ -108,11 +111,11 @@ export interface GetLocalStatusResponse {
   /** Empty when the node belongs to no cluster. */
   readonly nodeId: string;
   readonly clusterId: string;
-  /** Of the program. */
+  /** The program's version. */
   readonly version: string;
-  /** Absent when the node belongs to no cluster. */
+  /** Unset when the node belongs to no cluster. */
   readonly role?: NodeRole;
-  /** host:port of a manager that this node knows. Absent when the node belongs to no cluster. */
+  /** host:port of a manager that this node knows. Unset when the node belongs to no cluster. */
   readonly managerAddress?: string;
 }
 

@@ -3,74 +3,75 @@
 import type { ClusterSpec, ConfigSpec, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec, TaskSpec } from './specs.ts';
 import type { AddressBlock, ContainerAttachment, Endpoint, GenericResources, Ipv6Subnet, ManagerStatus, Meta, NetworkAttachment, NodeDescription, NodeRole, NodeStatus, PortConfig, RegistryCredentials, TaskState, TaskStatus, TaskVolumes, UpdateStatus } from './types.ts';
 
+/** A machine in the cluster. */
 export interface Node {
   readonly id: string;
   readonly meta: Meta;
   readonly spec: NodeSpec;
-  /** The role its certificate gives it. */
+  /** The role in its certificate. */
   readonly role: NodeRole;
-  /** Absent until its worker has registered. */
+  /** Unset until its worker has registered. */
   readonly description?: NodeDescription;
   readonly status: NodeStatus;
-  /** Present when the node is a raft member. */
+  /** Present when the node is a Raft member. */
   readonly manager?: ManagerStatus;
   /**
-   * Small number, unique among present nodes, from which each node's mesh address, mark and routing table are made.
-   * 1 to 65533; 0 until the allocator has given one.
+   * A unique number from 1 to 65533, from which the node's mesh address, packet mark and routing table are derived. 0
+   * until allocated.
    */
   readonly meshIndex: number;
-  /** Containers on it that are not tasks, in attachable networks, as the node last reported them. */
+  /** Its standalone containers on attachable networks, as last reported. */
   readonly containerAttachments: readonly ContainerAttachment[];
-  /** Since when it can take tasks: it joined, came back after it was down, or was made active. Absent: it never could. */
+  /** When it last became able to take tasks, by joining, recovering or becoming active. Unset if it never has. */
   readonly usableSinceAtMs?: number;
-  /** When it was told to drain. Absent: its availability is another. */
+  /** When the drain began. Unset if the node is not draining. */
   readonly drainStartedAtMs?: number;
 }
 
 export type JobRunCause =
   /** The job was created, or its task spec changed. */
   | 'spec'
-  /** The time for it had come. */
+  /** Its scheduled time arrived. */
   | 'schedule'
-  /** An operator asked for it. */
+  /** An operator started it. */
   | 'request';
 
 export type JobRunState =
   | 'running'
-  /** Every task that it wants has completed. */
+  /** All required tasks completed. */
   | 'succeeded'
-  /** What is left of it can't complete: the restart policy gives it no more attempts. */
+  /** The remaining tasks ran out of restart attempts. */
   | 'failed'
-  /** Stopped for a newer run. */
+  /** A newer run stopped it. */
   | 'replaced';
 
-/** One run of a job from start to end. */
+/** One execution of a job. */
 export interface JobRun {
-  /** Its number, from 1, carried by its tasks. */
+  /** The run's number, from 1. Its tasks have the same number. */
   readonly iteration: number;
   readonly cause: JobRunCause;
-  /** Version of the task spec that it began with, which all its tasks are made from. */
+  /** The spec version of all its tasks. */
   readonly specVersion: number;
-  /** The time of the schedule that it is for; absent for other causes. */
+  /** The scheduled time that it is for. Unset for other causes. */
   readonly scheduledAtMs?: number;
   readonly startedAtMs: number;
-  /** Absent while it runs. */
+  /** Unset while it runs. */
   readonly endedAtMs?: number;
   readonly state: JobRunState;
-  /** Why it ended as it did, for people. */
+  /** A human-readable reason for its outcome. */
   readonly message: string;
-  /** As of its end; 0 while it runs. */
+  /** The count when the run ended. 0 while it is running. */
   readonly completedTasks: number;
   readonly desiredTasks: number;
 }
 
-/** Where a job's schedule stands. Counted from the store alone, so that a new leader goes on where the old one was. */
+/** The progress of a job's schedule. It is stored, so that a new leader can continue from it. */
 export interface JobScheduleStatus {
-  /** The schedule that `settled_until_ms` is about, as text; when the spec has another, counting starts anew. */
+  /** The schedule that `settled_until_ms` refers to, as text. If the spec's schedule differs, tracking restarts. */
   readonly schedule: string;
-  /** Every scheduled time up to here has had its run or was passed over; none is looked at again. */
+  /** Every scheduled time up to this one has run or been skipped, and is never evaluated again. */
   readonly settledUntilMs: number;
-  /** The last scheduled time that was passed over, and why. Absent when none was, or when none can be worked out. */
+  /** The last skipped time, and the reason. Unset if there is none, or it cannot be determined. */
   readonly skippedAtMs?: number;
   readonly skipReason: string;
 }
@@ -78,72 +79,72 @@ export interface JobScheduleStatus {
 export interface JobStatus {
   /** Number of the latest run; 0 before the first. */
   readonly iteration: number;
-  /** Oldest first: those that run, the latest, and as many ended ones as are kept. */
+  /** Active runs, the latest run and the retained history, oldest first. */
   readonly runs: readonly JobRun[];
-  /** Absent without a schedule. */
+  /** Unset without a schedule. */
   readonly schedule?: JobScheduleStatus;
 }
 
-/** A part of an object that has another value. */
+/** A changed field of an object. */
 export interface FieldChange {
-  /** Names from the object down to the part: ["task", "container", "image"]. A list counts as one part. */
+  /** The path to the field: ["task", "container", "image"]. A list is treated as one field. */
   readonly path: readonly string[];
-  /** The value, as JSON. Absent: there is no such part. */
+  /** The value as JSON. Unset if the field is absent. */
   readonly value?: string;
 }
 
-/** One spec that a service has had. A change of nothing but the number of replicas makes no new version. */
+/** A previous spec of a service. Changing only the replica count creates no version. */
 export interface ServiceVersion {
   readonly version: number;
   /**
-   * What makes its spec of the next younger version's. A service is written whole with each step of its updates, and
-   * former specs in full would be the most of it.
+   * The changes that turn the next newer version's spec into this one. Full specs would make up most of the service,
+   * which is written at every step of an update.
    */
   readonly changes: readonly FieldChange[];
-  /** Since when the service had it. */
+  /** When this version became current. */
   readonly sinceAtMs: number;
-  /** The version that was rolled back to with it. Absent: it was none of the former. */
+  /** The version that this one restored. Unset if it was not a rollback. */
   readonly rolledBackTo?: number;
-  /** How far it had been brought to the tasks when the next version took its place. Absent: there was nothing to change. */
+  /** The state of its rollout when the next version replaced it. Unset if no task had to change. */
   readonly updateStatus?: UpdateStatus;
-  /** What tasks made from it carry. */
+  /** The spec version of its tasks. */
   readonly specVersion: number;
 }
 
-/** Which specs a service has had. */
+/** A service's versions. */
 export interface ServiceHistory {
-  /** The present one's number, from 1. */
+  /** The current version's number, from 1. */
   readonly version: number;
-  /** This and the next as in ServiceVersion. */
+  /** This field and the next are as in ServiceVersion. */
   readonly sinceAtMs: number;
   readonly rolledBackTo?: number;
-  /** Youngest first; at most ten, and fewer when they are large. */
+  /** Previous versions, newest first. At most ten, and fewer if they are large. */
   readonly former: readonly ServiceVersion[];
 }
 
-/** What came of looking at an autoscaled service. */
+/** The result of an autoscaler evaluation. */
 export type AutoscaleOutcome =
   /** Replicas were added. */
   | 'scaled-up'
   | 'scaled-down'
-  /** There are as many as are needed. */
+  /** The replica count matches the recommendation. */
   | 'steady'
-  /** As many as are allowed; more would be needed. */
+  /** The recommendation is above the maximum. */
   | 'at-maximum'
-  /** As few as are allowed; fewer would do. */
+  /** The recommendation is below the minimum. */
   | 'at-minimum'
-  /** Another number is wanted, and a cooldown is awaited. */
+  /** A change is waiting for a cooldown. */
   | 'cooling-down'
-  /** A target has not been measured, so nothing is taken away. */
+  /** A target has no measurement, so the service is not scaled down. */
   | 'unmeasured';
 
-/** Written when the outcome changes, and every five minutes when its figures do. */
+/** Written when the outcome changes, and every five minutes if only its figures change. */
 export interface AutoscaleStatus {
   readonly outcome: AutoscaleOutcome;
-  /** The measures and what follows from them, for people. */
+  /** A human-readable explanation, with the measurements. */
   readonly reason: string;
   readonly decidedAtMs: number;
-  /** The last time that the number of replicas was changed, the numbers before and after, and why. Absent: never. */
+  /** The last change of the replica count. Unset if there was none. */
   readonly lastChange?: AutoscaleChange;
 }
 
@@ -154,74 +155,72 @@ export interface AutoscaleChange {
   readonly reason: string;
 }
 
+/** A set of tasks to keep running, or a job. */
 export interface Service {
   readonly id: string;
   readonly meta: Meta;
   readonly spec: ServiceSpec;
-  /** Rises by one each time the task spec changes; a task made from an older one is out of date. */
+  /** Incremented whenever the task spec changes. Tasks with a lower value are outdated. */
   readonly specVersion: number;
   readonly endpoint: Endpoint;
-  /** Absent before the first update. */
+  /** Unset before the first update. */
   readonly updateStatus?: UpdateStatus;
-  /** Jobs only; absent until the orchestrator has looked at the service. */
+  /** Jobs only. Unset until the orchestrator first evaluates the job. */
   readonly jobStatus?: JobStatus;
-  /** Absent before the first change: the spec is then version 1, as old as the service. */
+  /** Unset before the first change, when the spec is version 1. */
   readonly history?: ServiceHistory;
-  /** With which its nodes pull its image. Not part of the spec: they may be renewed under running tasks. */
+  /** Used to pull the image. They are outside the spec, so renewing them replaces no task. */
   readonly registryCredentials?: RegistryCredentials;
-  /** Autoscaled services only; absent until they are first decided about. */
+  /** Autoscaled services only. Unset before the first evaluation. */
   readonly autoscaleStatus?: AutoscaleStatus;
 }
 
-/** One attempt to run a service's container on one node. Never revived: replaced. */
+/** One attempt to run a service's container on one node. A task is replaced, never restarted. */
 export interface Task {
   readonly id: string;
   readonly meta: Meta;
   readonly serviceId: string;
-  /** The service's name when the task was made. */
+  /** The service's name when the task was created. */
   readonly serviceName: string;
-  /** The place among the replicas (for a job, within its run), from 1; 0 for a task of a global service. */
+  /** The replica's number, from 1; for a job, within its run. 0 for a global service. */
   readonly slot: number;
   /** Empty until scheduled. A global service's task has it from the start. */
   readonly nodeId: string;
   readonly spec: TaskSpec;
-  /** The service's when the task was made. */
+  /** The service's spec version when the task was created. */
   readonly specVersion: number;
-  /**
-   * What the managers want of it: READY (prepared, not started), RUNNING, SHUTDOWN or REMOVE; COMPLETE once a job's
-   * task has completed.
-   */
+  /** READY (prepared but not started), RUNNING, SHUTDOWN or REMOVE. COMPLETE once a job's task has completed. */
   readonly desiredState: TaskState;
   readonly status: TaskStatus;
   /** Empty until the allocator has given it addresses. */
   readonly networks: readonly NetworkAttachment[];
-  /** The service's ports when the task was made. */
+  /** The service's ports when the task was created. */
   readonly ports: readonly PortConfig[];
-  /** A replacement may not start before this time (restart delay). Absent: at once. */
+  /** The end of the restart delay. Unset if the task can start at once. */
   readonly startNotBeforeMs?: number;
-  /** The ended task this one replaces in its slot. Empty for a first one. */
+  /** The previous task in its slot. Empty for the first. */
   readonly replacesTaskId: string;
-  /** The run of its job that it belongs to. Absent for a task of a service that is no job. */
+  /** The job run that it belongs to. Unset for other services. */
   readonly jobIteration?: number;
   /**
-   * Why it is not to start yet: "crash-loop" or "dependency", a colon, and a sentence for people. On an ended task: why
-   * its successor is yet to come. Absent: nothing but its own preparations, its predecessor and a node hold it up.
+   * Why the task cannot start yet: "crash-loop" or "dependency", a colon, and a human-readable sentence. On an ended
+   * task, why it has no replacement yet. Unset if it waits only for preparation, its predecessor or a node.
    */
   readonly holdReason?: string;
-  /** Absent for a task that does not follow one that ended by itself. */
+  /** Set if the task replaces one that exited by itself. */
   readonly restarts?: RestartRecord;
-  /** What the scheduler took for it of its node's generic resources; named ones with their names. Absent: none. */
+  /** The node's generic resources reserved for it, with their names if they have any. */
   readonly assignedResources?: GenericResources;
-  /**
-   * Why the managers told it to stop, where nobody asked for it: "displaced by a task of service "db", which has
-   * priority 100". Absent: its service or its node is the reason.
-   */
+  /** Why the managers stopped it on their own initiative, as in a preemption. Unset if its service or node is the cause. */
   readonly stopReason?: string;
-  /** On a task that is to move: where to. On one that has moved there, or could not: its own node. */
+  /** On a task that is about to move, the destination. On one that has moved, or failed to, its own node. */
   readonly relocation?: Relocation;
-  /** What the scheduler chose for its mounts of type cluster. Absent: there are none. */
+  /** The cluster volumes chosen for its mounts. Unset if there are none. */
   readonly volumes?: TaskVolumes;
-  /** The service's when the task was made, for templates. Absent: it had none, or no template can ask for them. */
+  /**
+   * The service's labels when the task was created, for templates. Unset if there were none or no template can use
+   * them.
+   */
   readonly serviceLabels?: ServiceLabels;
 }
 
@@ -229,23 +228,24 @@ export interface ServiceLabels {
   readonly items: Readonly<Record<string, string>>;
 }
 
-/** Where a task is to be, which is not where its slot was. */
+/** A move of a slot to another node. */
 export interface Relocation {
   readonly nodeId: string;
   /** When it was decided. */
   readonly atMs: number;
-  /** Why, for people. */
+  /** A human-readable reason. */
   readonly reason: string;
 }
 
-/** How often the tasks of a slot ended by themselves before a task, all made from the same version of the task spec. */
+/** Counts of the earlier tasks in a slot that exited by themselves, with the same spec version. */
 export interface RestartRecord {
-  /** Since the service's task spec last changed. */
+  /** Exits since the service's task spec last changed. */
   readonly count: number;
-  /** In a row, each before it had run long enough to count as stable. */
+  /** Consecutive exits without a stable run. */
   readonly inARow: number;
 }
 
+/** An overlay network. */
 export interface Network {
   readonly id: string;
   readonly meta: Meta;
@@ -256,22 +256,25 @@ export interface Network {
   readonly subnet: string;
   /** The same address on every node. */
   readonly gateway: string;
-  /** Absent unless the spec asks for IPv6, and until allocated. */
+  /** Unset unless the spec asks for IPv6, and until allocated. */
   readonly ipv6?: Ipv6Subnet;
-  /** Of an attachable network: what each node may give to containers that are not tasks. At most one for a node. */
+  /**
+   * On an attachable network, the addresses that each node can give to standalone containers. At most one block for
+   * each node.
+   */
   readonly addressBlocks: readonly AddressBlock[];
-  /** Why the network has no subnet yet, or why a node has no block; empty when nothing is wrong. */
+  /** Why the network has no subnet yet, or a node has no block. Empty if nothing is wrong. */
   readonly allocationError: string;
 }
 
-/** What only some containers may know. All but its labels stays as it is; another value is another secret. */
+/** Sensitive data for containers. Immutable, except for its labels. */
 export interface Secret {
   readonly id: string;
   readonly meta: Meta;
   readonly spec: SecretSpec;
 }
 
-/** A file for containers that is no secret. All but its labels stays as it is. */
+/** A non-sensitive file for containers. Immutable, except for its labels. */
 export interface Config {
   readonly id: string;
   readonly meta: Meta;
@@ -286,12 +289,12 @@ export interface JoinTokens {
 export interface RootCa {
   /** PEM. */
   readonly certificate: string;
-  /** PEM. Never leaves the managers: redacted in every answer. */
+  /** PEM. Redacted in every response. */
   readonly privateKey: string;
   readonly joinTokens: JoinTokens;
 }
 
-/** The one object that stands for the cluster itself. */
+/** The cluster itself. There is exactly one. */
 export interface Cluster {
   readonly id: string;
   readonly meta: Meta;
@@ -299,8 +302,8 @@ export interface Cluster {
   readonly rootCa: RootCa;
   /** The network that services join when they name none. */
   readonly defaultNetworkId: string;
-  /** Behaviour that every member understands. Rises only when all of them do. */
+  /** The feature level in use. It increases only when all managers support a higher one. */
   readonly featureLevel: number;
-  /** An operator wants the tasks rebalanced once, and it is not done yet. */
+  /** Set while a one-time rebalancing is in progress. */
   readonly rebalanceRequestedAtMs?: number;
 }

@@ -2,22 +2,23 @@
 
 import type { Rpc } from '../rpc.ts';
 
+/** Transports Raft messages and snapshots. */
 export interface RaftMethods {
   /**
-   * One long stream for each direction of each pair. Order within a stream is kept; loss is harmless, raft repeats.
-   * The answer comes when the sender ends the stream.
+   * Delivers messages in order, on one long-lived stream for each direction between two managers. Raft tolerates lost
+   * messages. The response is sent when the sender closes the stream.
    */
   readonly deliver: Rpc<'stream-one', DeliverRequest, DeliverResponse>;
-  /** A snapshot for a follower that is too far behind; the first chunk carries the header. */
+  /** Sends a snapshot to a follower that is too far behind. The first chunk has the header. */
   readonly sendSnapshot: Rpc<'stream-one', SendSnapshotRequest, SendSnapshotResponse>;
 }
 
+/** Adds managers to the Raft configuration. */
 export interface RaftMembershipMethods {
   /**
-   * Adds the calling node as a learner and makes it a voter once it has caught up. Called again by a member it changes
-   * the member's address and feature level. Forwarded to the leader. PERMISSION_DENIED when the node was removed or is
-   * to be a worker, or when the cluster uses a feature level that the caller does not support; FAILED_PRECONDITION when
-   * the raft id it gives was removed.
+   * Adds the caller as a learner, and promotes it to a voter once it has caught up. For an existing member, updates its
+   * address and feature level. Forwarded to the leader. PERMISSION_DENIED if the node was removed, is being demoted, or
+   * does not support the cluster's feature level. FAILED_PRECONDITION if its Raft ID was removed.
    */
   readonly joinRaft: Rpc<'one-one', JoinRaftRequest, JoinRaftResponse>;
 }
@@ -25,37 +26,37 @@ export interface RaftMembershipMethods {
 export type EntryKind =
   /** A transaction of the store. */
   | 'normal'
-  /** A change of one member: added, removed, made a voter, or at another address. */
+  /** A change to one member: addition, removal, promotion to voter, or a new address. */
   | 'conf-change'
-  /** What each new leader appends, to have something of its own term to commit. */
+  /** The no-op that each new leader appends, to commit an entry in its own term. */
   | 'empty';
 
 export interface RaftEntry {
-  /** Of the leader that appended it. */
+  /** The term of the leader that appended it. */
   readonly term: number;
   readonly index: number;
   readonly kind: EntryKind;
-  /** A format byte and what the kind says; nothing for an empty one. */
+  /** A format byte followed by the payload. Empty for a no-op. */
   readonly data: Uint8Array;
 }
 
-/** The members at some point of the log, each in one of the lists. */
+/** The configuration at one point in the log. Each member is in exactly one list. */
 export interface RaftConfState {
   readonly voters: readonly string[];
-  /** They get the log and do not vote yet. */
+  /** Members that receive the log but do not vote yet. */
   readonly learners: readonly string[];
 }
 
-/** What a snapshot stands for: the log up to and including `index`. */
+/** Describes a snapshot, which replaces the log up to and including `index`. */
 export interface RaftSnapshotMeta {
   readonly index: number;
-  /** Of the entry at `index`. */
+  /** The term of the entry at `index`. */
   readonly term: number;
   /** As of `index`. */
   readonly confState: RaftConfState;
 }
 
-/** AppendEntries. Without entries it finds out where the logs agree, or tells a new commit index. */
+/** AppendEntries. Without entries, it probes for the point where the logs match, or announces a new commit index. */
 export interface RaftAppend {
   readonly from: string;
   readonly to: string;
@@ -63,9 +64,9 @@ export interface RaftAppend {
   /** Index and term of the entry before `entries`. A receiver that does not have it rejects the message. */
   readonly prevIndex: number;
   readonly prevTerm: number;
-  /** The leader's. The receiver commits up to it, as far as this message shows that the logs agree. */
+  /** The leader's commit index. The receiver commits up to it, as far as this message shows that the logs match. */
   readonly commit: number;
-  /** Without gaps, from `prev_index` + 1 on. */
+  /** Consecutive entries, starting at `prev_index` + 1. */
   readonly entries: readonly RaftEntry[];
 }
 
@@ -74,15 +75,12 @@ export interface RaftAppendResponse {
   readonly to: string;
   readonly term: number;
   /**
-   * Accepted: up to here the logs agree, and the entries are on the follower's disk. Rejected: the `prev_index` that it
-   * does not have, or 0 when the leader's term is over.
+   * If accepted, the logs match and are durable up to this index. If rejected, the `prev_index` that did not match, or
+   * 0 if the leader's term is stale.
    */
   readonly index: number;
   readonly rejected: boolean;
-  /**
-   * When rejected: index and term of the last entry at which the logs may agree. The leader goes on from there, or from
-   * further back. 0 otherwise.
-   */
+  /** If rejected, the index and term of the last entry at which the logs may match. Otherwise 0. */
   readonly hintIndex: number;
   readonly hintTerm: number;
 }
@@ -91,9 +89,9 @@ export interface RaftHeartbeat {
   readonly from: string;
   readonly to: string;
   readonly term: number;
-  /** The leader's, but no further than the receiver is known to have the log. */
+  /** The leader's commit index, capped at the receiver's match index. */
   readonly commit: number;
-  /** Names the newest reads for which the leader has yet to make sure that it still leads; empty without any. */
+  /** Identifies the latest reads that await confirmation of leadership. Empty if there are none. */
   readonly readContext: string;
 }
 
@@ -101,35 +99,32 @@ export interface RaftHeartbeatResponse {
   readonly from: string;
   readonly to: string;
   readonly term: number;
-  /** That of the heartbeat. The reads are answered once a majority has sent it back. */
+  /** Echoed from the heartbeat. The reads are served once a majority has echoed it. */
   readonly readContext: string;
 }
 
-/** Asks for a vote; as `pre_vote`, whether there would be one, before anybody changes its term. */
+/** RequestVote. As `pre_vote`, it asks whether a vote would be granted, without changing any term. */
 export interface RaftVote {
   readonly from: string;
   readonly to: string;
-  /** The one to be elected for. A pre-vote names the term after the sender's. */
+  /** The term of the election. A pre-vote uses the sender's term plus one. */
   readonly term: number;
-  /** Index and term of the sender's last entry. Whoever has a newer log refuses. */
+  /** Index and term of the sender's last entry. A member with a more up-to-date log refuses. */
   readonly lastIndex: number;
   readonly lastTerm: number;
-  /** The leader has asked for this election, so members vote although they still hear from it. */
+  /** The election is part of a leadership transfer, so members vote even though they still hear from the leader. */
   readonly transfer: boolean;
 }
 
 export interface RaftVoteResponse {
   readonly from: string;
   readonly to: string;
-  /** When granted the one that was asked for, else the sender's own. */
+  /** The requested term if the vote is granted, or else the sender's own. */
   readonly term: number;
   readonly rejected: boolean;
 }
 
-/**
- * The receiver needs entries that the leader no longer has. Sent in the header of SendSnapshot, with the data behind
- * it.
- */
+/** InstallSnapshot, for a follower that needs compacted entries. Sent in the header of SendSnapshot. */
 export interface RaftInstallSnapshot {
   readonly from: string;
   readonly to: string;
@@ -137,19 +132,19 @@ export interface RaftInstallSnapshot {
   readonly snapshot: RaftSnapshotMeta;
 }
 
-/** From a leader that hands over: stand for election at once. */
+/** TimeoutNow: the leader is transferring leadership, and the receiver should start an election immediately. */
 export interface RaftTimeoutNow {
   readonly from: string;
   readonly to: string;
   readonly term: number;
 }
 
-/** A follower asks the leader how far it must have applied the log before it serves a read (thesis 6.4). */
+/** A follower asks for the index that it must apply before it serves a read (thesis, section 6.4). */
 export interface RaftReadIndex {
   readonly from: string;
   readonly to: string;
   readonly term: number;
-  /** Chosen by the follower to know the answer by. */
+  /** Chosen by the follower, to match the response. */
   readonly readContext: string;
 }
 
@@ -157,7 +152,7 @@ export interface RaftReadIndexResponse {
   readonly from: string;
   readonly to: string;
   readonly term: number;
-  /** That of the question. */
+  /** Echoed from the request. */
   readonly readContext: string;
   /** The read is served once the log is applied up to here. */
   readonly index: number;
@@ -178,18 +173,18 @@ export type RaftMessage =
   | ({ readonly kind: 'read-index-response' } & RaftReadIndexResponse);
 
 export interface DeliverRequest {
-  /** All of one member. PERMISSION_DENIED when that member is another node than the caller. */
+  /** All from one member. PERMISSION_DENIED if that member is not the caller. */
   readonly messages: readonly RaftMessage[];
-  /** host:port at which the sender is reached, so that a member that has not heard of it can answer. */
+  /** The sender's host:port, so that a member that does not know it yet can reply. */
   readonly senderAddress: string;
 }
 
 export type DeliverResponse = Readonly<Record<never, never>>;
 
 export interface SnapshotHeader {
-  /** The raft message this snapshot answers to; handed to the receiver's core once the bytes are durable. */
+  /** Passed to the receiver's Raft core once the data is durable. */
   readonly message: RaftInstallSnapshot;
-  /** Of all data. */
+  /** The total size of the data. */
   readonly sizeBytes: number;
   /** SHA-256 of all data. */
   readonly digest: Uint8Array;
@@ -198,7 +193,7 @@ export interface SnapshotHeader {
 export interface SendSnapshotRequest {
   /** In the first chunk only. */
   readonly header?: SnapshotHeader;
-  /** At most 256 KiB; nothing in the first chunk. */
+  /** At most 256 KiB. Empty in the first chunk. */
   readonly data: Uint8Array;
 }
 
@@ -209,25 +204,22 @@ export interface RaftMember {
   readonly nodeId: string;
   /** host:port. */
   readonly address: string;
-  /** The highest feature level that it supports; 0: 1. */
+  /** The highest feature level that it supports. 0 means 1. */
   readonly featureLevel: number;
 }
 
 export interface JoinRaftRequest {
-  /**
-   * host:port at which the other managers reach the caller. With 0.0.0.0 or [::] as the host: where the call comes
-   * from.
-   */
+  /** host:port at which other managers reach the caller. The host 0.0.0.0 or [::] means the call's source address. */
   readonly address: string;
-  /** The caller's raft id when it has been a member before; else empty. */
+  /** The caller's Raft ID if it was a member before. Otherwise empty. */
   readonly raftId: string;
-  /** The highest feature level that the caller supports; 0: 1. */
+  /** The highest feature level that the caller supports. 0 means 1. */
   readonly featureLevel: number;
 }
 
 export interface JoinRaftResponse {
-  /** The caller's from now on. */
+  /** The Raft ID assigned to the caller. */
   readonly raftId: string;
-  /** All of them, with the caller. */
+  /** All members, including the caller. */
   readonly members: readonly RaftMember[];
 }

@@ -2,158 +2,156 @@
 
 import type { Annotations, ContainerFiles, DeviceConfig, DnsConfig, EndpointSpec, HealthConfig, ImageCollection, LogDriver, Mount, NetworkAttachmentConfig, NodeAvailability, NodeRole, Placement, PlacementStrategy, ResourceRequirements, RestartPolicy, SecurityConfig, Ulimit, UpdateConfig } from './types.ts';
 
+/** The container of a task. */
 export interface ContainerSpec {
   readonly image: string;
   /** Replaces the image's entrypoint. */
   readonly command: readonly string[];
   /** Replaces the image's command. */
   readonly args: readonly string[];
-  /** NAME=value. Here, in the host name and in mounts, Swarm's templates are filled in for each task: "{{.Task.Slot}}". */
+  /** NAME=value. Templates such as "{{.Task.Slot}}" are expanded for each task here, in the host name and in mounts. */
   readonly env: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
-  /** Empty: the engine chooses one. */
+  /** If empty, the engine chooses one. */
   readonly hostname: string;
-  /** Working directory, an absolute path. Empty: the image's. */
+  /** Working directory, an absolute path. Default: the image's. */
   readonly dir: string;
-  /** Name or id, with a group after a colon if wanted. Empty: the image's. */
+  /** A name or ID, optionally followed by a colon and a group. Default: the image's. */
   readonly user: string;
-  /** Further groups of the user. */
+  /** Supplementary groups. */
   readonly groups: readonly string[];
   readonly tty: boolean;
   readonly openStdin: boolean;
-  /** The root file system. */
+  /** Mount the root file system read-only. */
   readonly readOnly: boolean;
-  /** Run an init process as pid 1. Absent: the engine's default. */
+  /** Run an init process as pid 1. Default: the engine's default. */
   readonly init?: boolean;
-  /** Name or number. Empty: the image's, else SIGTERM. */
+  /** Name or number. Default: the image's, else SIGTERM. */
   readonly stopSignal: string;
-  /** From the stop signal to the kill. Absent: 10000. */
+  /** Time from the stop signal until the container is killed. Default: 10000. */
   readonly stopGracePeriodMs?: number;
   readonly health?: HealthConfig;
   readonly mounts: readonly Mount[];
-  /** Lines for /etc/hosts: "address name"; the address "host-gateway" is the node's, as its engine knows it. */
+  /** Lines for /etc/hosts: "address name". The address "host-gateway" means the node's address, as its engine knows it. */
   readonly hosts: readonly string[];
   readonly dns?: DnsConfig;
-  /** CAP_NET_ADMIN, with or without its prefix. */
+  /** Capabilities such as CAP_NET_ADMIN, with or without the prefix. */
   readonly capabilityAdd: readonly string[];
   readonly capabilityDrop: readonly string[];
   readonly sysctls: Readonly<Record<string, string>>;
   readonly ulimits: readonly Ulimit[];
-  /** -1000 to 1000; the higher, the sooner the kernel kills it when memory runs out. */
+  /** -1000 to 1000. Higher values make the OOM killer choose the container sooner. */
   readonly oomScoreAdj: number;
-  /** Size of /dev/shm. Absent: the engine's default of 64 MiB. */
+  /** Size of /dev/shm. Default: the engine's default of 64 MiB. */
   readonly shmSizeBytes?: number;
-  /** All capabilities and devices of the node. Refused unless the cluster allows privileged services. */
+  /** Grants all capabilities and devices. Rejected unless the cluster allows privileged services. */
   readonly privileged?: boolean;
   readonly devices?: DeviceConfig;
   readonly security?: SecurityConfig;
-  /** Secrets and configs, which are there before the container starts. Absent: none. */
+  /** Secrets and configs, mounted before the container starts. */
   readonly files?: ContainerFiles;
 }
 
-/** One task's marching orders; a change of it makes the service's tasks out of date. */
+/** The template for a service's tasks. Changing it makes existing tasks outdated. */
 export interface TaskSpec {
   readonly container: ContainerSpec;
   readonly resources?: ResourceRequirements;
   readonly restart?: RestartPolicy;
   readonly placement?: Placement;
-  /** Empty: the cluster's default network. */
+  /** Default: the cluster's default network. */
   readonly networks: readonly NetworkAttachmentConfig[];
-  /** Raised to replace every task although nothing else changed. */
+  /** Increment this to replace every task although nothing else changed. */
   readonly forceUpdate: number;
-  /** Absent: the cluster's default log driver, else the engine's. */
+  /** Default: the cluster's default log driver, else the engine's. */
   readonly logDriver?: LogDriver;
   /**
-   * A worker that has heard of no manager for so long stops the task by itself, and the managers start no other in its
-   * place before it must have. Absent: it runs on, however long its node is cut off.
+   * A worker that cannot reach a manager for this long stops the task, and the managers start no replacement before
+   * then. If unset, the task keeps running during a partition.
    */
   readonly fenceAfterMs?: number;
 }
 
 export interface ReplicatedMode {
-  /** Tasks to keep running. Absent: 1. */
+  /** Tasks to keep running. Default: 1. */
   readonly replicas?: number;
 }
 
 export type GlobalMode = Readonly<Record<never, never>>;
 
-/** Tasks that run to their end; no more than `max_concurrent` at a time. */
+/** Tasks that run to completion, at most `max_concurrent` at a time. */
 export interface ReplicatedJobMode {
-  /** Tasks that are to complete in each run. Absent: 1. */
+  /** The number of tasks that must complete in each run. Default: 1. */
   readonly totalCompletions?: number;
-  /** Tasks of a run that run at the same time; absent or 0: as many as are still to complete. */
+  /** The maximum number of tasks that run at once. Unset or 0 means no limit. */
   readonly maxConcurrent?: number;
 }
 
-/** One task runs to its end on every node that qualifies. */
+/** One task runs to completion on every eligible node. */
 export type GlobalJobMode = Readonly<Record<never, never>>;
 
 export type ServiceMode =
   | ({ readonly kind: 'replicated' } & ReplicatedMode)
-  /** One task on every node that qualifies. */
+  /** One task on every eligible node. */
   | ({ readonly kind: 'global' } & GlobalMode)
   | ({ readonly kind: 'replicated-job' } & ReplicatedJobMode)
-  /** Nodes that join or come to qualify later run it too. */
+  /** Nodes that become eligible later also run it. */
   | ({ readonly kind: 'global-job' } & GlobalJobMode);
 
-/** What happens to a job's run under way when another is due. */
+/** What happens when a run is due while another is active. */
 export type JobConcurrency =
   /** Both run, up to 10 runs at once. */
   | 'allow'
-  /** The new one is passed over. */
+  /** The new run is skipped. */
   | 'forbid'
-  /** The old one is stopped for the new one. */
+  /** The active run is stopped and replaced. */
   | 'replace';
 
-/** Ended runs that are kept with their tasks, besides the latest one. */
+/** The number of finished runs to retain with their tasks, in addition to the latest. */
 export interface JobHistory {
   readonly succeeded: number;
-  /** Those that failed or were replaced. */
+  /** Runs that failed or were replaced. */
   readonly failed: number;
 }
 
-/** When a job runs. With a schedule, creating or changing the service starts no run. */
+/** A job's schedule. Creating or updating a scheduled job does not start a run. */
 export interface JobSchedule {
   /**
-   * Five fields (minute, hour, day of month, month, day of week), or six with seconds in front. A fixed time of day
-   * that the clock skips when it is put forward comes right after the gap, and one that it passes twice comes once; a
-   * pattern of intervals (every half hour) goes by what the clock shows.
+   * Five fields (minute, hour, day of month, month, day of week), or six with seconds first. At a daylight saving
+   * change, a skipped fixed time runs right after the gap, and a repeated one runs once. Intervals follow the wall
+   * clock.
    */
   readonly cron: string;
-  /** A name of the IANA time zone database. Empty: UTC. */
+  /** A name of the IANA time zone database. Default: UTC. */
   readonly timeZone: string;
-  /** Absent: forbid. */
+  /** Default: forbid. */
   readonly concurrency?: JobConcurrency;
-  /**
-   * The latest scheduled time that was missed (no leader, or a clock that jumped) is made up for once, if it is no
-   * longer past than this. Absent: 3600000.
-   */
+  /** The latest missed run (no leader, or a clock jump) still starts if it is at most this late. Default: 3600000. */
   readonly missedRunWindowMs?: number;
-  /** Absent: 3 that succeeded, 1 that failed. */
+  /** Default: 3 succeeded, 1 failed. */
   readonly history?: JobHistory;
-  /** No new runs; scheduled times that pass meanwhile are not made up for. */
+  /** Start no scheduled runs. Runs missed while suspended are not made up. */
   readonly suspend: boolean;
 }
 
 export type DependencyCondition =
-  /** A container of it has been started. */
+  /** One of its containers has started. */
   | 'started'
-  /** A task of it runs, and is healthy where it has a health check. */
+  /** One of its tasks is running, and is healthy if it has a health check. */
   | 'healthy'
-  /** All of its tasks have ended with exit code 0. */
+  /** All its tasks exited with 0. */
   | 'completed';
 
 export interface Dependency {
-  /** Name of a service. In a request also its id. */
+  /** A service's name. A request can also give its ID. */
   readonly service: string;
-  /** Absent: started. */
+  /** Default: started. */
   readonly condition?: DependencyCondition;
 }
 
 /**
- * What has to hold before a slot gets its first task, and before an update goes on to the next slots. Tasks that run
- * are left alone, and restarts do not wait. All conditions are about the present spec of the other service: while an
- * update of it is under way they do not hold.
+ * Conditions that must be met before a slot gets its first task, and before an update proceeds to more slots. Running
+ * tasks and restarts are not affected. Conditions refer to the other service's current spec, so they are not met while
+ * it is being updated.
  */
 export interface Dependencies {
   readonly services: readonly Dependency[];
@@ -162,140 +160,140 @@ export interface Dependencies {
 export type NodeDownAction =
   /** Its tasks are replaced elsewhere, after `delay_ms`. */
   | 'replace'
-  /** Its tasks wait for it, however long; only an order, or the node's removal, ends the wait. */
+  /** Its tasks wait for it indefinitely, until an operator's change or the node's removal ends the wait. */
   | 'keep';
 
-/** What becomes of a service's tasks on a node that is down. One that comes back before they are replaced keeps them. */
+/** What happens to a service's tasks on a down node. A node that returns before they are replaced keeps them. */
 export interface NodeDownPolicy {
   readonly action: NodeDownAction;
-  /** From when the node counts as down. Replace only. Absent: 0. */
+  /** Counted from when the node is marked down. Only for the replace action. Default: 0. */
   readonly delayMs?: number;
 }
 
-/** Whether running tasks are moved to nodes that have become better places for them. */
+/** Whether running tasks move to better nodes. */
 export type RebalanceMode =
   | 'off'
-  /** Only to nodes that have joined, come back or been made active in the last hour. */
+  /** Only to nodes that joined, recovered or became active in the last hour. */
   | 'on-join'
   | 'continuous';
 
 export interface RebalanceConfig {
   readonly mode: RebalanceMode;
-  /** Moves under way at the same time, from 1 to 100. Absent: 2. */
+  /** The maximum number of concurrent moves, from 1 to 100. Default: 2. */
   readonly maxMoves?: number;
-  /** A task that was moved stays where it is for so long. Absent: 600000. */
+  /** A moved task is not moved again for this long. Default: 600000. */
   readonly stabilityWindowMs?: number;
 }
 
 /**
- * How much of a service the managers may take down of their own accord: for tasks of a higher priority, to empty a node
- * that has a deadline for it, and to even out the load; not for what its user or the user of a node orders.
+ * Limits voluntary disruption of a service: preemption, drains with a deadline, and rebalancing. It does not limit
+ * changes that a user requests directly.
  */
 export interface DisruptionPolicy {
-  /** Tasks that may be missing at once, those that are missing for other reasons counted in. Absent: any number. */
+  /** The maximum number of unavailable tasks, including those unavailable for other reasons. Default: no limit. */
   readonly maxUnavailable?: number;
 }
 
-/** A number from Prometheus that the replicas of a service share, such as requests in a second. */
+/** A Prometheus query for load that a service's replicas share, such as requests per second. */
 export interface AutoscaleQuery {
-  /** PromQL whose answer is one number; of several series the sum counts. Asked at the cluster's `prometheus_url`. */
+  /** PromQL, sent to the cluster's `prometheus_url`. Several series are summed. */
   readonly query: string;
-  /** What one replica should carry of it; more than 0. */
+  /** The target value for each replica. Greater than 0. */
   readonly targetPerReplica: number;
 }
 
 /**
- * Keeps the number of replicas of a replicated service so large that each carries about its target. Of several targets
- * the one that needs the most replicas counts; at least one is needed. Percentages are of the reservation, or where
- * there is none of the limit, which must be there; they may be above 100.
+ * Scales a replicated service to keep each replica near its targets. At least one target is required, and the one that
+ * needs the most replicas wins. Percentages refer to the reservation, or else the limit; one of those must be set. They
+ * can exceed 100.
  */
 export interface AutoscaleConfig {
-  /** Absent: 1. */
+  /** Default: 1. */
   readonly minReplicas?: number;
   readonly maxReplicas: number;
-  /** Average use of CPU that is aimed at. */
+  /** Target average CPU usage. */
   readonly cpuPercent?: number;
-  /** Average use of memory, without page cache that could be given back. */
+  /** Target average memory usage, excluding reclaimable page cache. */
   readonly memoryPercent?: number;
   readonly query?: AutoscaleQuery;
-  /** Replicas are added only when every measure of this time has asked for more. Absent: 0, at once. */
+  /** Scale up only if every evaluation in this window recommended more replicas. Default: 0. */
   readonly scaleUpCooldownMs?: number;
-  /** Replicas are taken away only when every measure of this time has asked for fewer. Absent: 300000. */
+  /** Scale down only if every evaluation in this window recommended fewer replicas. Default: 300000. */
   readonly scaleDownCooldownMs?: number;
-  /** A measure this close to its target changes nothing. Absent: 10. */
+  /** Usage this close to its target causes no change. Default: 10. */
   readonly tolerancePercent?: number;
-  /** How often use is measured and the number is decided, from 1000 to 60000. Absent: 10000. */
+  /** The interval between samples and evaluations, from 1000 to 60000. Default: 10000. */
   readonly periodMs?: number;
 }
 
+/** The desired state of a service. */
 export interface ServiceSpec {
   readonly annotations: Annotations;
   readonly task: TaskSpec;
-  /** Absent: replicated, one replica. */
+  /** Default: replicated, one replica. */
   readonly mode: ServiceMode;
   readonly update?: UpdateConfig;
-  /** Absent: the defaults of UpdateConfig, not what `update` says. */
+  /** Default: the defaults of UpdateConfig, not the values of `update`. */
   readonly rollback?: UpdateConfig;
   readonly endpoint?: EndpointSpec;
-  /** Jobs only. Absent: the job runs once for each version of its task spec. */
+  /** Jobs only. If unset, the job runs once for each version of its task spec. */
   readonly schedule?: JobSchedule;
-  /** Services that this one needs. Absent: none. */
+  /** Services that this one depends on. */
   readonly dependsOn?: Dependencies;
   readonly disruption?: DisruptionPolicy;
-  /** Absent: replace, at once. */
+  /** Default: replace at once. */
   readonly onNodeDown?: NodeDownPolicy;
-  /** Absent: the cluster's. Only replicated services are moved. */
+  /** Default: the cluster's. Only replicated services are moved. */
   readonly rebalance?: RebalanceMode;
   /**
-   * Replicated services only. The system then sets `mode.replicas`; a request that leaves it open leaves it as it is.
-   * Absent: the number of replicas is the user's.
+   * Replicated services only. The autoscaler then sets `mode.replicas`, and a request that omits that field keeps its
+   * value.
    */
   readonly autoscale?: AutoscaleConfig;
   /**
-   * Jobs without a schedule only. The service is removed, with its tasks, so long after its latest run has ended.
-   * Absent: it stays.
+   * Jobs without a schedule only. The service and its tasks are removed this long after the latest run ends.
+   * Default: never.
    */
   readonly removeAfterMs?: number;
 }
 
 export interface NodeSpec {
   readonly labels: Readonly<Record<string, string>>;
-  /** The role the node should have. */
+  /** The node's desired role. */
   readonly role: NodeRole;
   readonly availability: NodeAvailability;
-  /** What is set here wins over the cluster's. */
+  /** Overrides the cluster's settings. */
   readonly imageCollection?: ImageCollection;
   /**
-   * With the availability drain: how long its tasks may take to leave, each service losing no more of them at once than
-   * its disruption policy allows. What is left then is stopped. Absent: all are stopped at once.
+   * For the availability drain: the time that tasks have to move, within their services' disruption policies. Tasks
+   * that remain are then stopped. If unset, all stop at once.
    */
   readonly drainDeadlineMs?: number;
 }
 
 export interface Ipv6Config {
-  /** CIDR with a prefix of 48 to 96. Absent: a /64 from the cluster's IPv6 address pools. */
+  /** CIDR with a prefix of 48 to 96. Default: a /64 from the cluster's IPv6 address pools. */
   readonly subnet?: string;
 }
 
 export interface NetworkSpec {
   readonly annotations: Annotations;
-  /** CIDR. Absent: taken from the cluster's address pool. */
+  /** CIDR. Default: taken from the cluster's address pool. */
   readonly subnet?: string;
-  /** No way out of the network. */
+  /** The network has no egress. */
   readonly internal: boolean;
-  /** Containers that are not tasks may join, on every node. */
+  /** Standalone containers can join, on any node. */
   readonly attachable: boolean;
-  /** Gives tasks and services in the network an IPv6 address beside the IPv4 one. Absent: IPv4 only. */
+  /** If set, the network is dual-stack. */
   readonly ipv6?: Ipv6Config;
-  /** IPv4 in the subnet, the same on every node. Absent: the subnet's first. */
+  /** IPv4 in the subnet, the same on every node. Default: the subnet's first. */
   readonly gateway?: string;
-  /** CIDR within the subnet from which addresses are given. Absent: the whole subnet. */
+  /** The CIDR within the subnet to allocate addresses from. Default: the whole subnet. */
   readonly ipRange?: string;
   /**
-   * mtu: size in bytes of the largest packet, from 576 to 65535; absent: what the node's underlay leaves.
-   * node-addresses: how many addresses of an attachable network each node may give to containers that are not tasks, a
-   * power of two from 4 to 256; absent: 16.
-   * encrypted: whether traffic between nodes goes through WireGuard: true or nothing for yes, false; absent: false.
+   * `mtu`: 576 to 65535; by default the underlay's MTU minus the tunnel overhead. `node-addresses`: the size of each
+   * node's block on an attachable network, a power of two from 4 to 256; by default 16. `encrypted`: "true" or empty to
+   * send traffic between nodes through WireGuard; by default "false".
    */
   readonly driverOptions: Readonly<Record<string, string>>;
 }
@@ -303,11 +301,11 @@ export interface NetworkSpec {
 /** Names of secrets and configs: 1 to 64 letters, digits, "-", "_" and ".". */
 export interface SecretSpec {
   readonly annotations: Annotations;
-  /** Base64 (RFC 4648) of 1 to 511,999 bytes. Empty in every answer. */
+  /** Base64 (RFC 4648) of 1 to 511,999 bytes. Empty in every response. */
   readonly data: string;
   /**
-   * "golang": what it holds is text, in which Swarm's templates are filled in for each task, as in environment
-   * variables. Absent: every task has it as it is.
+   * "golang" expands templates in the data for each task, as in environment variables. If unset, the data is used as
+   * is.
    */
   readonly templateDriver?: string;
 }
@@ -323,11 +321,11 @@ export interface ConfigSpec {
 /** Settings of the whole cluster. */
 export interface ClusterSpec {
   readonly annotations: Annotations;
-  /** Ended tasks kept for each slot. */
+  /** The number of ended tasks to retain for each slot. */
   readonly taskHistoryLimit: number;
-  /** How often a worker makes itself heard. The leader tells it, with jitter. */
+  /** The interval between a worker's heartbeats. The leader adds jitter. */
   readonly heartbeatPeriodMs: number;
-  /** Silence after which a node is down. */
+  /** The time without a heartbeat after which a node is down. */
   readonly nodeDownGraceMs: number;
   /** CIDRs from which networks get their subnets. */
   readonly addressPools: readonly string[];
@@ -336,24 +334,24 @@ export interface ClusterSpec {
    * of its own (RFC 4193).
    */
   readonly ipv6AddressPools: readonly string[];
-  /** Prefix length of those subnets. */
+  /** The prefix length of IPv4 subnets. */
   readonly subnetPrefixLength: number;
   /** UDP port of the VXLAN between nodes. */
   readonly vxlanPort: number;
   /** How long a node certificate is valid. */
   readonly nodeCertificateValidityMs: number;
-  /** Services may ask for privileged containers. Absent: no. */
+  /** Whether services can run privileged containers. Default: false. */
   readonly allowPrivileged?: boolean;
   readonly imageCollection?: ImageCollection;
-  /** For tasks that name none. */
+  /** For tasks without their own log driver. */
   readonly defaultLogDriver?: LogDriver;
-  /** For services that choose none. Absent: spread. */
+  /** For services without their own strategy. Default: spread. */
   readonly placementStrategy?: PlacementStrategy;
-  /** Absent: off. */
+  /** Default: off. */
   readonly rebalance?: RebalanceConfig;
   /**
-   * Where services that are scaled by a query have it answered: http:// or https://, with host and maybe a path, of a
-   * Prometheus or what speaks its API. Absent or empty: there is none, and such services stay as they are.
+   * The http:// or https:// URL of a Prometheus-compatible server, for autoscaling queries. Without it, services that
+   * scale by a query keep their replica count.
    */
   readonly prometheusUrl?: string;
 }

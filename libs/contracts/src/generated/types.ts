@@ -1,10 +1,10 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
-/** What every stored object carries. */
+/** Metadata of every stored object. */
 export interface Meta {
   /**
-   * Log index of the transaction that last changed the object. A write names the index it read and is refused as a
-   * conflict when the object has moved on since.
+   * The log index of the transaction that last changed the object. A write names the index that it read, and fails with
+   * a conflict if the object has changed since.
    */
   readonly versionIndex: number;
   readonly createdAtMs: number;
@@ -13,61 +13,61 @@ export interface Meta {
 
 /** The user's name and labels for an object. */
 export interface Annotations {
-  /** Unique among objects of its kind, compared without regard to case. */
+  /** Unique among objects of its kind, case-insensitively. */
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** The life of a task. Observed state only ever rises; the numbers leave room and are never reused. */
+/** A task's lifecycle. The observed state only increases. The numbers leave gaps, and are never reused. */
 export type TaskState =
   /** Created by an orchestrator; waits for addresses. */
   | 'new'
   /** Has its addresses; waits for a node. */
   | 'pending'
-  /** Has a node; the node has not heard of it yet. */
+  /** Assigned to a node that has not accepted it yet. */
   | 'assigned'
-  /** The worker has taken it on. */
+  /** The worker has accepted it. */
   | 'accepted'
   /** Pulling the image, creating the container. */
   | 'preparing'
-  /** The container exists and waits for the order to start. */
+  /** The container exists, and waits to be started. */
   | 'ready'
   /** Started, not yet healthy. */
   | 'starting'
-  /** Runs, and is healthy where it has a health check. */
+  /** Running, and healthy if it has a health check. */
   | 'running'
-  /** Ended by itself with exit code 0. */
+  /** Exited with code 0. */
   | 'complete'
-  /** Stopped on the manager's order. */
+  /** Stopped at the managers' request. */
   | 'shutdown'
-  /** Ended with an error after it was started. */
+  /** Failed after it was started. */
   | 'failed'
-  /** Could not be started here at all. */
+  /** Could not be started on its node. */
   | 'rejected'
-  /** Only ever desired: stop it and forget it. */
+  /** A desired state only: stop the task and delete it. */
   | 'remove'
-  /** Its node has been gone for too long to know. */
+  /** Its node has been down for too long, so its state is unknown. */
   | 'orphaned';
 
-/** What is known of the container behind a task. */
+/** The status of a task's container. */
 export interface ContainerStatus {
   readonly containerId: string;
-  /** Process id on its node; 0 when it does not run. */
+  /** The process ID on its node. 0 if it is not running. */
   readonly pid: number;
   /** Meaningful once the container has ended. */
   readonly exitCode?: number;
 }
 
-/** One ground on which nodes were refused. */
+/** One reason why nodes were rejected. */
 export interface PlacementReason {
   /**
-   * Stable, for programs: not-ready, constraint, platform, plugin, volume, files, cpu, memory, pids, generic, host-port,
-   * max-replicas, network, cluster-volume; node-gone when the task belongs to a node that is not in the cluster.
+   * A stable code: not-ready, constraint, platform, plugin, volume, files, cpu, memory, pids, generic, host-port,
+   * max-replicas, network or cluster-volume. node-gone means that the task's node is not in the cluster.
    */
   readonly code: string;
-  /** The nodes that it refused. A node counts for the first ground that refuses it. */
+  /** The number of nodes rejected. Each node counts only for its first reason. */
   readonly nodeCount: number;
-  /** For people: "insufficient memory: 8 GiB wanted, at most 3.5 GiB unreserved". */
+  /** A human-readable explanation. */
   readonly text: string;
   /** Some of those nodes, at most 5. */
   readonly nodeIds: readonly string[];
@@ -77,9 +77,9 @@ export interface PlacementReason {
 export interface PlacementExplanation {
   /** One sentence. */
   readonly summary: string;
-  /** Nodes that were looked at. */
+  /** The number of nodes evaluated. */
   readonly nodeCount: number;
-  /** The commonest first. */
+  /** Most common first. */
   readonly reasons: readonly PlacementReason[];
 }
 
@@ -87,32 +87,29 @@ export interface TaskStatus {
   readonly state: TaskState;
   /** When the state was reached, by the clock of whoever observed it. */
   readonly timestampMs: number;
-  /** When the leader took note of it, by the leader's clock. */
+  /** When the leader recorded it, by the leader's clock. */
   readonly appliedAtMs?: number;
-  /** What is going on, for people: "started", "pulling image". */
+  /** A human-readable status: "started", "pulling image". */
   readonly message: string;
-  /** Why it is not going on: a pull error, a non-zero exit, the scheduler's explanation. Empty when nothing is wrong. */
+  /** A pull error, a non-zero exit or the scheduler's explanation. Empty if nothing is wrong. */
   readonly error: string;
   readonly container?: ContainerStatus;
-  /** Host-mode ports as they are bound on the node. Absent: there are none. */
+  /** The host-mode ports as bound on the node. Unset if there are none. */
   readonly hostPorts?: HostPorts;
-  /**
-   * Since when it runs, or had run when it ended, by the leader's clock. Absent: it never ran, as far as the leader
-   * knows.
-   */
+  /** When the task started running, by the leader's clock. Unset if the leader never saw it run. */
   readonly runningSinceMs?: number;
-  /** Of a task that waits for a node: why there is none. Absent for any other. */
+  /** Why the task has no node. Set only while it is pending. */
   readonly explanation?: PlacementExplanation;
   /**
-   * While its image is pulled: bytes that have come, and bytes that were unpacked, added up; told once in 30 s at most.
-   * Absent when nothing has come yet, and from when the pull has ended or failed.
+   * During an image pull, the sum of downloaded and unpacked bytes, reported at most every 30 s. Unset before the first
+   * byte and after the pull.
    */
   readonly pulledBytes?: number;
-  /** What of its spec does not apply on its node, though the task runs. Absent: nothing. */
+  /** A part of the spec that is not in effect on the node, although the task runs. */
   readonly warning?: string;
 }
 
-/** With the published ports that the engine chose. */
+/** Includes the published ports that the engine chose. */
 export interface HostPorts {
   readonly ports: readonly PortConfig[];
 }
@@ -122,34 +119,34 @@ export type NodeRole =
   | 'manager';
 
 export type NodeAvailability =
-  /** May be given tasks. */
+  /** Accepts new tasks. */
   | 'active'
-  /** Keeps its tasks, gets no new ones. */
+  /** Keeps its tasks, but gets no new ones. */
   | 'pause'
   /** Its tasks move elsewhere. */
   | 'drain';
 
 export type NodeState =
-  /** Not heard of since the present leader took over, and not yet given up. */
+  /** Not heard from since the current leader took over, but not yet down. */
   | 'unknown'
-  /** Silent for longer than the grace period: its tasks are replaced. */
+  /** No heartbeat for longer than the grace period. Its tasks are replaced. */
   | 'down'
   /** Has a session. */
   | 'ready'
-  /** Its stream closed a moment ago; it is given time to come back before it counts as down. */
+  /** Its stream closed, and it has the grace period to reconnect. */
   | 'disconnected';
 
 export interface NodeStatus {
   readonly state: NodeState;
-  /** Why it is in this state, or why its engine can't be used; empty when nothing is wrong. */
+  /** Why it is in this state, or why its engine is unusable. Empty if nothing is wrong. */
   readonly message: string;
   /** The node's address on the cluster network, as its worker advertises it. Empty before its first session. */
   readonly address: string;
   /** Since when the node has been in this state. */
   readonly sinceAtMs: number;
   /**
-   * The node's IPv6 address on the device that has `address`. Absent: there is none, so clients reach published ports
-   * on this node by IPv4 only.
+   * The IPv6 address of the interface that has `address`. If unset, the node's published ports are reachable only over
+   * IPv4.
    */
   readonly ipv6Address?: string;
 }
@@ -157,22 +154,22 @@ export interface NodeStatus {
 export interface Platform {
   /** As the engine names it: linux. */
   readonly os: string;
-  /** In Docker's words: amd64, arm64. */
+  /** Docker's name for it: amd64, arm64. */
   readonly architecture: string;
 }
 
-/** Something besides CPU and memory that a node has and tasks use up: GPUs, licences. */
+/** A node resource other than CPU and memory that tasks consume, such as GPUs or licences. */
 export interface GenericResource {
-  /** What it is: letters, digits, "-" and "_". Compared as it is written. */
+  /** Letters, digits, "-" and "_". Case-sensitive. */
   readonly kind: string;
-  /** How many. */
+  /** The number of units. */
   readonly count: number;
-  /** Their names, where each is one of its own: then as many as `count`. What is asked for is always a count. */
+  /** For named resources, one name for each unit. A request always gives only a count. */
   readonly values: readonly string[];
 }
 
 export interface GenericResources {
-  /** Each kind once. */
+  /** At most one item for each kind. */
   readonly items: readonly GenericResource[];
 }
 
@@ -182,7 +179,7 @@ export interface Resources {
   readonly memoryBytes: number;
   /** Processes and threads; 0 means no limit. */
   readonly pids: number;
-  /** Of a node: what it has. Of a reservation: what a task needs. Not for limits. */
+  /** A node's capacity, or a task's reservation. Not used in limits. */
   readonly generic?: GenericResources;
 }
 
@@ -191,81 +188,81 @@ export interface ResourceRequirements {
   readonly limits?: Resources;
   /** Counted by the scheduler; a node must have this much unreserved. Memory is also the engine's soft limit. */
   readonly reservations?: Resources;
-  /** Swap beside the memory limit, which it needs; -1 for no limit. Absent: as much again as the memory limit. */
+  /** Swap in addition to the memory limit, which must be set. -1 means no limit. Default: the same as the memory limit. */
   readonly swapBytes?: number;
-  /** 0 to 100: how readily the kernel swaps. Absent: as the node has it. Engines on cgroup v2 take no notice. */
+  /** Swappiness, from 0 to 100. Default: the node's. Ignored with cgroup v2. */
   readonly swappiness?: number;
 }
 
 export interface EngineDescription {
   readonly version: string;
-  /** The version of the engine's API that the worker speaks with it, such as 1.47. */
+  /** The Engine API version that the worker uses, such as 1.47. */
   readonly apiVersion: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** Why the engine can't be used just now; absent when it answers. The rest is then what it last said of itself. */
+  /** Why the engine is unusable. If set, the other fields are its last known values. */
   readonly problem?: string;
-  /** Absent: it has not said. */
+  /** Unset if not reported. */
   readonly plugins?: EnginePlugins;
 }
 
-/** When a node removes images that it pulled and nothing needs any more, by how full the engine's disk is. */
+/** Thresholds for removing unused images that the worker pulled. */
 export interface ImageCollection {
-  /** Begin when this share of the disk is used, 1 to 100; 100 means never. Absent: 85. */
+  /** Start at this disk usage, from 1 to 100. 100 disables collection. Default: 85. */
   readonly highPercent?: number;
-  /** Go on until it is below this. Absent: 75. */
+  /** Stop below this disk usage. Default: 75. */
   readonly lowPercent?: number;
-  /** Leave an image alone for so long after it was pulled or last used. Absent: 600000. */
+  /** Keep an image for this long after it was pulled or last used. Default: 600000. */
   readonly minimumAgeMs?: number;
 }
 
-/** What a registry wants to know before it gives out an image. */
+/** Credentials for pulling from a registry. */
 export interface RegistryCredentials {
-  /** As the engine takes it in X-Registry-Auth: base64url of JSON, padded. Empty in every answer of the Control API. */
+  /** The value of X-Registry-Auth: padded base64url of JSON. Empty in every Control API response. */
   readonly registryAuth: string;
   /** The registry they are for: host:port, or docker.io. */
   readonly registry: string;
 }
 
-/** Drivers that an engine has, by their names; with their tags left out. */
+/** The names of an engine's drivers, without tags. */
 export interface EnginePlugins {
   readonly volume: readonly string[];
   readonly network: readonly string[];
   readonly log: readonly string[];
 }
 
-/** The volumes that a node's engine has. */
+/** The local volumes of a node's engine. */
 export interface LocalVolumes {
-  /** In order. At most 1,000; those that are left out count as not there. */
+  /** Sorted. At most 1,000; any others are treated as missing. */
   readonly names: readonly string[];
 }
 
-/** A place in a plugin's own words, such as {"zone": "a"}. A node is in it when it has all of these. */
+/** A location in a plugin's terms, such as {"zone": "a"}. A node is in it if it has all of these segments. */
 export interface VolumeTopology {
   readonly segments: Readonly<Record<string, string>>;
 }
 
-/** A CSI plugin that answers on a node. */
+/** A CSI plugin running on a node. */
 export interface VolumePlugin {
-  /** Volumes name it as their driver. */
+  /** The name that volumes use as their driver. */
   readonly name: string;
-  /** What the plugin calls the node. */
+  /** The plugin's ID for the node. */
   readonly pluginNodeId: string;
-  /** Where the node is. Absent: that plays no part. */
+  /** The node's location. Unset if the plugin has no topology constraints. */
   readonly topology?: VolumeTopology;
-  /** Volumes can be made, deleted and attached through it here; else it only mounts them. */
+  /** Whether this instance can create, delete and attach volumes, as well as mount them. */
   readonly isController: boolean;
-  /** The node takes no more of the plugin's volumes at a time. Absent: the plugin knows no limit. */
+  /** The maximum number of this plugin's volumes on the node. Unset if there is no limit. */
   readonly volumesMax?: number;
 }
 
 export interface VolumePlugins {
-  /** In order of their names. */
+  /** Ordered by name. */
   readonly items: readonly VolumePlugin[];
 }
 
-/** The cluster volume that a task was given for one of its mounts. */
+/** The cluster volume assigned to one of a task's mounts. */
 export interface TaskVolume {
-  /** Of the mount. */
+  /** The mount's target. */
   readonly target: string;
   readonly volumeId: string;
   /** The task does not write to it. */
@@ -273,38 +270,38 @@ export interface TaskVolume {
 }
 
 export interface TaskVolumes {
-  /** In order of their targets. */
+  /** Ordered by target. */
   readonly items: readonly TaskVolume[];
 }
 
-/** What a node says of itself when it registers. */
+/** What a node reports about itself. */
 export interface NodeDescription {
   readonly hostname: string;
   readonly platform: Platform;
   readonly resources: Resources;
   readonly engine: EngineDescription;
-  /** Absent: it has not said. */
+  /** Unset if not reported. */
   readonly volumes?: LocalVolumes;
-  /** For cluster volumes. Absent: there are none. */
+  /** CSI plugins. Unset if there are none. */
   readonly volumePlugins?: VolumePlugins;
-  /** Published ports that are not open here as their services ask. Absent: there are none. */
+  /** Problems with published ports on this node. Unset if there are none. */
   readonly publishFindings?: PublishFindings;
-  /** What is wrong with the node, apart from its engine's `problem`. Absent: nothing, or its worker is an older one. */
+  /** Faults other than the engine's `problem`. Unset if there are none or the worker is too old. */
   readonly faults?: NodeFaults;
-  /** When the certificate that its worker holds expires. Absent: it has not said. */
+  /** When the worker's certificate expires. Unset if not reported. */
   readonly certificateExpiresAtMs?: number;
   /**
-   * The node's own routes and interface addresses, without default routes and without what the cluster made. Networks
-   * keep off them. At most 256 by IPv4, then 256 by IPv6, each the widest first.
+   * The node's routes and interface networks, excluding default routes and Skep's own. New subnets avoid them. At most
+   * 256 IPv4 followed by 256 IPv6, each widest first.
    */
   readonly routes: readonly NodeRoute[];
-  /** How others reach this node through encrypted networks. Absent: it has not said. */
+  /** The node's keys for encrypted networks. Unset if not reported. */
   readonly encryption?: NodeEncryption;
-  /** Size in bytes of the largest packet that the device with the node's address takes. Absent: it has not said. */
+  /** The MTU of the interface that has the node's address. Unset if not reported. */
   readonly underlayMtuBytes?: number;
-  /** Its worker brings secrets and configs into containers. Absent: it is an older one, which does not. */
+  /** Whether the worker supports secrets and configs. */
   readonly takesFiles?: boolean;
-  /** Its worker answers FindImage. Absent: it is an older one, which does not. */
+  /** Whether the worker supports FindImage. */
   readonly resolvesImages?: boolean;
 }
 
@@ -312,7 +309,7 @@ export interface NodeFaults {
   readonly items: readonly NodeFault[];
 }
 
-/** Something that keeps a node from doing part of its work. */
+/** A problem that stops a node from doing part of its work. */
 export interface NodeFault {
   /** A few lower-case words for tables, such as "disk full". Later versions may add others. */
   readonly kind: string;
@@ -322,17 +319,17 @@ export interface NodeFault {
   readonly blocksTasks: boolean;
 }
 
-/** A node's part in encrypted networks, whose traffic between nodes goes through WireGuard. */
+/** A node's WireGuard state for encrypted networks. */
 export interface NodeEncryption {
-  /** Keys that the node takes packets for, the newest first: one, and two while it changes from one to the other. */
+  /** The keys that the node accepts traffic for, newest first. There are two during a rotation, and otherwise one. */
   readonly keys: readonly TunnelKey[];
-  /** Why no task of an encrypted network can run there, in one sentence; empty when they can. */
+  /** Why the node cannot run tasks on encrypted networks. Empty if it can. */
   readonly problem: string;
 }
 
-/** A WireGuard key of a node. The private half never leaves the node. */
+/** A node's WireGuard key. The private key never leaves the node. */
 export interface TunnelKey {
-  /** The interface that has it: 0 or 1. From it and the mesh index follows the address inside the tunnel. */
+  /** The key slot, 0 or 1. The tunnel address is derived from it and the mesh index. */
   readonly slot: number;
   /** Base64 of 32 bytes. */
   readonly publicKey: string;
@@ -343,7 +340,7 @@ export interface TunnelKey {
 export interface NodeRoute {
   /** CIDR. */
   readonly destination: string;
-  /** The interface it leads through; empty for one without. */
+  /** The route's interface, if it has one. */
   readonly device: string;
 }
 
@@ -352,17 +349,17 @@ export interface PublishFindings {
   readonly findings: readonly PublishFinding[];
 }
 
-/** A published port that is not open on a node as its service asks, or that a process of the node wants too. */
+/** A published port that is not open on a node as specified, or that conflicts with a local process. */
 export interface PublishFinding {
   readonly serviceId: string;
   readonly protocol: PortProtocol;
   readonly publishedPort: number;
   /**
-   * Stable, for programs: port-held, address-absent, interface-absent, sctp-unsupported; and late-listener, with which
+   * A stable code: port-held, address-absent, interface-absent, sctp-unsupported or late-listener. With late-listener,
    * the port is open.
    */
   readonly code: string;
-  /** One sentence: what is in the way; a process that holds the port is named. */
+  /** One sentence that describes the problem, and names any process that has the port. */
   readonly message: string;
 }
 
@@ -371,9 +368,9 @@ export type Reachability =
   | 'unreachable'
   | 'reachable';
 
-/** A node's part in consensus. */
+/** A node's Raft membership. */
 export interface ManagerStatus {
-  /** Its member id in the raft configuration: 16 hex digits. */
+  /** Its member ID in the Raft configuration: 16 hex digits. */
   readonly raftId: string;
   /** host:port of its cluster gRPC endpoint. */
   readonly address: string;
@@ -383,33 +380,33 @@ export interface ManagerStatus {
   readonly reachability?: Reachability;
 }
 
-/** When a task that has ended by itself is replaced. */
+/** When to replace a task that exited by itself. */
 export type RestartCondition =
   /** Never. */
   | 'none'
   /** Unless it ended with exit code 0. */
   | 'on-failure'
-  /** Always. Refused for jobs: a task of theirs that has completed is done. */
+  /** Always. Not allowed for jobs. */
   | 'any';
 
 export interface RestartPolicy {
-  /** Absent: any; for a job on-failure. */
+  /** Default: any; for a job on-failure. */
   readonly condition?: RestartCondition;
-  /** Wait before a replacement may start. Absent: 5000. */
+  /** The delay before a replacement can start. Default: 5000. */
   readonly delayMs?: number;
-  /** Replacements of one slot within the window; 0 means no limit. */
+  /** The maximum number of replacements of one slot within the window. 0 means no limit. */
   readonly maxAttempts: number;
-  /** The span in which attempts are counted; 0 means since the service's last change. */
+  /** The window in which attempts are counted. 0 means since the service last changed. */
   readonly windowMs: number;
 }
 
-/** What becomes of an update or rollback that fails. */
+/** What to do when an update or rollback fails. */
 export type FailureAction =
-  /** It stops where it is until an operator steers it, or the spec changes. */
+  /** Pause until an operator intervenes or the spec changes. */
   | 'pause'
-  /** It goes on. */
+  /** Continue. */
   | 'continue'
-  /** The service gets its former spec back. Not for a rollback. */
+  /** Restore the previous spec. Not allowed for a rollback. */
   | 'rollback';
 
 export type UpdateOrder =
@@ -418,32 +415,29 @@ export type UpdateOrder =
   /** The new task runs before the old one stops. */
   | 'start-first';
 
+/** Settings of a rolling update or rollback. */
 export interface UpdateConfig {
-  /** Slots changed at a time; 0 means all at once. Absent: 1. */
+  /** Slots changed at a time; 0 means all at once. Default: 1. */
   readonly parallelism?: number;
   /** Wait between one batch and the next. */
   readonly delayMs: number;
-  /** Absent: pause. */
+  /** Default: pause. */
   readonly failureAction?: FailureAction;
-  /** How long a new task is watched for failure. Absent: 5000. */
+  /** How long a new task is watched for failure. Default: 5000. */
   readonly monitorMs?: number;
   /**
-   * Share of changed tasks that may fail before the failure action is taken, from 0 to 1. While canaries are changed
-   * and watched, the share of these.
+   * The fraction of updated tasks that may fail before the failure action is taken, from 0 to 1. During the canary
+   * phase, it applies to the canaries alone.
    */
   readonly maxFailureRatio: number;
-  /**
-   * Absent: stop-first. A service with host-mode ports is always updated stop-first: a node has no room for two of its
-   * tasks.
-   */
+  /** Default: stop-first. A service with host-mode ports is always updated stop-first. */
   readonly order?: UpdateOrder;
   /**
-   * An update that gets no further for so long has failed; what holds it up is named, and the failure action taken.
-   * With the failure action continue, a slot that does not run after so long is passed over. 0: there is no such
-   * limit. Absent: 600000.
+   * The update fails after this long without progress. With the failure action continue, the blocked slot is skipped. 0
+   * disables the deadline. Default: 600000.
    */
   readonly progressDeadlineMs?: number;
-  /** Slots that are changed first; the update then waits to be promoted. Absent or 0: none. Not for a rollback. */
+  /** The number of slots to update before waiting for promotion. Unset or 0 means none. Not allowed for a rollback. */
   readonly canary?: number;
 }
 
@@ -454,19 +448,22 @@ export type UpdateState =
   | 'rollback-started'
   | 'rollback-paused'
   | 'rollback-completed'
-  /** The canaries run; the update waits to be promoted. */
+  /** The canaries are running, and the update is waiting for promotion. */
   | 'canary';
 
 export interface UpdateStatus {
   readonly state: UpdateState;
   readonly startedAtMs: number;
-  /** Absent until it has come to its end. */
+  /** Unset until the update ends. */
   readonly completedAtMs?: number;
-  /** What is going on or has happened, for people; what held it up. */
+  /** A human-readable status, including what blocked the update. */
   readonly message: string;
-  /** When an operator last let it go on. Failures and the progress deadline count from here. Absent: from the start. */
+  /**
+   * When an operator last resumed it. Failures and the progress deadline count from this time, or from the start if it
+   * is unset.
+   */
   readonly resumedAtMs?: number;
-  /** Its canaries were found good: it goes on to the other slots. Absent: false. */
+  /** Whether the canaries were promoted. */
   readonly promoted?: boolean;
 }
 
@@ -475,47 +472,42 @@ export interface PlacementPreference {
   readonly spreadDescriptor: string;
 }
 
-/** A wish that makes nodes more or less welcome, and never rules one out. */
+/** A weighted preference for or against nodes. It never excludes a node. */
 export interface Affinity {
   /**
-   * -100 to 100, not 0. Above 0: the task would like to be there. Below: it would rather not. The weights of all that
-   * hold on a node are added up.
+   * -100 to 100, but not 0. A negative weight is an anti-affinity. The weights of all affinities that match a node are
+   * summed.
    */
   readonly weight: number;
-  /** A constraint that nodes are to meet: "node.labels.disk == ssd". Empty when a service is named. */
+  /** Matches nodes that meet this constraint: "node.labels.disk == ssd". Empty if `service` is set. */
   readonly node: string;
-  /**
-   * A service whose tasks are to be near: its name or id. Holds where one of them is, or is to be, on the same node.
-   * Empty when a constraint is given.
-   */
+  /** Matches nodes that have a task of this service, given by name or ID. Empty if `node` is set. */
   readonly service: string;
-  /** With a service: the label by which nodes count as near each other: node.labels.zone. Empty: the same node. */
+  /** With `service`, the label that groups nodes into a topology domain: node.labels.zone. Empty means the same node. */
   readonly domain: string;
 }
 
-/** Which of several nodes that are equally welcome gets a task. */
+/** How to choose between otherwise equal nodes. */
 export type PlacementStrategy =
-  /** The one with the fewest copies of the service, then the fewest tasks. */
+  /** Prefer the fewest replicas of the service, then the fewest tasks. */
   | 'spread'
-  /** The one of whose CPU and memory the most is reserved, so that others stay empty for what is large. */
+  /** Prefer the most reserved CPU or memory, which keeps other nodes free for large tasks. */
   | 'binpack';
 
+/** Where a service's tasks run. */
 export interface Placement {
-  /** Each must hold: "node.role == worker", "node.labels.disk in (ssd, nvme)", "node.labels.gpu exists". */
+  /** A node must meet all of these: "node.role == worker", "node.labels.disk in (ssd, nvme)", "node.labels.gpu exists". */
   readonly constraints: readonly string[];
-  /** The first weighs most. */
+  /** In order of precedence. */
   readonly preferences: readonly PlacementPreference[];
   /** 0 means no limit. */
   readonly maxReplicasPerNode: number;
-  /** The task fits a node that matches any of these; none listed means any node. */
+  /** A node must match one of these. Empty means any platform. */
   readonly platforms: readonly Platform[];
   readonly affinities: readonly Affinity[];
-  /** Absent: the cluster's. */
+  /** Default: the cluster's. */
   readonly strategy?: PlacementStrategy;
-  /**
-   * -1000 to 1000. Tasks of a higher priority get their nodes first, and one that fits nowhere may displace tasks of a
-   * lower one. Absent: 0.
-   */
+  /** -1000 to 1000. Tasks with a higher priority are placed first, and can preempt tasks with a lower one. Default: 0. */
   readonly priority?: number;
 }
 
@@ -525,72 +517,67 @@ export type PortProtocol =
   | 'sctp';
 
 export type PublishMode =
-  /** On every node, balanced over all replicas. */
+  /** Open on every node, through the routing mesh. */
   | 'ingress'
-  /** On the node where the task runs, straight to its container. */
+  /** Open only on the task's node, directly to its container. */
   | 'host';
 
+/** A published port. */
 export interface PortConfig {
-  /** Stands for the port in SRV records. Empty: its number does. */
+  /** The port's name in SRV records. Default: its number. */
   readonly name: string;
-  /** Absent: tcp. */
+  /** Default: tcp. */
   readonly protocol?: PortProtocol;
   /** The port the container listens on, 1 to 65535. */
   readonly targetPort: number;
   /** The port on the nodes, 1 to 65535; 0 asks for a free one from 30000 to 32767. */
   readonly publishedPort: number;
-  /** Absent: ingress. */
+  /** Default: ingress. */
   readonly publishMode?: PublishMode;
   /**
-   * Address of a node: the port is open on this address only, on the nodes that have it. An IPv6 one is for ingress ports
-   * of services on a network with IPv6. Absent: on every address.
+   * If set, the port is open only on this address, on the nodes that have it. An IPv6 address on an ingress port needs
+   * a dual-stack network.
    */
   readonly hostAddress?: string;
-  /**
-   * Network device of a node: the port is open on the addresses of this device only, on the nodes that have it. Absent:
-   * on every device. Not together with host_address.
-   */
+  /** If set, the port is open only on this interface, on the nodes that have it. Cannot be combined with `host_address`. */
   readonly hostInterface?: string;
-  /**
-   * TCP in mode ingress only: each connection to a replica starts with a header that tells the client's address.
-   * Absent: none.
-   */
+  /** Start each connection to a replica with a PROXY header. Only for TCP ingress ports. */
   readonly proxyProtocol?: ProxyProtocol;
 }
 
 /** Versions of the PROXY protocol (haproxy.org, proxy-protocol.txt). */
 export type ProxyProtocol =
-  /** A line of text. */
+  /** Text. */
   | 'v1'
   /** Binary. */
   | 'v2';
 
 export type SessionAffinity =
-  /** Each connection is placed anew. */
+  /** Each connection is balanced independently. */
   | 'none'
-  /** Connections from one client address go to one replica for as long as it is there. */
+  /** Connections from one client address go to the same replica while it exists. */
   | 'client-address';
 
 export type EndpointMode =
-  /** The service's name stands for one virtual address. */
+  /** The service's name resolves to a virtual IP. */
   | 'vip'
-  /** The service's name stands for the addresses of its replicas. */
+  /** The service's name resolves to its replicas' addresses. */
   | 'dnsrr';
 
 export interface EndpointSpec {
-  /** Absent: vip. */
+  /** Default: vip. */
   readonly mode?: EndpointMode;
   readonly ports: readonly PortConfig[];
-  /** How connections to virtual addresses and ingress ports are placed. Absent: none. */
+  /** Applies to virtual IPs and ingress ports. Default: none. */
   readonly sessionAffinity?: SessionAffinity;
   /**
-   * Name of a node label whose value, from 0 to 100, is the weight of the replicas on that node; a node without it, or
-   * with another value, counts 1. Absent: all replicas weigh the same.
+   * A node label whose value, from 0 to 100, is the weight of the replicas on that node. A missing or invalid value
+   * means 1. If unset, all replicas have the same weight.
    */
   readonly weightLabel?: string;
   /**
-   * While replicas of the newest spec and older ones run side by side: the share of new connections, in percent from 1
-   * to 99, for the newest together. Absent: each replica counts the same.
+   * The percentage of new connections, from 1 to 99, for replicas with the newest spec while older ones still run. If
+   * unset, all replicas have the same weight.
    */
   readonly canaryPercent?: number;
 }
@@ -599,18 +586,18 @@ export interface VirtualIp {
   readonly networkId: string;
   /** IPv4 without a prefix length. */
   readonly address: string;
-  /** Absent unless the network has IPv6. */
+  /** Unset unless the network has IPv6. */
   readonly ipv6Address?: string;
 }
 
-/** What the allocator has given a service. */
+/** The ports and virtual IPs allocated to a service. */
 export interface Endpoint {
   /** With every published port filled in. */
   readonly ports: readonly PortConfig[];
   readonly virtualIps: readonly VirtualIp[];
 }
 
-/** A network's IPv6 beside its IPv4. */
+/** A network's IPv6 subnet. */
 export interface Ipv6Subnet {
   /** CIDR. */
   readonly subnet: string;
@@ -620,76 +607,73 @@ export interface Ipv6Subnet {
 
 export interface NetworkAttachmentConfig {
   /**
-   * The network's id or name in a request; its id in a stored object. Or alone, as "host", "bridge" or "none", the
-   * engine's own network of that name: then there are no virtual address, no name and no port of the routing mesh.
+   * The network's ID or name in a request, and its ID in a stored object. "host", "bridge" and "none" select the
+   * engine's own network. They cannot be combined with others, and give no virtual IP, DNS name or routing mesh.
    */
   readonly target: string;
-  /** Names for the service in this network beside its own. */
+  /** Additional DNS names of the service on this network. */
   readonly aliases: readonly string[];
 }
 
-/** A range of a network's addresses that one node gives out by itself. */
+/** A range of a network's addresses that one node allocates from. */
 export interface AddressBlock {
   readonly nodeId: string;
   /** CIDR within the network's subnet. */
   readonly subnet: string;
 }
 
-/** A container that is not a task, in a network of the cluster. */
+/** A standalone container on a cluster network. */
 export interface ContainerAttachment {
   readonly networkId: string;
-  /** The engine's id. */
+  /** The container's ID on its engine. */
   readonly containerId: string;
   readonly name: string;
   /** IPv4 without a prefix length. */
   readonly address: string;
   readonly aliases: readonly string[];
-  /** Absent unless the network has IPv6. */
+  /** Unset unless the network has IPv6. */
   readonly ipv6Address?: string;
 }
 
 export type FindingSeverity =
-  /** Something does not work. */
+  /** Something is broken. */
   | 'error'
-  /** It works, but not well, or not for long. */
+  /** Something is degraded, or will break soon. */
   | 'warning';
 
-/** Something wrong with the network, and what to do about it. */
+/** A problem found by a diagnosis, with its remedy. */
 export interface NetworkFinding {
-  /** Stable, for programs: "path-broken", "clock-skew". */
+  /** A stable code, such as "path-broken" or "clock-skew". */
   readonly code: string;
   readonly severity: FindingSeverity;
-  /** Empty when it concerns the whole cluster. */
+  /** Empty if it affects the whole cluster. */
   readonly nodeId: string;
-  /** The other node of a path; empty for a node's own matters. */
+  /** The other node of a path. Empty for a problem on one node. */
   readonly peerNodeId: string;
-  /** What is wrong, and what to do about it: a sentence each. */
+  /** The problem and the remedy, one sentence each. */
   readonly message: string;
   readonly remedy: string;
 }
 
-/** What the system checks of a diagnosis found a node to have. */
+/** The results of a node's system checks. */
 export interface SystemSummary {
   /** Empty when the engine does not answer. */
   readonly engineVersion: string;
   /** Empty when nft is not installed. */
   readonly nftVersion: string;
   readonly kernelRelease: string;
-  /** Of the fuller of the disks that hold the node's state and its images. */
+  /** Usage of the state disk or the image disk, whichever is fuller. */
   readonly diskUsedPercent: number;
   readonly certificateExpiresAtMs: number;
 }
 
-/** What the allocator has given a task. */
+/** The addresses allocated to a task on one network. */
 export interface NetworkAttachment {
   readonly networkId: string;
   /** IPv4 without a prefix length; the prefix is the network's. */
   readonly address: string;
   readonly aliases: readonly string[];
-  /**
-   * Absent unless the network has IPv6. As far from the start of the IPv6 subnet as `address` is from that of the
-   * other one.
-   */
+  /** Unset unless the network has IPv6. It has the same offset in its subnet as `address`. */
   readonly ipv6Address?: string;
 }
 
@@ -712,29 +696,29 @@ export interface Mount {
   readonly readOnly: boolean;
   /** tmpfs only; 0 means no limit. */
   readonly tmpfsSizeBytes: number;
-  /** tmpfs only: permission bits of its root, such as 0o1770. Absent: 0o1777. */
+  /** tmpfs only: permission bits of its root, such as 0o1770. Default: 0o1777. */
   readonly tmpfsMode?: number;
-  /** bind only. Absent: rprivate. */
+  /** bind only. Default: rprivate. */
   readonly propagation?: MountPropagation;
-  /** bind only: what is mounted below the source on the node stays out. */
+  /** bind only: exclude submounts of the source. */
   readonly nonRecursive?: boolean;
-  /** bind only: a source that does not exist is made, as a directory. Absent: the task is rejected. */
+  /** bind only: create a missing source as a directory. Otherwise the task is rejected. */
   readonly createSource?: boolean;
   /** volume only. */
   readonly volume?: VolumeOptions;
   /**
-   * volume only: the task goes to nodes that have the volume already, and to no others. Absent: it is made where the
-   * task goes.
+   * volume only: schedule the task only on nodes that already have the volume. Otherwise it is created where the task
+   * runs.
    */
   readonly existingVolume?: boolean;
   /**
-   * tmpfs only: further options as mount(8) has them, separated by commas: "exec,uid=1000". Absent: noexec, nosuid and
-   * nodev, which hold beside those that are given.
+   * tmpfs only: comma-separated mount(8) options, such as "exec,uid=1000". They are applied on top of noexec, nosuid
+   * and nodev.
    */
   readonly tmpfsOptions?: string;
 }
 
-/** Which mounts made later are seen on the other side of a bind mount: mount_namespaces(7). */
+/** Bind mount propagation, as in mount_namespaces(7). */
 export type MountPropagation =
   | 'rprivate'
   | 'private'
@@ -743,16 +727,16 @@ export type MountPropagation =
   | 'rslave'
   | 'slave';
 
-/** How a volume is made where a node has none of its name, and used. */
+/** Options for creating and mounting a local volume. */
 export interface VolumeOptions {
-  /** What the image has at the target is not copied into an empty volume. */
+  /** Do not copy the image's files into an empty volume. */
   readonly noCopy: boolean;
   /** Labels of the volume. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Empty: the engine's own, local. */
+  /** Default: the engine's own, local. */
   readonly driver: string;
   readonly driverOptions: Readonly<Record<string, string>>;
-  /** Mount this part of the volume only; relative, without "..". Needs an engine of API 1.45. */
+  /** Mount only this relative path within the volume. It cannot contain "..". Needs Engine API 1.45. */
   readonly subpath: string;
 }
 
@@ -760,36 +744,36 @@ export interface VolumeOptions {
 export interface DeviceMapping {
   /** Absolute path on the node. */
   readonly source: string;
-  /** Absolute path in the container. Empty: the same. */
+  /** Absolute path in the container. Default: the same. */
   readonly target: string;
-  /** Of r (read), w (write) and m (make). Empty: rwm. */
+  /** Any of r (read), w (write) and m (mknod). Default: rwm. */
   readonly permissions: string;
 }
 
-/** Devices that a driver of the engine chooses, such as GPUs. */
+/** A request for devices, such as GPUs, from an engine driver. */
 export interface DeviceRequest {
-  /** nvidia, cdi, … Empty: whichever has the capabilities. */
+  /** For example nvidia or cdi. If empty, any driver with the capabilities. */
   readonly driver: string;
-  /** How many; -1 for all. 0 when device_ids names them. */
+  /** The number of devices: -1 for all, or 0 if `device_ids` is set. */
   readonly count: number;
   readonly deviceIds: readonly string[];
-  /** All of these: gpu, compute, utility. */
+  /** Required capabilities, such as gpu, compute and utility. */
   readonly capabilities: readonly string[];
   readonly options: Readonly<Record<string, string>>;
 }
 
 /** A secret or a config as a file in a container. */
 export interface FileReference {
-  /** Id or name of the secret or config in a request; its id in a stored object. */
+  /** ID or name of the secret or config in a request; its ID in a stored object. */
   readonly source: string;
-  /** Its name. Filled in by the managers. */
+  /** The name of the secret or config. Set by the managers. */
   readonly name: string;
-  /** Where the file is. A relative path begins at /run/secrets for a secret, at / for a config. Empty: as the name. */
+  /** The file's path. A relative path starts at /run/secrets for a secret, and at / for a config. Default: the name. */
   readonly target: string;
-  /** Its owner and group, as numbers. */
+  /** The file's numeric owner and group. */
   readonly uid: number;
   readonly gid: number;
-  /** Permission bits. Absent: 0444. */
+  /** Permission bits. Default: 0444. */
   readonly mode?: number;
 }
 
@@ -818,11 +802,11 @@ export interface Confinement {
   readonly profile: string;
 }
 
-/** What the kernel lets the container's processes do beyond their user and capabilities. */
+/** Kernel security options of a container. */
 export interface SecurityConfig {
-  /** Processes can't gain privileges, as by setuid programs. */
+  /** Prevent processes from gaining privileges, as through setuid programs. */
   readonly noNewPrivileges: boolean;
-  /** Absent: default, for both. */
+  /** The default for seccomp and AppArmor is the engine's profile. */
   readonly seccomp?: Confinement;
   readonly appArmor?: Confinement;
   /** SELinux: "disable", or parts of the label: "type:container_t", "level:s0:c100". */
@@ -830,7 +814,7 @@ export interface SecurityConfig {
 }
 
 export interface LogDriver {
-  /** json-file, local, journald, syslog, none, … Empty: the engine's default, with these options. */
+  /** json-file, local, journald, syslog, none, … Default: the engine's default, with these options. */
   readonly name: string;
   readonly options: Readonly<Record<string, string>>;
 }
@@ -838,21 +822,21 @@ export interface LogDriver {
 export interface HealthConfig {
   /** As in the engine: ["CMD", …], ["CMD-SHELL", line], ["NONE"]; empty means the image's own. */
   readonly test: readonly string[];
-  /** 0 means the engine's default, for each of these. */
+  /** For each of these fields, 0 means the engine's default. */
   readonly intervalMs: number;
   readonly timeoutMs: number;
   readonly startPeriodMs: number;
-  /** Failures in a row that make it unhealthy. */
+  /** The number of consecutive failures that make the container unhealthy. */
   readonly retries: number;
-  /** Between two checks in the start period. Engines before 25 keep to interval_ms there. */
+  /** The interval between checks during the start period. Needs Docker Engine 25, unless it equals `interval_ms`. */
   readonly startIntervalMs: number;
 }
 
-/** For names that the cluster does not know. */
+/** DNS settings for names outside the cluster. */
 export interface DnsConfig {
-  /** IP addresses. Empty: the node's own. */
+  /** IP addresses. Default: the node's own. */
   readonly nameservers: readonly string[];
-  /** Domains in which single words are looked for. Empty: the node's own; a single "." for none. */
+  /** Search domains. Default: the node's. A single "." means none. */
   readonly search: readonly string[];
   /** As in resolv.conf: "timeout:2". */
   readonly options: readonly string[];

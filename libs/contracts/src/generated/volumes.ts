@@ -2,116 +2,117 @@
 
 import type { Annotations, Meta, VolumeTopology } from './types.ts';
 
-/** On how many nodes a volume can be at a time. */
+/** How many nodes can use a volume at once. */
 export type VolumeScope =
   | 'single'
   | 'multi';
 
-/** Which tasks may have a volume at a time. */
+/** How many tasks can use a volume at once. */
 export type VolumeSharing =
   /** One task. */
   | 'none'
-  /** Any, and none of them writes. */
+  /** Any number, all read-only. */
   | 'readonly'
-  /** Any, and one of them writes. */
+  /** Any number, with one writer. */
   | 'onewriter'
   | 'all';
 
-/** How a container has a volume. */
+/** How a container accesses a volume. */
 export type VolumeAccess =
   /** As a directory, with the plugin's file system. */
   | 'mount'
-  /** As a block device at the mount's target, with nothing on it but what its tasks write. */
+  /** As a raw block device at the mount's target. */
   | 'block';
 
 export type VolumeAvailability =
-  /** May be given to tasks. */
+  /** New tasks can use it. */
   | 'active'
-  /** Stays with its tasks, gets no new ones. */
+  /** Its current tasks keep it, but no new task gets it. */
   | 'pause'
-  /** Its tasks are replaced by others that do without it. */
+  /** Its tasks are replaced by tasks that do not use it. */
   | 'drain';
 
 export interface VolumeSpec {
   readonly annotations: Annotations;
-  /** Mounts may ask for any volume of a group, as "group:NAME". Empty: none. */
+  /** A mount can request any volume of a group with "group:NAME". Empty for no group. */
   readonly group: string;
-  /** The plugin, by the name that it gives itself. */
+  /** The name that the plugin reports. */
   readonly driver: string;
-  /** For the plugin, which alone knows what they mean. */
+  /** Passed to the plugin unchanged. */
   readonly driverOptions: Readonly<Record<string, string>>;
   readonly scope: VolumeScope;
   readonly sharing: VolumeSharing;
   readonly availability: VolumeAvailability;
-  /** At least this large; 0: the plugin decides. */
+  /** The minimum size. 0 lets the plugin decide. */
   readonly requiredBytes: number;
-  /** At most this large; 0: no limit. */
+  /** The maximum size. 0 means no limit. */
   readonly limitBytes: number;
-  /** It must be reached from one of these at least. Empty: the plugin decides. */
+  /** The volume must be accessible from at least one of these. If empty, the plugin decides. */
   readonly requiredTopologies: readonly VolumeTopology[];
-  /** Where it had best be, the first before the others. */
+  /** Preferred locations, best first. */
   readonly preferredTopologies: readonly VolumeTopology[];
-  /** Absent: none. */
+  /** Default: none. */
   readonly secrets?: VolumeSecrets;
-  /** Absent: mount. */
+  /** Default: mount. */
   readonly access?: VolumeAccess;
 }
 
-/** What a plugin needs to know and others may not, such as a password. */
+/** Credentials for the plugin. */
 export interface VolumeSecrets {
-  /** By the plugin's names: the id or name of a secret in a request; its id in a stored object. */
+  /** Maps the plugin's keys to secrets: an ID or name in a request, and an ID in a stored object. */
   readonly items: Readonly<Record<string, string>>;
 }
 
-/** A volume as its plugin made it. */
+/** A volume as provisioned by its plugin. */
 export interface PluginVolume {
-  /** What the plugin calls it. */
+  /** The plugin's ID for the volume. */
   readonly handle: string;
-  /** 0: the plugin does not say. */
+  /** 0 if unknown. */
   readonly capacityBytes: number;
-  /** The plugin's own notes, which it gets back with each call. */
+  /** Opaque data that is passed back to the plugin with each call. */
   readonly context: Readonly<Record<string, string>>;
-  /** Nodes in any of these reach it. Empty: all do. */
+  /** The volume is accessible from nodes in any of these. Empty means all nodes. */
   readonly accessibleTopologies: readonly VolumeTopology[];
 }
 
-/** How far a volume has come on its way to a node, or from it. */
+/** The state of a volume's attachment to a node. */
 export type VolumeAttachmentState =
-  /** The plugin is to attach it to the node. */
+  /** The plugin is attaching it to the node. */
   | 'attaching'
-  /** The node mounts it for its tasks. */
+  /** The node can mount it for its tasks. */
   | 'attached'
-  /** No task there needs it; the node is to let go of it. */
+  /** No task on the node needs it, and the node is unmounting it. */
   | 'unmounting'
-  /** The node has let go, or is no more; the plugin is to detach it. */
+  /** The node has unmounted it or was removed, and the plugin is detaching it. */
   | 'detaching';
 
 export interface VolumeAttachment {
   readonly nodeId: string;
   readonly state: VolumeAttachmentState;
-  /** What the plugin calls the node. */
+  /** The plugin's ID for the node. */
   readonly pluginNodeId: string;
-  /** What the plugin on the node needs to know from the one that attached it. */
+  /** Opaque data from the plugin's controller service for its node service. */
   readonly context: Readonly<Record<string, string>>;
 }
 
+/** A cluster volume. */
 export interface Volume {
   readonly id: string;
   readonly meta: Meta;
   readonly spec: VolumeSpec;
-  /** Absent until it has been made. */
+  /** Unset until the volume is provisioned. */
   readonly pluginVolume?: PluginVolume;
-  /** Each node once. */
+  /** At most one for each node. */
   readonly attachments: readonly VolumeAttachment[];
-  /** The plugin may have been asked to make it. */
+  /** A create call may have been sent to the plugin. */
   readonly creating: boolean;
-  /** It goes as soon as no node has it. */
+  /** It will be deleted once it is detached from all nodes. */
   readonly removing: boolean;
-  /** Why it gets no further; empty when nothing is wrong. */
+  /** Why it is not making progress. Empty if nothing is wrong. */
   readonly problem: string;
 }
 
-/** A volume that is attached to a node, which mounts it when the first of its tasks needs it. */
+/** A volume attached to a node. The node mounts it when a task first needs it. */
 export interface NodeVolume {
   readonly volumeId: string;
   /** As in Volume. */
@@ -119,36 +120,37 @@ export interface NodeVolume {
   readonly pluginVolume: PluginVolume;
   /** As in VolumeAttachment. */
   readonly attachmentContext: Readonly<Record<string, string>>;
-  /** What the secrets hold, in Base64, by the names of the spec. */
+  /** The secrets' contents in Base64, by the keys in the spec. */
   readonly secrets: Readonly<Record<string, string>>;
 }
 
 export interface NodeVolumes {
-  /** In order of their ids. */
+  /** Ordered by ID. */
   readonly items: readonly NodeVolume[];
 }
 
+/** An action on a volume. */
 export type VolumeDeed =
   | 'create'
   | 'delete'
   | 'attach'
   | 'detach'
-  /** On the node that is asked itself. */
+  /** On the node that receives the request. */
   | 'unmount';
 
-/** Something to be done to a volume, through the plugin on the node that is asked. Done already is done. */
+/** An idempotent action on a volume, carried out through the plugin on the node that receives it. */
 export interface VolumeOrder {
   readonly deed: VolumeDeed;
   readonly volume: Volume;
-  /** To attach and to detach: what the plugin calls the node that it is about. Else empty. */
+  /** For attach and detach, the plugin's ID for the target node. Otherwise empty. */
   readonly pluginNodeId: string;
   /** As in NodeVolume. */
   readonly secrets: Readonly<Record<string, string>>;
 }
 
 export interface VolumeOrderResult {
-  /** After it was made. */
+  /** Set after a create. */
   readonly pluginVolume?: PluginVolume;
-  /** After it was attached; as in VolumeAttachment. */
+  /** Set after an attach, as in VolumeAttachment. */
   readonly attachmentContext: Readonly<Record<string, string>>;
 }
