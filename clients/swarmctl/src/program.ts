@@ -78,7 +78,7 @@ function bareProgram(terminal: Terminal): Command {
 }
 
 /** The program with those of its commands that these arguments ask for. */
-async function buildProgram(args: readonly string[], terminal: Terminal): Promise<Command> {
+export async function buildProgram(args: readonly string[], terminal: Terminal): Promise<Command> {
   const program = bareProgram(terminal);
   // The flags before the command are read by a program of their own, since reading sets them.
   const { operands } = bareProgram(terminal)

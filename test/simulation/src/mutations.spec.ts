@@ -5,7 +5,7 @@ import type { Mutation } from './mutation-tools.ts';
 import { MUTATIONS } from './mutations.ts';
 import { simulate } from './sim-run.ts';
 
-/** Several times what any of them needs: see the tables in README.md. */
+/** Several times what any of them needs: see the tables in docs/internals/simulation.md. */
 const SEEDS_MAX = 100;
 
 const byName = (mutations: readonly Mutation[]) => mutations.map((mutation) => [mutation.name, mutation] as const);

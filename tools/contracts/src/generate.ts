@@ -3,7 +3,7 @@
  * the gRPC adapter needs to write and read them, and the descriptor. `--check` writes nothing and fails when
  * what is there is stale.
  *
- * Rules of the mapping (docs/internals/decisions/0002):
+ * Rules of the mapping (docs/internals/decisions/0002-contract-types-are-the-objects.md):
  * - a message whose one oneof is called `kind` and that has no other field becomes a union discriminated by `kind`;
  * - an enum value FOO_BAR_BAZ_QUX of enum FooBar becomes the string 'baz-qux'; UNSPECIFIED is never seen;
  * - message fields and `optional` scalars may be absent; other scalars, lists and maps are always there;
