@@ -113,6 +113,7 @@ export default tseslint.config(
                 'type:core',
                 'type:port',
                 'type:adapter',
+                'type:format',
                 'type:contracts',
                 'type:testing',
                 'type:app',

@@ -86,10 +86,11 @@ describe('docs/getting-started.md', { retry: 0 }, () => {
   });
 
   it.for(steps.map((step) => [`${step.machine}# ${step.command}`, step] as const))('%s', async ([, step]) => {
-    const { machine, command, output } = step;
+    const { command, output } = step;
+    const machine = machines.get(step.machine) ?? expect.unreachable(`unknown machine in the prompt: ${step.machine}`);
     const shown = normalise(command, output);
     const runAndCompare = async () => {
-      const result = await machines.get(machine)!.attempt(`exec 2>&1; cd /mnt; ${command.replace(TOKEN, token)}`);
+      const result = await machine.attempt(`exec 2>&1; cd /mnt; ${command.replace(TOKEN, token)}`);
       expect(result.code, result.stdout).toBe(0);
       token = result.stdout.match(TOKEN)?.[0] ?? token;
       expect(abridge(normalise(command, result.stdout), shown), result.stdout).toEqual(shown);
@@ -98,6 +99,6 @@ describe('docs/getting-started.md', { retry: 0 }, () => {
     if (command.endsWith('node ls')) await eventually(runAndCompare, { what: command, timeoutMs: 30_000 });
     else await runAndCompare();
     // The package brings the engine, which has no registry to pull from.
-    if (command.startsWith('apt install')) await machines.get(machine)!.run(importImages);
+    if (command.startsWith('apt install')) await machine.run(importImages);
   });
 });
