@@ -56,5 +56,7 @@ function findMutation(name: string, isControlPlane: boolean): Mutation {
   const mutation = mutationsOf(isControlPlane).find((one) => one.name === name);
   if (mutation !== undefined) return mutation;
   const where = isControlPlane ? 'with' : 'without';
-  throw new Error(`Unknown mutation "${name}" ${where} --control-plane. See docs/internals/simulation.md for the list.`);
+  throw new Error(
+    `Unknown mutation "${name}" ${where} --control-plane. See docs/internals/simulation.md for the list.`,
+  );
 }
