@@ -31,6 +31,16 @@ module.exports = {
       from: { path: '^services/manager/src/', pathNot: '^services/manager/src/api/|\\.spec\\.ts$' },
       to: { path: '^services/manager/src/api/(control-handlers\\.ts|(?!base/)[^/]+/)' },
     },
+    {
+      name: 'http-is-an-edge',
+      comment: 'A route maps JSON and calls the operator API or the engine pool. It reads no store.',
+      severity: 'error',
+      from: { path: '^services/manager/src/http/', pathNot: '\\.spec\\.ts$' },
+      to: {
+        path: '^(libs/core/store|services/manager/src)/',
+        pathNot: '^services/manager/src/(http/|pool/|api/operator-api\\.ts)',
+      },
+    },
     ...NETWORK_LAYERS.map((layer, index) => ({
       name: `network-${layer}-imports-only-earlier-folders`,
       comment: `The worker's network folders are layered: ${NETWORK_LAYERS.join(', ')}.`,

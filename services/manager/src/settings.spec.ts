@@ -8,6 +8,7 @@ describe('settings of a manager', () => {
       parseSettings(['--state-dir', '/a', '--hostname', 'm1'], { SKEP_STATE_DIR: '/b', SKEP_LOG_LEVEL: 'warn' }),
     ).toEqual({
       stateDirectory: '/a',
+      dockerApiSocketPath: '/run/skep/docker-api.sock',
       socketPath: '/run/skep/manager.sock',
       metricsAddress: '0.0.0.0:9323',
       hostname: 'm1',

@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { dirname, join } from 'node:path';
 import { LOG_LEVEL_OPTION, type LogLevel, type ProcessOption, readProcessOptions } from '@skep/adapter-system';
 import { KEEP_OLD_SNAPSHOTS, SNAPSHOT_BYTES, SNAPSHOT_ENTRIES } from './raft-node/limits.ts';
 import type { SnapshotSettings } from './raft-node/options.ts';
@@ -9,6 +10,8 @@ export interface ManagerSettings {
   readonly stateDirectory: string;
   /** Unix socket for the local API, mode 0600. */
   readonly socketPath: string;
+  /** Unix socket for the Docker API, mode 0600. */
+  readonly dockerApiSocketPath: string;
   /** host:port for /metrics and /healthz. */
   readonly metricsAddress: string;
   /** This machine's name, for people. */
@@ -23,6 +26,12 @@ const OPTIONS = {
     variable: 'SKEP_MANAGER_SOCKET',
     fallback: '/run/skep/manager.sock',
     pattern: /^\//,
+    expected: 'an absolute path',
+  },
+  'docker-api-socket': {
+    variable: 'SKEP_DOCKER_API_SOCKET',
+    fallback: '',
+    pattern: /^(\/|$)/,
     expected: 'an absolute path',
   },
   'metrics-address': {
@@ -66,6 +75,7 @@ Run a manager. A new manager waits for "swarmctl init" or "swarmctl join" on its
 Options (each can also be set by its environment variable):
   --state-dir DIR          identity, certificates and log  (SKEP_STATE_DIR, default /var/lib/skep)
   --socket PATH            socket of the local API         (SKEP_MANAGER_SOCKET, default /run/skep/manager.sock)
+  --docker-api-socket PATH socket of the Docker API        (SKEP_DOCKER_API_SOCKET, default beside --socket)
   --metrics-address H:P    /metrics and /healthz           (SKEP_METRICS_ADDRESS, default 0.0.0.0:9323)
   --hostname NAME          node name                       (SKEP_HOSTNAME, default the machine's hostname)
   --log-level LEVEL        debug, info, warn or error      (SKEP_LOG_LEVEL, default info)
@@ -87,6 +97,7 @@ export function parseSettings(
   return Object.freeze({
     stateDirectory: values['state-dir'],
     socketPath: values.socket,
+    dockerApiSocketPath: values['docker-api-socket'] || join(dirname(values.socket), 'docker-api.sock'),
     metricsAddress: values['metrics-address'],
     hostname: values.hostname,
     logLevel: values['log-level'] as LogLevel,

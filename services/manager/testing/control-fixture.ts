@@ -139,6 +139,7 @@ export function operatorApiOf(
     guard: overrides.guard ?? new AccessGuard(dependencies),
     leaderClient: () => undefined,
     subscribeLogs: async () => undefined,
+    dialNode: async () => undefined,
     ...overrides,
   });
 }

@@ -37,6 +37,7 @@ import { AssignmentFile } from './task-manager/assignment-file.ts';
 import { MemoryDirectory } from './task-files/memory-directory.ts';
 import { TaskFiles } from './task-files/task-files.ts';
 import { hasContainerProcess, signalContainerProcess } from './task-manager/container-process.ts';
+import { TunnelAgent } from './tunnels/tunnel-agent.ts';
 import { VolumeMounts } from './volumes/volume-mounts.ts';
 import { VolumePlugins } from './volumes/volume-plugins.ts';
 import { WakeSignal } from './wake-signal.ts';
@@ -113,6 +114,7 @@ export class WorkerNode implements Runnable {
     await images.load();
     const { plugins, volumes } = createVolumeMounts(this.parts);
     const logs = this.createLogAgent(credentials);
+    const tunnels = new TunnelAgent({ credentials, dockerSocketPath: settings.dockerSocketPath });
     const renewal = new CertificateRenewal({ credentials, state, managers, signer, clock, random, logger });
     const role = this.createRoleController(renewal);
     const commands = new ShellCommandRunner();
@@ -144,6 +146,7 @@ export class WorkerNode implements Runnable {
         probe: (request, within) => diagnoseNode(doctor, request, within),
         findImage: (request, within) =>
           resolveImage({ ...request, socketPath: settings.dockerSocketPath, signal: within }),
+        openTunnel: (request, within) => tunnels.open(request, within),
         volumes,
       }),
       containers: network.attached,
@@ -180,7 +183,7 @@ export class WorkerNode implements Runnable {
     metrics.followTasks(() => tasks.countByState());
     const dataPlane: Runnable = { name: 'network-agent', run: (within) => network.run(within) };
     logger.info('worker-started', { advertiseAddress, managers: managerAddresses });
-    const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs];
+    const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels];
     await new RunnableGroup('worker', parts, logger).run(signal);
   }
 
@@ -321,6 +324,7 @@ function machineDescriber(parts: {
     return {
       routes,
       resolvesImages: true,
+      opensTunnels: true,
       ...underlay,
       ...(findings.length === 0 ? {} : { publishFindings: { findings } }),
       ...(encryption === undefined ? {} : { encryption }),

@@ -1,3 +1,4 @@
+export { ByteStream, NO_BYTES, splice } from './byte-stream.ts';
 export { type ChannelState, RpcChannel, type RpcChannelOptions } from './channel.ts';
 export { decode, digestOf, encode } from './codec.ts';
 export { type ChannelCredentials, NodeCredentials, type NodeIdentity, subjectOfCertificate } from './credentials.ts';
@@ -19,3 +20,4 @@ export {
   RECONNECT_BACKOFF_MS_MAX,
 } from './limits.ts';
 export { type RpcListener, RpcServer, type RpcServerOptions } from './server.ts';
+export { prepareSocket } from './unix-socket.ts';

@@ -647,6 +647,11 @@ export const descriptor = {
          "oneof": [
           "resolvesImages"
          ]
+        },
+        "_opensTunnels": {
+         "oneof": [
+          "opensTunnels"
+         ]
         }
        },
        "fields": {
@@ -718,6 +723,13 @@ export const descriptor = {
         "resolvesImages": {
          "type": "bool",
          "id": 60,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "opensTunnels": {
+         "type": "bool",
+         "id": 61,
          "options": {
           "proto3_optional": true
          }
@@ -8415,6 +8427,7 @@ export const descriptor = {
           "disconnectContainer",
           "rotateKeys",
           "findImage",
+          "openTunnel",
           "volumeOrder"
          ]
         }
@@ -8439,6 +8452,10 @@ export const descriptor = {
         "findImage": {
          "type": "FindImage",
          "id": 5
+        },
+        "openTunnel": {
+         "type": "OpenTunnel",
+         "id": 6
         },
         "volumeOrder": {
          "type": "VolumeOrder",
@@ -8645,6 +8662,137 @@ export const descriptor = {
         },
         "error": {
          "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "Engines": {
+       "methods": {
+        "DialNode": {
+         "requestType": "DialNodeRequest",
+         "requestStream": true,
+         "responseType": "DialNodeResponse",
+         "responseStream": true
+        },
+        "RequestTunnel": {
+         "requestType": "RequestTunnelRequest",
+         "responseType": "RequestTunnelResponse"
+        }
+       }
+      },
+      "Tunnels": {
+       "methods": {
+        "AttachTunnel": {
+         "requestType": "AttachTunnelRequest",
+         "requestStream": true,
+         "responseType": "AttachTunnelResponse",
+         "responseStream": true
+        }
+       }
+      },
+      "TunnelTarget": {
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "DialNodeRequest": {
+       "fields": {
+        "target": {
+         "type": "TunnelTarget",
+         "id": 1
+        },
+        "data": {
+         "type": "bytes",
+         "id": 2
+        },
+        "end": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "DialNodeResponse": {
+       "fields": {
+        "data": {
+         "type": "bytes",
+         "id": 1
+        },
+        "end": {
+         "type": "bool",
+         "id": 2
+        }
+       }
+      },
+      "RequestTunnelRequest": {
+       "fields": {
+        "tunnelId": {
+         "type": "string",
+         "id": 1
+        },
+        "target": {
+         "type": "TunnelTarget",
+         "id": 2,
+         "options": {}
+        }
+       }
+      },
+      "RequestTunnelResponse": {
+       "fields": {}
+      },
+      "OpenTunnel": {
+       "fields": {
+        "tunnelId": {
+         "type": "string",
+         "id": 1
+        },
+        "target": {
+         "type": "TunnelTarget",
+         "id": 2,
+         "options": {}
+        },
+        "managerAddress": {
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "AttachTunnelRequest": {
+       "oneofs": {
+        "_tunnelId": {
+         "oneof": [
+          "tunnelId"
+         ]
+        }
+       },
+       "fields": {
+        "tunnelId": {
+         "type": "string",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "data": {
+         "type": "bytes",
+         "id": 2
+        },
+        "end": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "AttachTunnelResponse": {
+       "fields": {
+        "data": {
+         "type": "bytes",
+         "id": 1
+        },
+        "end": {
+         "type": "bool",
          "id": 2
         }
        }

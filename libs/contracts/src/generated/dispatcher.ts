@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
+import type { OpenTunnel } from './engines.ts';
 import type { ResolveImageResponse } from './images.ts';
 import type { Task } from './objects.ts';
 import type { AddressBlock, ContainerAttachment, EndpointMode, ImageCollection, Ipv6Subnet, LogDriver, NetworkFinding, NodeDescription, NodeEncryption, NodeRole, PortProtocol, ProxyProtocol, RegistryCredentials, SessionAffinity, SystemSummary, TaskStatus } from './types.ts';
@@ -479,6 +480,7 @@ export type NodeInquiry =
   | ({ readonly kind: 'disconnect-container' } & DisconnectContainer)
   | ({ readonly kind: 'rotate-keys' } & RotateKeys)
   | ({ readonly kind: 'find-image' } & FindImage)
+  | ({ readonly kind: 'open-tunnel' } & OpenTunnel)
   | ({ readonly kind: 'volume-order' } & VolumeOrder);
 
 /**

@@ -273,6 +273,18 @@ export type {
   TaskUsage,
 } from './dispatcher.ts';
 export type {
+  AttachTunnelRequest,
+  AttachTunnelResponse,
+  DialNodeRequest,
+  DialNodeResponse,
+  EnginesMethods,
+  OpenTunnel,
+  RequestTunnelRequest,
+  RequestTunnelResponse,
+  TunnelTarget,
+  TunnelsMethods,
+} from './engines.ts';
+export type {
   CheckRequest,
   CheckResponse,
   HealthMethods,

@@ -303,6 +303,8 @@ export interface NodeDescription {
   readonly takesFiles?: boolean;
   /** Whether the worker supports FindImage. */
   readonly resolvesImages?: boolean;
+  /** Its worker answers OpenTunnel. Absent: it is an older version. */
+  readonly opensTunnels?: boolean;
 }
 
 export interface NodeFaults {

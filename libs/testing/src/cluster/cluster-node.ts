@@ -37,6 +37,8 @@ export class ClusterNode {
   readonly stateDirectory: string;
   /** The process's local API. */
   readonly socketPath: string;
+  /** The Docker API of this host's manager process, also of one that a worker has started. */
+  readonly dockerApiSocketPath: string;
   /** Where a worker looks for the sockets of CSI plugins. */
   readonly csiDirectory: string;
   /**
@@ -53,6 +55,7 @@ export class ClusterNode {
     this.kind = kind;
     this.stateDirectory = `${host.directory}/skep`;
     this.socketPath = `${runDirectory}/${host.name}-${kind}.sock`;
+    this.dockerApiSocketPath = `${runDirectory}/${host.name}/docker-api.sock`;
     this.csiDirectory = `${host.directory}/csi`;
     this.promoted = { socketPath: `${runDirectory}/${host.name}-manager.sock` };
   }
@@ -90,7 +93,11 @@ export class ClusterNode {
       options.push('--manager-process', `command:${this.#writeManagerKeeper()}`);
     }
     const program = releasedProgram(`skep-${this.kind}`, this.release);
-    const started = await this.host.spawn([...wrapper, program, ...options], { what: this.kind, env });
+    const started = await this.host.spawn([...wrapper, program, ...options], {
+      what: this.kind,
+      // A variable, because older releases would refuse the flag.
+      env: { SKEP_DOCKER_API_SOCKET: this.dockerApiSocketPath, ...env },
+    });
     this.#process = started;
     await eventually(
       () => {

@@ -30,6 +30,7 @@ export const ACCESS_RULES: Readonly<Record<string, Readonly<Record<string, Acces
   Health: { check: 'anyone' },
   Dispatcher: { session: 'node' },
   LogBroker: { listenSubscriptions: 'node', publishLogs: 'node' },
+  Tunnels: { attachTunnel: 'node' },
   Raft: { deliver: 'raft-peer', sendSnapshot: 'raft-peer' },
   RaftMembership: { joinRaft: 'manager' },
   ...OPERATOR_RULES,

@@ -1,4 +1,4 @@
-import type { ControlMethods, ImagesMethods, LogsMethods } from '@skep/contracts';
+import type { ControlMethods, EnginesMethods, ImagesMethods, LogsMethods } from '@skep/contracts';
 import type { ObjectKind } from '@skep/store';
 
 /** The services of the operator API, by their names in the contract. */
@@ -6,6 +6,7 @@ export interface OperatorServices {
   readonly Control: ControlMethods;
   readonly Logs: LogsMethods;
   readonly Images: ImagesMethods;
+  readonly Engines: EnginesMethods;
 }
 
 /** What the pipeline knows about a method. */
@@ -76,6 +77,10 @@ export const OPERATOR_METHODS: MethodTable = {
   },
   Logs: {
     subscribeLogs: { effect: 'read', runs: 'leader', object: 'task' },
+  },
+  Engines: {
+    dialNode: { effect: 'write', runs: 'here', object: 'node' },
+    requestTunnel: { effect: 'read', runs: 'leader', object: 'node' },
   },
   Images: {
     resolveImage: { effect: 'read', runs: 'leader', object: 'node' },

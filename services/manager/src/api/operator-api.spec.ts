@@ -60,9 +60,10 @@ describe('the operator API without a transport', () => {
     expect(leader.store.view.versionIndex).toBe(before + 1);
   });
 
-  it('has a row for every method of its services, and runs every write on the leader', () => {
+  it('has a row for every method of its services, and runs every write to the store on the leader', () => {
     const contract = Object.keys(OPERATOR_METHODS).flatMap((service) => Object.keys(services[service] ?? {}));
     expect(METHODS.map(({ name }) => name).sort()).toEqual(contract.sort());
-    expect(METHODS.filter(({ effect, runs }) => effect === 'write' && runs !== 'leader')).toEqual([]);
+    const localWrites = METHODS.filter(({ effect, runs }) => effect === 'write' && runs !== 'leader');
+    expect(localWrites.map(({ name }) => name)).toEqual(['dialNode']);
   });
 });

@@ -4,6 +4,7 @@ import type { Authorise, CallContext, RpcHandlers } from '@skep/ports';
 import type { AccessGuard } from './access.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
 import { toRpcError } from './base/errors.ts';
+import { tunnelRequester } from './cluster/tunnels.ts';
 import { createControlHandlers } from './control-handlers.ts';
 import { type AnyHandler, type ForwardingOptions, LeaderRouter, type NamedMethod } from './forwarding.ts';
 import { createImageHandlers } from './images/image-handlers.ts';
@@ -16,6 +17,8 @@ export interface OperatorApiDependencies extends ControlDependencies, Forwarding
   readonly guard: Pick<AccessGuard, 'authorise' | 'onRightsChanged'>;
   /** Serves a log subscription on the leader. */
   readonly subscribeLogs: OperatorApi['Logs']['subscribeLogs'];
+  /** Relays a byte stream to a node. */
+  readonly dialNode: OperatorApi['Engines']['dialNode'];
 }
 
 /**
@@ -27,6 +30,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Control: createControlHandlers(dependencies),
     Logs: { subscribeLogs: dependencies.subscribeLogs },
     Images: createImageHandlers(dependencies),
+    Engines: { dialNode: dependencies.dialNode, requestTunnel: tunnelRequester(dependencies) },
   };
   const pipeline = new Pipeline(dependencies);
   const wrapService = <S extends keyof OperatorServices>(service: S): OperatorApi[S] => {
@@ -37,7 +41,12 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     ]);
     return Object.fromEntries(wrapped) as OperatorApi[S];
   };
-  return { Control: wrapService('Control'), Logs: wrapService('Logs'), Images: wrapService('Images') };
+  return {
+    Control: wrapService('Control'),
+    Logs: wrapService('Logs'),
+    Images: wrapService('Images'),
+    Engines: wrapService('Engines'),
+  };
 }
 
 interface OpenStream {

@@ -10,6 +10,7 @@ import type {
   LogBrokerMethods,
   RaftMembershipMethods,
   RaftMethods,
+  TunnelsMethods,
 } from '@skep/contracts';
 import {
   type Clock,
@@ -38,6 +39,8 @@ import { toRpcError } from '../api/base/errors.ts';
 import { Dispatcher } from '../dispatcher/dispatcher.ts';
 import { createDispatcherHandlers } from '../dispatcher/dispatcher-handlers.ts';
 import { createControllers } from '../controllers/controllers.ts';
+import { EnginePool } from '../pool/engine-pool.ts';
+import { TunnelBroker } from '../tunnels/tunnel-broker.ts';
 import { LeaderDuties } from './leader-duties.ts';
 import { PROPOSAL_DEADLINE_MS } from '../reconcile/propose-changes.ts';
 import { DEFAULT_LISTEN_ADDRESS } from '../local-node/addresses.ts';
@@ -79,6 +82,8 @@ export class ClusterRuntime implements Runnable {
   readonly store: RaftNode;
   /** For the edges that the process serves itself: the local socket. */
   readonly api: OperatorApi;
+  readonly pool: EnginePool;
+  readonly nodeId: string;
   private readonly options: ClusterRuntimeOptions;
   private readonly server: RpcServer;
   private readonly guard: AccessGuard;
@@ -98,10 +103,23 @@ export class ClusterRuntime implements Runnable {
     };
     const logBroker = (): LogBroker | undefined => this.logBroker;
     this.guard = new AccessGuard({ store, clock });
+    this.nodeId = options.state.settings.nodeId;
+    // A tunnel is this manager's own; whoever uses it was authorised before.
+    const tunnels = new TunnelBroker({
+      random,
+      requestTunnel: (request, signal) =>
+        this.api.Engines.requestTunnel(request, { caller: { kind: 'local' }, signal, remoteAddress: 'local' }),
+    });
+    this.pool = new EnginePool({
+      selfNodeId: this.nodeId,
+      nodes: () => store.view.list('node'),
+      dial: (target, signal) => tunnels.dial(target, signal),
+    });
     this.api = createOperatorApi({
       guard: this.guard,
       leaderClient: (service) => this.leaderLink.client(service),
       subscribeLogs: logSubscriber(logBroker),
+      dialNode: tunnels.dialNode,
       store,
       clock,
       random,
@@ -136,6 +154,7 @@ export class ClusterRuntime implements Runnable {
       }),
     );
     for (const [service, handlers] of Object.entries(this.api)) this.serve<unknown>(service, handlers);
+    this.serve<TunnelsMethods>('Tunnels', tunnels.handlers);
     this.serve<CaMethods>('Ca', ca);
     const dispatcher = createDispatcherHandlers(store, () => this.dispatcher);
     this.serve<DispatcherMethods>('Dispatcher', dispatcher);
@@ -220,6 +239,7 @@ export class ClusterRuntime implements Runnable {
     } finally {
       unfollow();
       this.guard.stop();
+      this.pool.close();
       forget();
       await this.server.stop(STOP_GRACE_MS);
       // Until then writes that came before the handover are on their way to the new leader.

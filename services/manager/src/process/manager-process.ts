@@ -6,6 +6,7 @@ import { authoriseWithoutStore } from '../api/access.ts';
 import { OPERATOR_METHODS, type OperatorServices } from '../api/methods.ts';
 import { createRecoveryHandlers } from '../cluster-operations/recovery-handlers.ts';
 import { toRpcError } from '../api/base/errors.ts';
+import { Backend } from '../http/backend.ts';
 import { createLocalNodeHandlers } from '../local-node/local-node-handlers.ts';
 import { systemAddresses } from '../local-node/system-addresses.ts';
 import type { SnapshotSettings } from '../raft-node/options.ts';
@@ -37,6 +38,8 @@ export interface ManagerProcessOptions {
 export class ManagerProcess {
   private readonly options: ManagerProcessOptions;
   private readonly local: RpcServer;
+  /** For the Docker API, which the process serves beside its local socket. */
+  readonly backend: Backend;
   private readonly stop = new AbortController();
   private readonly membership: ClusterMembership;
   private readonly ended = Promise.withResolvers<void>();
@@ -63,6 +66,7 @@ export class ManagerProcess {
       const handlers = whenInCluster<unknown>(service, () => membership.runtime?.api[service], refusal);
       this.local.addService<unknown>(service, handlers, authoriseWithoutStore(service));
     }
+    this.backend = new Backend({ ...options, active: () => membership.runtime, refusal, localNode });
     const recovery = createRecoveryHandlers({
       ...options,
       localAddresses: systemAddresses,

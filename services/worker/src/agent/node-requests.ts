@@ -3,6 +3,7 @@ import type {
   NetworkProbeReport,
   NodeAnswer,
   NodeQuestion,
+  OpenTunnel,
   ProbeNetwork,
   ResolveImageResponse,
 } from '@skep/contracts';
@@ -19,6 +20,7 @@ export interface NodeRequestHandlerDependencies {
   readonly rotateKeys: () => void;
   readonly probe: (request: ProbeNetwork, signal: AbortSignal) => Promise<NetworkProbeReport>;
   readonly findImage: (request: FindImage, signal: AbortSignal) => Promise<ResolveImageResponse>;
+  readonly openTunnel: (request: OpenTunnel, signal: AbortSignal) => Promise<void>;
   readonly volumes: Pick<VolumeMounts, 'execute'>;
 }
 
@@ -52,6 +54,9 @@ export class NodeRequestHandler implements NodeRequestSink {
         const foundImage = await this.parts.findImage(inquiry, signal);
         return foundImage.digest === '' ? { error: 'the engine reported no digest' } : { error: '', foundImage };
       }
+      case 'open-tunnel':
+        await this.parts.openTunnel(inquiry, signal);
+        return { error: '' };
       case 'volume-order':
         return { error: '', volumeOrder: await this.parts.volumes.execute(inquiry, signal) };
     }

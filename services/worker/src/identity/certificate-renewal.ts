@@ -1,9 +1,9 @@
 import { type NodeCredentials, renewCertificate, subjectOfCertificate } from '@skep/adapter-grpc';
 import type { StateDirectory } from '@skep/adapter-state-dir';
+import { Permits } from '@skep/adapter-system';
 import { type Validity, validityOf } from '@skep/adapter-x509';
 import type { NodeRole } from '@skep/contracts';
 import type { Clock, Logger, Random, Runnable, Signer } from '@skep/ports';
-import { Permits } from '../permits.ts';
 import type { ManagerList } from '../session/manager-list.ts';
 
 /**

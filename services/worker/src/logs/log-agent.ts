@@ -1,7 +1,7 @@
+import { Permits } from '@skep/adapter-system';
 import { assertNever } from '@skep/base';
 import type { ListenSubscriptionsResponse, LogBrokerMethods } from '@skep/contracts';
 import type { Clock, Logger, Random, RpcClient, Runnable } from '@skep/ports';
-import { Permits } from '../permits.ts';
 import { BackOff } from '../session/back-off.ts';
 import { WakeSignal } from '../wake-signal.ts';
 import { LogPublication, type LogPublicationDependencies } from './log-publication.ts';

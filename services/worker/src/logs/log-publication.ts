@@ -1,6 +1,6 @@
+import type { Permits } from '@skep/adapter-system';
 import type { LogBrokerMethods, LogTask } from '@skep/contracts';
 import type { RpcClient } from '@skep/ports';
-import type { Permits } from '../permits.ts';
 import { LogOutbox } from './log-outbox.ts';
 import type { RateLimit } from './rate-limit.ts';
 import { type LogReaderDependencies, readTaskLog } from './task-log-reader.ts';

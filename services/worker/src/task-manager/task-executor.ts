@@ -1,10 +1,10 @@
+import { Permits } from '@skep/adapter-system';
 import type { NodeDirectives, NodeFiles, Task, TaskState, TaskStatus } from '@skep/contracts';
 import { deepEqual, isTerminal, TASK_STATE_RANK } from '@skep/objects';
 import type { Clock, ContainerEngine, Logger, Runnable } from '@skep/ports';
 import type { CollectionOrder } from '../images/image-collector.ts';
 import type { ImageRecord } from '../images/image-record.ts';
 import type { NetworkAgent } from '../network/model/network-agent.ts';
-import { Permits } from '../permits.ts';
 import type { Reporter } from '../reporter/reporter.ts';
 import type { TaskFiles } from '../task-files/task-files.ts';
 import type { RunningTask } from '../usage/usage-meter.ts';

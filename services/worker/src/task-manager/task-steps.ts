@@ -1,3 +1,4 @@
+import type { Permits } from '@skep/adapter-system';
 import type { LogDriver, Task } from '@skep/contracts';
 import {
   type PredefinedNetwork,
@@ -15,7 +16,6 @@ import {
 } from '@skep/ports';
 import type { ImageRecord } from '../images/image-record.ts';
 import type { NetworkAgent, TaskNetworking } from '../network/model/network-agent.ts';
-import type { Permits } from '../permits.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import { TASK_ID_LABEL, taskName, toContainerCreation, type WorkerIdentity } from './container-creation.ts';
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';

@@ -1,0 +1,71 @@
+// Generated from proto/ by `npm run contracts`. Do not edit.
+
+import type { Rpc } from '../rpc.ts';
+
+/** Callers: operators. Access to an engine amounts to root on its node. */
+export interface EnginesMethods {
+  /**
+   * Opens a byte stream to a node. The first request names the target; the first response is empty and confirms the
+   * connection. Errors: NOT_FOUND (no such node), FAILED_PRECONDITION (the node has no worker, or an older one),
+   * UNAVAILABLE (the node or its target does not answer).
+   */
+  readonly dialNode: Rpc<'stream-stream', DialNodeRequest, DialNodeResponse>;
+  /** Makes a node attach a tunnel to the manager that sends this request. Managers call it on the leader for DialNode. */
+  readonly requestTunnel: Rpc<'one-one', RequestTunnelRequest, RequestTunnelResponse>;
+}
+
+/** Callers: a node certificate of either role. */
+export interface TunnelsMethods {
+  /** The node's end of a tunnel. The first request names the tunnel, which must have been requested from this node. */
+  readonly attachTunnel: Rpc<'stream-stream', AttachTunnelRequest, AttachTunnelResponse>;
+}
+
+/** What a tunnel is connected to. */
+export interface TunnelTarget {
+  readonly nodeId: string;
+}
+
+export interface DialNodeRequest {
+  /** In the first request only. */
+  readonly target?: TunnelTarget;
+  readonly data: Uint8Array;
+  /** No more data follows in this direction. The other direction stays open. */
+  readonly end: boolean;
+}
+
+export interface DialNodeResponse {
+  readonly data: Uint8Array;
+  /** No more data follows in this direction. */
+  readonly end: boolean;
+}
+
+export interface RequestTunnelRequest {
+  /** Chosen at random by the requesting manager. */
+  readonly tunnelId: string;
+  readonly target: TunnelTarget;
+}
+
+export type RequestTunnelResponse = Readonly<Record<never, never>>;
+
+/** The leader's request to a node. It is answered once the tunnel is attached. */
+export interface OpenTunnel {
+  readonly tunnelId: string;
+  readonly target: TunnelTarget;
+  /** host:port of the manager to connect to. */
+  readonly managerAddress: string;
+}
+
+export interface AttachTunnelRequest {
+  /** In the first request only. */
+  readonly tunnelId?: string;
+  readonly data: Uint8Array;
+  /** No more data follows in this direction. */
+  readonly end: boolean;
+}
+
+/** The first response is empty and confirms the tunnel. */
+export interface AttachTunnelResponse {
+  readonly data: Uint8Array;
+  /** No more data follows in this direction. */
+  readonly end: boolean;
+}

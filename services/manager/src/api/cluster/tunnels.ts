@@ -1,0 +1,29 @@
+import type { EnginesMethods } from '@skep/contracts';
+import { RpcError, type RpcHandlers } from '@skep/ports';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+
+/** For the node to connect to its target and to the manager. */
+const OPEN_DEADLINE_MS = 5_000;
+
+/** Runs on the leader, which has the nodes' sessions. The tunnel goes to the manager that took the call. */
+export function tunnelRequester({
+  store,
+  selfNodeId,
+  askNode,
+}: ControlDependencies): RpcHandlers<EnginesMethods>['requestTunnel'] {
+  return async ({ tunnelId, target }, { forwardedBy = selfNodeId, signal }) => {
+    const node = store.view.get('node', target.nodeId);
+    if (node === undefined) throw new RpcError('not-found', `There is no node with the ID "${target.nodeId}".`);
+    const name = node.description?.hostname || node.id;
+    if (node.description?.opensTunnels !== true) {
+      const problem = `Node ${name} runs no worker, or one that is too old to give access to its engine.`;
+      throw new RpcError('failed-precondition', `${problem} Start or upgrade skep-worker there.`);
+    }
+    const managerAddress = store.members().find(({ nodeId }) => nodeId === forwardedBy)?.address ?? '';
+    if (managerAddress === '') throw new RpcError('unavailable', 'The manager is not a Raft member yet. Try again.');
+    const inquiry = { kind: 'open-tunnel', tunnelId, target, managerAddress } as const;
+    const { error } = await askNode(node.id, inquiry, OPEN_DEADLINE_MS, signal);
+    if (error !== '') throw new RpcError('unavailable', `Node ${name} reported an error: ${error}.`);
+    return {};
+  };
+}

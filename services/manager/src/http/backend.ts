@@ -1,0 +1,50 @@
+import type { LocalNodeMethods } from '@skep/contracts';
+import { DockerError } from '@skep/docker-api';
+import type { Clock, Logger, RpcHandlers } from '@skep/ports';
+import type { OperatorApi } from '../api/operator-api.ts';
+import type { EnginePool } from '../pool/engine-pool.ts';
+
+/** What exists while this manager is active in a cluster. */
+export interface ActiveCluster {
+  readonly nodeId: string;
+  readonly api: OperatorApi;
+  readonly pool: EnginePool;
+}
+
+export interface BackendDependencies {
+  readonly active: () => ActiveCluster | undefined;
+  /** Why a manager with an identity is not active; empty otherwise. */
+  readonly refusal: () => string;
+  readonly localNode: RpcHandlers<LocalNodeMethods>;
+  readonly productVersion: string;
+  readonly hostname: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Everything that routes may use. Nest receives it as a finished value. */
+export class Backend {
+  readonly process: BackendDependencies;
+
+  constructor(dependencies: BackendDependencies) {
+    this.process = dependencies;
+  }
+
+  /** Throws the error that clients recognise when this manager is not active in a cluster. */
+  get cluster(): ActiveCluster {
+    const active = this.process.active();
+    if (active !== undefined) return active;
+    const remedy =
+      this.process.refusal() ||
+      'Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.';
+    throw new DockerError(503, `This node is not a swarm manager. ${remedy}`);
+  }
+
+  get api(): OperatorApi {
+    return this.cluster.api;
+  }
+
+  get pool(): EnginePool {
+    return this.cluster.pool;
+  }
+}

@@ -1,0 +1,157 @@
+import { once } from 'node:events';
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
+import type { Duplex, Readable } from 'node:stream';
+import { createParamDecorator, type ExecutionContext } from '@nestjs/common';
+import { DockerError, type Filters, parseFilters, parseFlag, servedVersion, splitVersion } from '@skep/docker-api';
+import type { CallContext, Caller } from '@skep/ports';
+
+/** For JSON bodies. The largest valid one is a config of 1,024,000 bytes in base64. */
+export const JSON_BODY_BYTES_MAX = 4 * 1024 * 1024;
+/** A client that stops in the middle of a JSON body must not keep it in memory. */
+const JSON_BODY_DEADLINE_MS = 60_000;
+
+/** The connection of a request with an Upgrade header, and the body that came before its stream. */
+export interface Upgrade {
+  readonly socket: Duplex;
+  readonly body: Buffer;
+}
+
+const CALLS = new WeakMap<IncomingMessage, DockerCall>();
+
+/** One request of the Engine API and its response. Routes answer through it; what they return is ignored. */
+export class DockerCall {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly upgrade: Upgrade | undefined;
+  /** For the operator API. Its signal aborts when the client goes away or the response has ended. */
+  readonly context: CallContext;
+  /** Percent-encoded, without the version prefix and the query. */
+  readonly path: string;
+  readonly query: URLSearchParams;
+  private readonly version: string | undefined;
+  private bytesRead: Promise<Buffer> | undefined;
+
+  constructor(request: IncomingMessage, response: ServerResponse, caller: Caller, upgrade?: Upgrade) {
+    const { version, url } = splitVersion(request.url ?? '/');
+    const mark = url.includes('?') ? url.indexOf('?') : url.length;
+    const ended = new AbortController();
+    response.once('close', () => ended.abort());
+    this.request = request;
+    this.response = response;
+    this.upgrade = upgrade;
+    this.context = { caller, signal: ended.signal, remoteAddress: 'local' };
+    this.path = url.slice(0, mark);
+    this.query = new URLSearchParams(url.slice(mark + 1));
+    this.version = version;
+    if (upgrade !== undefined) this.bytesRead = Promise.resolve(upgrade.body);
+    CALLS.set(request, this);
+  }
+
+  static of(request: IncomingMessage): DockerCall {
+    const call = CALLS.get(request);
+    if (call === undefined) throw new Error('the request did not come through the Docker API server');
+    return call;
+  }
+
+  /** The x of the API version 1.x. Throws DockerError for one that is not served. */
+  get apiMinor(): number {
+    return servedVersion(this.version);
+  }
+
+  get method(): string {
+    return this.request.method ?? 'GET';
+  }
+
+  get headers(): IncomingHttpHeaders {
+    return this.request.headers;
+  }
+
+  get signal(): AbortSignal {
+    return this.context.signal;
+  }
+
+  flag(name: string): boolean {
+    return parseFlag(this.query.get(name));
+  }
+
+  filters(accepted?: readonly string[]): Filters {
+    return parseFilters(this.query.get('filters'), accepted);
+  }
+
+  /** The body for forwarding: a stream, unless it has been read already. Undefined when there is none. */
+  async body(): Promise<Readable | Buffer | undefined> {
+    if (this.bytesRead !== undefined) return this.bytesRead;
+    const hasBody = 'transfer-encoding' in this.headers || Number(this.headers['content-length'] ?? 0) > 0;
+    return hasBody ? this.request : undefined;
+  }
+
+  /** The parsed body; undefined when it is empty. Throws DockerError when it is too large or not JSON. */
+  async json(): Promise<unknown> {
+    this.bytesRead ??= this.readBytes();
+    const text = (await this.bytesRead).toString();
+    if (text.trim() === '') return undefined;
+    try {
+      return JSON.parse(text);
+    } catch (cause) {
+      throw new DockerError(400, `invalid JSON: ${(cause as Error).message}`, { cause });
+    }
+  }
+
+  /** Answers with a JSON value, or with no body. */
+  reply(status: number, value?: unknown): void {
+    if (value === undefined) this.response.writeHead(status, status === 204 ? {} : { 'content-length': 0 }).end();
+    else this.replyText(status, 'application/json', `${JSON.stringify(value)}\n`);
+  }
+
+  replyText(status: number, contentType: string, text: string | Buffer): void {
+    this.response.writeHead(status, { 'content-type': contentType, 'content-length': Buffer.byteLength(text) });
+    this.response.end(text);
+  }
+
+  /** Adds a Warning header for each sentence, for answers whose body has no place for one. */
+  warn(warnings: readonly string[]): void {
+    const quoted = warnings.slice(0, 16).map((text) => text.slice(0, 400).replace(/[^ -~]|["\\]/g, "'"));
+    if (quoted.length > 0)
+      this.response.setHeader(
+        'Warning',
+        quoted.map((text) => `299 skep "${text}"`),
+      );
+  }
+
+  /** Sends the head of a streamed 200 response at once. Continue with `write`, and finish with `response.end()`. */
+  startStream(contentType: string): void {
+    this.response.writeHead(200, { 'content-type': contentType }).flushHeaders();
+  }
+
+  /** Resolves when the client has room for more. Rejects when it has gone. */
+  async write(data: string | Uint8Array): Promise<void> {
+    this.signal.throwIfAborted();
+    if (!this.response.write(data)) await once(this.response, 'drain', { signal: this.signal });
+  }
+
+  private async readBytes(): Promise<Buffer> {
+    if (Number(this.headers['content-length'] ?? 0) > JSON_BODY_BYTES_MAX) throw bodyTooLarge();
+    const chunks: Buffer[] = [];
+    let sizeBytes = 0;
+    const timer = setTimeout(() => this.request.destroy(), JSON_BODY_DEADLINE_MS);
+    try {
+      for await (const chunk of this.request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+        sizeBytes += chunk.length;
+        if (sizeBytes > JSON_BODY_BYTES_MAX) throw bodyTooLarge();
+        chunks.push(chunk);
+      }
+    } finally {
+      clearTimeout(timer);
+    }
+    return Buffer.concat(chunks);
+  }
+}
+
+export function bodyTooLarge(): DockerError {
+  return new DockerError(413, `The request body exceeds the limit of ${JSON_BODY_BYTES_MAX} bytes.`);
+}
+
+/** Injects the DockerCall into a route. */
+export const Call = createParamDecorator((_data: unknown, context: ExecutionContext): DockerCall => {
+  return DockerCall.of(context.switchToHttp().getRequest<{ readonly raw: IncomingMessage }>().raw);
+});

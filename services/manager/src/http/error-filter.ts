@@ -1,0 +1,41 @@
+import { randomBytes } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import { type ArgumentsHost, Catch, type ExceptionFilter, HttpException } from '@nestjs/common';
+import { DockerError, statusOfCode } from '@skep/docker-api';
+import { type Logger, RpcError } from '@skep/ports';
+import { DockerCall } from './docker-call.ts';
+
+/** Turns whatever a route throws into the Engine API's error response. */
+@Catch()
+export class ErrorFilter implements ExceptionFilter {
+  private readonly logger: Logger;
+
+  constructor(logger: Logger) {
+    this.logger = logger;
+  }
+
+  catch(error: unknown, host: ArgumentsHost): void {
+    this.answer(DockerCall.of(host.switchToHttp().getRequest<{ readonly raw: IncomingMessage }>().raw), error);
+  }
+
+  answer(call: DockerCall, error: unknown): void {
+    if (call.signal.aborted || call.response.writableEnded) return;
+    const { status, message } = this.toDockerError(call, error);
+    // A stream that has begun can only be cut, which clients report as an unexpected end.
+    if (call.response.headersSent) return void call.response.destroy();
+    // The rest of an oversized body is not read.
+    if (status === 413) call.response.setHeader('connection', 'close');
+    call.reply(status, { message });
+  }
+
+  private toDockerError({ method, path }: DockerCall, error: unknown): DockerError {
+    if (error instanceof DockerError) return error;
+    if (error instanceof RpcError) return new DockerError(statusOfCode(error.code), error.message);
+    if (error instanceof HttpException && error.getStatus() === 404) {
+      return new DockerError(501, `Skep does not serve the endpoint ${method} ${path.slice(0, 200)}.`);
+    }
+    const errorId = randomBytes(4).toString('hex');
+    this.logger.error('docker-api-failed', { method, path, errorId, error });
+    return new DockerError(500, `Internal error ${errorId}: see the manager's log.`);
+  }
+}

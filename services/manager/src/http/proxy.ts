@@ -1,0 +1,74 @@
+import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { pipeline } from 'node:stream/promises';
+import { splice } from '@skep/adapter-grpc';
+import type { EngineRequest, EngineResponse, NodeEngine } from '../pool/node-engine.ts';
+import type { DockerCall } from './docker-call.ts';
+
+/** Headers about one connection, and those with which the engine describes itself. */
+const NOT_FORWARDED = new Set([
+  ...['connection', 'keep-alive', 'transfer-encoding', 'upgrade', 'te', 'expect', 'host', 'date'],
+  ...['api-version', 'server', 'docker-experimental', 'ostype'],
+]);
+
+/** Forwards the call to an engine, with the given parts replaced, and relays the response. */
+export async function proxy(call: DockerCall, engine: NodeEngine, changes: Partial<EngineRequest> = {}): Promise<void> {
+  await relay(call, await forward(call, engine, changes));
+}
+
+/** The first half of `proxy`, for routes that look at the response's status before they relay it. */
+export async function forward(
+  call: DockerCall,
+  engine: NodeEngine,
+  changes: Partial<EngineRequest> = {},
+): Promise<EngineResponse> {
+  const { method, path, query, apiMinor, signal } = call;
+  const body = 'json' in changes || 'body' in changes ? undefined : await call.body();
+  const { 'content-length': length, ...headers } = forwardedHeaders(call.headers);
+  return engine.send({
+    method,
+    path,
+    query,
+    apiMinor,
+    signal,
+    ...(body === undefined ? {} : { body }),
+    ...changes,
+    headers: {
+      ...headers,
+      ...(body === undefined || length === undefined ? {} : { 'content-length': length }),
+      ...(call.upgrade === undefined ? {} : { connection: 'Upgrade', upgrade: call.headers.upgrade }),
+      ...changes.headers,
+    },
+  });
+}
+
+/** Sends an engine's response to the client, with back-pressure. After a 101 it relays bytes both ways. */
+export async function relay(call: DockerCall, { message, upgraded }: EngineResponse): Promise<void> {
+  if (upgraded !== undefined) {
+    if (call.upgrade === undefined) return void upgraded.destroy();
+    call.upgrade.socket.write(rawHead(message));
+    await splice(call.upgrade.socket, upgraded);
+    return;
+  }
+  const { response } = call;
+  // An attach without Upgrade runs until the connection closes, and some clients read it from the bare socket.
+  if (!('content-length' in message.headers) && !('transfer-encoding' in message.headers) && hasBody(call, message)) {
+    response.useChunkedEncodingByDefault = false;
+    response.shouldKeepAlive = false;
+  }
+  // "docker run" waits for the head of /wait before it starts the container.
+  response.writeHead(message.statusCode ?? 500, forwardedHeaders(message.headers)).flushHeaders();
+  await pipeline(message, response).catch(() => response.destroy());
+}
+
+function hasBody({ method }: DockerCall, { statusCode }: IncomingMessage): boolean {
+  return method !== 'HEAD' && statusCode !== 204 && statusCode !== 304;
+}
+
+function forwardedHeaders(headers: IncomingHttpHeaders): OutgoingHttpHeaders {
+  return Object.fromEntries(Object.entries(headers).filter(([name]) => !NOT_FORWARDED.has(name)));
+}
+
+function rawHead({ statusCode, statusMessage, rawHeaders }: IncomingMessage): string {
+  const fields = rawHeaders.map((text, index) => (index % 2 === 0 ? `${text}: ` : `${text}\r\n`));
+  return `HTTP/1.1 ${statusCode} ${statusMessage}\r\n${fields.join('')}\r\n`;
+}

@@ -1,0 +1,91 @@
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
+import { ByteStream, NO_BYTES, type NodeCredentials, RpcChannel, splice } from '@skep/adapter-grpc';
+import type { OpenTunnel, TunnelsMethods, TunnelTarget } from '@skep/contracts';
+import type { Runnable } from '@skep/ports';
+
+/** Each tunnel holds a connection to the engine. */
+const TUNNELS_MAX = 4_096;
+
+export interface TunnelAgentDependencies {
+  readonly credentials: NodeCredentials;
+  readonly dockerSocketPath: string;
+}
+
+interface ManagerLink {
+  readonly channel: RpcChannel;
+  tunnelCount: number;
+}
+
+/** Connects this node's engine to the managers that ask for it. Tunnels to one manager share a connection. */
+export class TunnelAgent implements Runnable {
+  readonly name = 'tunnel-agent';
+  private readonly dependencies: TunnelAgentDependencies;
+  private readonly links = new Map<string, ManagerLink>();
+  private readonly sockets = new Set<Socket>();
+
+  constructor(dependencies: TunnelAgentDependencies) {
+    this.dependencies = dependencies;
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    if (!signal.aborted) await once(signal, 'abort');
+    for (const socket of this.sockets) socket.destroy();
+    for (const { channel } of this.links.values()) channel.close();
+  }
+
+  /** Resolves once the tunnel is attached. `signal` bounds the set-up only. */
+  async open({ tunnelId, target, managerAddress }: OpenTunnel, signal: AbortSignal): Promise<void> {
+    if (this.sockets.size >= TUNNELS_MAX) throw new Error(`it already has ${TUNNELS_MAX} open tunnels`);
+    const socket = await this.connectTo(target, signal);
+    const link = this.linkTo(managerAddress);
+    this.sockets.add(socket);
+    link.tunnelCount += 1;
+    const release = (): void => {
+      socket.destroy();
+      this.sockets.delete(socket);
+      link.tunnelCount -= 1;
+    };
+    const call = link.channel.client<TunnelsMethods>('Tunnels').attachTunnel({});
+    const cancel = (): void => call.cancel();
+    signal.addEventListener('abort', cancel);
+    try {
+      await call.write({ tunnelId, data: NO_BYTES, end: false });
+      void splice(socket, await ByteStream.connect(call)).then(release);
+    } catch (error) {
+      cancel();
+      release();
+      throw error;
+    } finally {
+      signal.removeEventListener('abort', cancel);
+    }
+  }
+
+  private async connectTo(_target: TunnelTarget, signal: AbortSignal): Promise<Socket> {
+    const socket = connect({ path: this.dependencies.dockerSocketPath, allowHalfOpen: true });
+    socket.on('error', () => undefined);
+    try {
+      await once(socket, 'connect', { signal });
+      return socket;
+    } catch (cause) {
+      socket.destroy();
+      throw new Error(`cannot reach its Docker Engine: ${(cause as Error).message}`, { cause });
+    }
+  }
+
+  /** An unused link that has failed is replaced, so that a restarted manager is reached without a back-off. */
+  private linkTo(address: string): ManagerLink {
+    for (const [other, { channel, tunnelCount }] of this.links) {
+      if (tunnelCount > 0 || channel.state === 'ready') continue;
+      channel.close();
+      this.links.delete(other);
+    }
+    const { credentials } = this.dependencies;
+    const link = this.links.get(address) ?? {
+      channel: new RpcChannel({ address, credentials, keepConnected: false, pipelined: false }),
+      tunnelCount: 0,
+    };
+    this.links.set(address, link);
+    return link;
+  }
+}
