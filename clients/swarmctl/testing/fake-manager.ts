@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type {
   ControlMethods,
+  ImageName,
   ImagesMethods,
   JoinRequest,
   LocalNodeMethods,
@@ -97,6 +98,8 @@ export class FakeManager {
   onListTasks = (): void => undefined;
   /** Called before each update, so that a test can get in between. */
   beforeUpdate: () => void = () => undefined;
+  /** What Images.ListImageNames answers. */
+  imageNames: readonly ImageName[] = [];
   readonly address: string;
   private readonly directory: string;
   private readonly server = new RpcServer({ logger: silent });
@@ -115,7 +118,12 @@ export class FakeManager {
     manager.server.addService<LocalNodeMethods>('LocalNode', manager.localHandlers(), allow);
     manager.server.addService<ImagesMethods>(
       'Images',
-      { resolveImage: (...call) => manager.resolveImage(...call) },
+      {
+        resolveImage: (...call) => manager.resolveImage(...call),
+        listImageNames: async () => ({ names: manager.imageNames }),
+        setImageName: async () => ({}),
+        removeImageName: async () => ({}),
+      },
       allow,
     );
     manager.server.addService<LogsMethods>('Logs', manager.logsHandlers(), allow);

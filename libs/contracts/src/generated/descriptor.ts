@@ -5517,6 +5517,32 @@ export const descriptor = {
         }
        }
       },
+      "ImageName": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "meta": {
+         "type": "Meta",
+         "id": 2,
+         "options": {}
+        },
+        "imageId": {
+         "type": "string",
+         "id": 3
+        },
+        "inRegistry": {
+         "type": "bool",
+         "id": 4
+        },
+        "staleNodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 5
+        }
+       }
+      },
       "JoinTokens": {
        "fields": {
         "worker": {
@@ -7729,6 +7755,35 @@ export const descriptor = {
         "volumes": {
          "type": "NodeVolumes",
          "id": 50
+        },
+        "poolImages": {
+         "type": "PoolImages",
+         "id": 140
+        }
+       }
+      },
+      "PoolImages": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "PoolImage",
+         "id": 1
+        }
+       }
+      },
+      "PoolImage": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "imageId": {
+         "type": "string",
+         "id": 2
+        },
+        "inRegistry": {
+         "type": "bool",
+         "id": 3
         }
        }
       },
@@ -8802,6 +8857,27 @@ export const descriptor = {
         "ResolveImage": {
          "requestType": "ResolveImageRequest",
          "responseType": "ResolveImageResponse"
+        },
+        "SetImageName": {
+         "requestType": "SetImageNameRequest",
+         "responseType": "SetImageNameResponse"
+        },
+        "RemoveImageName": {
+         "requestType": "RemoveImageNameRequest",
+         "responseType": "RemoveImageNameResponse"
+        },
+        "ListImageNames": {
+         "requestType": "ListImageNamesRequest",
+         "responseType": "ListImageNamesResponse"
+        }
+       }
+      },
+      "ImageCopies": {
+       "methods": {
+        "FetchImage": {
+         "requestType": "FetchImageRequest",
+         "responseType": "FetchImageResponse",
+         "responseStream": true
         }
        }
       },
@@ -8831,6 +8907,75 @@ export const descriptor = {
          "rule": "repeated",
          "type": "Platform",
          "id": 2
+        }
+       }
+      },
+      "SetImageNameRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "imageId": {
+         "type": "string",
+         "id": 2
+        },
+        "inRegistry": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "SetImageNameResponse": {
+       "fields": {}
+      },
+      "RemoveImageNameRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "staleNodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "RemoveImageNameResponse": {
+       "fields": {}
+      },
+      "ListImageNamesRequest": {
+       "fields": {
+        "names": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "ListImageNamesResponse": {
+       "fields": {
+        "names": {
+         "rule": "repeated",
+         "type": "ImageName",
+         "id": 1
+        }
+       }
+      },
+      "FetchImageRequest": {
+       "fields": {
+        "taskId": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "FetchImageResponse": {
+       "fields": {
+        "copiedBytes": {
+         "type": "uint64",
+         "id": 1
         }
        }
       },

@@ -193,6 +193,19 @@ export interface NodeDirectives {
   readonly role?: NodeRole;
   /** Cluster volumes attached to the node. Unset if there are none. */
   readonly volumes?: NodeVolumes;
+  /** What the pool means by the image names of tasks still to be prepared on this node. Unset if it knows none of them. */
+  readonly poolImages?: PoolImages;
+}
+
+export interface PoolImages {
+  readonly items: readonly PoolImage[];
+}
+
+/** See ImageName. */
+export interface PoolImage {
+  readonly name: string;
+  readonly imageId: string;
+  readonly inRegistry: boolean;
 }
 
 /**

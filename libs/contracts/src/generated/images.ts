@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
+import type { ImageName } from './objects.ts';
 import type { Platform, RegistryCredentials } from './types.ts';
 
 /**
@@ -13,6 +14,25 @@ import type { Platform, RegistryCredentials } from './types.ts';
 export interface ImagesMethods {
   /** Returns a tag's digest and platforms. FAILED_PRECONDITION if no node can be asked, or the registry answered none. */
   readonly resolveImage: Rpc<'one-one', ResolveImageRequest, ResolveImageResponse>;
+  /**
+   * Makes a name mean one image on every node. Call it after loading an image into an engine through Engines.DialNode,
+   * once for each of its names, with the `Id` that the engine gives in /images/NAME/json. Without the call, nodes that
+   * have the name keep their image, and the others try its registry first. FAILED_PRECONDITION below feature level 7.
+   */
+  readonly setImageName: Rpc<'one-one', SetImageNameRequest, SetImageNameResponse>;
+  /** Forgets a name. The caller has removed it from every engine, except those of `stale_node_ids`. */
+  readonly removeImageName: Rpc<'one-one', RemoveImageNameRequest, RemoveImageNameResponse>;
+  readonly listImageNames: Rpc<'one-one', ListImageNamesRequest, ListImageNamesResponse>;
+}
+
+/** Callers: a node certificate of either role. */
+export interface ImageCopiesMethods {
+  /**
+   * Copies the image of one of the caller's tasks from another node into its engine. Any manager serves the call.
+   * Errors: NOT_FOUND (the pool has no such image, and its registry may be asked), FAILED_PRECONDITION (the name
+   * belongs to the pool, but no node has its image), UNAVAILABLE (try again).
+   */
+  readonly fetchImage: Rpc<'one-stream', FetchImageRequest, FetchImageResponse>;
 }
 
 export interface ResolveImageRequest {
@@ -29,4 +49,41 @@ export interface ResolveImageResponse {
   readonly digest: string;
   /** Empty when the engine reports none. */
   readonly platforms: readonly Platform[];
+}
+
+export interface SetImageNameRequest {
+  /** [registry/]name[:tag], without a digest. */
+  readonly name: string;
+  /** sha256:… */
+  readonly imageId: string;
+  /** The image was pulled or pushed under this name. */
+  readonly inRegistry: boolean;
+}
+
+export type SetImageNameResponse = Readonly<Record<never, never>>;
+
+export interface RemoveImageNameRequest {
+  readonly name: string;
+  /** Nodes that may still have the name. The leader removes it there when they answer again. */
+  readonly staleNodeIds: readonly string[];
+}
+
+export type RemoveImageNameResponse = Readonly<Record<never, never>>;
+
+export interface ListImageNamesRequest {
+  /** Default: all names. */
+  readonly names: readonly string[];
+}
+
+export interface ListImageNamesResponse {
+  readonly names: readonly ImageName[];
+}
+
+export interface FetchImageRequest {
+  readonly taskId: string;
+}
+
+/** Progress. The stream ends without an error once the engine has the image under the task's name for it. */
+export interface FetchImageResponse {
+  readonly copiedBytes: number;
 }

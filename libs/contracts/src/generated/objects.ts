@@ -281,6 +281,19 @@ export interface Config {
   readonly spec: ConfigSpec;
 }
 
+/** What an image name means in the pool. Engines may have the name on an older image; this object decides. */
+export interface ImageName {
+  /** Unlike other IDs this is the name itself, as engines list it: `app:latest`. */
+  readonly id: string;
+  readonly meta: Meta;
+  /** sha256:… Empty when the name was removed and `stale_node_ids` may still have it. */
+  readonly imageId: string;
+  /** The image was pulled or pushed under this name, so its registry may be asked for the name. */
+  readonly inRegistry: boolean;
+  /** Nodes that missed the name's removal. */
+  readonly staleNodeIds: readonly string[];
+}
+
 export interface JoinTokens {
   readonly worker: string;
   readonly manager: string;

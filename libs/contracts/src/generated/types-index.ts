@@ -254,6 +254,8 @@ export type {
   NodeNetworkChange,
   NodeQuestion,
   PathProbe,
+  PoolImage,
+  PoolImages,
   ProbeNetwork,
   PublishedBackend,
   PublishedPort,
@@ -291,9 +293,18 @@ export type {
   ServingStatus,
 } from './health.ts';
 export type {
+  FetchImageRequest,
+  FetchImageResponse,
+  ImageCopiesMethods,
   ImagesMethods,
+  ListImageNamesRequest,
+  ListImageNamesResponse,
+  RemoveImageNameRequest,
+  RemoveImageNameResponse,
   ResolveImageRequest,
   ResolveImageResponse,
+  SetImageNameRequest,
+  SetImageNameResponse,
 } from './images.ts';
 export type {
   ListenSubscriptionsRequest,
@@ -335,6 +346,7 @@ export type {
   Cluster,
   Config,
   FieldChange,
+  ImageName,
   JobRun,
   JobRunCause,
   JobRunState,

@@ -117,6 +117,7 @@ export class NetworkModelCache {
         return;
       case 'secret':
       case 'config':
+      case 'image':
       case 'volume':
         return;
     }

@@ -1,10 +1,19 @@
 import { compareText } from '@skep/base';
-import type { MeasuredService, NodeDirectives, NodeVolume, Service, ServiceCredentials, Task } from '@skep/contracts';
+import type {
+  MeasuredService,
+  NodeDirectives,
+  NodeVolume,
+  PoolImage,
+  Service,
+  ServiceCredentials,
+  Task,
+} from '@skep/contracts';
 import {
   deepEqual,
   dueRole,
   formerVersions,
   isTerminal,
+  listedImageName,
   resolveAutoscale,
   resolveImageCollection,
 } from '@skep/objects';
@@ -24,7 +33,9 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
   const serviceIds = new Set<string>();
   const measured: MeasuredService[] = [];
   const volumes = new Map<string, NodeVolume>();
+  const poolImages = new Map<string, PoolImage>();
   for (const task of computeAssignments(view, nodeId)) {
+    for (const image of poolImageOf(view, task)) poolImages.set(image.name, image);
     for (const volume of volumesOf(view, task)) volumes.set(volume.volumeId, volume);
     const service = view.get('service', task.serviceId);
     if (service === undefined) continue;
@@ -45,7 +56,15 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
     measuredServices: measured.sort((a, b) => compareText(a.serviceId, b.serviceId)),
     ...(node === undefined ? {} : { role: dueRole(node) }),
     ...(volumes.size === 0 ? {} : { volumes: { items: [...volumes.values()].sort(compareVolumes) } }),
+    ...(poolImages.size === 0 ? {} : { poolImages: { items: [...poolImages.values()] } }),
   };
+}
+
+function poolImageOf(view: StoreView, task: Task): readonly PoolImage[] {
+  if (view.count('image') === 0 || !isToBePrepared(task)) return [];
+  const known = view.get('image', listedImageName(task.spec.container.image) ?? '');
+  if (known === undefined || known.imageId === '') return [];
+  return [{ name: known.id, imageId: known.imageId, inRegistry: known.inRegistry }];
 }
 
 /** The cluster volumes of a task that its node can mount by now. */

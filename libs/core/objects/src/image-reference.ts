@@ -49,6 +49,18 @@ export function withDefaultTag(image: string): string {
   return reference !== undefined && reference.tag === '' && reference.digest === '' ? `${image}:latest` : image;
 }
 
+/**
+ * The reference as engines list it, so that all spellings of a name compare equal: `app:latest` for
+ * `docker.io/library/app`, and `app@digest` for `app:1@digest`. Undefined for an image id and for invalid text.
+ */
+export function listedImageName(image: string): string | undefined {
+  const reference = /^(?:sha256:[0-9a-f]+|[0-9a-f]{64})$/.test(image) ? undefined : parseImageReference(image);
+  if (reference === undefined) return undefined;
+  const { domain, path, tag, digest } = reference;
+  const repository = registryOf(image) === DOCKER_HUB ? path.replace(/^library\/(?=[^/]+$)/, '') : `${domain}/${path}`;
+  return digest === '' ? `${repository}:${tag || 'latest'}` : `${repository}@${digest}`;
+}
+
 function isDigest(text: string): boolean {
   return text.startsWith('sha256:') ? SHA256_DIGEST.test(text) : DIGEST.test(text);
 }

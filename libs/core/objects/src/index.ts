@@ -102,7 +102,13 @@ export { DEPENDENCIES_MAX } from './validation/dependencies-check.ts';
 export { dueRole } from './due-role.ts';
 export { emptyContainerSpec, emptyNetworkSpec, emptyPlacement, emptyServiceSpec } from './empty-specs.ts';
 export { PORT_MAX, PORTS_MAX } from './validation/endpoint-check.ts';
-export { type ImageReference, parseImageReference, registryOf, withDefaultTag } from './image-reference.ts';
+export {
+  type ImageReference,
+  listedImageName,
+  parseImageReference,
+  registryOf,
+  withDefaultTag,
+} from './image-reference.ts';
 export { checkIpv6Config } from './validation/ipv6-config-check.ts';
 export { containsIp, type IpRange, parseIpRange } from './ip/ip-range.ts';
 export {

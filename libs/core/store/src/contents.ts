@@ -31,6 +31,7 @@ export function emptyContents(): Contents {
       secret: new ObjectTable((secret) => secret.spec.annotations.name),
       config: new ObjectTable((config) => config.spec.annotations.name),
       volume: new ObjectTable((volume) => volume.spec.annotations.name),
+      image: new ObjectTable(),
     },
     tasksByService: new GroupedObjects<Task>((task) => task.serviceId),
     tasksByNode: new GroupedObjects<Task>((task) => (task.nodeId === '' ? undefined : task.nodeId)),

@@ -31,6 +31,9 @@ export const LEVEL_OF_COPIES = 5;
 /** From this level on there may be volumes. */
 export const LEVEL_OF_VOLUMES = 6;
 
+/** From this level on there may be image names. */
+export const LEVEL_OF_IMAGE_NAMES = 7;
+
 /** What a member supports that says nothing about it: those of the first level did not. */
 export const FEATURE_LEVEL_UNSAID = 1;
 

@@ -6,6 +6,7 @@ export {
   FeatureLevelError,
   featureLevelOf,
   LEVEL_OF_FILES,
+  LEVEL_OF_IMAGE_NAMES,
   LEVEL_OF_COPIES,
   LEVEL_OF_PATCHES,
   LEVEL_OF_VOLUMES,

@@ -12,6 +12,7 @@ export const OBJECT_KINDS: readonly ObjectKind[] = [
   'secret',
   'config',
   'volume',
+  'image',
 ];
 
 export function isObjectKind(value: unknown): value is ObjectKind {

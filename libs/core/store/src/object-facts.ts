@@ -29,6 +29,8 @@ export function nameOf({ kind, object }: StoredObject): string {
       return object.description?.hostname ?? '';
     case 'task':
       return object.serviceName;
+    case 'image':
+      return object.id;
     case 'service':
     case 'network':
     case 'volume':
@@ -46,6 +48,8 @@ export function labelsOf({ kind, object }: StoredObject): Readonly<Record<string
       return object.spec.labels;
     case 'task':
       return object.spec.container.labels;
+    case 'image':
+      return {};
     case 'service':
     case 'network':
     case 'volume':

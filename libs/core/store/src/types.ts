@@ -1,4 +1,4 @@
-import type { Cluster, Config, Network, Node, Secret, Service, Task, Volume } from '@skep/contracts';
+import type { Cluster, Config, ImageName, Network, Node, Secret, Service, Task, Volume } from '@skep/contracts';
 import type { PartChange } from '@skep/objects';
 
 /** Every kind of object the store holds, by its name. Kinds are only ever added. */
@@ -11,6 +11,7 @@ export interface StoredObjects {
   readonly secret: Secret;
   readonly config: Config;
   readonly volume: Volume;
+  readonly image: ImageName;
 }
 
 export type ObjectKind = keyof StoredObjects;

@@ -31,6 +31,7 @@ export const ACCESS_RULES: Readonly<Record<string, Readonly<Record<string, Acces
   Dispatcher: { session: 'node' },
   LogBroker: { listenSubscriptions: 'node', publishLogs: 'node' },
   Tunnels: { attachTunnel: 'node' },
+  ImageCopies: { fetchImage: 'node' },
   Raft: { deliver: 'raft-peer', sendSnapshot: 'raft-peer' },
   RaftMembership: { joinRaft: 'manager' },
   ...OPERATOR_RULES,

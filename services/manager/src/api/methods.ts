@@ -84,5 +84,8 @@ export const OPERATOR_METHODS: MethodTable = {
   },
   Images: {
     resolveImage: { effect: 'read', runs: 'leader', object: 'node' },
+    setImageName: { effect: 'write', runs: 'leader', object: 'image' },
+    removeImageName: { effect: 'write', runs: 'leader', object: 'image' },
+    listImageNames: { effect: 'read', runs: 'here', object: 'image' },
   },
 };

@@ -6,7 +6,7 @@ import type { ChangeEvent } from '@skep/store';
 export function affectsAllocation(event: ChangeEvent): boolean {
   // What becomes of a task between its addresses and its end gives it none, and frees none.
   if (event.kind === 'task') return event.action !== 'updated' || hasEnded(event);
-  if (event.kind === 'volume') return false;
+  if (event.kind === 'volume' || event.kind === 'image') return false;
   // Routes that went may leave room for a network that waits.
   if (event.kind === 'node') return event.action !== 'updated' || routesChanged(event);
   if (event.kind === 'service' && event.action === 'updated') return allocationChanged(event.object, event.previous);

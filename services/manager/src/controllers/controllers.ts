@@ -95,6 +95,7 @@ function servicesConcerned(event: ChangeEvent, view: StoreView, globals: GlobalS
     case 'network':
     case 'secret':
     case 'config':
+    case 'image':
       return [];
     case 'volume':
       return [...servicesLosingVolume(view, event)];

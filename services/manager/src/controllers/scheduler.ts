@@ -88,6 +88,7 @@ function concernsRunningTasks(event: ChangeEvent): boolean {
     case 'network':
     case 'secret':
     case 'config':
+    case 'image':
     case 'volume':
       return false;
   }
@@ -108,6 +109,7 @@ function concernsWaitingTasks(event: ChangeEvent): boolean {
     case 'network':
     case 'secret':
     case 'config':
+    case 'image':
       return false;
   }
 }

@@ -378,7 +378,7 @@ export class Dispatcher implements Runnable {
     for (const event of events) {
       if (event.kind === 'node') nodes.add(event.object.id);
       if (event.kind === 'service') for (const task of view.tasksOfService(event.object.id)) nodes.add(task.nodeId);
-      if (event.kind === 'cluster') for (const nodeId of this.sessions.keys()) nodes.add(nodeId);
+      if (event.kind === 'cluster' || event.kind === 'image') for (const id of this.sessions.keys()) nodes.add(id);
       if (event.kind === 'volume') for (const { nodeId } of attachmentsIn(event)) nodes.add(nodeId);
     }
     return nodes;

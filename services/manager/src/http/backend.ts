@@ -3,12 +3,14 @@ import { DockerError } from '@skep/docker-api';
 import type { Clock, Logger, RpcHandlers } from '@skep/ports';
 import type { OperatorApi } from '../api/operator-api.ts';
 import type { EnginePool } from '../pool/engine-pool.ts';
+import type { ImageSupply } from '../pool/image-supply.ts';
 
 /** What exists while this manager is active in a cluster. */
 export interface ActiveCluster {
   readonly nodeId: string;
   readonly api: OperatorApi;
   readonly pool: EnginePool;
+  readonly images: ImageSupply;
 }
 
 export interface BackendDependencies {

@@ -70,6 +70,7 @@ export function affectsSelection(event: ChangeEvent, selection: LogSelection): b
     case 'cluster':
     case 'secret':
     case 'config':
+    case 'image':
       return false;
     default:
       return assertNever(event, 'change event');

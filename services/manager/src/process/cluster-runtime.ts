@@ -7,12 +7,15 @@ import type {
   CaMethods,
   DispatcherMethods,
   HealthMethods,
+  ImageCopiesMethods,
   LogBrokerMethods,
   RaftMembershipMethods,
   RaftMethods,
+  Task,
   TunnelsMethods,
 } from '@skep/contracts';
 import {
+  type CallContext,
   type Clock,
   type Logger,
   type RaftTransportEvents,
@@ -36,10 +39,13 @@ import { refuseLostLog } from '../cluster-operations/lost-log.ts';
 import { finishReplacement } from '../cluster-operations/raft-directory.ts';
 import { memberRefusal } from '../cluster-operations/removed-nodes.ts';
 import { toRpcError } from '../api/base/errors.ts';
+import { StoreAccess } from '../api/base/store-access.ts';
 import { Dispatcher } from '../dispatcher/dispatcher.ts';
 import { createDispatcherHandlers } from '../dispatcher/dispatcher-handlers.ts';
 import { createControllers } from '../controllers/controllers.ts';
 import { EnginePool } from '../pool/engine-pool.ts';
+import { imageFetchHandlers } from '../pool/image-fetch-handlers.ts';
+import { ImageSupply } from '../pool/image-supply.ts';
 import { TunnelBroker } from '../tunnels/tunnel-broker.ts';
 import { LeaderDuties } from './leader-duties.ts';
 import { PROPOSAL_DEADLINE_MS } from '../reconcile/propose-changes.ts';
@@ -83,6 +89,7 @@ export class ClusterRuntime implements Runnable {
   /** For the edges that the process serves itself: the local socket. */
   readonly api: OperatorApi;
   readonly pool: EnginePool;
+  readonly images: ImageSupply;
   readonly nodeId: string;
   private readonly options: ClusterRuntimeOptions;
   private readonly server: RpcServer;
@@ -107,8 +114,7 @@ export class ClusterRuntime implements Runnable {
     // A tunnel is this manager's own; whoever uses it was authorised before.
     const tunnels = new TunnelBroker({
       random,
-      requestTunnel: (request, signal) =>
-        this.api.Engines.requestTunnel(request, { caller: { kind: 'local' }, signal, remoteAddress: 'local' }),
+      requestTunnel: (request, signal) => this.api.Engines.requestTunnel(request, ownCall(signal)),
     });
     this.pool = new EnginePool({
       selfNodeId: this.nodeId,
@@ -155,12 +161,29 @@ export class ClusterRuntime implements Runnable {
     );
     for (const [service, handlers] of Object.entries(this.api)) this.serve<unknown>(service, handlers);
     this.serve<TunnelsMethods>('Tunnels', tunnels.handlers);
+    this.images = this.serveImages();
     this.serve<CaMethods>('Ca', ca);
     const dispatcher = createDispatcherHandlers(store, () => this.dispatcher);
     this.serve<DispatcherMethods>('Dispatcher', dispatcher);
     this.serve<LogBrokerMethods>('LogBroker', createLogBrokerHandlers(logBroker));
     const health = createHealthHandlers(() => store);
     this.serve<HealthMethods>('Health', health);
+  }
+
+  private serveImages(): ImageSupply {
+    const { pool } = this;
+    const { clock, logger } = this.options;
+    const images = new ImageSupply({
+      pool,
+      clock,
+      logger,
+      listNames: async (names, signal) => (await this.api.Images.listImageNames({ names }, ownCall(signal))).names,
+    });
+    const access = new StoreAccess(this.store, clock);
+    const taskOf = async (id: string, context: CallContext): Promise<Task | undefined> =>
+      (await access.read(context)).get('task', id);
+    this.serve<ImageCopiesMethods>('ImageCopies', imageFetchHandlers({ pool, images, taskOf, clock }));
+    return images;
   }
 
   /** The server authorises before it decodes a request, so that a refused caller costs no decoding. */
@@ -331,6 +354,11 @@ export class ClusterRuntime implements Runnable {
     };
     return [...createControllers(dependencies), autoscaler, volumes, serving, brokering];
   }
+}
+
+/** The context of a call that this manager makes for itself. */
+function ownCall(signal: AbortSignal): CallContext {
+  return { caller: { kind: 'local' }, signal, remoteAddress: 'local' };
 }
 
 /** Asks the managers in turn to be made a member, until one of them has seen to it. */

@@ -39,8 +39,8 @@ function managerStatus(member: ManagerMember, store: ReplicatedStore): ManagerSt
   };
 }
 
-/** Any object as callers may see it. */
-export function presentObject(stored: StoredObject, store: ReplicatedStore): AnyObject {
+/** Any object as callers may see it; undefined for a kind that watches do not report. */
+export function presentObject(stored: StoredObject, store: ReplicatedStore): AnyObject | undefined {
   switch (stored.kind) {
     case 'cluster':
       return { kind: 'cluster', object: redactCluster(stored.object) };
@@ -56,5 +56,7 @@ export function presentObject(stored: StoredObject, store: ReplicatedStore): Any
     case 'network':
     case 'volume':
       return stored;
+    case 'image':
+      return undefined;
   }
 }

@@ -99,8 +99,9 @@ class Watcher {
   }
 
   private async pass(commit: CommitEvent, out: StreamOutput<WatchResponse>): Promise<void> {
-    const events = selectWatch(commit, this.request).map((event) => {
-      return { action: event.action, object: presentObject(event, this.store) };
+    const events = selectWatch(commit, this.request).flatMap((event) => {
+      const object = presentObject(event, this.store);
+      return object === undefined ? [] : [{ action: event.action, object }];
     });
     this.position = commit.versionIndex;
     if (events.length > 0) await this.tellAll(out, events);

@@ -1,9 +1,11 @@
 import type { ImagesMethods, Node, ResolveImageRequest, ResolveImageResponse } from '@skep/contracts';
-import { parseImageReference, registryOf } from '@skep/objects';
+import { listedImageName, parseImageReference, registryOf } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { StoreAccess } from '../base/store-access.ts';
 import type { ReplicatedStore } from '../../replicated-store.ts';
+import { imageNameHandlers } from './image-names.ts';
 
 /** For all nodes together. A registry that is slower counts as one that does not answer. */
 const RESOLVE_DEADLINE_MS = 10_000;
@@ -19,12 +21,18 @@ export interface ImageHandlersOptions {
 /** The leader resolves tags, because the nodes' sessions are with it. */
 export function createImageHandlers(options: ImageHandlersOptions): RpcHandlers<ImagesMethods> {
   return {
+    ...imageNameHandlers(new StoreAccess(options.store, options.clock)),
     resolveImage: async (request, context) => {
       if (parseImageReference(request.image) === undefined) {
         throw new RpcError(
           'invalid-argument',
           `"${request.image}" is not an image reference. Use [registry/]name[:tag].`,
         );
+      }
+      // Whatever a registry has under this name is somebody else's image.
+      const known = options.store.view.get('image', listedImageName(request.image) ?? '');
+      if (known !== undefined && known.imageId !== '' && !known.inRegistry) {
+        throw new RpcError('failed-precondition', `${known.id} was built or loaded in the pool, and has no digest`);
       }
       return resolveOnNodes(request, context, options);
     },

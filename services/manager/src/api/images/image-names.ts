@@ -1,0 +1,83 @@
+import type { ImageName, ImagesMethods } from '@skep/contracts';
+import { deepEqual, listedImageName } from '@skep/objects';
+import { RpcError, type RpcHandlers } from '@skep/ports';
+import { featureLevelOf, LEVEL_OF_IMAGE_NAMES, type StoreAction, type StoreView } from '@skep/store';
+import type { StoreAccess, WritePlan } from '../base/store-access.ts';
+
+/** All of them fit into one response. */
+export const IMAGE_NAMES_MAX = 10_000;
+/** A write conflicts only with another one of the same name, and the later one wins. */
+const WRITE_ATTEMPTS_MAX = 5;
+
+type Meaning = Omit<ImageName, 'id' | 'meta'>;
+type NameMethod = 'setImageName' | 'removeImageName' | 'listImageNames';
+
+/** Which image each name means in the pool. */
+export function imageNameHandlers(access: StoreAccess): RpcHandlers<Pick<ImagesMethods, NameMethod>> {
+  const write = async (...[context, plan]: Parameters<typeof access.write<object>>): Promise<object> => {
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        return await access.write(context, plan);
+      } catch (error) {
+        if (!(error instanceof RpcError) || error.code !== 'aborted' || attempt === WRITE_ATTEMPTS_MAX) throw error;
+      }
+    }
+  };
+  return {
+    setImageName: async ({ name, imageId, inRegistry }, context) => {
+      const id = checkedName(name);
+      if (!/^sha256:[0-9a-f]{64}$/.test(imageId)) {
+        throw new RpcError('invalid-argument', `image_id: "${imageId}" is not an image ID. Use sha256:<64 digits>.`);
+      }
+      return write(context, (view) => planName(view, id, { imageId, inRegistry, staleNodeIds: [] }));
+    },
+
+    removeImageName: async (request, context) => {
+      const id = checkedName(request.name);
+      return write(context, (view) => {
+        const staleNodeIds = [...new Set(request.staleNodeIds)].filter((nodeId) => view.get('node', nodeId));
+        const removed = { imageId: '', inRegistry: false, staleNodeIds };
+        return planName(view, id, staleNodeIds.length === 0 ? undefined : removed);
+      });
+    },
+
+    listImageNames: async ({ names }, context) => {
+      const view = await access.read(context);
+      if (names.length === 0) return { names: view.list('image') };
+      return { names: names.flatMap((name) => view.get('image', listedImageName(name) ?? '') ?? []) };
+    },
+  };
+}
+
+function checkedName(name: string): string {
+  const listed = listedImageName(name);
+  if (listed !== undefined && !listed.includes('@')) return listed;
+  throw new RpcError('invalid-argument', `name: "${name}" is not an image name. Use [registry/]name[:tag].`);
+}
+
+function planName(view: StoreView, id: string, meaning: Meaning | undefined): WritePlan<object> {
+  const known = view.get('image', id);
+  const change = (action: StoreAction): WritePlan<object> => ({
+    kind: 'change',
+    change: { preconditions: [{ kind: 'image', id, versionIndex: known?.meta.versionIndex ?? 0 }], actions: [action] },
+    result: () => ({}),
+  });
+  if (meaning === undefined) {
+    return known === undefined ? { kind: 'unchanged', result: {} } : change({ action: 'remove', kind: 'image', id });
+  }
+  if (known !== undefined) {
+    const object = { ...known, ...meaning };
+    if (deepEqual(object, known)) return { kind: 'unchanged', result: {} };
+    return change({ action: 'update', kind: 'image', object });
+  }
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_NAMES) {
+    const problem = `Cannot record the image name ${id}: a manager runs a version without image names.`;
+    throw new RpcError('failed-precondition', `${problem} Upgrade every manager.`);
+  }
+  if (view.count('image') >= IMAGE_NAMES_MAX) {
+    const problem = `Cannot record the image name ${id}: the pool has ${IMAGE_NAMES_MAX} names, which is the limit.`;
+    throw new RpcError('resource-exhausted', `${problem} Run "docker image prune --all".`);
+  }
+  const meta = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
+  return change({ action: 'create', kind: 'image', object: { id, meta, ...meaning } });
+}

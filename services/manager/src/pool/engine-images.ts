@@ -1,0 +1,107 @@
+import type { Readable } from 'node:stream';
+import { DockerError, repositoryOf } from '@skep/docker-api';
+import type { EngineRequest, NodeEngine } from './node-engine.ts';
+
+/** A longer line is passed on in pieces, and not parsed. */
+const LINE_BYTES_MAX = 1024 * 1024;
+
+/** The part of /images/NAME/json that the pool reads. */
+export interface ImageInspection {
+  readonly Id: string;
+  readonly Parent?: string;
+  readonly RepoTags?: readonly string[] | null;
+  readonly RepoDigests?: readonly string[] | null;
+  readonly Created?: string;
+}
+
+/** One line of the stream with which an engine answers a build, load, pull or push. */
+export interface ProgressMessage {
+  readonly stream?: string;
+  readonly status?: string;
+  readonly id?: string;
+  readonly aux?: { readonly ID?: string };
+  readonly error?: string;
+  readonly errorDetail?: { readonly message?: string };
+}
+
+/** One entry of the reply to a removal. */
+export interface RemovedItem {
+  readonly Untagged?: string;
+  readonly Deleted?: string;
+}
+
+export function imagePath(reference: string, action = ''): string {
+  return `/images/${encodeURIComponent(reference)}${action}`;
+}
+
+export function inspectImage(
+  engine: NodeEngine,
+  reference: string,
+  signal: AbortSignal,
+): Promise<ImageInspection | undefined> {
+  return engine.find({ path: imagePath(reference, '/json'), signal });
+}
+
+/** `name` is in its listed form. */
+export async function tagImage(engine: NodeEngine, id: string, name: string, signal: AbortSignal): Promise<void> {
+  const repo = repositoryOf(name);
+  const query = { repo, tag: name.slice(repo.length + 1) };
+  await engine.json({ method: 'POST', path: imagePath(id, '/tag'), query, signal });
+}
+
+/** Empty when the engine has no such image. */
+export async function deleteImage(
+  engine: NodeEngine,
+  reference: string,
+  { force = false, noprune = false }: { readonly force?: boolean; readonly noprune?: boolean },
+  signal: AbortSignal,
+): Promise<readonly RemovedItem[]> {
+  const query = { force: String(force), noprune: String(noprune) };
+  return (await engine.find({ method: 'DELETE', path: imagePath(reference), query, signal })) ?? [];
+}
+
+/** Sends a request that is answered with progress, and returns its text. Rejects with an error in the stream too. */
+export async function completeOperation(engine: NodeEngine, request: EngineRequest): Promise<string> {
+  let text = '';
+  for await (const { message } of progressOf(engine, await engine.open(request))) {
+    const error = errorIn(message);
+    if (error !== undefined) throw new DockerError(500, `node ${engine.name}: ${error}`);
+    text += message.stream ?? '';
+  }
+  return text;
+}
+
+export function errorIn({ error, errorDetail }: ProgressMessage): string | undefined {
+  return errorDetail?.message ?? error;
+}
+
+/** The lines of a progress stream, with back-pressure. Throws DockerError when the stream breaks. */
+export async function* progressOf(
+  engine: NodeEngine,
+  body: Readable,
+): AsyncGenerator<{ readonly line: Buffer; readonly message: ProgressMessage }> {
+  let rest: Buffer = Buffer.alloc(0);
+  try {
+    for await (const chunk of body as AsyncIterable<Buffer>) {
+      rest = Buffer.concat([rest, chunk]);
+      for (;;) {
+        const end = rest.indexOf('\n') + 1 || (rest.length > LINE_BYTES_MAX ? rest.length : 0);
+        if (end === 0) break;
+        const line = rest.subarray(0, end);
+        rest = rest.subarray(end);
+        yield { line, message: parseMessage(line) };
+      }
+    }
+  } catch (cause) {
+    throw new DockerError(503, `the connection to node ${engine.name} was lost`, { cause });
+  }
+  if (rest.length > 0) yield { line: rest, message: parseMessage(rest) };
+}
+
+function parseMessage(line: Buffer): ProgressMessage {
+  try {
+    return (JSON.parse(line.toString()) as ProgressMessage | null) ?? {};
+  } catch {
+    return {};
+  }
+}

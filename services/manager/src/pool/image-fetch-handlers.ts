@@ -1,0 +1,43 @@
+import type { ImageCopiesMethods, Task } from '@skep/contracts';
+import { DockerError } from '@skep/docker-api';
+import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
+import type { EnginePool } from './engine-pool.ts';
+import type { ImageSupply } from './image-supply.ts';
+
+const PROGRESS_PERIOD_MS = 1_000;
+
+export interface ImageFetchDependencies {
+  readonly pool: Pick<EnginePool, 'engine'>;
+  readonly images: Pick<ImageSupply, 'ensure'>;
+  readonly taskOf: (taskId: string, context: CallContext) => Promise<Task | undefined>;
+  readonly clock: Clock;
+}
+
+/** Serves the nodes' requests for images. A node gets only the images of its own tasks. */
+export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHandlers<ImageCopiesMethods> {
+  const { pool, images, taskOf, clock } = dependencies;
+  return {
+    fetchImage: async ({ taskId }, context, out) => {
+      const { caller, signal } = context;
+      const task = await taskOf(taskId, context);
+      if (caller.kind !== 'certificate' || task?.nodeId !== caller.nodeId) {
+        throw new RpcError('permission-denied', `Task ${taskId} is not assigned to this node.`);
+      }
+      let dueAtMs = 0;
+      const onProgress = (copiedBytes: number): void => {
+        if (clock.monotonicMs() < dueAtMs) return;
+        dueAtMs = Number.POSITIVE_INFINITY;
+        const resume = (): void => void (dueAtMs = clock.monotonicMs() + PROGRESS_PERIOD_MS);
+        out.write({ copiedBytes }).then(resume, () => undefined);
+      };
+      const { image } = task.spec.container;
+      try {
+        if (await images.ensure(pool.engine(task.nodeId), image, { signal, onProgress, isForTask: true })) return;
+      } catch (error) {
+        if (!(error instanceof DockerError)) throw error;
+        throw new RpcError(error.status < 500 ? 'failed-precondition' : 'unavailable', error.message);
+      }
+      throw new RpcError('not-found', `The pool has no image ${image} for this node.`);
+    },
+  };
+}

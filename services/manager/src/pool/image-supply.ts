@@ -1,0 +1,107 @@
+import type { ImageName } from '@skep/contracts';
+import { DockerError, type InventoryImage, repositoryOf } from '@skep/docker-api';
+import { listedImageName, parseImageReference } from '@skep/objects';
+import { completeOperation, inspectImage, tagImage } from './engine-images.ts';
+import type { EnginePool } from './engine-pool.ts';
+import { ImageCatalog, type ImageCatalogDependencies, type ImageSurvey } from './image-catalog.ts';
+import { type CopyOptions, ImageCopier, type ImageCopierDependencies, shortId } from './image-copier.ts';
+import type { NodeEngine } from './node-engine.ts';
+
+export interface SupplyOptions extends CopyOptions {
+  /**
+   * The node pulls registry images itself, with its service's credentials. It gets no copy of one that another node
+   * pulled for itself, which those credentials may not cover.
+   */
+  readonly isForTask?: boolean;
+}
+
+/** Makes a reference mean the same image on one engine as in the pool. */
+export class ImageSupply {
+  readonly catalog: ImageCatalog;
+  private readonly pool: EnginePool;
+  private readonly copier: ImageCopier;
+
+  constructor(dependencies: ImageCatalogDependencies & Omit<ImageCopierDependencies, 'pool'>) {
+    this.pool = dependencies.pool;
+    this.catalog = new ImageCatalog(dependencies);
+    this.copier = new ImageCopier(dependencies);
+  }
+
+  /**
+   * False when the pool has no such image, and a registry may be asked. Throws DockerError when the copy fails, or
+   * when the name belongs to the pool and its image cannot be had.
+   */
+  async ensure(engine: NodeEngine, reference: string, options: SupplyOptions): Promise<boolean> {
+    const { signal } = options;
+    const [record, local] = await Promise.all([
+      this.catalog.recordOf(reference, signal),
+      inspectImage(engine, reference, signal),
+    ]);
+    const isDigest = reference.includes('@');
+    if (local !== undefined && (isDigest || local.Id === (record?.imageId ?? reference))) return true;
+    const survey = await this.catalog.lookUp(reference, signal);
+    const image = survey.inventory.find(reference);
+    if (image === undefined) {
+      refuseLost(reference, survey);
+      return false;
+    }
+    if (local?.Id === image.id) return true;
+    const name = survey.inventory.nameIn(reference);
+    const isRecorded = Boolean(record?.imageId);
+    const isInRegistry = name !== undefined && (isRecorded ? record?.inRegistry === true : wasPulled(image, name));
+    const isForeign = name !== undefined && !this.hasPlatformOf(engine, image);
+    // Nodes of another architecture have their own image under a name that the pool did not build or load.
+    if (isForeign && local !== undefined && !isRecorded) return true;
+    // An archive does not carry digests, and has one platform only.
+    if (isDigest || (isInRegistry && isForeign)) return options.isForTask !== true && pull(engine, name ?? '', signal);
+    if (isInRegistry && !isRecorded && options.isForTask === true) return false;
+    const isThere = image.copies.some(({ nodeId }) => nodeId === engine.nodeId);
+    const localId = isThere ? image.id : await this.copier.copy(image.id, engine, options);
+    if (name === undefined) return true;
+    // A rebuild during the copy wins.
+    const current = await this.catalog.recordOf(name, signal);
+    if (current?.imageId !== record?.imageId) return this.ensure(engine, reference, options);
+    await tagImage(engine, localId, name, signal);
+    return true;
+  }
+
+  private hasPlatformOf(target: NodeEngine, { copies }: InventoryImage): boolean {
+    const architectureOf = ({ node }: NodeEngine): string | undefined => node.description?.platform.architecture;
+    return copies.some(({ nodeId }) => architectureOf(this.pool.engine(nodeId)) === architectureOf(target));
+  }
+}
+
+/** Throws DockerError if the name was given to an image of the pool, which no node in the survey has. */
+export function refuseLost(reference: string, { records, silent }: ImageSurvey): void {
+  const name = listedImageName(reference);
+  const record = records.find(({ id }) => id === name);
+  if (!isOwnName(record)) return;
+  const subject = `image ${record.id} (${shortId(record.imageId)}) was built or loaded in the pool`;
+  if (silent.length > 0) {
+    const reasons = silent.map(({ warning }) => warning).join('; ');
+    throw new DockerError(503, `${subject}, and no node that answers has it (${reasons})`);
+  }
+  const remedy = `Build, load or pull it again, or release the name with "docker rmi ${record.id}"`;
+  throw new DockerError(409, `${subject}, and no node has it any more. ${remedy}`);
+}
+
+function isOwnName(record: ImageName | undefined): record is ImageName {
+  return record !== undefined && record.imageId !== '' && !record.inRegistry;
+}
+
+/** The containerd image store lists its id as a digest of every image, so there only a registry's host is evidence. */
+function wasPulled({ id, digests }: InventoryImage, name: string): boolean {
+  const hasHost = parseImageReference(name)?.domain !== '';
+  return digests.some((digest) => repositoryOf(digest) === repositoryOf(name) && (hasHost || !digest.endsWith(id)));
+}
+
+/** Without credentials. A client that has some pulls when it is told that the image is missing. */
+async function pull(engine: NodeEngine, fromImage: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    await completeOperation(engine, { method: 'POST', path: '/images/create', query: { fromImage }, signal });
+    return true;
+  } catch (error) {
+    if (error instanceof DockerError && error.status !== 503) return false;
+    throw error;
+  }
+}
