@@ -16,3 +16,39 @@ export {
   listImages,
 } from './images/image-list.ts';
 export { pulledReference, targetName } from './images/image-parameters.ts';
+export {
+  autolockNotImplemented,
+  type ClusterChange,
+  formatCluster,
+  parseClusterUpdate,
+  parseSwarmInit,
+  parseSwarmJoin,
+  type RaftSettings,
+} from './swarm/cluster.ts';
+export { FILE_FILTERS, fileFilter, formatFile, parseFileSpec } from './swarm/file.ts';
+export { type EngineInfo, formatIdleInfo, formatManagerInfo, sumEngineInfo } from './swarm/info.ts';
+export { formatLogFailure, formatLogLines, parseLogOptions } from './swarm/logs.ts';
+export { outOfSequence, parseVersion } from './swarm/meta.ts';
+export {
+  findPredefinedNetwork,
+  formatNetwork,
+  formatPredefinedNetwork,
+  isBuiltinNetwork,
+  NETWORK_FILTERS,
+  NetworkIndex,
+  networkFilter,
+  parseNetworkSpec,
+  pruneFilter,
+} from './swarm/network.ts';
+export { formatNode, NODE_FILTERS, nodeFilter, parseNodeUpdate } from './swarm/node.ts';
+export {
+  findPortConflict,
+  formatService,
+  parseRegistryAuth,
+  previousVersion,
+  SERVICE_FILTERS,
+  serviceFilter,
+  withGeneratedName,
+} from './swarm/service.ts';
+export { parseServiceSpec, parseServiceUpdate } from './swarm/service-spec.ts';
+export { filterTasks, formatTask, TASK_FILTERS } from './swarm/task.ts';

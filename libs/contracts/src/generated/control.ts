@@ -263,6 +263,8 @@ export interface UpdateServiceRequest {
   readonly registryCredentials?: RegistryCredentials;
   /** As in CreateServiceRequest. */
   readonly checkIndex?: number;
+  /** Remove the status of a completed update or rollback, as Docker Swarm does with every change. */
+  readonly clearFinishedUpdate?: boolean;
 }
 
 export interface UpdateServiceResponse {

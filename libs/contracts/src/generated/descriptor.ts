@@ -2492,6 +2492,11 @@ export const descriptor = {
          "oneof": [
           "checkIndex"
          ]
+        },
+        "_clearFinishedUpdate": {
+         "oneof": [
+          "clearFinishedUpdate"
+         ]
         }
        },
        "fields": {
@@ -2515,6 +2520,13 @@ export const descriptor = {
         "checkIndex": {
          "type": "uint64",
          "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "clearFinishedUpdate": {
+         "type": "bool",
+         "id": 100,
          "options": {
           "proto3_optional": true
          }

@@ -1,9 +1,10 @@
-import type { LocalNodeMethods } from '@skep/contracts';
+import type { LocalNodeMethods, RecoveryMethods } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import type { Clock, Logger, RpcHandlers } from '@skep/ports';
 import type { OperatorApi } from '../api/operator-api.ts';
 import type { EnginePool } from '../pool/engine-pool.ts';
 import type { ImageSupply } from '../pool/image-supply.ts';
+import type { SnapshotSettings } from '../raft-node/options.ts';
 
 /** What exists while this manager is active in a cluster. */
 export interface ActiveCluster {
@@ -18,6 +19,10 @@ export interface BackendDependencies {
   /** Why a manager with an identity is not active; empty otherwise. */
   readonly refusal: () => string;
   readonly localNode: RpcHandlers<LocalNodeMethods>;
+  readonly recovery: RpcHandlers<RecoveryMethods>;
+  /** The manager's own local socket. */
+  readonly socketPath: string;
+  readonly snapshots: SnapshotSettings;
   readonly productVersion: string;
   readonly hostname: string;
   readonly clock: Clock;

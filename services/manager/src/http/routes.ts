@@ -8,14 +8,39 @@ import { ImageLocator } from './images/image-locator.ts';
 import { ImagesController } from './images/images.controller.ts';
 import { NameRecorder } from './images/name-recorder.ts';
 import { RegistryController } from './images/registry.controller.ts';
+import { ConfigsController } from './swarm/configs.controller.ts';
+import { DistributionController } from './swarm/distribution.controller.ts';
+import { LogsController } from './swarm/logs.controller.ts';
+import { MembershipController } from './swarm/membership.controller.ts';
+import { NetworksController } from './swarm/networks.controller.ts';
+import { NodesController } from './swarm/nodes.controller.ts';
+import { SecretsController } from './swarm/secrets.controller.ts';
+import { ServicesController } from './swarm/services.controller.ts';
+import { SwarmController } from './swarm/swarm.controller.ts';
+import { TasksController } from './swarm/tasks.controller.ts';
+import { Formats } from './swarm/formats.ts';
+import { InfoController } from './system/info.controller.ts';
 import { PingController } from './system/ping.controller.ts';
+import { PluginsController } from './system/plugins.controller.ts';
 
 /** Every route of the Engine API. What is not here is answered with 501. */
 export const CONTROLLERS: readonly Type[] = [
   // System
   PingController,
+  InfoController,
+  PluginsController,
 
   // Swarm
+  ConfigsController,
+  DistributionController,
+  LogsController,
+  MembershipController,
+  NetworksController,
+  NodesController,
+  SecretsController,
+  ServicesController,
+  SwarmController,
+  TasksController,
 
   // Containers
   ContainerProxyController,
@@ -28,4 +53,4 @@ export const CONTROLLERS: readonly Type[] = [
 ];
 
 /** State that controllers share. Each is constructed from the Backend and other providers. */
-export const PROVIDERS: readonly Type[] = [ImageDistributor, ImageLocator, NameRecorder, ContainerLocator];
+export const PROVIDERS: readonly Type[] = [Formats, ImageDistributor, ImageLocator, NameRecorder, ContainerLocator];

@@ -66,7 +66,6 @@ export class ManagerProcess {
       const handlers = whenInCluster<unknown>(service, () => membership.runtime?.api[service], refusal);
       this.local.addService<unknown>(service, handlers, authoriseWithoutStore(service));
     }
-    this.backend = new Backend({ ...options, active: () => membership.runtime, refusal, localNode });
     const recovery = createRecoveryHandlers({
       ...options,
       localAddresses: systemAddresses,
@@ -76,6 +75,7 @@ export class ManagerProcess {
       resume: (state) => membership.resume(state),
       startJoined: (state, joined) => membership.startJoined(state, joined),
     });
+    this.backend = new Backend({ ...options, active: () => membership.runtime, refusal, localNode, recovery });
     this.local.addService<RecoveryMethods>('Recovery', recovery, authoriseWithoutStore('Recovery'));
     const health = createHealthHandlers(() => membership.runtime?.store);
     this.local.addService<HealthMethods>('Health', health, authoriseWithoutStore('Health'));

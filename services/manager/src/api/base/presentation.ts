@@ -8,11 +8,19 @@ export function redactCluster(cluster: Cluster): Cluster {
   return { ...cluster, rootCa: { ...cluster.rootCa, privateKey: '', joinTokens: { worker: '', manager: '' } } };
 }
 
+/** The same stored service gives the same object, so that callers can cache by identity. */
+const REDACTED = new WeakMap<Service, Service>();
+
 /** The service as callers may see it: that it has credentials, and for which registry, but not what they are. */
 export function redactService(service: Service): Service {
   const { registryCredentials } = service;
   if (registryCredentials === undefined) return service;
-  return { ...service, registryCredentials: { ...registryCredentials, registryAuth: '' } };
+  const redacted = REDACTED.get(service) ?? {
+    ...service,
+    registryCredentials: { ...registryCredentials, registryAuth: '' },
+  };
+  REDACTED.set(service, redacted);
+  return redacted;
 }
 
 /** A secret as callers may see it, or a config where what it holds would be too much. */

@@ -107,6 +107,7 @@ export function planUpdate(
     readonly versionIndex: number;
     readonly spec: ServiceSpec;
     readonly registryCredentials?: RegistryCredentials;
+    readonly clearFinishedUpdate?: boolean;
   },
   now: number,
 ): WritePlan<{ service: Service }> {
@@ -121,8 +122,10 @@ export function planUpdate(
   // Shares with the former spec what is equal, so that whoever compares the two need not look at that again.
   const spec = applyChanges(before.spec, changesOf(before.spec, prepareSpec(view, request.spec, serviceId)));
   const renewed = withCredentials(before, spec, request.registryCredentials);
-  if (deepEqual(spec, before.spec)) return planRenewal(before, renewed);
-  const after = withSpec(renewed, spec, { now, isRolledOut: isRolledOut(view, before) });
+  const cleared = (service: Service): Service =>
+    request.clearFinishedUpdate ? withoutFinishedUpdate(service) : service;
+  if (deepEqual(spec, before.spec)) return planRenewal(before, cleared(renewed));
+  const after = cleared(withSpec(renewed, spec, { now, isRolledOut: isRolledOut(view, before) }));
   return {
     kind: 'change',
     change: {
@@ -131,6 +134,11 @@ export function planUpdate(
     },
     result: (commit) => ({ service: withoutFormer(redactService(objectIn(commit, 'service', serviceId))) }),
   };
+}
+
+function withoutFinishedUpdate(service: Service): Service {
+  const { updateStatus, ...rest } = service;
+  return updateStatus?.state === 'completed' || updateStatus?.state === 'rollback-completed' ? rest : service;
 }
 
 /** Who updates a service knows what it was; its former versions would be most of the answer. */

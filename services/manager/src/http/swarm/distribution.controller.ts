@@ -1,0 +1,23 @@
+import { Controller, Get } from '@nestjs/common';
+import { Backend } from '../backend.ts';
+import { Call, DockerCall } from '../docker-call.ts';
+
+/** A registry that is slower counts as one that does not answer, and clients go on without a digest. */
+const DEADLINE_MS = 10_000;
+
+/** An engine asks the registry, so that its mirrors, proxies and certificates apply. */
+@Controller('distribution')
+export class DistributionController {
+  constructor(private readonly backend: Backend) {}
+
+  /** As with ResolveImage, only manager nodes receive credentials. */
+  @Get(':name/json')
+  async inspect(@Call() call: DockerCall): Promise<void> {
+    const { pool } = this.backend;
+    const manager = pool.engines().find(({ node }) => node.role === 'manager');
+    const auth = call.headers['x-registry-auth'];
+    const headers = manager === undefined || auth === undefined ? {} : { 'x-registry-auth': auth };
+    const signal = AbortSignal.any([call.signal, AbortSignal.timeout(DEADLINE_MS)]);
+    call.reply(200, await (manager ?? pool.anyEngine()).json({ path: call.path, headers, signal }));
+  }
+}

@@ -1,0 +1,56 @@
+import type { Network } from '@skep/contracts';
+import type { PredefinedNetwork } from '@skep/objects';
+import type { EnginePool } from '../../pool/engine-pool.ts';
+
+/** Workers put this label, with the cluster network's id, on the engine networks that they create. */
+const NETWORK_LABEL = 'com.skep.network.id';
+
+/** An engine's reply to GET /networks/{id}. */
+interface EngineNetwork {
+  readonly Name: string;
+  readonly IPAM: unknown;
+  readonly Options: unknown;
+  readonly Labels: Readonly<Record<string, string>> | null;
+  readonly Containers: Readonly<Record<string, { readonly Name: string }>> | null;
+}
+
+/** A network as the engines have it now. The store learns of containers a moment later. */
+export interface NetworkOnEngines {
+  /** On the first engine that has it. */
+  readonly sample: EngineNetwork | undefined;
+  /** By container id. */
+  readonly containers: Readonly<Record<string, { readonly Name: string }>>;
+  readonly warnings: readonly string[];
+}
+
+export async function inspectOnEngines(
+  pool: EnginePool,
+  network: Network | PredefinedNetwork,
+  signal: AbortSignal,
+): Promise<NetworkOnEngines> {
+  const { answers, silent } = await pool.askAll(async (engine, within) => {
+    if (typeof network === 'string')
+      return engine.find<EngineNetwork>({ path: `/networks/${network}`, signal: within });
+    const query = { filters: JSON.stringify({ label: [`${NETWORK_LABEL}=${network.id}`] }) };
+    const [own] = await engine.json<{ Id: string }[]>({ path: '/networks', query, signal: within });
+    return own && engine.find<EngineNetwork>({ path: `/networks/${own.Id}`, signal: within });
+  }, signal);
+  const found = answers.flatMap(({ value }) => value ?? []);
+  return {
+    sample: found[0],
+    containers: Object.fromEntries(found.flatMap(({ Containers }) => Object.entries(Containers ?? {}))),
+    warnings: silent.map(({ warning }) => warning),
+  };
+}
+
+/** The pool's reference for an engine's own network id, which the details of a container can show. */
+export async function referenceOfEngineId(pool: EnginePool, id: string, signal: AbortSignal): Promise<string> {
+  if (!/^[0-9a-f]{64}$/.test(id)) return id;
+  const path = `/networks/${id}`;
+  const { answers } = await pool.askAll(
+    (engine, within) => engine.find<EngineNetwork>({ path, signal: within }),
+    signal,
+  );
+  const [found] = answers.flatMap(({ value }) => value ?? []);
+  return found === undefined ? id : (found.Labels?.[NETWORK_LABEL] ?? found.Name);
+}

@@ -1,0 +1,47 @@
+import { Injectable } from '@nestjs/common';
+import type { Network, Service, Task } from '@skep/contracts';
+import { NetworkIndex } from '@skep/docker-api';
+import { Backend } from '../backend.ts';
+import type { DockerCall } from '../docker-call.ts';
+import { ListWriter } from './list-writer.ts';
+import { type Freshness, listNetworks } from './lists.ts';
+
+/** Longer than the polling periods of Traefik and Prometheus. After it, the cached JSON is freed. */
+const IDLE_MS = 120_000;
+
+/** What services and tasks are formatted with. Their JSON depends on the networks, so it is cached together with them. */
+interface Formatting {
+  readonly networks: NetworkIndex;
+  readonly services: ListWriter<Service>;
+  readonly servicesWithStatus: ListWriter<Service>;
+  readonly tasks: ListWriter<Task>;
+}
+
+@Injectable()
+export class Formats {
+  private latest: Formatting | undefined;
+  private readonly expiry = setTimeout(() => {
+    this.latest = undefined;
+  }, IDLE_MS).unref();
+
+  constructor(private readonly backend: Backend) {}
+
+  /** Call it after reading the objects, so that it knows every network that they refer to. */
+  async current(call: DockerCall, how: Freshness = { stale: true }): Promise<Formatting> {
+    const networks = await listNetworks(this.backend, call, how);
+    this.expiry.refresh();
+    if (this.latest === undefined || !isSameList(this.latest.networks.networks, networks)) {
+      this.latest = {
+        networks: new NetworkIndex(networks),
+        services: new ListWriter(),
+        servicesWithStatus: new ListWriter(),
+        tasks: new ListWriter(),
+      };
+    }
+    return this.latest;
+  }
+}
+
+function isSameList(a: readonly Network[], b: readonly Network[]): boolean {
+  return a.length === b.length && a.every((network, index) => network === b[index]);
+}

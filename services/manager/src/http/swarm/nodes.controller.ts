@@ -1,0 +1,110 @@
+import { Controller, Delete, Get, Param, Post } from '@nestjs/common';
+import type { Node, NodeRole } from '@skep/contracts';
+import {
+  DockerError,
+  formatNode,
+  NODE_FILTERS,
+  nodeFilter,
+  outOfSequence,
+  parseNodeUpdate,
+  parseVersion,
+} from '@skep/docker-api';
+import { deepEqual, describeProblems, validateNodeSpec } from '@skep/objects';
+import { Backend } from '../backend.ts';
+import { Call, DockerCall } from '../docker-call.ts';
+import { about, hasCode } from './errors.ts';
+import { ListWriter } from './list-writer.ts';
+import { listNodes } from './lists.ts';
+
+/** A change of role also changes the node's version, and a leader hands over before it is demoted. */
+const ATTEMPTS_MAX = 5;
+
+@Controller('nodes')
+export class NodesController {
+  private readonly writer = new ListWriter<Node>();
+
+  constructor(private readonly backend: Backend) {}
+
+  @Get()
+  async list(@Call() call: DockerCall): Promise<void> {
+    const matches = nodeFilter(call.filters(NODE_FILTERS));
+    const nodes = await listNodes(this.backend, call);
+    const trustRoot = await this.trustRoot(call);
+    await this.writer.reply(
+      call,
+      nodes.filter(matches),
+      (node) => formatNode(node, trustRoot),
+      () => trustRoot,
+    );
+  }
+
+  @Get(':reference')
+  async inspect(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
+    call.reply(200, formatNode(await this.get(call, reference), await this.trustRoot(call)));
+  }
+
+  @Post(':reference/update')
+  async update(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
+    const versionIndex = parseVersion('node', call.query.get('version'));
+    const body = await call.json();
+    const node = await this.get(call, reference);
+    const { value: spec, warnings } = parseNodeUpdate(body, node);
+    if (node.meta.versionIndex !== versionIndex) throw outOfSequence();
+    const { Control } = this.backend.api;
+    const request = { nodeId: node.id, versionIndex, spec };
+    if (spec.role === node.spec.role) await about('node', reference, Control.updateNode(request, call.context));
+    else {
+      // These are two writes, and a request that is refused must change nothing.
+      const problems = validateNodeSpec(spec);
+      if (problems.length > 0) throw new DockerError(400, describeProblems(problems));
+      await about('node', reference, this.changeRole(call, node.id, spec.role));
+      const update = async (): Promise<void> => {
+        const { meta } = await this.get(call, node.id);
+        await Control.updateNode({ ...request, versionIndex: meta.versionIndex }, call.context);
+      };
+      if (!deepEqual(spec, { ...node.spec, role: spec.role })) await about('node', reference, retried(update));
+    }
+    call.warn(warnings);
+    call.reply(200);
+  }
+
+  @Delete(':reference')
+  async remove(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
+    const force = call.flag('force');
+    try {
+      await about('node', reference, this.backend.api.Control.removeNode({ reference, force }, call.context));
+    } catch (error) {
+      if (force || !hasCode(error, 'failed-precondition')) throw error;
+      const { id, manager, status } = await this.get(call, reference);
+      if (manager !== undefined) {
+        const remedy = 'It must be demoted to worker before removal';
+        throw new DockerError(400, `node ${id} is a cluster manager and is a member of the raft cluster. ${remedy}`);
+      }
+      throw status.state === 'down' ? error : new DockerError(400, `node ${id} is not down and can't be removed`);
+    }
+    call.reply(200);
+  }
+
+  private async get(call: DockerCall, reference: string): Promise<Node> {
+    return (await about('node', reference, this.backend.api.Control.getNode({ reference }, call.context))).node;
+  }
+
+  private async trustRoot(call: DockerCall): Promise<string> {
+    return (await this.backend.api.Control.getCluster({ stale: true }, call.context)).cluster.rootCa.certificate;
+  }
+
+  private changeRole(call: DockerCall, reference: string, role: NodeRole): Promise<unknown> {
+    const { Control } = this.backend.api;
+    return retried(() => Control[role === 'manager' ? 'promoteNode' : 'demoteNode']({ reference }, call.context));
+  }
+}
+
+async function retried<T>(work: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!hasCode(error, 'aborted') || attempt === ATTEMPTS_MAX) throw error;
+    }
+  }
+}

@@ -1,0 +1,138 @@
+import { randomBytes } from 'node:crypto';
+import { Controller, Delete, Get, Param, Post } from '@nestjs/common';
+import type { RegistryCredentials, Service, ServiceSpec } from '@skep/contracts';
+import {
+  DockerError,
+  findPortConflict,
+  formatService,
+  outOfSequence,
+  parseRegistryAuth,
+  parseServiceSpec,
+  parseServiceUpdate,
+  parseVersion,
+  previousVersion,
+  SERVICE_FILTERS,
+  serviceFilter,
+  withGeneratedName,
+} from '@skep/docker-api';
+import { isPredefinedNetwork } from '@skep/objects';
+import { Backend } from '../backend.ts';
+import { Call, DockerCall } from '../docker-call.ts';
+import { about, hasCode } from './errors.ts';
+import { Formats } from './formats.ts';
+import { listServices } from './lists.ts';
+
+@Controller('services')
+export class ServicesController {
+  constructor(
+    private readonly backend: Backend,
+    private readonly formats: Formats,
+  ) {}
+
+  @Get()
+  async list(@Call() call: DockerCall): Promise<void> {
+    const filters = call.filters(SERVICE_FILTERS);
+    const matches = serviceFilter(filters);
+    const { services: all, statuses } = await listServices(this.backend, call);
+    const { networks, ...writers } = await this.formats.current(call);
+    const services = filters.size === 0 ? all : all.filter(matches);
+    if (!call.flag('status')) return writers.services.reply(call, services, (one) => formatService(one, networks));
+    const statusOf = new Map(all.map((service, index) => [service, statuses[index]]));
+    await writers.servicesWithStatus.reply(
+      call,
+      services,
+      (service) => formatService(service, networks, statusOf.get(service)),
+      (service) => {
+        const status = statusOf.get(service);
+        return `${status?.runningTasks} ${status?.desiredTasks} ${status?.completedTasks}`;
+      },
+    );
+  }
+
+  @Get(':reference')
+  async inspect(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
+    const service = await this.get(call, reference);
+    call.reply(200, formatService(service, (await this.formats.current(call)).networks));
+  }
+
+  @Post('create')
+  async create(@Call() call: DockerCall): Promise<void> {
+    const { Control } = this.backend.api;
+    const { value, warnings } = parseServiceSpec(await call.json());
+    const spec = withGeneratedName(value, randomBytes(4).toString('hex'));
+    const creation = Control.createService({ spec, ...credentialsOf(call, spec) }, call.context);
+    const { service } = await about('service', spec.annotations.name, this.explained(call, spec, creation));
+    call.reply(201, { ID: service.id, Warnings: warnings.length === 0 ? undefined : warnings });
+  }
+
+  @Post(':reference/update')
+  async update(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
+    const versionIndex = parseVersion('service', call.query.get('version'));
+    const rollback = choice(call, 'rollback', ['none', 'previous']);
+    // A service has one set of credentials, whichever spec it runs.
+    choice(call, 'registryAuthFrom', ['spec', 'previous-spec']);
+    const body = await call.json();
+    const service = await this.get(call, reference);
+    if (service.meta.versionIndex !== versionIndex) throw outOfSequence();
+    const warnings = await (rollback === 'previous' ? this.rollBack(call, service) : this.change(call, service, body));
+    call.reply(200, { Warnings: warnings.length === 0 ? null : warnings });
+  }
+
+  @Delete(':reference')
+  async remove(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
+    await about('service', reference, this.backend.api.Control.removeService({ reference }, call.context));
+    call.reply(200);
+  }
+
+  private async get(call: DockerCall, reference: string): Promise<Service> {
+    return (await about('service', reference, this.backend.api.Control.getService({ reference }, call.context)))
+      .service;
+  }
+
+  private async change(call: DockerCall, service: Service, body: unknown): Promise<readonly string[]> {
+    const { id: serviceId, meta } = service;
+    const { networks } = await this.formats.current(call);
+    const { value: spec, warnings } = parseServiceUpdate(body, service.spec, { networks, apiMinor: call.apiMinor });
+    // The CLI takes the outcome of an earlier update for that of this one, and would stop waiting.
+    const request = { serviceId, versionIndex: meta.versionIndex, spec, clearFinishedUpdate: true };
+    const update = this.backend.api.Control.updateService({ ...request, ...credentialsOf(call, spec) }, call.context);
+    await about('service', serviceId, this.explained(call, spec, update));
+    return warnings;
+  }
+
+  private async rollBack(call: DockerCall, service: Service): Promise<readonly string[]> {
+    const previous = previousVersion(service);
+    if (previous === undefined) throw new DockerError(400, `service ${service.id} does not have a previous spec`);
+    const request = { reference: service.id, toVersion: previous.version };
+    await about('service', service.id, this.backend.api.Control.rollBackService(request, call.context));
+    return [];
+  }
+
+  /** Gives a write that failed on a missing network or a taken port the error that Swarm has for it. */
+  private async explained<T>(call: DockerCall, spec: ServiceSpec, write: Promise<T>): Promise<T> {
+    try {
+      return await write;
+    } catch (error) {
+      if (hasCode(error, 'not-found')) {
+        for (const { target: reference } of spec.task.networks.filter(({ target }) => !isPredefinedNetwork(target))) {
+          await about('network', reference, this.backend.api.Control.getNetwork({ reference }, call.context));
+        }
+      }
+      if (!hasCode(error, 'failed-precondition')) throw error;
+      const { services } = await listServices(this.backend, call);
+      const others = services.filter((other) => other.spec.annotations.name !== spec.annotations.name);
+      throw findPortConflict(spec, others) ?? error;
+    }
+  }
+}
+
+function credentialsOf(call: DockerCall, spec: ServiceSpec): { readonly registryCredentials?: RegistryCredentials } {
+  const registryCredentials = parseRegistryAuth(call.headers['x-registry-auth'], spec.task.container.image);
+  return registryCredentials === undefined ? {} : { registryCredentials };
+}
+
+function choice(call: DockerCall, name: string, accepted: readonly string[]): string {
+  const given = call.query.get(name) ?? '';
+  if (given === '' || accepted.includes(given)) return given;
+  throw new DockerError(400, `unrecognized ${name} option ${given}: expected ${accepted.join(' or ')}`);
+}
