@@ -4,9 +4,11 @@ import { fileURLToPath } from 'node:url';
 import protobuf from 'protobufjs';
 import { anchor, code, page, prose, table } from './markdown.ts';
 
-const INTRODUCTION = `The package is \`skep.v1\`, and its definitions are in \`proto/\`. Managers serve it on port 2377 with mutual TLS, and on
-their local socket. Most clients need only [Control](#control) and [Logs](#logs). See also the
-[conventions](#typesproto) for times, sizes and defaults, and [who can call what](../guides/operations.md#access-control).`;
+const INTRODUCTION = `The package is \`skep.v1\`, and its definitions are in \`proto/\`.
+Managers serve it on port 2377 with mutual TLS, and on their local socket, both with server reflection and the standard
+health service. Most clients need only [Control](#control) and [Logs](#logs). See also the
+[conventions](#typesproto) for times, sizes and defaults, and
+[who can call what](../guides/operations.md#access-control).`;
 
 /** Every service, message and enum, from the proto files and their comments. */
 export function grpcPage(protoDirectory: string): string {

@@ -20,8 +20,8 @@ export async function inspectPage(): Promise<string> {
 export function settingsPage(): string {
   return page('Process settings', 'services/*/src/settings.ts', [
     [
-      'Each setting is a flag or an environment variable, and the flag takes precedence. The systemd units read variables',
-      'from `/etc/skep/manager.env` and `/etc/skep/worker.env`. Restart the process after a change.',
+      'Each setting is a flag or an environment variable, and the flag takes precedence. The systemd units read',
+      'variables from `/etc/skep/manager.env` and `/etc/skep/worker.env`. Restart the process after a change.',
     ].join('\n'),
     'For settings of the whole cluster, see [`swarmctl cluster update`](swarmctl.md#swarmctl-cluster-update).',
     '## skep-manager',

@@ -12,12 +12,13 @@ export interface Schema {
   readonly additionalProperties?: Schema | boolean;
 }
 
-const INTRODUCTION = `\`swarmctl apply\` and \`swarmctl plan\` read YAML files with one object in each document. The key \`kind\` selects the type
-of object. In a key's path, \`[]\` is a list item and \`NAME\` is a name that you choose. A nested key that is marked as
+const INTRODUCTION = `\`swarmctl apply\` and \`swarmctl plan\` read YAML files with one object in each document.
+The key \`kind\` selects the type of object.
+In a key's path, \`[]\` is a list item and \`NAME\` is a name that you choose. A nested key that is marked as
 required is needed only if its parent is present.
 
-A [Compose file](../guides/stacks.md) uses the same keys for its services, without \`kind\` and \`name\`, and also accepts
-\`env_file\`.`;
+A [Compose file](../guides/stacks.md) uses the same keys for its services, without \`kind\` and \`name\`, and also
+accepts \`env_file\`.`;
 
 /** Every key of every kind of document, from the schemas that validate them. */
 export function yamlPage(): string {

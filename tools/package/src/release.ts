@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { type BuildOptions, build } from 'esbuild';
+import { build, type BuildOptions, type Plugin } from 'esbuild';
 import { DEPLOY, MANIFEST, ROOT } from './checkout.ts';
 import { addNode } from './node-runtime.ts';
 import { thirdPartyNotices } from './notices.ts';
@@ -38,6 +38,21 @@ const UNUSED_PACKAGES = [
 const REQUIRE =
   "import { createRequire as requireFor } from 'node:module'; const require = requireFor(import.meta.url);";
 
+/** These packages read .proto files from their own folders, which a bundle does not have. */
+const PROTO_FOLDERS = ['@grpc/reflection/build/proto', 'grpc-health-check/proto'];
+
+/** Their paths all have the form `__dirname/../../proto`. With this in place of `__dirname`, that is programs/proto. */
+const PROTO_BASE = "const protoBase = import.meta.dirname + '/a/b';";
+
+const PROTO_FILES: Plugin = {
+  name: 'proto-files',
+  setup(bundler) {
+    bundler.onLoad({ filter: /node_modules[\\/](@grpc[\\/]reflection|grpc-health-check)[\\/].*\.js$/ }, (module) => ({
+      contents: readFileSync(module.path, 'utf8').replaceAll('__dirname', 'protoBase'),
+    }));
+  },
+};
+
 /**
  * Replaces `release` with the bundled programs and the Node.js that runs this build.
  *
@@ -51,6 +66,9 @@ export async function buildRelease(release: string): Promise<void> {
   rmSync(next, { recursive: true, force: true });
   mkdirSync(path.join(next, 'bin'), { recursive: true });
   const inputs = await bundlePrograms(path.join(next, 'programs'));
+  for (const folder of PROTO_FOLDERS) {
+    cpSync(path.join(ROOT, 'node_modules', folder), path.join(next, 'programs', 'proto'), { recursive: true });
+  }
   addAccelerator(path.join(next, 'bpf'));
   for (const [name, program] of Object.entries(PROGRAMS)) {
     writeFileSync(path.join(next, 'bin', name), startScript(program), { mode: 0o755 });
@@ -91,7 +109,8 @@ async function bundle(project: string, output: BuildOptions): Promise<string[]> 
     format: 'esm',
     logLevel: 'error',
     external: UNUSED_PACKAGES,
-    banner: { js: REQUIRE },
+    banner: { js: `${REQUIRE} ${PROTO_BASE}` },
+    plugins: [PROTO_FILES],
     metafile: true,
   });
   return Object.keys(metafile.inputs);

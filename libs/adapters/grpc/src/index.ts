@@ -20,4 +20,4 @@ export {
   RECONNECT_BACKOFF_MS_MAX,
 } from './limits.ts';
 export { type RpcListener, RpcServer, type RpcServerOptions } from './server.ts';
-export { prepareSocket } from './unix-socket.ts';
+export { prepareSocket, taskSocketBeside } from './unix-socket.ts';

@@ -11,6 +11,7 @@ import { type Method, methodsOf } from './contract.ts';
 import { type NodeCredentials, serverCredentials } from './credentials.ts';
 import { CALLS_RUNNING_MAX, KEEPALIVE_PERIOD_MS, KEEPALIVE_TIMEOUT_MS, MESSAGE_SIZE_BYTES_MAX } from './limits.ts';
 import { type AnyHandler, type CallEnvironment, type RunningCall, toGrpcHandler } from './server-call.ts';
+import { createStandardServices, type StandardServices } from './standard-services.ts';
 import { prepareSocket, type SocketPlacement } from './unix-socket.ts';
 
 /** Options of an RpcServer. */
@@ -47,6 +48,7 @@ export class RpcServer {
   private readonly options: RpcServerOptions;
   private readonly added = new Map<string, AddedService>();
   private readonly listeners = new Set<GrpcListener>();
+  private standard: StandardServices | undefined;
 
   constructor(options: RpcServerOptions) {
     this.options = options;
@@ -58,6 +60,12 @@ export class RpcServer {
     const service = { methods: methodsOf(name), handlers: handlers as Readonly<Record<string, unknown>>, authorise };
     this.added.set(name, service);
     for (const listener of this.listeners) listener.serve(service);
+  }
+
+  /** Adds gRPC's reflection and health services for the services added so far. To be called before listening. */
+  async addStandardServices(): Promise<Pick<StandardServices, 'setServing'>> {
+    this.standard = await createStandardServices([...this.added.keys()]);
+    return this.standard;
   }
 
   /**
@@ -113,6 +121,7 @@ export class RpcServer {
     credentials: GrpcServerCredentials,
   ): Promise<RpcListener> {
     for (const service of this.added.values()) listener.serve(service);
+    this.standard?.addTo(listener.server);
     listener.onStopped = () => this.listeners.delete(listener);
     this.listeners.add(listener);
     try {
@@ -129,7 +138,7 @@ class GrpcListener implements RpcListener {
   port = 0;
   onStopped: () => void = () => undefined;
   readonly environment: CallEnvironment;
-  private readonly server: Server;
+  readonly server: Server;
   private readonly placement: SocketPlacement | undefined;
   /** What calls on a shared stream may reach, by path. */
   private readonly exchanged = new Map<string, ExchangedMethod>();

@@ -85,3 +85,8 @@ function isServed(socketPath: string): Promise<boolean> {
     });
   });
 }
+
+/** Where a manager with this local socket serves the Docker API to the tasks on its machine. */
+export function taskSocketBeside(managerSocketPath: string): string {
+  return `${managerSocketPath.replace(/\.sock$/, '')}-tasks.sock`;
+}

@@ -58,7 +58,7 @@ import type { MemberDirectory, RaftNodeOptions, SnapshotSettings } from '../raft
 import { RaftNode } from '../raft-node/raft-node.ts';
 import type { ManagerMetrics } from '../telemetry/manager-metrics.ts';
 import { VolumeController } from '../controllers/volume-controller.ts';
-import { createHealthHandlers } from './health.ts';
+import { createHealthHandlers, managerHealth } from './health.ts';
 import { LeaderLink } from './leader-link.ts';
 
 /** Calls that are under way when the process stops may finish within this time. */
@@ -77,6 +77,8 @@ export interface ClusterRuntimeOptions {
   readonly metrics: ManagerMetrics;
   readonly productVersion: string;
   readonly snapshots: SnapshotSettings;
+  /** Called when this manager begins or ceases to serve. */
+  readonly onHealthChange?: (isServing: boolean) => void;
 }
 
 /**
@@ -247,6 +249,13 @@ export class ClusterRuntime implements Runnable {
     const forget = rememberManagers(this.store, this.options.stateDirectory, logger);
     const unfollow = this.options.metrics.follow(this.store, () => this.dispatcher?.sessionCount ?? 0);
     const address = state.settings.listenAddress || DEFAULT_LISTEN_ADDRESS;
+    const standard = await this.server.addStandardServices();
+    const reportHealth = (isServing = managerHealth(this.store) === ''): void => {
+      standard.setServing(isServing);
+      this.options.onHealthChange?.(isServing);
+    };
+    reportHealth();
+    const unwatch = this.store.onLeadershipChange(() => reportHealth());
     const listener = await this.server.listenTls({ address, credentials });
     logger.info('cluster-api-listening', { address, port: listener.port });
     const duties = new LeaderDuties({
@@ -261,6 +270,8 @@ export class ClusterRuntime implements Runnable {
       await new RunnableGroup('cluster', [this.store, this.onceInitialised(duties), certificate], logger).run(signal);
     } finally {
       unfollow();
+      unwatch();
+      reportHealth(false);
       this.guard.stop();
       this.pool.close();
       forget();

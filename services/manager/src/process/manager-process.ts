@@ -42,12 +42,16 @@ export class ManagerProcess {
   readonly backend: Backend;
   private readonly stop = new AbortController();
   private readonly membership: ClusterMembership;
+  private setServing: ((isServing: boolean) => void) | undefined;
   private readonly ended = Promise.withResolvers<void>();
 
   constructor(options: ManagerProcessOptions) {
     this.options = options;
     this.local = new RpcServer({ logger: options.logger, mapError: toRpcError });
-    const membership = new ClusterMembership(options, this.stop.signal);
+    const membership = new ClusterMembership(
+      { ...options, onHealthChange: (isServing) => this.setServing?.(isServing) },
+      this.stop.signal,
+    );
     this.membership = membership;
     // A part that fails ends the process: whoever started it starts it again, from its disk.
     membership.failure.catch((error: unknown) => this.ended.reject(error));
@@ -89,6 +93,8 @@ export class ManagerProcess {
   /** Listens, and goes on as what the machine is. Then runs until `end` is called or a part fails. */
   async run(): Promise<void> {
     const { stateDirectory, socketPath, logger } = this.options;
+    this.setServing = (await this.local.addStandardServices()).setServing;
+    this.setServing(false);
     await this.local.listenUnix(socketPath);
     logger.info('local-api-listening', { socketPath });
     try {
