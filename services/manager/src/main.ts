@@ -1,10 +1,11 @@
 #!/usr/bin/env node
+import { taskSocketBeside } from '@skep/adapter-grpc';
 import { startHttpServer } from '@skep/adapter-http';
 import { createMetricsRegistry } from '@skep/adapter-prometheus';
 import { StateDirectory } from '@skep/adapter-state-dir';
 import { countBuffersAsHeap, PinoLogger, SettingsError, SystemClock, SystemRandom } from '@skep/adapter-system';
 import { X509Signer } from '@skep/adapter-x509';
-import { startDockerServer } from './http/docker-server.ts';
+import { createDockerServer } from './http/docker-server.ts';
 import { ManagerProcess } from './process/manager-process.ts';
 import { MANAGER_HELP, type ManagerSettings, parseSettings } from './settings.ts';
 import { ManagerMetrics } from './telemetry/manager-metrics.ts';
@@ -44,8 +45,12 @@ async function run(settings: ManagerSettings): Promise<void> {
   const certificateProblem = watchOwnCertificate(stateDirectory, registry, clock);
   const health = async (): Promise<string> => (await certificateProblem()) || manager.health;
   const http = await startHttpServer(settings.metricsAddress, { metrics: registry, health });
-  // Managers that share a socket directory also share this default path, and must still start.
-  const docker = await startDockerServer(settings.dockerApiSocketPath, manager.backend).catch((error: unknown) => {
+  const docker = await createDockerServer(manager.backend);
+  // Managers that share a socket directory also share the default path, and must still start.
+  await Promise.all([
+    docker.listen(settings.dockerApiSocketPath, 'pool'),
+    docker.listen(taskSocketBeside(settings.socketPath), 'node'),
+  ]).catch((error: unknown) => {
     logger.error('docker-api-not-served', { error, remedy: 'Set --docker-api-socket to a free path.' });
   });
   try {
@@ -54,7 +59,7 @@ async function run(settings: ManagerSettings): Promise<void> {
     logger.error('manager-failed', { error });
     throw error;
   } finally {
-    await Promise.all([http.close(), docker?.close()]);
+    await Promise.all([http.close(), docker.close()]);
   }
 }
 

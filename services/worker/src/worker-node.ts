@@ -1,7 +1,7 @@
 import { networkInterfaces } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { resolveImage } from '@skep/adapter-docker';
-import { NodeCredentials, RpcChannel } from '@skep/adapter-grpc';
+import { NodeCredentials, RpcChannel, taskSocketBeside } from '@skep/adapter-grpc';
 import { IprouteHost, ProcessCommandRunner, ShellCommandRunner } from '@skep/adapter-iproute';
 import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
 import { RunnableGroup, SystemBootClock } from '@skep/adapter-system';
@@ -37,6 +37,8 @@ import { AssignmentFile } from './task-manager/assignment-file.ts';
 import { MemoryDirectory } from './task-files/memory-directory.ts';
 import { TaskFiles } from './task-files/task-files.ts';
 import { hasContainerProcess, signalContainerProcess } from './task-manager/container-process.ts';
+import { DockerSocket } from './task-manager/docker-socket.ts';
+import { AttachGate } from './tunnels/attach-gate.ts';
 import { TunnelAgent } from './tunnels/tunnel-agent.ts';
 import { VolumeMounts } from './volumes/volume-mounts.ts';
 import { VolumePlugins } from './volumes/volume-plugins.ts';
@@ -114,7 +116,9 @@ export class WorkerNode implements Runnable {
     await images.load();
     const { plugins, volumes } = createVolumeMounts(this.parts);
     const logs = this.createLogAgent(credentials);
-    const tunnels = new TunnelAgent({ credentials, dockerSocketPath: settings.dockerSocketPath });
+    const gate = new AttachGate(clock);
+    const tunnels = new TunnelAgent({ credentials, engine, gate, dockerSocketPath: settings.dockerSocketPath });
+    const dockerSocket = this.createDockerSocket(credentials);
     const renewal = new CertificateRenewal({ credentials, state, managers, signer, clock, random, logger });
     const role = this.createRoleController(renewal);
     const commands = new ShellCommandRunner();
@@ -132,6 +136,13 @@ export class WorkerNode implements Runnable {
       images,
       files: createTaskFiles(this.parts, nodeId),
       volumes,
+      hooks: {
+        beforeCreate: (creation) => dockerSocket.redirect(creation),
+        beforeStart: async (task, containerId, within) => {
+          await dockerSocket.beforeStart(task);
+          await gate.beforeStart(task, containerId, within);
+        },
+      },
       hasProcess: hasContainerProcess,
       signalProcess: signalContainerProcess,
       hostname: settings.hostname,
@@ -183,7 +194,7 @@ export class WorkerNode implements Runnable {
     metrics.followTasks(() => tasks.countByState());
     const dataPlane: Runnable = { name: 'network-agent', run: (within) => network.run(within) };
     logger.info('worker-started', { advertiseAddress, managers: managerAddresses });
-    const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels];
+    const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket];
     await new RunnableGroup('worker', parts, logger).run(signal);
   }
 
@@ -245,6 +256,21 @@ export class WorkerNode implements Runnable {
     const control = new ManagerControl(settings.managerProcess, new ProcessCommandRunner());
     const manager = new LocalManager(settings.managerSocketPath);
     return new RoleController({ state, certificates, control, manager, clock, logger });
+  }
+
+  private createDockerSocket(credentials: NodeCredentials): DockerSocket {
+    const { settings, engine, clock, random, logger } = this.parts;
+    return new DockerSocket({
+      // The one directory of the worker's that the engine sees in every kind of installation.
+      path: `${settings.secretsDirectory}/docker.sock`,
+      engineSocketPath: settings.dockerSocketPath,
+      managerSocketPath: taskSocketBeside(settings.managerSocketPath),
+      isManager: () => credentials.subject.role === 'manager',
+      ownerId: random.objectId(),
+      engine,
+      clock,
+      logger,
+    });
   }
 
   private createLogAgent(credentials: NodeCredentials): LogAgent {

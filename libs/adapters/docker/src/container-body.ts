@@ -22,6 +22,7 @@ export function toContainerBody(creation: ContainerCreation, traits: EngineTrait
     User: textOrAbsent(spec.user),
     Tty: spec.tty,
     OpenStdin: spec.openStdin,
+    StdinOnce: spec.awaitAttach,
     StopSignal: textOrAbsent(spec.stopSignal),
     StopTimeout: spec.stopGracePeriodMs === undefined ? undefined : wholeSeconds(spec.stopGracePeriodMs),
     Healthcheck: spec.health === undefined ? undefined : toHealthcheck(spec.health),

@@ -5650,6 +5650,11 @@ export const descriptor = {
          "oneof": [
           "privileged"
          ]
+        },
+        "_awaitAttach": {
+         "oneof": [
+          "awaitAttach"
+         ]
         }
        },
        "fields": {
@@ -5787,6 +5792,13 @@ export const descriptor = {
         "security": {
          "type": "SecurityConfig",
          "id": 28
+        },
+        "awaitAttach": {
+         "type": "bool",
+         "id": 29,
+         "options": {
+          "proto3_optional": true
+         }
         },
         "files": {
          "type": "ContainerFiles",
@@ -8758,10 +8770,36 @@ export const descriptor = {
        }
       },
       "TunnelTarget": {
+       "oneofs": {
+        "_containerId": {
+         "oneof": [
+          "containerId"
+         ]
+        },
+        "_port": {
+         "oneof": [
+          "port"
+         ]
+        }
+       },
        "fields": {
         "nodeId": {
          "type": "string",
          "id": 1
+        },
+        "containerId": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "port": {
+         "type": "uint32",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -20,9 +20,16 @@ export interface TunnelsMethods {
   readonly attachTunnel: Rpc<'stream-stream', AttachTunnelRequest, AttachTunnelResponse>;
 }
 
-/** What a tunnel is connected to. */
+/** What a tunnel is connected to. With only a node, it is the socket of that node's Docker Engine. */
 export interface TunnelTarget {
   readonly nodeId: string;
+  /**
+   * A container on the node. Without a port, the tunnel attaches to its standard streams, framed as the engine's attach
+   * endpoint frames them.
+   */
+  readonly containerId?: string;
+  /** A TCP port in the container's network namespace. */
+  readonly port?: number;
 }
 
 export interface DialNodeRequest {

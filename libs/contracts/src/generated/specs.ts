@@ -48,6 +48,11 @@ export interface ContainerSpec {
   readonly privileged?: boolean;
   readonly devices?: DeviceConfig;
   readonly security?: SecurityConfig;
+  /**
+   * For interactive one-off tasks. The container starts once a client has attached through Engines.DialNode, or after
+   * 30 seconds. Its standard input closes when that client's does.
+   */
+  readonly awaitAttach?: boolean;
   /** Secrets and configs, mounted before the container starts. */
   readonly files?: ContainerFiles;
 }

@@ -16,6 +16,12 @@ export interface Upgrade {
   readonly body: Buffer;
 }
 
+/** Who is calling, and what they see: the whole pool, or the cluster and one node's engine as under Swarm. */
+export interface CallOrigin {
+  readonly caller: Caller;
+  readonly scope: 'pool' | 'node';
+}
+
 const CALLS = new WeakMap<IncomingMessage, DockerCall>();
 
 /** One request of the Engine API and its response. Routes answer through it; what they return is ignored. */
@@ -23,6 +29,7 @@ export class DockerCall {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly upgrade: Upgrade | undefined;
+  readonly scope: CallOrigin['scope'];
   /** For the operator API. Its signal aborts when the client goes away or the response has ended. */
   readonly context: CallContext;
   /** Percent-encoded, without the version prefix and the query. */
@@ -31,7 +38,7 @@ export class DockerCall {
   private readonly version: string | undefined;
   private bytesRead: Promise<Buffer> | undefined;
 
-  constructor(request: IncomingMessage, response: ServerResponse, caller: Caller, upgrade?: Upgrade) {
+  constructor(request: IncomingMessage, response: ServerResponse, { caller, scope }: CallOrigin, upgrade?: Upgrade) {
     const { version, url } = splitVersion(request.url ?? '/');
     const mark = url.includes('?') ? url.indexOf('?') : url.length;
     const ended = new AbortController();
@@ -39,6 +46,7 @@ export class DockerCall {
     this.request = request;
     this.response = response;
     this.upgrade = upgrade;
+    this.scope = scope;
     this.context = { caller, signal: ended.signal, remoteAddress: 'local' };
     this.path = url.slice(0, mark);
     this.query = new URLSearchParams(url.slice(mark + 1));

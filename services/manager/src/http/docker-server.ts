@@ -8,8 +8,10 @@ import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fa
 import { prepareSocket } from '@skep/adapter-grpc';
 import { API_MINOR_MAX, DockerError } from '@skep/docker-api';
 import { Backend } from './backend.ts';
-import { bodyTooLarge, DockerCall, JSON_BODY_BYTES_MAX, type Upgrade } from './docker-call.ts';
+import { bodyTooLarge, type CallOrigin, DockerCall, JSON_BODY_BYTES_MAX, type Upgrade } from './docker-call.ts';
 import { ErrorFilter } from './error-filter.ts';
+import { isForOwnEngine } from './node-scope.ts';
+import { proxy } from './proxy.ts';
 import { CONTROLLERS, PROVIDERS } from './routes.ts';
 
 /** dockerode repeats the body of a create in the query string. The engine's own limit is the same. */
@@ -21,32 +23,50 @@ const CONNECTIONS_MAX = 4_096;
 const IMAGE_PATH = /^\/(images|distribution)\/(.+?)(\/(?:json|history|push|tag|get))?$/;
 
 export interface DockerServer {
+  /** Serves on a unix socket of mode 0600. Rejects with RpcError when the path is taken. */
+  listen(socketPath: string, scope: CallOrigin['scope']): Promise<void>;
   close(): Promise<void>;
 }
+
+type Serve = (request: IncomingMessage, response: ServerResponse, upgrade?: Upgrade | DockerError) => void;
 
 @Module({})
 class DockerApiModule {}
 
-/** Serves the Engine API on a unix socket of mode 0600. Rejects with RpcError when the path is taken. */
-export async function startDockerServer(socketPath: string, backend: Backend): Promise<DockerServer> {
-  const placement = await prepareSocket(socketPath);
+/** The Engine API of this manager. */
+export async function createDockerServer(backend: Backend): Promise<DockerServer> {
   const errors = new ErrorFilter(backend.process.logger);
   const route = await createRouter(backend, errors);
-  const serve = (request: IncomingMessage, response: ServerResponse, upgrade?: Upgrade | DockerError): void => {
-    const call = new DockerCall(request, response, { kind: 'local' }, upgrade instanceof Error ? undefined : upgrade);
+  const dispatch = async (call: DockerCall, upgrade?: Upgrade | DockerError): Promise<void> => {
+    const { request, response } = call;
     response.setHeader('Api-Version', `1.${API_MINOR_MAX}`);
     response.setHeader('Docker-Experimental', 'false');
     response.setHeader('Ostype', 'linux');
     response.setHeader('Server', `Skep/${backend.process.productVersion} (linux)`);
-    try {
-      if (upgrade instanceof Error) throw upgrade;
-      void call.apiMinor;
-      request.url = routedPath(call);
-      route(request, response);
-    } catch (error) {
-      errors.answer(call, error);
-    }
+    if (upgrade instanceof Error) throw upgrade;
+    // Throws for a version that is not served.
+    void call.apiMinor;
+    if (isForOwnEngine(call)) return proxy(call, backend.pool.engine(backend.cluster.nodeId));
+    request.url = routedPath(call);
+    route(request, response);
   };
+  const closers: (() => Promise<void>)[] = [];
+  return {
+    listen: async (socketPath, scope) => {
+      const origin = { caller: { kind: 'local' }, scope } as const;
+      const serve: Serve = (request, response, upgrade) => {
+        const call = new DockerCall(request, response, origin, upgrade instanceof Error ? undefined : upgrade);
+        dispatch(call, upgrade).catch((error: unknown) => errors.answer(call, error));
+      };
+      closers.push(await listenUnix(socketPath, serve));
+    },
+    close: async () => void (await Promise.all(closers.map((close) => close()))),
+  };
+}
+
+/** Returns the function that closes the listener. */
+async function listenUnix(socketPath: string, serve: Serve): Promise<() => Promise<void>> {
+  const placement = await prepareSocket(socketPath);
   // Uploads and streams take as long as they take, and clients keep idle connections for later requests.
   const limits = { maxHeaderSize: HEADER_BYTES_MAX, headersTimeout: HEADER_DEADLINE_MS, requestTimeout: 0 };
   const server = createServer({ ...limits, keepAliveTimeout: 0, requireHostHeader: false }, serve);
@@ -61,11 +81,9 @@ export async function startDockerServer(socketPath: string, backend: Backend): P
   const close = closerOf(server);
   await once(server.listen(placement.bindPath), 'listening');
   await placement.publish();
-  return {
-    close: async () => {
-      await close();
-      await placement.remove();
-    },
+  return async () => {
+    await close();
+    await placement.remove();
   };
 }
 

@@ -20,6 +20,7 @@ import { SwarmController } from './swarm/swarm.controller.ts';
 import { TasksController } from './swarm/tasks.controller.ts';
 import { Formats } from './swarm/formats.ts';
 import { InfoController } from './system/info.controller.ts';
+import { EventsController } from './system/events.controller.ts';
 import { PingController } from './system/ping.controller.ts';
 import { PluginsController } from './system/plugins.controller.ts';
 
@@ -29,6 +30,7 @@ export const CONTROLLERS: readonly Type[] = [
   PingController,
   InfoController,
   PluginsController,
+  EventsController,
 
   // Swarm
   ConfigsController,

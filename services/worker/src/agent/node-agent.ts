@@ -14,7 +14,10 @@ import type { WakeSignal } from '../wake-signal.ts';
 
 /** The agent's dependencies. */
 export interface NodeAgentDependencies
-  extends Pick<TaskExecutorDependencies, 'identity' | 'images' | 'hasProcess' | 'signalProcess' | 'diagnostics'>,
+  extends Pick<
+      TaskExecutorDependencies,
+      'identity' | 'images' | 'hasProcess' | 'signalProcess' | 'diagnostics' | 'hooks'
+    >,
     Pick<NodeDescriberOptions, 'hostname' | 'genericResources' | 'sysctl'>,
     Pick<
       SessionLoopDependencies,
@@ -75,6 +78,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
     engine,
     network,
     diagnostics: parts.diagnostics,
+    hooks: parts.hooks,
     reporter,
     file: parts.assignmentFile,
     identity,

@@ -45,15 +45,7 @@ export interface CreationSurroundings {
 
 /** What the engine is asked for. The labels are what Docker Swarm's users filter by, and our own. */
 export function toContainerCreation(task: Task, surroundings: CreationSurroundings): ContainerCreation {
-  const {
-    networking,
-    files,
-    volumeLocations: volumeLocations,
-    hostPorts,
-    identity,
-    node,
-    defaultLogDriver,
-  } = surroundings;
+  const { networking, files, volumeLocations, hostPorts, identity, node, defaultLogDriver } = surroundings;
   const resources = withinNode(task.spec.resources, node);
   const logDriver = task.spec.logDriver ?? defaultLogDriver;
   const spec = withVolumes(task, volumeLocations, fillInTemplates(task, taskName(task), node));

@@ -31,6 +31,7 @@ export interface TaskExecutorDependencies {
   readonly engine: ContainerEngine;
   readonly network: NetworkAgent;
   readonly diagnostics?: TaskRunnerDependencies['diagnostics'];
+  readonly hooks?: TaskRunnerDependencies['hooks'];
   readonly reporter: Reporter;
   readonly file: Pick<AssignmentFile, 'load' | 'save'>;
   readonly identity: WorkerIdentity;
@@ -87,6 +88,7 @@ export class TaskExecutor implements Runnable {
       files: { write: (...args) => files.write(...args), remove: (taskId) => files.remove(taskId) },
       volumes,
       diagnostics: parts.diagnostics,
+      hooks: parts.hooks,
       partitionedMs: parts.partitionedMs,
       hasProcess: parts.hasProcess,
       signalProcess: parts.signalProcess,

@@ -7,6 +7,7 @@ import {
   type TemplateContext,
 } from '@skep/objects';
 import {
+  type ContainerCreation,
   type ContainerEngine,
   type ContainerInspection,
   type EngineDiagnostics,
@@ -19,6 +20,13 @@ import type { NetworkAgent, TaskNetworking } from '../network/model/network-agen
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import { TASK_ID_LABEL, taskName, toContainerCreation, type WorkerIdentity } from './container-creation.ts';
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';
+
+/** Features of a real node that take part in creating and starting a container. */
+export interface TaskHooks {
+  /** Returns what is to be created instead. */
+  beforeCreate(creation: ContainerCreation): Promise<ContainerCreation>;
+  beforeStart(task: Task, containerId: string, signal: AbortSignal): Promise<void>;
+}
 
 /** The dependencies of a task step, shared by all tasks of the node. */
 export interface TaskStepDependencies {
@@ -46,6 +54,7 @@ export interface TaskStepDependencies {
     /** Its container has ended, or never will start. */
     readonly remove: (taskId: string) => void;
   };
+  readonly hooks?: TaskHooks | undefined;
   /** Bounds the pulls that run at a time. */
   readonly pulls: Permits;
   /** Bounds the creations and starts that run at a time. */
@@ -118,16 +127,17 @@ export async function createContainer(parts: TaskStepDependencies, task: Task, s
   const networking = own === undefined ? await parts.network.prepareTask(task, signals.step) : networkingIn(own);
   const hostPorts = await parts.network.planHostPorts(task, signals.step);
   if (hostPorts.kind === 'refused') throw new EngineError('invalid', hostPorts.reason, 'terminal');
-  const creation = toContainerCreation(task, {
+  const planned = toContainerCreation(task, {
     networking,
     files: await writeFiles(parts, task, signals),
-    volumeLocations: volumeLocations,
+    volumeLocations,
     // In network host the program binds its ports itself.
     hostPorts: own === 'host' ? [] : hostPorts.ports,
     identity: parts.identity,
     node: await parts.describeNode(signals.step),
     defaultLogDriver: parts.defaultLogDriver(),
   });
+  const creation = parts.hooks === undefined ? planned : await parts.hooks.beforeCreate(planned);
   return await parts.changes.hold(signals.step, async () => {
     // Not cut short by a new order: the engine would go on by itself, and we would not know what it made.
     return await parts.engine.createContainer(creation, signals.process);
@@ -190,6 +200,7 @@ export async function startContainer(
     // directory in the place of each volume.
     await parts.volumes.prepare(task, signals.step);
     await writeFiles(parts, task, signals);
+    if (parts.hooks !== undefined) await parts.hooks.beforeStart(task, container.id, signals.step);
     await parts.changes.hold(signals.step, async () => {
       await parts.engine.startContainer(container.id, signals.process);
     });

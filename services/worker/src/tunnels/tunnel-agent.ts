@@ -1,15 +1,15 @@
 import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { ByteStream, NO_BYTES, type NodeCredentials, RpcChannel, splice } from '@skep/adapter-grpc';
-import type { OpenTunnel, TunnelsMethods, TunnelTarget } from '@skep/contracts';
+import type { OpenTunnel, TunnelsMethods } from '@skep/contracts';
 import type { Runnable } from '@skep/ports';
+import { connectTarget, type TargetDependencies } from './tunnel-targets.ts';
 
 /** Each tunnel holds a connection to the engine. */
 const TUNNELS_MAX = 4_096;
 
-export interface TunnelAgentDependencies {
+export interface TunnelAgentDependencies extends TargetDependencies {
   readonly credentials: NodeCredentials;
-  readonly dockerSocketPath: string;
 }
 
 interface ManagerLink {
@@ -17,7 +17,7 @@ interface ManagerLink {
   tunnelCount: number;
 }
 
-/** Connects this node's engine to the managers that ask for it. Tunnels to one manager share a connection. */
+/** Connects this node's engine and containers to the managers that ask. Tunnels to one manager share a connection. */
 export class TunnelAgent implements Runnable {
   readonly name = 'tunnel-agent';
   private readonly dependencies: TunnelAgentDependencies;
@@ -37,7 +37,7 @@ export class TunnelAgent implements Runnable {
   /** Resolves once the tunnel is attached. `signal` bounds the set-up only. */
   async open({ tunnelId, target, managerAddress }: OpenTunnel, signal: AbortSignal): Promise<void> {
     if (this.sockets.size >= TUNNELS_MAX) throw new Error(`it already has ${TUNNELS_MAX} open tunnels`);
-    const socket = await this.connectTo(target, signal);
+    const socket = await connectTarget(this.dependencies, target, signal);
     const link = this.linkTo(managerAddress);
     this.sockets.add(socket);
     link.tunnelCount += 1;
@@ -58,18 +58,6 @@ export class TunnelAgent implements Runnable {
       throw error;
     } finally {
       signal.removeEventListener('abort', cancel);
-    }
-  }
-
-  private async connectTo(_target: TunnelTarget, signal: AbortSignal): Promise<Socket> {
-    const socket = connect({ path: this.dependencies.dockerSocketPath, allowHalfOpen: true });
-    socket.on('error', () => undefined);
-    try {
-      await once(socket, 'connect', { signal });
-      return socket;
-    } catch (cause) {
-      socket.destroy();
-      throw new Error(`cannot reach its Docker Engine: ${(cause as Error).message}`, { cause });
     }
   }
 

@@ -1,0 +1,53 @@
+import { DockerError } from '../docker-error.ts';
+import type { EventLine } from './cluster-events.ts';
+
+const NANOS_PER_SECOND = 1_000_000_000n;
+
+interface EngineEvent {
+  readonly Type?: string;
+  readonly Action?: string;
+  readonly Actor?: { readonly ID?: string; readonly Attributes?: Readonly<Record<string, string>> | null };
+}
+
+/** Where an engine's event comes from. */
+export interface EventOrigin {
+  readonly nodeId: string;
+  readonly nodeName: string;
+  /** The id of the cluster network of this name; undefined for a network of the engine alone. */
+  readonly clusterNetworkId: (name: string) => string | undefined;
+}
+
+/**
+ * An engine's event as the pool reports it: with its node, as classic Swarm did, and with the pool's id for a network.
+ * Undefined for a node's own copy of a cluster network coming or going, and for a line that is not an event.
+ */
+export function toPoolEvent(line: string, origin: EventOrigin): EventLine | undefined {
+  const digits = /"timeNano":(\d+)\}\s*$/.exec(line)?.[1];
+  if (digits === undefined) return undefined;
+  const { timeNano: _rounded, ...event } = JSON.parse(line) as EngineEvent & { readonly timeNano: number };
+  const attributes = event.Actor?.Attributes ?? {};
+  const networkId = event.Type === 'network' ? origin.clusterNetworkId(attributes['name'] ?? '') : undefined;
+  if (networkId !== undefined && (event.Action === 'create' || event.Action === 'destroy')) return undefined;
+  const Actor = {
+    ID: networkId ?? event.Actor?.ID,
+    Attributes: { ...attributes, 'node.id': origin.nodeId, 'node.name': origin.nodeName },
+  };
+  return {
+    timeNano: BigInt(digits),
+    text: `${JSON.stringify({ ...event, Actor }).slice(0, -1)},"timeNano":${digits}}\n`,
+  };
+}
+
+/** Reads "1700000000" or "1700000000.25" as nanoseconds; undefined when the parameter is absent. */
+export function parseTimestamp(name: string, text: string | null): bigint | undefined {
+  if (text === null || text === '') return undefined;
+  const [, seconds, fraction = ''] = /^(\d{1,11})(?:\.(\d{1,9}))?$/.exec(text) ?? [];
+  if (seconds === undefined) {
+    throw new DockerError(400, `invalid value for "${name}": "${text}". Expected seconds since 1970.`);
+  }
+  return BigInt(seconds) * NANOS_PER_SECOND + BigInt(fraction.padEnd(9, '0'));
+}
+
+export function formatTimestamp(nanos: bigint): string {
+  return `${nanos / NANOS_PER_SECOND}.${String(nanos % NANOS_PER_SECOND).padStart(9, '0')}`;
+}

@@ -1,0 +1,214 @@
+import type { IncomingMessage } from 'node:http';
+import { StringDecoder } from 'node:string_decoder';
+import type { WatchResponse } from '@skep/contracts';
+import {
+  CLUSTER_EVENT_TYPES,
+  ClusterEvents,
+  DockerError,
+  type EventLine,
+  type Filters,
+  formatFilters,
+  formatTimestamp,
+  needsEngineEvents,
+  toPoolEvent,
+} from '@skep/docker-api';
+import { watchOf } from '@skep/objects';
+import type { CallContext, Clock } from '@skep/ports';
+import type { NodeEngine } from '../../pool/node-engine.ts';
+import type { ActiveCluster } from '../backend.ts';
+import type { DockerCall } from '../docker-call.ts';
+
+/** How often nodes that have joined or come back are looked for. */
+const NODE_CHECK_MS = 1_000;
+/** Past events of all sources are collected for this long, so that they can be sorted. */
+const REPLAY_MS = 250;
+const REPLAY_LINES_MAX = 50_000;
+const LINE_LENGTH_MAX = 4 * 1024 * 1024;
+const NANOS_PER_MS = 1_000_000n;
+
+export interface EventQuery {
+  readonly filters: Filters;
+  readonly since: bigint | undefined;
+  readonly until: bigint | undefined;
+}
+
+/** One client's stream of the cluster's and all engines' events. */
+export class EventStream {
+  private readonly call: DockerCall;
+  private readonly cluster: ActiveCluster;
+  private readonly clock: Clock;
+  private readonly query: EventQuery;
+  private readonly ended = new AbortController();
+  private readonly context: CallContext;
+  private readonly startedAt: bigint;
+  private readonly networkIds = new Map<string, string>();
+  /** By node: the time from which its events are still to be read. */
+  private readonly positions = new Map<string, bigint>();
+  private readonly following = new Map<string, Promise<void>>();
+  /** Holds the events until the response has begun. */
+  private backlog: EventLine[] | undefined = [];
+
+  constructor(call: DockerCall, cluster: ActiveCluster, clock: Clock, query: EventQuery) {
+    this.call = call;
+    this.cluster = cluster;
+    this.clock = clock;
+    this.query = query;
+    this.context = { ...call.context, signal: AbortSignal.any([call.signal, this.ended.signal]) };
+    this.startedAt = this.now();
+  }
+
+  /** Every source is open before the head is sent, so a client misses nothing that it causes afterwards. */
+  async run(): Promise<void> {
+    const { since, until } = this.query;
+    const isPast = until !== undefined && until <= this.startedAt;
+    try {
+      const { watching } = await this.watchCluster();
+      this.call.warn(await this.openEngines(true));
+      if (since !== undefined || isPast) await this.clock.sleep(REPLAY_MS, this.context.signal);
+      if (isPast) await Promise.all(this.following.values());
+      await this.flush();
+      if (!isPast) await Promise.race([watching, this.followUntilEnd()]);
+      this.call.response.end();
+    } finally {
+      this.ended.abort();
+    }
+  }
+
+  private async followUntilEnd(): Promise<void> {
+    const { signal } = this.context;
+    const { until } = this.query;
+    while (!signal.aborted) {
+      const leftMs = until === undefined ? NODE_CHECK_MS : Number((until - this.now()) / NANOS_PER_MS) + REPLAY_MS;
+      if (leftMs <= 0) return;
+      await this.clock.sleep(Math.min(leftMs, NODE_CHECK_MS), signal);
+      if (!signal.aborted) void this.openEngines(false).catch(() => undefined);
+    }
+  }
+
+  /** Resolves once the watch has begun. `watching` settles when it ends. */
+  private async watchCluster(): Promise<{ readonly watching: Promise<void> }> {
+    const { Control } = this.cluster.api;
+    const { since, filters } = this.query;
+    const events = new ClusterEvents(filters);
+    await this.readObjects(since === undefined ? events : undefined);
+    const begun = Promise.withResolvers<void>();
+    const write = async (response: WatchResponse): Promise<void> => {
+      begun.resolve();
+      for (const event of response.events) {
+        const { kind, object } = event.object;
+        if (kind === 'network') this.networkIds.set(object.spec.annotations.name, object.id);
+        await this.emit(events.toLine(event, this.clock.wallTimeMs()));
+      }
+    };
+    const sinceAtMs = since === undefined ? {} : { sinceAtMs: Number(since / NANOS_PER_MS) };
+    const watching = Control.watch(watchOf({ kinds: CLUSTER_EVENT_TYPES, ...sinceAtMs }), this.context, { write });
+    await Promise.race([begun.promise, watching]);
+    return { watching };
+  }
+
+  /** Network ids for the engines' events, and the state that the first updates are compared with. */
+  private async readObjects(events: ClusterEvents | undefined): Promise<void> {
+    const { Control } = this.cluster.api;
+    const pages = async (read: (page: Page) => Promise<{ readonly nextPageToken: string }>): Promise<void> => {
+      let pageToken = '';
+      do pageToken = (await read({ pageSize: 0, pageToken, stale: true })).nextPageToken;
+      while (pageToken !== '');
+    };
+    await pages(async (page) => {
+      const listed = await Control.listNetworks(page, this.context);
+      for (const { id, spec } of listed.networks) this.networkIds.set(spec.annotations.name, id);
+      return listed;
+    });
+    if (events === undefined) return;
+    await pages(async (page) => {
+      const listed = await Control.listNodes(page, this.context);
+      for (const object of listed.nodes) events.remember({ kind: 'node', object });
+      return listed;
+    });
+    await pages(async (page) => {
+      const listed = await Control.listServices({ ...page, references: [], labels: {} }, this.context);
+      for (const object of listed.services) events.remember({ kind: 'service', object });
+      return listed;
+    });
+  }
+
+  /** Opens the streams that are not open. Returns a warning for each node that does not answer. */
+  private async openEngines(isFirst: boolean): Promise<readonly string[]> {
+    if (!needsEngineEvents(this.query.filters)) return [];
+    const { silent } = await this.cluster.pool.askAll(async (engine, deadline) => {
+      if (this.following.has(engine.nodeId)) return;
+      if (this.call.scope === 'node' && engine.nodeId !== this.cluster.nodeId) return;
+      const opening = this.open(engine, isFirst, deadline);
+      const reading = opening.then((message) => this.read(engine, message)).catch(() => undefined);
+      this.following.set(
+        engine.nodeId,
+        reading.finally(() => this.following.delete(engine.nodeId)),
+      );
+      await opening;
+    }, this.context.signal);
+    return silent.map(({ warning }) => warning);
+  }
+
+  private async open(engine: NodeEngine, isFirst: boolean, deadline: AbortSignal): Promise<IncomingMessage> {
+    const { filters, until } = this.query;
+    // Without a start time, the first request depends on nobody's clock.
+    const since = this.positions.get(engine.nodeId) ?? this.query.since ?? (isFirst ? undefined : this.startedAt);
+    const query = {
+      filters: formatFilters(filters),
+      ...(since === undefined ? {} : { since: formatTimestamp(since) }),
+      ...(until === undefined ? {} : { until: formatTimestamp(until) }),
+    };
+    const late = new AbortController();
+    const giveUp = (): void => late.abort(deadline.reason);
+    deadline.addEventListener('abort', giveUp);
+    try {
+      const signal = AbortSignal.any([this.context.signal, late.signal]);
+      return await engine.open({ path: '/events', query, apiMinor: this.call.apiMinor, signal });
+    } finally {
+      deadline.removeEventListener('abort', giveUp);
+    }
+  }
+
+  private async read({ nodeId, name }: NodeEngine, message: IncomingMessage): Promise<void> {
+    const origin = { nodeId, nodeName: name, clusterNetworkId: (network: string) => this.networkIds.get(network) };
+    const decoder = new StringDecoder();
+    let rest = '';
+    for await (const chunk of message as AsyncIterable<Buffer>) {
+      const lines = (rest + decoder.write(chunk)).split('\n');
+      rest = lines.pop() ?? '';
+      if (rest.length > LINE_LENGTH_MAX) throw new DockerError(500, `node ${name} sent an event that is too long`);
+      for (const line of lines) {
+        const event = toPoolEvent(line, origin);
+        if (event !== undefined) this.positions.set(nodeId, event.timeNano + 1n);
+        await this.emit(event);
+      }
+    }
+  }
+
+  private async emit(line: EventLine | undefined): Promise<void> {
+    const { until } = this.query;
+    if (line === undefined || (until !== undefined && line.timeNano > until)) return;
+    if (this.backlog === undefined) return this.call.write(line.text);
+    if (this.backlog.push(line) >= REPLAY_LINES_MAX) await this.flush();
+  }
+
+  private async flush(): Promise<void> {
+    const lines = this.backlog?.sort((a, b) => Number(a.timeNano - b.timeNano));
+    if (lines === undefined) return;
+    this.backlog = undefined;
+    this.call.startStream('application/json');
+    // Some clients parse each chunk as one event.
+    for (const { text } of lines) this.call.response.write(text);
+    await this.call.write('');
+  }
+
+  private now(): bigint {
+    return BigInt(Math.floor(this.clock.wallTimeMs())) * NANOS_PER_MS;
+  }
+}
+
+interface Page {
+  readonly pageSize: number;
+  readonly pageToken: string;
+  readonly stale: boolean;
+}

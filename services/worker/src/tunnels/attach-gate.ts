@@ -1,0 +1,35 @@
+import type { Task } from '@skep/contracts';
+import type { Clock } from '@skep/ports';
+
+/** A client that has gone must not keep the container from ever starting. */
+export const ATTACH_WAIT_MS = 30_000;
+const REMEMBERED_MAX = 1_000;
+
+/** Delays the start of an interactive task until its client is attached, so that the client misses no output. */
+export class AttachGate {
+  private readonly clock: Clock;
+  private readonly attached = new Map<string, AbortController>();
+
+  constructor(clock: Clock) {
+    this.clock = clock;
+  }
+
+  noteAttached(containerId: string): void {
+    this.gateOf(containerId).abort();
+  }
+
+  async beforeStart(task: Task, containerId: string, signal: AbortSignal): Promise<void> {
+    if (task.spec.container.awaitAttach !== true) return;
+    const either = AbortSignal.any([signal, this.gateOf(containerId).signal]);
+    if (!either.aborted) await this.clock.sleep(ATTACH_WAIT_MS, either);
+    signal.throwIfAborted();
+  }
+
+  private gateOf(containerId: string): AbortController {
+    const gate = this.attached.get(containerId) ?? new AbortController();
+    this.attached.set(containerId, gate);
+    const [oldest] = this.attached.keys();
+    if (this.attached.size > REMEMBERED_MAX && oldest !== undefined) this.attached.delete(oldest);
+    return gate;
+  }
+}
