@@ -17,7 +17,7 @@ Exit codes:
   2  Usage error, such as an unknown flag or an invalid value
   3  The change was accepted but the service has not converged (the cluster keeps trying), or the job failed
   4  No manager is reachable
-"swarmctl run" exits with the exit code of its container.`;
+"swarmctl run" and "swarmctl exec" exit with the exit code of what they ran.`;
 
 /** In the order of the help. */
 const COMMANDS: CommandTable = [
@@ -31,6 +31,9 @@ const COMMANDS: CommandTable = [
   ['stack', async () => (await import('./commands/stack/stack.ts')).addStack],
   ['apply', async () => (await import('./commands/apply/apply.ts')).addApply],
   ['run', async () => (await import('./commands/run.ts')).addRun],
+  ['exec', async () => (await import('./commands/streams/exec.ts')).addExec],
+  ['cp', async () => (await import('./commands/streams/cp.ts')).addCp],
+  ['port-forward', async () => (await import('./commands/streams/port-forward.ts')).addPortForward],
   ['job', async () => (await import('./commands/job/job.ts')).addJob],
   ['task', async () => (await import('./commands/task.ts')).addTask],
   ['plan', async () => (await import('./commands/apply/plan.ts')).addPlan],
@@ -39,6 +42,7 @@ const COMMANDS: CommandTable = [
   ['secret', async () => (await import('./commands/secret.ts')).addSecret],
   ['config', async () => (await import('./commands/config.ts')).addConfig],
   ['volume', async () => (await import('./commands/volume.ts')).addVolume],
+  ['image', async () => (await import('./commands/streams/image.ts')).addImage],
   ['node', async () => (await import('./commands/node/node.ts')).addNode],
   ['cluster', async () => (await import('./commands/cluster/cluster.ts')).addCluster],
   ['info', async () => (await import('./commands/cluster/info.ts')).addInfo],

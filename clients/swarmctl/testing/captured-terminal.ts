@@ -1,3 +1,4 @@
+import { Readable, Writable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { run } from '../src/program.ts';
 import { escapingSink, type Terminal, type TextSink } from '../src/cli/terminal.ts';
@@ -32,6 +33,13 @@ export async function runCommandLine(args: readonly string[], options: CommandOp
       isTty: false,
       columns: 120,
     });
+  const streamOf = (name: 'out' | 'err') =>
+    new Writable({
+      write(data: Buffer, _encoding, done) {
+        sink(name).writeRaw(data);
+        done();
+      },
+    });
   const answers = [...(options.answers ?? [])];
   const terminal: Terminal = {
     out: sink('out'),
@@ -40,6 +48,7 @@ export async function runCommandLine(args: readonly string[], options: CommandOp
     now: () => 61_000,
     readInput: async () => options.input ?? '',
     readInputBytes: async () => Buffer.from(options.input ?? ''),
+    raw: () => ({ input: Readable.from([options.input ?? '']), out: streamOf('out'), err: streamOf('err') }),
     ask: async () => answers.shift(),
     interruptible: (running) => running(options.interrupted ?? new AbortController().signal),
   };

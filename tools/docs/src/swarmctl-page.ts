@@ -71,6 +71,7 @@ function unusedTerminal(): Terminal {
     readInput: refuse,
     readInputBytes: refuse,
     ask: refuse,
+    raw: refuse,
     interruptible: refuse,
   };
 }

@@ -18,6 +18,9 @@ const LISTED_COMMANDS = {
     ['stack', 'Manage stacks deployed from Compose files'],
     ['apply [options]', 'Create or update services and their resources from YAML files'],
     ['run [options] <image> [args...]', 'Run a one-off container in the cluster and show its output'],
+    ['exec [options] <task> <command...>', 'Run a command in a running task'],
+    ['cp [options] <source> <destination>', 'Copy files between a task and this machine'],
+    ['port-forward [options] <task> <port...>', 'Forward local TCP ports to a task'],
     ['job', 'Manage jobs'],
     ['task', 'List and inspect tasks'],
     ['plan [options]', 'Preview the effect of changes without applying them (dry run)'],
@@ -28,6 +31,7 @@ const LISTED_COMMANDS = {
     ['secret', 'Manage secrets'],
     ['config', 'Manage configs'],
     ['volume', 'Manage cluster volumes (CSI)'],
+    ['image', 'Manage images'],
   ],
   'Cluster commands:': [
     ['node', 'Manage nodes'],

@@ -20,6 +20,7 @@ export function processTerminal(): Terminal {
       return buffer(process.stdin);
     },
     ask,
+    raw: () => ({ input: process.stdin, out: process.stdout, err: process.stderr }),
     interruptible,
   };
 }

@@ -1,3 +1,4 @@
+import type { Readable, Writable } from 'node:stream';
 import { escapeLine, escapeText } from './escape.ts';
 
 /** Where a command writes. */
@@ -10,6 +11,13 @@ export interface TextSink {
   readonly isTty: boolean;
   /** Width of the terminal in characters; a default when there is none. */
   readonly columns: number;
+}
+
+/** The process's own streams, for commands that relay bytes with back-pressure. The extra members are a terminal's. */
+export interface RawStreams {
+  readonly input: Readable & { readonly isTTY?: boolean; setRawMode?(isRaw: boolean): unknown };
+  readonly out: Writable & { readonly rows?: number; readonly columns?: number };
+  readonly err: Writable;
 }
 
 /** A command's input, output and environment. Tests supply their own. */
@@ -27,6 +35,7 @@ export interface Terminal {
    * One line from the user, not shown while it is typed when `hidden`; undefined when there is no terminal to ask on.
    */
   ask(question: string, options?: { readonly hidden?: boolean }): Promise<string | undefined>;
+  raw(): RawStreams;
   /** Runs what ends by itself when the user presses Ctrl-C: its signal aborts. Elsewhere Ctrl-C ends the process. */
   interruptible<T>(run: (interrupted: AbortSignal) => Promise<T>): Promise<T>;
 }

@@ -3,6 +3,7 @@ import { connect as connectSocket } from 'node:net';
 import path from 'node:path';
 import type {
   ControlMethods,
+  EnginesMethods,
   ImagesMethods,
   LocalNodeMethods,
   LogsMethods,
@@ -33,6 +34,7 @@ export interface Connection {
   readonly recovery: RpcClient<RecoveryMethods>;
   readonly images: RpcClient<ImagesMethods>;
   readonly logs: RpcClient<LogsMethods>;
+  readonly engines: RpcClient<EnginesMethods>;
 }
 
 /** A manager's address and read consistency. */
@@ -116,6 +118,7 @@ async function withSocket<T>(
       recovery: channel.client<RecoveryMethods>('Recovery'),
       images: channel.client<ImagesMethods>('Images'),
       logs: channel.client<LogsMethods>('Logs'),
+      engines: channel.client<EnginesMethods>('Engines'),
     });
   } catch (error) {
     const isRefused = usage.needsManager && NOT_SERVED.some((code) => failedWith(error, code));

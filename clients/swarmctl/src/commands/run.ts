@@ -6,7 +6,9 @@ import { CliError, ContainerExited } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
 import { createService, readEnvFiles } from '../client/creation.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
+import { checkTerminal, type InteractiveFlags } from '../client/interactive.ts';
 import { READ } from '../client/listing.ts';
+import { runAttached } from '../wait/attached-run.ts';
 import { OneOffRun } from '../wait/one-off-run.ts';
 import { addImageFlags, type ImageFlags, readImageCredentials, resolveSpecImage } from '../registry/image-flags.ts';
 import { FlagReader } from '../spec/flag-reader.ts';
@@ -17,7 +19,7 @@ import { addServiceFlags, repeatable } from '../spec/service-flags.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import { warn } from '../cli/warning.ts';
 
-interface RunFlags extends ImageFlags {
+interface RunFlags extends ImageFlags, InteractiveFlags {
   readonly name?: string;
   readonly envFile?: readonly string[];
   readonly detach?: boolean;
@@ -37,6 +39,7 @@ container is not restarted unless you set --restart-condition on-failure.
 
 Examples:
   swarmctl run alpine:3 sh -c 'df -h / && exit 3'
+  swarmctl run -it --network back alpine:3 sh
   swarmctl run --constraint node.hostname==db-1 --mount type=volume,source=data,target=/data tools:2 check /data
   swarmctl run --detach --name migrate --network back migrate:9`;
 
@@ -50,6 +53,7 @@ export function addRun(program: Command, terminal: Terminal): void {
     .argument('[args...]', "Override the image's default command and arguments")
     .option('--name <name>', 'Name of the service created for the container (default: generated)')
     .option('-d, --detach', 'Print the service name and exit without waiting')
+    .option('-i, --interactive', 'Pass standard input to the container; with -t, give it this terminal')
     .option('--remove-after <duration>', 'With --detach, remove the service this long after it finishes (default 1h)')
     .option('--keep', 'Keep the service and its container after it exits')
     .option('--rm', 'Remove the service and its container after it exits (default)');
@@ -69,7 +73,8 @@ export function addRun(program: Command, terminal: Terminal): void {
       envFileLines: await readEnvFiles(flags.envFile ?? []),
       networkIds: new Map<string, string>(),
     };
-    const spec = changeServiceSpec(oneOff, reader, outside);
+    const changed = changeServiceSpec(oneOff, reader, outside);
+    const spec = flags.interactive === true ? asInteractive(changed, flags, terminal) : changed;
     warn(terminal, ...ineffectiveServiceFlags(base, reader, outside));
     const registryCredentials = await readImageCredentials(image, flags, terminal);
     await withConnection(addressFor(command, terminal), async (connection) => {
@@ -107,18 +112,21 @@ function asOneOff(spec: ServiceSpec, args: readonly string[]): ServiceSpec {
   };
 }
 
-async function follow(
-  connection: Connection,
-  serviceId: string,
-  { keep }: RunFlags,
-  terminal: Terminal,
-): Promise<void> {
+function asInteractive(spec: ServiceSpec, flags: RunFlags, terminal: Terminal): ServiceSpec {
+  if (flags.detach === true || spec.task.restart?.condition !== 'none') {
+    throw new CliError('usage', '--interactive conflicts with --detach and --restart-condition. Remove one of them.');
+  }
+  checkTerminal(flags, terminal.raw());
+  return { ...spec, task: { ...spec.task, container: { ...spec.task.container, openStdin: true, awaitAttach: true } } };
+}
+
+async function follow(connection: Connection, serviceId: string, flags: RunFlags, terminal: Terminal): Promise<void> {
   const exitCode = await terminal.interruptible(async (interrupted) => {
-    const run = new OneOffRun(connection, serviceId, terminal);
     try {
-      return await run.follow(interrupted);
+      if (flags.interactive === true) return await runAttached(connection, serviceId, { flags, terminal }, interrupted);
+      return await new OneOffRun(connection, serviceId, terminal).follow(interrupted);
     } finally {
-      if (keep !== true) await connection.control.removeService({ reference: serviceId }, READ);
+      if (flags.keep !== true) await connection.control.removeService({ reference: serviceId }, READ);
     }
   });
   const code = exitCode ?? EXIT_INTERRUPTED;

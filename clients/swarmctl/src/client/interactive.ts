@@ -1,0 +1,78 @@
+import { once } from 'node:events';
+import type { Duplex, Writable } from 'node:stream';
+import { CliError } from '../cli/cli-error.ts';
+import type { RawStreams } from '../cli/terminal.ts';
+import { type EngineClient, rethrowAsLost } from './node-engine.ts';
+
+const FRAME_HEADER_BYTES = 8;
+const STDOUT = 1;
+
+export interface InteractiveFlags {
+  readonly interactive?: boolean;
+  readonly tty?: boolean;
+}
+
+/** Call it before any request. */
+export function checkTerminal({ interactive, tty }: InteractiveFlags, { input }: RawStreams): void {
+  if (interactive !== true || tty !== true || input.isTTY === true) return;
+  throw new CliError('usage', 'The input is not a terminal. Remove -t, or run the command in a terminal.');
+}
+
+/** Connects this process's streams to a container's until its output ends. */
+export async function relayStreams(socket: Duplex, flags: InteractiveFlags, streams: RawStreams): Promise<void> {
+  const { input, out, err } = streams;
+  const isRaw = flags.interactive === true && flags.tty === true;
+  if (isRaw) input.setRawMode?.(true);
+  if (flags.interactive === true) input.pipe(socket);
+  try {
+    const chunks = socket as AsyncIterable<Buffer>;
+    if (flags.tty === true) for await (const chunk of chunks) await write(out, chunk);
+    else for await (const { stream, data } of readFrames(chunks)) await write(stream === STDOUT ? out : err, data);
+  } catch (error) {
+    rethrowAsLost(error);
+  } finally {
+    if (isRaw) input.setRawMode?.(false);
+    // An open input would keep the process alive.
+    if (flags.interactive === true) input.destroy();
+  }
+}
+
+/** Keeps the size of a remote terminal equal to this one's, until the returned function is called. */
+export function followSize(engine: EngineClient, path: string, { out }: RawStreams): () => void {
+  const resize = (): void => {
+    if (out.rows === undefined || out.columns === undefined) return;
+    // It fails when the process has already exited.
+    engine.json({ method: 'POST', path: `${path}/resize?h=${out.rows}&w=${out.columns}` }).catch(() => undefined);
+  };
+  resize();
+  out.on('resize', resize);
+  return () => out.off('resize', resize);
+}
+
+/** Splits the engine's multiplexed stream. A large frame is passed on in pieces. */
+export async function* readFrames(
+  chunks: AsyncIterable<Buffer>,
+): AsyncGenerator<{ readonly stream: number; readonly data: Buffer }> {
+  let pending: Buffer = Buffer.alloc(0);
+  let stream = STDOUT;
+  let leftBytes = 0;
+  for await (const chunk of chunks) {
+    pending = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
+    while (pending.length >= (leftBytes === 0 ? FRAME_HEADER_BYTES : 1)) {
+      if (leftBytes === 0) {
+        stream = pending.readUInt8(0);
+        leftBytes = pending.readUInt32BE(4);
+        pending = pending.subarray(FRAME_HEADER_BYTES);
+        continue;
+      }
+      const data = pending.subarray(0, leftBytes);
+      pending = pending.subarray(data.length);
+      leftBytes -= data.length;
+      yield { stream, data };
+    }
+  }
+}
+
+async function write(to: Writable, data: Buffer): Promise<void> {
+  if (!to.write(data)) await once(to, 'drain');
+}

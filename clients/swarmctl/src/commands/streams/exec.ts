@@ -1,0 +1,75 @@
+import type { Command } from 'commander';
+import { CliError, ContainerExited } from '../../cli/cli-error.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { checkTerminal, followSize, type InteractiveFlags, relayStreams } from '../../client/interactive.ts';
+import { EngineClient } from '../../client/node-engine.ts';
+import { findTaskContainer, TASK_REFERENCE_HELP } from '../../client/running-task.ts';
+import { repeatable } from '../../spec/service-flags.ts';
+
+interface ExecFlags extends InteractiveFlags {
+  readonly env?: readonly string[];
+  readonly user?: string;
+  readonly workdir?: string;
+}
+
+const EXAMPLES = `
+The command exits with the exit code of the command in the container.
+
+Examples:
+  swarmctl exec -it web sh
+  swarmctl exec web.2 cat /etc/hostname
+  swarmctl exec -i db psql < dump.sql`;
+
+/** `swarmctl exec` */
+export function addExec(program: Command, terminal: Terminal): void {
+  const command = program
+    .command('exec')
+    .description('Run a command in a running task')
+    .argument('<task>', TASK_REFERENCE_HELP)
+    .argument('<command...>', 'Command and its arguments')
+    .option('-i, --interactive', 'Pass standard input to the command')
+    .option('-t, --tty', 'Allocate a pseudo-TTY')
+    .addOption(repeatable('-e, --env <name[=value]>', 'Set an environment variable, or pass on one of this shell'))
+    .option('-u, --user <user[:group]>', 'Run as this user')
+    .option('-w, --workdir <path>', 'Run in this directory')
+    .passThroughOptions();
+  addHostFlag(command).addHelpText('after', EXAMPLES);
+  command.action(async (reference: string, words: readonly string[], flags: ExecFlags) => {
+    const streams = terminal.raw();
+    checkTerminal(flags, streams);
+    const Tty = flags.tty === true;
+    const { rows, columns } = streams.out;
+    const spec = {
+      Cmd: words[0] === '--' ? words.slice(1) : words,
+      Env: (flags.env ?? []).map((entry) => withValue(entry, terminal)),
+      User: flags.user,
+      WorkingDir: flags.workdir,
+      AttachStdin: flags.interactive === true,
+      AttachStdout: true,
+      AttachStderr: true,
+      Tty,
+      ...(Tty && rows !== undefined ? { ConsoleSize: [rows, columns] } : {}),
+    };
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const { nodeId, containerId } = await findTaskContainer(connection, reference);
+      const engine = EngineClient.ofNode(connection, nodeId);
+      const create = { method: 'POST', path: `/containers/${containerId}/exec`, json: spec };
+      const path = `/exec/${(await engine.json<{ readonly Id: string }>(create)).Id}`;
+      const socket = await engine.upgrade({ method: 'POST', path: `${path}/start`, json: { Tty } });
+      const stopResizing = Tty ? followSize(engine, path, streams) : undefined;
+      await relayStreams(socket, flags, streams).finally(stopResizing);
+      const { ExitCode } = await engine.json<{ ExitCode: number | null }>({ method: 'GET', path: `${path}/json` });
+      if (ExitCode === null) throw new CliError('failed', 'The connection closed while the command was still running.');
+      if (ExitCode !== 0) throw new ContainerExited(ExitCode);
+    });
+  });
+}
+
+function withValue(entry: string, { environment }: Terminal): string {
+  if (entry.includes('=')) return entry;
+  const value = environment[entry];
+  if (value !== undefined) return `${entry}=${value}`;
+  throw new CliError('usage', `The variable "${entry}" of --env is not set. Set it, or use --env ${entry}=VALUE.`);
+}

@@ -1,0 +1,80 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { isTerminal } from '@skep/objects';
+import { CliError } from '../cli/cli-error.ts';
+import { printLine, type Terminal } from '../cli/terminal.ts';
+import type { Connection } from '../client/connection.ts';
+import { followSize, type InteractiveFlags, relayStreams } from '../client/interactive.ts';
+import { listTasks } from '../client/listing.ts';
+import { dialNode, EngineClient } from '../client/node-engine.ts';
+import { containerOf, type TaskContainer } from '../client/running-task.ts';
+
+const POLL_MS = 100;
+
+/**
+ * Attaches to the container of a one-off job before it starts, and stays until it exits. Resolves with its exit code;
+ * undefined when the user interrupted.
+ */
+export async function runAttached(
+  connection: Connection,
+  serviceId: string,
+  { flags, terminal }: { readonly flags: InteractiveFlags; readonly terminal: Terminal },
+  interrupted: AbortSignal,
+): Promise<number | undefined> {
+  const job = new JobTask(connection, serviceId, terminal, interrupted);
+  const container = await job.until('created');
+  if (container === undefined) return undefined;
+  const engine = EngineClient.ofNode(connection, container.nodeId);
+  const path = `/containers/${container.containerId}`;
+  const streams = terminal.raw();
+  const socket = await dialNode(connection, container);
+  const relaying = relayStreams(socket, flags, streams);
+  const stop = (): void => void socket.destroy();
+  // It is awaited below, unless the container fails to start.
+  relaying.catch(() => undefined);
+  interrupted.addEventListener('abort', stop);
+  let stopResizing: (() => void) | undefined;
+  try {
+    if ((await job.until('started')) === undefined) return undefined;
+    if (flags.tty === true) stopResizing = followSize(engine, path, streams);
+    await relaying;
+    return (await engine.json<{ readonly StatusCode: number }>({ method: 'POST', path: `${path}/wait` })).StatusCode;
+  } catch (error) {
+    if (interrupted.aborted) return undefined;
+    throw error;
+  } finally {
+    stopResizing?.();
+    stop();
+    await relaying.catch(() => undefined);
+  }
+}
+
+class JobTask {
+  private readonly connection: Connection;
+  private readonly serviceId: string;
+  private readonly terminal: Terminal;
+  private readonly interrupted: AbortSignal;
+
+  constructor(connection: Connection, serviceId: string, terminal: Terminal, interrupted: AbortSignal) {
+    this.connection = connection;
+    this.serviceId = serviceId;
+    this.terminal = terminal;
+    this.interrupted = interrupted;
+  }
+
+  /** Undefined when the user interrupted. Throws CliError when the task ends without getting that far. */
+  async until(stage: 'created' | 'started'): Promise<TaskContainer | undefined> {
+    let reported = '';
+    for (; !this.interrupted.aborted; await delay(POLL_MS)) {
+      const [task] = await listTasks(this.connection.control, { services: [this.serviceId] });
+      if (task === undefined) continue;
+      const { state, error, container: status } = task.status;
+      const hasRun = (status?.pid ?? 0) > 0 || status?.exitCode !== undefined;
+      const container = containerOf(task);
+      if (container !== undefined && (stage === 'created' ? !isTerminal(state) : hasRun)) return container;
+      if (isTerminal(state)) throw new CliError('failed', `The container did not start: ${error || state}.`);
+      if (state === 'pending' && error !== '' && error !== reported) printLine(this.terminal.err, `waiting: ${error}`);
+      reported = error;
+    }
+    return undefined;
+  }
+}
