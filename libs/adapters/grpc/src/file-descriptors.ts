@@ -20,8 +20,8 @@ function asProtocWritesIt(bytes: Buffer): Buffer {
 }
 
 /**
- * Go clients reject what protobufjs writes: map entries without their suffix, and reserved ranges with an inclusive end.
- * It also names fields in camel case.
+ * Go clients reject what protobufjs writes: map entries without their suffix, and reserved ranges with an inclusive
+ * end. It also names fields in camel case.
  */
 function correct(message: IDescriptorProto): void {
   for (const range of message.reservedRange ?? []) range.end = (range.end ?? 0) + 1;
