@@ -654,6 +654,8 @@ export interface UpdateNetworkResponse {
 
 export interface RemoveNetworkRequest {
   readonly reference: string;
+  /** Do not count tasks on down nodes that are to stop. Their nodes may never report that they have. */
+  readonly ignoreLostTasks?: boolean;
 }
 
 export interface RemoveNetworkResponse {

@@ -3450,10 +3450,24 @@ export const descriptor = {
        }
       },
       "RemoveNetworkRequest": {
+       "oneofs": {
+        "_ignoreLostTasks": {
+         "oneof": [
+          "ignoreLostTasks"
+         ]
+        }
+       },
        "fields": {
         "reference": {
          "type": "string",
          "id": 1
+        },
+        "ignoreLostTasks": {
+         "type": "bool",
+         "id": 100,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

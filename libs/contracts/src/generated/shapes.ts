@@ -180,7 +180,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   CreateNetworkResponse: {"fields":[{"field":"network","holder":"one","message":"Network","required":true}]},
   UpdateNetworkRequest: {"fields":[{"field":"spec","holder":"one","message":"NetworkSpec","required":true}]},
   UpdateNetworkResponse: {"fields":[{"field":"network","holder":"one","message":"Network","required":true}]},
-  RemoveNetworkRequest: {"fields":[]},
+  RemoveNetworkRequest: {"fields":[{"field":"ignoreLostTasks","holder":"one","optional":true}]},
   RemoveNetworkResponse: {"fields":[]},
   ConnectNetworkRequest: {"fields":[]},
   ConnectNetworkResponse: {"fields":[{"field":"service","holder":"one","message":"Service","required":false}]},

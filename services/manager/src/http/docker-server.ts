@@ -21,6 +21,11 @@ const CONNECTIONS_MAX = 4_096;
 
 /** Image names contain slashes, which must not split the route's parameter. */
 const IMAGE_PATH = /^\/(images|distribution)\/(.+?)(\/(?:json|history|push|tag|get))?$/;
+const INSPECTED_PATHS = [
+  /^\/(containers|plugins)\/(.+)(\/json)$/,
+  /^\/(services|tasks)\/(.+)(\/logs)$/,
+  /^\/(networks|volumes|services|tasks|nodes|secrets|configs)\/(.*)$/,
+];
 
 export interface DockerServer {
   /** Serves on a unix socket of mode 0600. Rejects with RpcError when the path is taken. */
@@ -119,10 +124,17 @@ function routedPath({ method, path }: DockerCall): string {
     throw new DockerError(400, 'The request path has an invalid percent-encoding.', { cause });
   }
   const [, kind, name = '', action = ''] = IMAGE_PATH.exec(path) ?? [];
-  if (kind === undefined) return path;
+  if (kind === undefined) return method === 'GET' ? inspectedPath(path) : path;
   // A DELETE has no action, and its image may be called "acme/json".
   const [image, rest] = method === 'DELETE' ? [name + action, ''] : [name, action];
   return `/${kind}/${image.replaceAll('/', '%2F')}${rest}`;
+}
+
+/** "docker inspect" tries an image's name as every kind of object, and goes on only after a 404. */
+function inspectedPath(path: string): string {
+  const [, kind, name = '', action = ''] = INSPECTED_PATHS.map((pattern) => pattern.exec(path)).find(Boolean) ?? [];
+  if (kind === undefined) return path;
+  return name === '' ? `/${kind}` : `/${kind}/${name.replaceAll('/', '%2F')}${action}`;
 }
 
 /** Node does not parse the body of an upgrade request, and exec sends one before its stream. */

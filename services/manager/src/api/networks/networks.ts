@@ -6,7 +6,14 @@ import {
   subnetProblem,
 } from '@skep/allocation';
 import { atOnce } from '@skep/base';
-import type { ControlMethods, Network, NetworkSpec, NetworkUse, UpdateNetworkRequest } from '@skep/contracts';
+import type {
+  ControlMethods,
+  Network,
+  NetworkSpec,
+  NetworkUse,
+  RemoveNetworkRequest,
+  UpdateNetworkRequest,
+} from '@skep/contracts';
 import { deepEqual, isTerminal, validateNetworkSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
@@ -47,7 +54,7 @@ export function networkHandlers(
 
     updateNetwork: (request, context) => access.write(context, (view) => planUpdate(view, request)),
 
-    removeNetwork: ({ reference }, context) => access.write(context, (view) => planRemoval(view, reference)),
+    removeNetwork: (request, context) => access.write(context, (view) => planRemoval(view, request)),
   };
 }
 
@@ -121,14 +128,14 @@ export function planUpdate(view: StoreView, request: UpdateNetworkRequest): Writ
   };
 }
 
-function planRemoval(view: StoreView, reference: string): WritePlan<{ networkId: string }> {
-  const network = resolveNetwork(view, reference);
+function planRemoval(view: StoreView, request: RemoveNetworkRequest): WritePlan<{ networkId: string }> {
+  const network = resolveNetwork(view, request.reference);
   const { id } = network;
   const name = `Network "${network.spec.annotations.name}"`;
   if (view.cluster()?.defaultNetworkId === id) {
     throw new RpcError('failed-precondition', `${name} is the default network and cannot be removed.`);
   }
-  const users = usersOf(view, network);
+  const users = usersOf(view, network, request.ignoreLostTasks === true);
   if (users.length > 0) {
     const more = users.length - USERS_NAMED_MAX;
     const named = users.slice(0, USERS_NAMED_MAX).join(', ');
@@ -149,11 +156,15 @@ function planRemoval(view: StoreView, reference: string): WritePlan<{ networkId:
 }
 
 /** Who is in the network, for people. Tasks whose service has left are still there until they have ended. */
-function usersOf(view: StoreView, network: Network): string[] {
+function usersOf(view: StoreView, network: Network, ignoresLost: boolean): string[] {
   const services = servicesIn(view, network.id).map((service) => `service ${service.spec.annotations.name}`);
   const named = new Set(servicesIn(view, network.id).map(({ id }) => id));
   const tasks = tasksIn(view, network.id)
     .filter((task) => !named.has(task.serviceId))
+    .filter(
+      (task) =>
+        !(ignoresLost && isTerminal(task.desiredState) && view.get('node', task.nodeId)?.status.state === 'down'),
+    )
     .map((task) => `task ${task.id} of service ${task.serviceName}`);
   const containers = containersIn(view, network.id).map(
     ({ nodeId, attachment }) => `container ${attachment.name} on node ${hostnameOf(view, nodeId)}`,

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { Controller, Post } from '@nestjs/common';
 import { RpcChannel } from '@skep/adapter-grpc';
+import { parseJoinToken } from '@skep/adapter-x509';
 import type { InitRequest, LocalNodeMethods, NodeAvailability } from '@skep/contracts';
 import { type ClusterChange, DockerError, parseSwarmInit, parseSwarmJoin } from '@skep/docker-api';
 import { defaultClusterSpec, describeProblems, validateClusterSpec } from '@skep/objects';
@@ -47,6 +48,7 @@ export class MembershipController {
     const { localNode, logger } = this.backend.process;
     const { value: request, warnings } = parseSwarmJoin(await call.json());
     if ((await localNode.getLocalStatus({}, call.context)).nodeId !== '') throw alreadyMember();
+    if (parseJoinToken(request.token) === undefined) throw new DockerError(400, 'invalid join token');
     const { role } = await localNode.join({ ...request, ...withAddresses(request) }, call.context);
     call.warn([...warnings, ...(role === 'manager' ? await this.joinWorker(request.managerAddresses) : [])]);
     const { socket } = call.request;

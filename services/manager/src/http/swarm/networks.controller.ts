@@ -140,7 +140,7 @@ export class NetworksController {
     const endMs = process.clock.monotonicMs() + graceMs + SETTLE_MS;
     for (;;) {
       try {
-        return void (await api.Control.removeNetwork({ reference: id }, call.context));
+        return void (await api.Control.removeNetwork({ reference: id, ignoreLostTasks: true }, call.context));
       } catch (error) {
         const mayPass = hasCode(error, 'failed-precondition') || hasCode(error, 'aborted');
         if (!mayPass || process.clock.monotonicMs() >= endMs) throw error;
