@@ -143,14 +143,15 @@ export function parseServiceUpdate(
   const { name } = current.annotations;
   if (![name, ''].includes(given.annotations.name)) throw new DockerError(501, 'renaming services is not supported');
   if (given.mode.kind !== current.mode.kind) throw new DockerError(501, 'service mode change is not allowed');
-  const shown = SERVICE_SPEC(formatServiceSpec(current, networks), '', new Reading(apiMinor));
+  const shown = formatServiceSpec(current, networks);
+  const views = [new Reading(), new Reading(apiMinor)].map((one) => normaliseServiceSpec(SERVICE_SPEC(shown, '', one)));
   const leavesReplicasOpen = given.mode.kind === 'replicated' && given.mode.replicas === undefined;
   const sent = {
     ...given,
     annotations: { ...given.annotations, name },
-    mode: current.autoscale !== undefined && leavesReplicasOpen ? shown.mode : given.mode,
+    mode: current.autoscale !== undefined && leavesReplicasOpen ? current.mode : given.mode,
   };
-  const merged = mergeSpec(normaliseServiceSpec(shown), normaliseServiceSpec(sent), current);
+  const merged = mergeSpec(views, normaliseServiceSpec(sent), current);
   return { value: withoutBlanks(merged, current), warnings: reading.warnings };
 }
 

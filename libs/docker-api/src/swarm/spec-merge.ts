@@ -20,24 +20,26 @@ const ITEM_KEYS = new Map([
 ]);
 
 /**
- * A three-way merge. `shown` is the stored spec as a Docker client sees it, and `sent` is what the client sent. The
- * differences between those two are applied to `stored`, so whatever Docker cannot express survives without a list of
- * such fields.
+ * A three-way merge. `views` are the stored spec as a Docker client sees it: in full, and without the fields that are
+ * too new for the client. Only the parts of `sent` that differ from both are applied to `stored`, so whatever Docker
+ * cannot express survives without a list of such fields.
  */
-export function mergeSpec(shown: ServiceSpec, sent: ServiceSpec, stored: ServiceSpec): ServiceSpec {
-  return merge('', shown, sent, stored) as ServiceSpec;
+export function mergeSpec(views: readonly ServiceSpec[], sent: ServiceSpec, stored: ServiceSpec): ServiceSpec {
+  return merge('', views, sent, stored) as ServiceSpec;
 }
 
-function merge(path: string, shown: unknown, sent: unknown, stored: unknown): unknown {
-  if (deepEqual(shown, sent)) return stored;
+function merge(path: string, views: readonly unknown[], sent: unknown, stored: unknown): unknown {
+  if (views.some((view) => deepEqual(view, sent))) return stored;
+  const [shown] = views;
+  const below = (key: string | number): unknown[] => views.map((view) => own(view, key));
   const keySets = ITEM_KEYS.get(path);
-  if (keySets !== undefined && isList(shown) && isList(sent) && isList(stored)) {
-    return pair(shown, sent, keySets).map((at, index) => merge(`${path}[]`, shown[at], sent[index], stored[at]));
+  if (keySets !== undefined && isList(shown) && isList(sent)) {
+    return pair(shown, sent, keySets).map((at, index) => merge(`${path}[]`, below(at), sent[index], own(stored, at)));
   }
   if (!isFields(shown) || !isFields(sent) || !isFields(stored)) return sent;
   const merged = Object.keys({ ...stored, ...sent }).map((key) => [
     key,
-    merge(`${path}.${key}`, own(shown, key), own(sent, key), own(stored, key)),
+    merge(`${path}.${key}`, below(key), own(sent, key), own(stored, key)),
   ]);
   return Object.fromEntries(merged.filter(([, value]) => value !== undefined));
 }
@@ -61,8 +63,8 @@ function pair(shown: readonly Fields[], sent: readonly Fields[], keySets: readon
   return pairs;
 }
 
-function own(fields: Fields, key: string): unknown {
-  return Object.hasOwn(fields, key) ? fields[key] : undefined;
+function own(value: unknown, key: string | number): unknown {
+  return typeof value === 'object' && value !== null && Object.hasOwn(value, key) ? (value as Fields)[key] : undefined;
 }
 
 function isList(value: unknown): value is readonly Fields[] {
