@@ -54,3 +54,25 @@ export {
 } from './swarm/service.ts';
 export { parseServiceSpec, parseServiceUpdate } from './swarm/service-spec.ts';
 export { filterTasks, formatTask, TASK_FILTERS } from './swarm/task.ts';
+export { BodyFields } from './containers/body-fields.ts';
+export {
+  CONTAINER_FILTERS,
+  CreationOrder,
+  isSilentListed,
+  POOL_FILTERS,
+  summaryFilter,
+} from './containers/container-list.ts';
+export {
+  type Endpoint,
+  findNetwork,
+  GATEWAY_NETWORK,
+  isPredefinedMode,
+  NETWORK_ID_LABEL,
+  NetworkNames,
+  needsGateway,
+  readEndpoint,
+} from './containers/container-networks.ts';
+export { presentInspection, presentSummary, silentInspection, silentSummary } from './containers/container-view.ts';
+export { CreateRequest, parseContainerName, reservationsOf } from './containers/create-request.ts';
+export type { ContainerInspection, ContainerSummary, VolumeJson } from './containers/engine-json.ts';
+export { containerPruneFilter, isPlainVolume, volumePruneFilter } from './containers/prune.ts';

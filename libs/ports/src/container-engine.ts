@@ -90,6 +90,8 @@ export interface ContainerInspection {
   readonly addresses: Readonly<Record<string, string>>;
   /** Engine network name -> further names of the container there, as the user gave them. */
   readonly aliases?: Readonly<Record<string, readonly string[]>>;
+  /** Links on user-defined networks: alias -> the container's name, both in lower case. Absent: none. */
+  readonly links?: Readonly<Record<string, string>>;
   /** The file on the node that the container sees as /etc/resolv.conf; empty or absent unless the engine made it. */
   readonly resolvConfPath?: string;
   /** Engine network name -> the MAC address there, while it runs. Absent: none is known. */

@@ -140,6 +140,8 @@ export function operatorApiOf(
     leaderClient: () => undefined,
     subscribeLogs: async () => undefined,
     dialNode: async () => undefined,
+    engines: { inspect: async () => ({ kind: 'silent' }) },
+    isNetworkApplied: () => true,
     ...overrides,
   });
 }

@@ -31,6 +31,12 @@ export function toInspection(json: ContainerJson): ContainerInspection {
     const ipv6Address = endpoint.GlobalIPv6Address || endpoint.IPAMConfig?.IPv6Address || '';
     if (ipv6Address !== '') ipv6Addresses[name] = ipv6Address;
   }
+  const links = Object.values(networks).flatMap(({ Links }) =>
+    (Links ?? []).map((link) => {
+      const [name = '', alias = name] = link.toLowerCase().replace(/^\//, '').split(':');
+      return [alias, name] as const;
+    }),
+  );
   const ports = json.NetworkSettings?.Ports ?? {};
   const hostPorts = toHostPorts(ports);
   const { Dns: nameservers, DnsSearch: search, DnsOptions: options } = json.HostConfig ?? {};
@@ -53,6 +59,7 @@ export function toInspection(json: ContainerJson): ContainerInspection {
     finishedAtMs: parseEngineTime(state.FinishedAt),
     addresses,
     ...(Object.keys(aliases).length === 0 ? {} : { aliases }),
+    ...(links.length === 0 ? {} : { links: Object.fromEntries(links) }),
     ...(json.ResolvConfPath === undefined || mountsResolvConf ? {} : { resolvConfPath: json.ResolvConfPath }),
     dns: { nameservers: nameservers ?? [], search: search ?? [], options: options ?? [] },
     ...(exposedPorts.length === 0 ? {} : { exposedPorts }),

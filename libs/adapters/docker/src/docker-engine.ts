@@ -274,7 +274,9 @@ export class DockerEngine implements ContainerEngine {
   }
 
   async *networkChanges(signal: AbortSignal): AsyncGenerator<NetworkChange> {
-    const filters = JSON.stringify({ type: ['network'], event: ['connect', 'disconnect', 'destroy'] });
+    // A renamed container has a new DNS name.
+    const event = ['connect', 'disconnect', 'destroy', 'rename'];
+    const filters = JSON.stringify({ type: ['network', 'container'], event });
     while (!signal.aborted) {
       // The first tick, and one after each lost connection: what happened before it was not heard.
       yield { removed: [] };

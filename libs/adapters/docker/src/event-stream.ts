@@ -71,7 +71,8 @@ export async function* followEvents(options: EventStreamOptions): AsyncGenerator
 /** One change for each event of a stream of network events. */
 export async function* readNetworkChanges(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<NetworkChange> {
   for await (const line of readLines(chunks)) {
-    const { Action: action, Actor: actor } = JSON.parse(line) as EventJson;
+    const { Type: type, Action: action, Actor: actor } = JSON.parse(line) as EventJson;
+    if (type === 'container' && action !== 'rename') continue;
     const name = actor?.Attributes?.['name'];
     yield { removed: action === 'destroy' && name !== undefined ? [name] : [] };
   }

@@ -2055,6 +2055,432 @@ export const descriptor = {
         }
        }
       },
+      "Containers": {
+       "methods": {
+        "PlaceContainer": {
+         "requestType": "PlaceContainerRequest",
+         "responseType": "PlaceContainerResponse"
+        },
+        "LeaseContainer": {
+         "requestType": "LeaseContainerRequest",
+         "responseType": "LeaseContainerResponse"
+        },
+        "SettleContainer": {
+         "requestType": "SettleContainerRequest",
+         "responseType": "SettleContainerResponse"
+        },
+        "AbandonContainer": {
+         "requestType": "AbandonContainerRequest",
+         "responseType": "AbandonContainerResponse"
+        },
+        "ListContainers": {
+         "requestType": "ListContainersRequest",
+         "responseType": "ListContainersResponse"
+        },
+        "PinVolume": {
+         "requestType": "PinVolumeRequest",
+         "responseType": "PinVolumeResponse"
+        },
+        "UnpinVolumes": {
+         "requestType": "UnpinVolumesRequest",
+         "responseType": "UnpinVolumesResponse"
+        }
+       }
+      },
+      "StandaloneState": {
+       "values": {
+        "STANDALONE_STATE_UNSPECIFIED": 0,
+        "STANDALONE_STATE_CREATED": 1,
+        "STANDALONE_STATE_RUNNING": 2,
+        "STANDALONE_STATE_STOPPED": 3,
+        "STANDALONE_STATE_ABANDONED": 4
+       }
+      },
+      "StandaloneContainer": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "meta": {
+         "type": "Meta",
+         "id": 2,
+         "options": {}
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 3
+        },
+        "containerId": {
+         "type": "string",
+         "id": 4
+        },
+        "name": {
+         "type": "string",
+         "id": 5
+        },
+        "state": {
+         "type": "StandaloneState",
+         "id": 6
+        },
+        "spec": {
+         "type": "StandaloneSpec",
+         "id": 7,
+         "options": {}
+        },
+        "createdAtMs": {
+         "type": "int64",
+         "id": 8
+        },
+        "leasedUntilMs": {
+         "type": "int64",
+         "id": 9
+        },
+        "formerName": {
+         "type": "string",
+         "id": 10
+        }
+       }
+      },
+      "StandaloneSpec": {
+       "fields": {
+        "image": {
+         "type": "string",
+         "id": 1
+        },
+        "labels": {
+         "keyType": "string",
+         "type": "string",
+         "id": 2
+        },
+        "ports": {
+         "rule": "repeated",
+         "type": "StandalonePort",
+         "id": 3
+        },
+        "volumes": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 4
+        },
+        "nanoCpus": {
+         "type": "int64",
+         "id": 5
+        },
+        "memoryBytes": {
+         "type": "int64",
+         "id": 6
+        }
+       }
+      },
+      "StandalonePort": {
+       "oneofs": {
+        "_hostPort": {
+         "oneof": [
+          "hostPort"
+         ]
+        }
+       },
+       "fields": {
+        "protocol": {
+         "type": "PortProtocol",
+         "id": 1
+        },
+        "targetPort": {
+         "type": "uint32",
+         "id": 2
+        },
+        "publishedPort": {
+         "type": "uint32",
+         "id": 3
+        },
+        "hostAddress": {
+         "type": "string",
+         "id": 4
+        },
+        "hostPort": {
+         "type": "string",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "VolumePin": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "meta": {
+         "type": "Meta",
+         "id": 2,
+         "options": {}
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 3
+        },
+        "unused": {
+         "type": "bool",
+         "id": 4
+        }
+       }
+      },
+      "NodeRequirement": {
+       "fields": {
+        "nodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "reason": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "FixedAddress": {
+       "fields": {
+        "networkId": {
+         "type": "string",
+         "id": 1
+        },
+        "address": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "PlaceContainerRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "spec": {
+         "type": "StandaloneSpec",
+         "id": 2,
+         "options": {}
+        },
+        "constraints": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        },
+        "requirements": {
+         "rule": "repeated",
+         "type": "NodeRequirement",
+         "id": 4
+        },
+        "networkIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 5
+        },
+        "addresses": {
+         "rule": "repeated",
+         "type": "FixedAddress",
+         "id": 6
+        },
+        "platforms": {
+         "rule": "repeated",
+         "type": "Platform",
+         "id": 7
+        },
+        "logDriver": {
+         "type": "string",
+         "id": 8
+        },
+        "volumeDrivers": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 9
+        },
+        "foundVolumes": {
+         "rule": "repeated",
+         "type": "FoundVolume",
+         "id": 10
+        },
+        "entryNodeId": {
+         "type": "string",
+         "id": 11
+        }
+       }
+      },
+      "FoundVolume": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "nodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "empty": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "PlaceContainerResponse": {
+       "fields": {
+        "container": {
+         "type": "StandaloneContainer",
+         "id": 1,
+         "options": {}
+        },
+        "movedVolumes": {
+         "rule": "repeated",
+         "type": "VolumePin",
+         "id": 2
+        }
+       }
+      },
+      "LeaseContainerRequest": {
+       "oneofs": {
+        "_name": {
+         "oneof": [
+          "name"
+         ]
+        }
+       },
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "start": {
+         "type": "bool",
+         "id": 2
+        },
+        "name": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "addresses": {
+         "rule": "repeated",
+         "type": "FixedAddress",
+         "id": 4
+        }
+       }
+      },
+      "LeaseContainerResponse": {
+       "fields": {}
+      },
+      "SettleContainerRequest": {
+       "oneofs": {
+        "_containerId": {
+         "oneof": [
+          "containerId"
+         ]
+        }
+       },
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "containerId": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "SettleContainerResponse": {
+       "fields": {
+        "container": {
+         "type": "StandaloneContainer",
+         "id": 1
+        }
+       }
+      },
+      "AbandonContainerRequest": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "AbandonContainerResponse": {
+       "fields": {}
+      },
+      "ListContainersRequest": {
+       "oneofs": {
+        "_stale": {
+         "oneof": [
+          "stale"
+         ]
+        }
+       },
+       "fields": {
+        "stale": {
+         "type": "bool",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "ListContainersResponse": {
+       "fields": {
+        "containers": {
+         "rule": "repeated",
+         "type": "StandaloneContainer",
+         "id": 1
+        },
+        "volumes": {
+         "rule": "repeated",
+         "type": "VolumePin",
+         "id": 2
+        }
+       }
+      },
+      "PinVolumeRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "nodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "PinVolumeResponse": {
+       "fields": {
+        "volume": {
+         "type": "VolumePin",
+         "id": 1,
+         "options": {}
+        }
+       }
+      },
+      "UnpinVolumesRequest": {
+       "fields": {
+        "names": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "UnpinVolumesResponse": {
+       "fields": {}
+      },
       "Control": {
        "methods": {
         "CreateService": {
@@ -8404,6 +8830,11 @@ export const descriptor = {
          "oneof": [
           "proxyProtocol"
          ]
+        },
+        "_standalone": {
+         "oneof": [
+          "standalone"
+         ]
         }
        },
        "fields": {
@@ -8456,6 +8887,13 @@ export const descriptor = {
         "lostNodes": {
          "type": "LostNodes",
          "id": 10
+        },
+        "standalone": {
+         "type": "bool",
+         "id": 120,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

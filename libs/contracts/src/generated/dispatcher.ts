@@ -364,7 +364,7 @@ export interface NodeNetwork {
 export interface NetworkContainer {
   readonly nodeId: string;
   readonly address: string;
-  /** Its own name first, then its aliases. */
+  /** Its own name first, then its aliases and its short ID. */
   readonly names: readonly string[];
   /** Unset unless the network has IPv6. */
   readonly ipv6Address?: string;
@@ -461,6 +461,11 @@ export interface PublishedPort {
   readonly proxyProtocol?: ProxyProtocol;
   /** Down nodes whose replicas have been told to stop. Connections to them are reset. */
   readonly lostNodes?: LostNodes;
+  /**
+   * The port of a standalone container, whose record ID stands for the service and the task. The container's own node
+   * leaves the port to its engine.
+   */
+  readonly standalone?: boolean;
 }
 
 export interface LostNodes {

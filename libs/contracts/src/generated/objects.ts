@@ -259,8 +259,8 @@ export interface Network {
   /** Unset unless the spec asks for IPv6, and until allocated. */
   readonly ipv6?: Ipv6Subnet;
   /**
-   * On an attachable network, the addresses that each node can give to standalone containers. At most one block for
-   * each node.
+   * On an attachable network, the addresses that each node can give to standalone containers. A node's first block is
+   * its engine's range; any further one is a single address that a container asked for.
    */
   readonly addressBlocks: readonly AddressBlock[];
   /** Why the network has no subnet yet, or a node has no block. Empty if nothing is wrong. */

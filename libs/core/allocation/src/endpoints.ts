@@ -35,7 +35,7 @@ export function computeEndpoints(
   users?: NetworkUsers,
 ): EndpointAllocations {
   const services = users?.servicesToCheck(view) ?? view.list('service');
-  const publishedPorts = new PublishedPorts(users?.publishingServices(view) ?? services);
+  const publishedPorts = new PublishedPorts(users?.publishingServices(view) ?? services, view.list('container'));
   const outcomes = new Map<string, AllocationOutcome>();
   const changes: Change[] = [];
   const byAge = [...services].sort((a, b) => a.meta.createdAtMs - b.meta.createdAtMs || compareText(a.id, b.id));

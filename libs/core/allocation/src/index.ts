@@ -1,4 +1,6 @@
 export { ADDRESS_REST_MS } from './address-book.ts';
+export { containerPortConflict, resolveContainerPorts } from './container-ports.ts';
+export { routeFixedAddress, nodeOfAddress } from './fixed-addresses.ts';
 export { desiredAttachments } from './attachments.ts';
 export { computeAllocations } from './compute-allocations.ts';
 export { MESH_INDEX_MAX } from './mesh-index.ts';

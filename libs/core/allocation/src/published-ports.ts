@@ -1,5 +1,5 @@
 import { compareText } from '@skep/base';
-import type { PortConfig, PortProtocol, Service } from '@skep/contracts';
+import type { PortConfig, PortProtocol, Service, StandaloneContainer } from '@skep/contracts';
 import { resolvePort } from '@skep/objects';
 
 /** Where ports are taken from that users leave to us; the same span as Swarm's. */
@@ -20,10 +20,15 @@ export interface PortProblem {
  */
 export class PublishedPorts {
   private readonly holders = new Map<string, Service>();
+  private readonly containers = new Map<string, StandaloneContainer>();
   private readonly nextDynamic = new Map<PortProtocol, number>();
 
   /** `services` are all of the cluster. Explicit ports that they wait for are reserved before dynamic ones go. */
-  constructor(services: readonly Service[]) {
+  constructor(services: readonly Service[], containers: readonly StandaloneContainer[] = []) {
+    for (const container of containers) {
+      if (container.state !== 'running') continue;
+      for (const port of container.spec.ports) this.containers.set(`${port.protocol}/${port.publishedPort}`, container);
+    }
     for (const service of services) {
       for (const port of service.endpoint.ports) this.reserve(service, port);
     }
@@ -60,6 +65,13 @@ export class PublishedPorts {
         });
         continue;
       }
+      const key = `${protocolOf(port)}/${publishedPort}`;
+      const container = this.containers.get(key);
+      if (container !== undefined && !service.endpoint.ports.some((held) => portKey(held) === key)) {
+        const taken = `port ${publishedPort}/${protocolOf(port)}`;
+        problems.push({ reason: `${taken} is already published by container "${container.name}"` });
+        continue;
+      }
       ports.push({ ...port, publishedPort });
     }
     return { ports, problems };
@@ -79,7 +91,8 @@ export class PublishedPorts {
     if (index >= 0) return reusable.splice(index, 1)[0]?.publishedPort;
     const protocol = protocolOf(port);
     let candidate = this.nextDynamic.get(protocol) ?? DYNAMIC_PORT_MIN;
-    while (this.holders.has(`${protocol}/${candidate}`)) candidate += 1;
+    const isTaken = (key: string): boolean => this.holders.has(key) || this.containers.has(key);
+    while (isTaken(`${protocol}/${candidate}`)) candidate += 1;
     if (candidate > DYNAMIC_PORT_MAX) return undefined;
     this.nextDynamic.set(protocol, candidate + 1);
     this.holders.set(`${protocol}/${candidate}`, service);

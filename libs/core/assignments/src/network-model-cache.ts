@@ -12,6 +12,7 @@ import type {
 } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
+import { forwardedPorts, withContainerPorts } from './container-ports.ts';
 import type { Exposures, ExposureStage, ExposureStep } from './exposure.ts';
 import { diffOrdered, type KeyOf, patchOrdered } from './ordered-lists.ts';
 import { isOnNode, isSameHost, isSamePeer, isEquivalentInModel } from './task-relevance.ts';
@@ -62,6 +63,7 @@ export class NetworkModelCache {
   private readonly replicasOfService = new Map<string, readonly PortReplica[]>();
   /** Networks to look at, and in them the services; or everything. */
   private readonly dirtyNetworks = new Map<string, Set<string> | typeof EVERYTHING>();
+  /** Services and standalone containers whose published ports may have changed. */
   private readonly dirtyServices = new Set<string>();
   /** Nodes whose networks have changed, and that no update has named yet. */
   private concerned = new Set<string>();
@@ -82,6 +84,7 @@ export class NetworkModelCache {
   *initialSync(view: StoreView, exposures: Exposures): Steps<void> {
     for (const node of view.list('node')) if (node.containerAttachments.length > 0) this.containerHosts.add(node.id);
     for (const service of view.list('service')) this.enterService(service);
+    for (const { id } of view.list('container')) this.dirtyServices.add(id);
     yield* inSteps(view.capture('task'), (task) => this.countTask(task, 1));
     for (const { id } of view.list('network')) this.dirtyNetworks.set(id, EVERYTHING);
     yield* this.updateInSteps(view, exposures);
@@ -115,6 +118,10 @@ export class NetworkModelCache {
       case 'cluster':
         this.isClusterDirty = true;
         return;
+      case 'container':
+        this.followStandalone(event);
+        return;
+      case 'pin':
       case 'secret':
       case 'config':
       case 'image':
@@ -157,6 +164,11 @@ export class NetworkModelCache {
       this.isClusterDirty = false;
     }
     return { everyone, nodeIds };
+  }
+
+  private followStandalone(event: Extract<ChangeEvent, { kind: 'container' }>): void {
+    const before = event.action === 'updated' ? forwardedPorts(event.previous) : [];
+    if (!deepEqual(before, forwardedPorts(event.object))) this.dirtyServices.add(event.object.id);
   }
 
   private followTask(event: Extract<ChangeEvent, { kind: 'task' }>): void {
@@ -324,7 +336,10 @@ export class NetworkModelCache {
     for (const serviceId of this.dirtyServices)
       this.rebuildPortsOf(view.get('service', serviceId), serviceId, view, exposures);
     this.dirtyServices.clear();
-    const ports = kept(this.ports, [...this.portsOfService.values()].flat().sort(comparePorts));
+    const ports = kept(
+      this.ports,
+      withContainerPorts(view, [...this.portsOfService.values()].flat()).sort(comparePorts),
+    );
     const replicas = [...this.replicasOfService.values()].flat();
     const portsOfNode = new Map(ownNodes(replicas).map((nodeId) => [nodeId, this.portsFor(nodeId, view)]));
     const isSame = ports === this.ports && deepEqual([...portsOfNode], [...this.portsOfNode]);
@@ -354,7 +369,7 @@ export class NetworkModelCache {
       const isOwn = replicas.some(({ task, reach }) => reach.ports === 'own-node' && task.nodeId === nodeId);
       return isOwn ? portsOf(view, mustExist(view.get('service', serviceId), 'the service'), replicas, nodeId) : ports;
     });
-    return lists.flat().sort(comparePorts);
+    return withContainerPorts(view, lists.flat()).sort(comparePorts);
   }
 
   private rebuildMesh(view: StoreView): boolean {

@@ -2,9 +2,12 @@ import { compareText, mustExist } from '@skep/base';
 import type { Network, NetworkContainer, NetworkPeer, Node, NodeNetwork, PublishedPort, Task } from '@skep/contracts';
 import { DEFAULT_VXLAN_PORT, deepEqual, STACK_LABEL } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
+import { withContainerPorts } from './container-ports.ts';
 import { type Exposures, NO_EXPOSURES } from './exposure.ts';
 import { buildNetwork, isPlaced, ownNodes, type PortReplica, portsOf, reachOf } from './network-builders.ts';
 import { isAttachedTo, peerOf } from './reported-addresses.ts';
+
+const SHORT_ID_LENGTH = 12;
 
 /** All that nodes are told of networks, worked out once for a version of the store and shared by all of them. */
 export interface NetworkModel {
@@ -55,8 +58,10 @@ export function computeNetworkModel(
     for (const nodeId of nodesIn(network, built.endpoints)) setOf(networksOfNode, nodeId).add(network.id);
   }
   const { peers, meshIndexes } = meshOf(view);
-  const portsFor = (nodeId: string): PublishedPort[] =>
-    services.flatMap((service) => portsOf(view, service, replicasOf.get(service.id) ?? [], nodeId)).sort(comparePorts);
+  const portsFor = (nodeId: string): PublishedPort[] => {
+    const ports = services.flatMap((service) => portsOf(view, service, replicasOf.get(service.id) ?? [], nodeId));
+    return withContainerPorts(view, ports).sort(comparePorts);
+  };
   return {
     vxlanPort: vxlanPortOf(view),
     peers: kept(previous?.peers, peers),
@@ -89,10 +94,10 @@ export function containersIn(nodes: readonly Node[], network: Network): NetworkC
   return nodes.flatMap(({ id: nodeId, containerAttachments }) =>
     containerAttachments
       .filter((one) => isAttachedTo(network, one))
-      .map(({ address, ipv6Address, name, aliases }) => ({
+      .map(({ address, ipv6Address, name, aliases, containerId }) => ({
         nodeId,
         address,
-        names: [name, ...aliases],
+        names: [name, ...aliases, containerId.slice(0, SHORT_ID_LENGTH)],
         ...(ipv6Address === undefined ? {} : { ipv6Address }),
       })),
   );

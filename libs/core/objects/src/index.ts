@@ -203,3 +203,4 @@ export {
 export { isHostname, NAME_LENGTH_MAX } from './validation/text-check.ts';
 export { watchOf } from './watch-request.ts';
 export { groupOfMount, usesSecret, validateVolumeSpec } from './validation/volume-spec-check.ts';
+export { STARTUP_DOMAIN, withoutStartupDns, withStartupDns } from './startup-dns.ts';

@@ -30,3 +30,13 @@ export {
   type VolumeSurroundings,
   withStepDone,
 } from './volumes/volume-plan.ts';
+export {
+  containerUpdateOf,
+  forgetStandalone,
+  holderOfName,
+  type ObservedContainer,
+  observedOf,
+  reconcileContainer,
+  reconcilePins,
+  unpin,
+} from './standalone-containers.ts';

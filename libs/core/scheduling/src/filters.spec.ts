@@ -29,7 +29,7 @@ it('keep tasks of a network off a node whose own address lies in its subnet', ()
   const tasks = changes.flatMap((change) =>
     change.actions.map((action) => ('object' in action ? action.object : null)),
   );
-  const placed = tasks.filter((one): one is Task => one !== null && 'nodeId' in one && one.status.state === 'assigned');
+  const placed = tasks.filter((one): one is Task => one !== null && 'slot' in one && one.status.state === 'assigned');
   expect(Object.fromEntries(placed.map(({ id, nodeId }) => [id, nodeId]))).toEqual({
     [anId('inside')]: anId('n2'),
     [anId('elsewhere')]: anId('n1'),

@@ -1,5 +1,5 @@
 import { atOnce, compareText, inSteps, raise, type Steps } from '@skep/base';
-import type { Node, Task } from '@skep/contracts';
+import type { Node, StandaloneContainer, Task } from '@skep/contracts';
 import { isTerminal, TASK_STATE_RANK } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import { NodeAddresses } from './node-addresses.ts';
@@ -47,13 +47,18 @@ export class PlacementIndex {
   private addresses: NodeAddresses | undefined;
 
   static fromView(view: StoreView): PlacementIndex {
-    return atOnce(PlacementIndex.build(view.list('node'), view.list('task')));
+    return atOnce(PlacementIndex.build(view.list('node'), view.list('task'), view.list('container')));
   }
 
   /** The same in steps, from lists of one version of the store. */
-  static *build(nodes: readonly Node[], tasks: Iterable<Task>): Steps<PlacementIndex> {
+  static *build(
+    nodes: readonly Node[],
+    tasks: Iterable<Task>,
+    containers: readonly StandaloneContainer[] = [],
+  ): Steps<PlacementIndex> {
     const index = new PlacementIndex();
     for (const node of nodes) index.nodes.set(node.id, node);
+    for (const container of containers) index.countContainer(container, 1);
     yield* inSteps(tasks, (task) => {
       index.countIn(task, 1);
       if (waits(task)) index.waiting.enter(task);
@@ -126,6 +131,10 @@ export class PlacementIndex {
 
   follow(event: ChangeEvent): void {
     if (event.kind === 'node') this.followNode(event);
+    if (event.kind === 'container') {
+      if (event.action === 'updated') this.countContainer(event.previous, -1);
+      this.countContainer(event.object, event.action === 'removed' ? -1 : 1);
+    }
     if (event.kind !== 'task') return;
     this.followWaiting(event);
     if (event.action === 'updated') {
@@ -174,6 +183,18 @@ export class PlacementIndex {
       this.usages.set(nodeId, usage);
     }
     return usage;
+  }
+
+  /** A standalone container counts as a task that cannot be preempted or moved. */
+  private countContainer({ nodeId, state, spec }: StandaloneContainer, sign: 1 | -1): void {
+    if (state !== 'created' && state !== 'running') return;
+    const usage = this.usageOf(nodeId);
+    usage.holderCount += sign;
+    usage.taskCount += sign;
+    usage.nanoCpus += sign * spec.nanoCpus;
+    usage.memoryBytes += sign * spec.memoryBytes;
+    const ordinal = this.byId.get(nodeId)?.ordinal;
+    if (ordinal !== undefined) this.classes.noteChange(ordinal);
   }
 
   private countIn(task: Task, sign: 1 | -1): void {

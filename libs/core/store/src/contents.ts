@@ -32,6 +32,8 @@ export function emptyContents(): Contents {
       config: new ObjectTable((config) => config.spec.annotations.name),
       volume: new ObjectTable((volume) => volume.spec.annotations.name),
       image: new ObjectTable(),
+      container: new ObjectTable(),
+      pin: new ObjectTable(),
     },
     tasksByService: new GroupedObjects<Task>((task) => task.serviceId),
     tasksByNode: new GroupedObjects<Task>((task) => (task.nodeId === '' ? undefined : task.nodeId)),

@@ -11,8 +11,9 @@ import type { Cluster } from '@skep/contracts';
  * 4. There are secrets and configs.
  * 5. The log carries tasks that are created together as what differs from one to the next (see CopyAction).
  * 6. There are volumes.
+ * 7. There are image names, records of standalone containers, and volume pins.
  */
-export const FEATURE_LEVEL_SUPPORTED = 6;
+export const FEATURE_LEVEL_SUPPORTED = 7;
 
 /** From this level on snapshots are written in format 2. */
 export const LEVEL_OF_HISTORY_IN_SNAPSHOTS = 2;
@@ -33,6 +34,9 @@ export const LEVEL_OF_VOLUMES = 6;
 
 /** From this level on there may be image names. */
 export const LEVEL_OF_IMAGE_NAMES = 7;
+
+/** From this level on there may be records of standalone containers, and volume pins. */
+export const LEVEL_OF_CONTAINERS = 7;
 
 /** What a member supports that says nothing about it: those of the first level did not. */
 export const FEATURE_LEVEL_UNSAID = 1;

@@ -13,6 +13,8 @@ export const OBJECT_KINDS: readonly ObjectKind[] = [
   'config',
   'volume',
   'image',
+  'container',
+  'pin',
 ];
 
 export function isObjectKind(value: unknown): value is ObjectKind {

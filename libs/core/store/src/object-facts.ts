@@ -29,7 +29,10 @@ export function nameOf({ kind, object }: StoredObject): string {
       return object.description?.hostname ?? '';
     case 'task':
       return object.serviceName;
+    case 'container':
+      return object.name;
     case 'image':
+    case 'pin':
       return object.id;
     case 'service':
     case 'network':
@@ -48,7 +51,10 @@ export function labelsOf({ kind, object }: StoredObject): Readonly<Record<string
       return object.spec.labels;
     case 'task':
       return object.spec.container.labels;
+    case 'container':
+      return object.spec.labels;
     case 'image':
+    case 'pin':
       return {};
     case 'service':
     case 'network':

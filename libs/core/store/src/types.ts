@@ -1,4 +1,16 @@
-import type { Cluster, Config, ImageName, Network, Node, Secret, Service, Task, Volume } from '@skep/contracts';
+import type {
+  Cluster,
+  Config,
+  ImageName,
+  Network,
+  Node,
+  Secret,
+  Service,
+  StandaloneContainer,
+  Task,
+  Volume,
+  VolumePin,
+} from '@skep/contracts';
 import type { PartChange } from '@skep/objects';
 
 /** Every kind of object the store holds, by its name. Kinds are only ever added. */
@@ -12,6 +24,8 @@ export interface StoredObjects {
   readonly config: Config;
   readonly volume: Volume;
   readonly image: ImageName;
+  readonly container: StandaloneContainer;
+  readonly pin: VolumePin;
 }
 
 export type ObjectKind = keyof StoredObjects;

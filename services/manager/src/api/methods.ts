@@ -1,4 +1,4 @@
-import type { ControlMethods, EnginesMethods, ImagesMethods, LogsMethods } from '@skep/contracts';
+import type { ContainersMethods, ControlMethods, EnginesMethods, ImagesMethods, LogsMethods } from '@skep/contracts';
 import type { ObjectKind } from '@skep/store';
 
 /** The services of the operator API, by their names in the contract. */
@@ -7,6 +7,7 @@ export interface OperatorServices {
   readonly Logs: LogsMethods;
   readonly Images: ImagesMethods;
   readonly Engines: EnginesMethods;
+  readonly Containers: ContainersMethods;
 }
 
 /** What the pipeline knows about a method. */
@@ -77,6 +78,15 @@ export const OPERATOR_METHODS: MethodTable = {
   },
   Logs: {
     subscribeLogs: { effect: 'read', runs: 'leader', object: 'task' },
+  },
+  Containers: {
+    placeContainer: { effect: 'write', runs: 'leader', object: 'container' },
+    leaseContainer: { effect: 'write', runs: 'leader', object: 'container' },
+    settleContainer: { effect: 'write', runs: 'leader', object: 'container' },
+    abandonContainer: { effect: 'write', runs: 'leader', object: 'container' },
+    listContainers: { effect: 'read', runs: 'here', object: 'container' },
+    pinVolume: { effect: 'write', runs: 'leader', object: 'pin' },
+    unpinVolumes: { effect: 'write', runs: 'leader', object: 'pin' },
   },
   Engines: {
     dialNode: { effect: 'write', runs: 'here', object: 'node' },

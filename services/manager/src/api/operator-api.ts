@@ -5,6 +5,7 @@ import type { AccessGuard } from './access.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
 import { toRpcError } from './base/errors.ts';
 import { tunnelRequester } from './cluster/tunnels.ts';
+import { type ContainerDependencies, createContainerHandlers } from './containers/container-handlers.ts';
 import { createControlHandlers } from './control-handlers.ts';
 import { type AnyHandler, type ForwardingOptions, LeaderRouter, type NamedMethod } from './forwarding.ts';
 import { createImageHandlers } from './images/image-handlers.ts';
@@ -13,7 +14,7 @@ import { OPERATOR_METHODS, type OperatorMethod, type OperatorServices } from './
 /** Everything that an operator can ask of a cluster, independent of the transport. */
 export type OperatorApi = { readonly [S in keyof OperatorServices]: RpcHandlers<OperatorServices[S]> };
 
-export interface OperatorApiDependencies extends ControlDependencies, ForwardingOptions {
+export interface OperatorApiDependencies extends ControlDependencies, ContainerDependencies, ForwardingOptions {
   readonly guard: Pick<AccessGuard, 'authorise' | 'onRightsChanged'>;
   /** Serves a log subscription on the leader. */
   readonly subscribeLogs: OperatorApi['Logs']['subscribeLogs'];
@@ -28,6 +29,7 @@ export interface OperatorApiDependencies extends ControlDependencies, Forwarding
 export function createOperatorApi(dependencies: OperatorApiDependencies): OperatorApi {
   const useCases: OperatorApi = {
     Control: createControlHandlers(dependencies),
+    Containers: createContainerHandlers(dependencies),
     Logs: { subscribeLogs: dependencies.subscribeLogs },
     Images: createImageHandlers(dependencies),
     Engines: { dialNode: dependencies.dialNode, requestTunnel: tunnelRequester(dependencies) },
@@ -43,6 +45,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
   };
   return {
     Control: wrapService('Control'),
+    Containers: wrapService('Containers'),
     Logs: wrapService('Logs'),
     Images: wrapService('Images'),
     Engines: wrapService('Engines'),

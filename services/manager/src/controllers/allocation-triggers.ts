@@ -6,7 +6,12 @@ import type { ChangeEvent } from '@skep/store';
 export function affectsAllocation(event: ChangeEvent): boolean {
   // What becomes of a task between its addresses and its end gives it none, and frees none.
   if (event.kind === 'task') return event.action !== 'updated' || hasEnded(event);
-  if (event.kind === 'volume' || event.kind === 'image') return false;
+  if (event.kind === 'volume' || event.kind === 'image' || event.kind === 'pin') return false;
+  // A service may be waiting for the port of a container that stops.
+  if (event.kind === 'container') {
+    const before = event.action === 'updated' ? event.previous : event.object;
+    return before.state === 'running' && before.spec.ports.length > 0;
+  }
   // Routes that went may leave room for a network that waits.
   if (event.kind === 'node') return event.action !== 'updated' || routesChanged(event);
   if (event.kind === 'service' && event.action === 'updated') return allocationChanged(event.object, event.previous);

@@ -96,6 +96,8 @@ function servicesConcerned(event: ChangeEvent, view: StoreView, globals: GlobalS
     case 'secret':
     case 'config':
     case 'image':
+    case 'container':
+    case 'pin':
       return [];
     case 'volume':
       return [...servicesLosingVolume(view, event)];

@@ -35,7 +35,7 @@ export class SchedulerDecision implements KeyedDecision {
   *initialSync(view: StoreView): Steps<readonly string[]> {
     // Both of the same version, though the second is made later.
     const users = NetworkUsers.build(view.list('service'), view.capture('task'));
-    const index = PlacementIndex.build(view.list('node'), view.capture('task'));
+    const index = PlacementIndex.build(view.list('node'), view.capture('task'), view.list('container'));
     this.surveyed = { users: yield* users, index: yield* index };
     return [];
   }
@@ -90,6 +90,8 @@ function concernsRunningTasks(event: ChangeEvent): boolean {
     case 'config':
     case 'image':
     case 'volume':
+    case 'container':
+    case 'pin':
       return false;
   }
 }
@@ -105,6 +107,9 @@ function concernsWaitingTasks(event: ChangeEvent): boolean {
       return event.action === 'updated' && mayGiveWay(event);
     case 'volume':
       return event.action !== 'updated' || volumeChanged(event);
+    case 'container':
+      return event.action !== 'updated' || containerChanged(event);
+    case 'pin':
     case 'cluster':
     case 'network':
     case 'secret':
@@ -134,6 +139,13 @@ function volumeChanged({ object, previous }: Extract<ChangeEvent, { kind: 'volum
     object.removing !== previous.removing ||
     object.problem !== previous.problem
   );
+}
+
+function containerChanged({
+  object,
+  previous,
+}: Extract<ChangeEvent, { kind: 'container'; action: 'updated' }>): boolean {
+  return object.state !== previous.state || !deepEqual(object.spec, previous.spec);
 }
 
 function taskMoved({ object, previous }: Extract<ChangeEvent, { kind: 'task'; action: 'updated' }>): boolean {

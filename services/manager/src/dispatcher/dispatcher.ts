@@ -150,6 +150,11 @@ export class Dispatcher implements Runnable {
     return this.questions.ask(session, inquiry, deadlineMs, signal);
   }
 
+  /** Whether every node with a session has applied the current network state. */
+  get isNetworkApplied(): boolean {
+    return !this.network.isStale && [...this.sessions.values()].every(({ session }) => session.isNetworkApplied);
+  }
+
   /** Nodes with a session. */
   get connectedNodeIds(): readonly string[] {
     return [...this.sessions.keys()];

@@ -67,6 +67,11 @@ export class NetworkUpdates implements Runnable {
     return this.generation;
   }
 
+  /** Whether the model lags behind the store. */
+  get isStale(): boolean {
+    return this.keeper.isDirty;
+  }
+
   /** Loads the store, as a new leader does. Must finish before any node is notified or queried. */
   initialSync(): Steps<void> {
     return this.keeper.initialSync(this.options.store.view, this.options.exposures());

@@ -115,6 +115,11 @@ export class NodeSession {
     return this.options.networkGeneration();
   }
 
+  /** Whether the node has applied everything that the network model has for it. */
+  get isNetworkApplied(): boolean {
+    return !this.isNetworkDue && this.carried.isCurrent;
+  }
+
   /** The node's kernel carries this version of its network state. */
   acknowledgeNetwork(version: number): void {
     this.carried.noteAcknowledged(version);

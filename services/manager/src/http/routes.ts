@@ -1,7 +1,14 @@
 import type { Type } from '@nestjs/common';
+import { ClusterNetworks } from './containers/cluster-networks.ts';
+import { ConnectionsController } from './containers/connections.controller.ts';
 import { ContainerLocator } from './containers/container-locator.ts';
 import { ContainerProxyController } from './containers/container-proxy.controller.ts';
+import { CreateController } from './containers/create.controller.ts';
 import { ExecController } from './containers/exec.controller.ts';
+import { LifecycleController } from './containers/lifecycle.controller.ts';
+import { ListingController } from './containers/listing.controller.ts';
+import { ContainerPruneController } from './containers/prune.controller.ts';
+import { StandaloneRecords } from './containers/standalone-records.ts';
 import { ArchiveController } from './images/archive.controller.ts';
 import { ImageDistributor } from './images/image-distributor.ts';
 import { ImageLocator } from './images/image-locator.ts';
@@ -23,6 +30,7 @@ import { InfoController } from './system/info.controller.ts';
 import { EventsController } from './system/events.controller.ts';
 import { PingController } from './system/ping.controller.ts';
 import { PluginsController } from './system/plugins.controller.ts';
+import { VolumesController } from './volumes/volumes.controller.ts';
 
 /** Every route of the Engine API. What is not here is answered with 501. */
 export const CONTROLLERS: readonly Type[] = [
@@ -45,6 +53,12 @@ export const CONTROLLERS: readonly Type[] = [
   TasksController,
 
   // Containers
+  CreateController,
+  LifecycleController,
+  ListingController,
+  ContainerPruneController,
+  ConnectionsController,
+  VolumesController,
   ContainerProxyController,
   ExecController,
 
@@ -55,4 +69,12 @@ export const CONTROLLERS: readonly Type[] = [
 ];
 
 /** State that controllers share. Each is constructed from the Backend and other providers. */
-export const PROVIDERS: readonly Type[] = [Formats, ImageDistributor, ImageLocator, NameRecorder, ContainerLocator];
+export const PROVIDERS: readonly Type[] = [
+  ClusterNetworks,
+  StandaloneRecords,
+  Formats,
+  ImageDistributor,
+  ImageLocator,
+  NameRecorder,
+  ContainerLocator,
+];

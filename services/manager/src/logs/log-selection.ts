@@ -67,6 +67,8 @@ export function affectsSelection(event: ChangeEvent, selection: LogSelection): b
       return true;
     case 'network':
     case 'volume':
+    case 'container':
+    case 'pin':
     case 'cluster':
     case 'secret':
     case 'config':

@@ -42,7 +42,9 @@ import { toRpcError } from '../api/base/errors.ts';
 import { StoreAccess } from '../api/base/store-access.ts';
 import { Dispatcher } from '../dispatcher/dispatcher.ts';
 import { createDispatcherHandlers } from '../dispatcher/dispatcher-handlers.ts';
+import { ContainerController } from '../controllers/container-controller.ts';
 import { createControllers } from '../controllers/controllers.ts';
+import { EngineObserver } from '../pool/engine-observer.ts';
 import { EnginePool } from '../pool/engine-pool.ts';
 import { imageFetchHandlers } from '../pool/image-fetch-handlers.ts';
 import { ImageSupply } from '../pool/image-supply.ts';
@@ -128,6 +130,8 @@ export class ClusterRuntime implements Runnable {
       leaderClient: (service) => this.leaderLink.client(service),
       subscribeLogs: logSubscriber(logBroker),
       dialNode: tunnels.dialNode,
+      engines: new EngineObserver(this.pool),
+      isNetworkApplied: () => this.dispatcher?.isNetworkApplied ?? true,
       store,
       clock,
       random,
@@ -363,7 +367,8 @@ export class ClusterRuntime implements Runnable {
         }
       },
     };
-    return [...createControllers(dependencies), autoscaler, volumes, serving, brokering];
+    const containers = new ContainerController({ ...dependencies, engines: new EngineObserver(this.pool) });
+    return [...createControllers(dependencies), autoscaler, volumes, containers, serving, brokering];
   }
 }
 

@@ -1,7 +1,7 @@
 import { renderResolvConf, type ResolvConf } from '@skep/adapter-dns';
 import type { IprouteHost } from '@skep/adapter-iproute';
 import type { ContainerAttachment, DnsConfig, NetworkState, NodeNetwork } from '@skep/contracts';
-import { firstAddress, mustParseSubnet } from '@skep/objects';
+import { firstAddress, mustParseSubnet, withoutStartupDns } from '@skep/objects';
 import {
   EngineError,
   type ContainerEngine,
@@ -109,7 +109,10 @@ export class AttachedContainers {
       await filter.removeTable(where, 'inet', ATTEMPT_TABLE, signal);
       const others = Object.keys(found.addresses).filter((name) => ours.every((network) => network.name !== name));
       const hasEngineNames = others.some((name) => name !== 'bridge');
-      await this.replaceResolvConf(found, engineResolvConf(found.dns, hasEngineNames, await readHostResolvConf()));
+      await this.replaceResolvConf(
+        found,
+        engineResolvConf(ownDnsOf(found), hasEngineNames, await readHostResolvConf()),
+      );
       logger.info('network.container-released', { container: found.name });
     }
   }
@@ -173,11 +176,13 @@ export class AttachedContainers {
     }
     const container = toLocalContainer(keyOf(found), found, namespace);
     const resolvConf = await readHostResolvConf();
-    names.addNaming(namingOf(container.taskId, found.dns, resolvConf));
+    const dns = ownDnsOf(found);
+    const links = found.links === undefined ? {} : { links: found.links };
+    names.addNaming({ ...namingOf(container.taskId, dns, resolvConf), ...links });
     const [first] = networksOf(container, networks);
     if (first !== undefined) {
       const nameserver = hasWayOut ? firstAddress(mustParseSubnet(this.gatewaySubnet)) : first.gateway;
-      await this.replaceResolvConf(found, taskResolvConf(found.dns, nameserver, resolvConf));
+      await this.replaceResolvConf(found, taskResolvConf(dns, nameserver, resolvConf));
     }
     if (containers.put(container)) logger.info('network.container-attached', { container: found.name });
     return found;
@@ -199,6 +204,10 @@ export class AttachedContainers {
       this.parts.logger.warn('network.container-without-names', { container: found.name, error: String(error) });
     }
   }
+}
+
+function ownDnsOf({ dns }: ContainerInspection): DnsConfig | undefined {
+  return dns && withoutStartupDns(dns);
 }
 
 function keyOf(inspection: ContainerInspection): string {

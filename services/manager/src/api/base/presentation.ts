@@ -65,6 +65,8 @@ export function presentObject(stored: StoredObject, store: ReplicatedStore): Any
     case 'volume':
       return stored;
     case 'image':
+    case 'container':
+    case 'pin':
       return undefined;
   }
 }

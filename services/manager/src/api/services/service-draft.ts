@@ -132,6 +132,17 @@ function defaultNetworkId(view: StoreView): string {
 function refuseTakenPorts(view: StoreView, spec: ServiceSpec, serviceId: string): void {
   const wanted = publishedPorts(spec.endpoint?.ports ?? []);
   if (wanted.length === 0) return;
+  for (const { name, state, spec: held } of view.list('container')) {
+    if (state !== 'running') continue;
+    const clash = held.ports.find(({ protocol, publishedPort }) =>
+      wanted.some((port) => port.protocol === protocol && port.publishedPort === publishedPort),
+    );
+    if (clash === undefined) continue;
+    throw new RpcError(
+      'failed-precondition',
+      `Port ${clash.publishedPort}/${clash.protocol} is already published by container "${name}". Choose another port.`,
+    );
+  }
   for (const other of view.list('service')) {
     if (other.id === serviceId) continue;
     const taken = takenPorts(other);

@@ -1,10 +1,17 @@
 import { Injectable } from '@nestjs/common';
+import type { StandaloneContainer } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { Backend } from '../backend.ts';
 import type { DockerCall } from '../docker-call.ts';
+import { StandaloneRecords } from './standalone-records.ts';
 
 const REMEMBERED_MAX = 10_000;
+const ANSWER_DEADLINE_MS = 5_000;
+/** A shorter prefix may also match a container that has no record. */
+const SHORT_ID_LENGTH = 12;
+
+type Caller = Pick<DockerCall, 'signal' | 'context'>;
 
 /** A container or an exec instance, and the engine that has it. */
 export interface Located {
@@ -13,16 +20,33 @@ export interface Located {
   readonly id: string;
 }
 
+/** A container whose node does not answer. */
+export interface Unreachable {
+  readonly record: StandaloneContainer;
+  readonly why: string;
+}
+
 /** Finds the node of a container or an exec instance. Neither ever moves, so full ids are remembered. */
 @Injectable()
 export class ContainerLocator {
   private readonly nodeIds = new Map<string, string>();
 
-  constructor(private readonly backend: Backend) {}
+  constructor(
+    private readonly backend: Backend,
+    private readonly records: StandaloneRecords,
+  ) {}
 
   /** By full id, name or id prefix, in the engine's order of precedence. Throws DockerError. */
-  async container(reference: string, { signal }: Pick<DockerCall, 'signal'>): Promise<Located> {
-    const known = this.recall(reference);
+  async container(reference: string, call: Caller): Promise<Located> {
+    const found = await this.find(reference, call);
+    if ('engine' in found) return found;
+    throw new DockerError(503, `Container ${reference} is unavailable: ${found.why}.`);
+  }
+
+  /** As `container`, but a standalone container on a silent node is no error. */
+  async find(reference: string, call: Caller): Promise<Located | Unreachable> {
+    const { signal } = call;
+    const known = (await this.recorded(reference, call)) ?? this.recall(reference);
     if (known !== undefined) return known;
     const path = `/containers/${encodeURIComponent(reference)}/json`;
     const { answers, silent } = await this.backend.pool.askAll(
@@ -59,6 +83,28 @@ export class ContainerLocator {
     const [oldest] = this.nodeIds.keys();
     if (this.nodeIds.size > REMEMBERED_MAX && oldest !== undefined) this.nodeIds.delete(oldest);
     return { engine, id };
+  }
+
+  /** Asks only the node that a record names. Undefined when there is no record, or it is out of date. */
+  private async recorded(reference: string, call: Caller): Promise<Located | Unreachable | undefined> {
+    const records = (await this.records.list(call)).containers.filter(({ state }) => state !== 'abandoned');
+    const name = reference.replace(/^\//, '');
+    const record =
+      records.find((one) => name !== '' && one.name === name) ??
+      records.find(({ containerId }) => reference.length >= SHORT_ID_LENGTH && containerId.startsWith(reference));
+    if (record === undefined) return undefined;
+    try {
+      const engine = this.backend.pool.engine(record.nodeId);
+      const signal = AbortSignal.any([call.signal, AbortSignal.timeout(ANSWER_DEADLINE_MS)]);
+      const found = await engine.find<{ Id: string }>({
+        path: `/containers/${encodeURIComponent(reference)}/json`,
+        signal,
+      });
+      return found === undefined ? undefined : this.remember(engine, found.Id);
+    } catch (error) {
+      if (!(error instanceof DockerError)) throw error;
+      return error.status === 503 ? { record, why: error.message } : undefined;
+    }
   }
 
   private recall(id: string): Located | undefined {

@@ -8,12 +8,12 @@ import { ContainerLocator } from './container-locator.ts';
 export class ContainerProxyController {
   constructor(private readonly locator: ContainerLocator) {}
 
-  @Get(['json', 'logs', 'top', 'stats', 'changes', 'export', 'archive', 'attach/ws'])
+  @Get(['logs', 'top', 'stats', 'changes', 'export', 'archive', 'attach/ws'])
   get(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     return this.forward(call, reference);
   }
 
-  @Post(['stop', 'kill', 'pause', 'unpause', 'wait', 'attach', 'resize'])
+  @Post(['kill', 'pause', 'unpause', 'wait', 'attach', 'resize'])
   post(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     return this.forward(call, reference);
   }

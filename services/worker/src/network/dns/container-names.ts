@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { type DnsAnswer, type DnsQuestion, DnsServer, parseResolvConf, type ResolvConf } from '@skep/adapter-dns';
 import { compareText } from '@skep/base';
 import type { NetworkState, NodeNetwork } from '@skep/contracts';
-import { containsAddress, mustParseSubnet, parseIpv4 } from '@skep/objects';
+import { containsAddress, mustParseSubnet, parseIpv4, STARTUP_DOMAIN } from '@skep/objects';
 import type { Clock, Logger } from '@skep/ports';
 import type { HostListener } from '../mesh/mesh-port.ts';
 import { engineNetworkOf } from '../model/data-plane-names.ts';
@@ -105,11 +105,14 @@ export class ContainerNames {
       stack: stackOf(container.taskId, networks),
       hasIpv6: networks.some((network) => isKnownByIpv6(container, network)),
     };
-    const answer = answerName(question.name, asker, networks);
+    const { nameservers = [], search = [], links = {} } = this.namings.get(container.taskId) ?? {};
+    const isStartup = question.name.endsWith(`.${STARTUP_DOMAIN}`);
+    const name = isStartup ? question.name.slice(0, -STARTUP_DOMAIN.length - 1) : question.name;
+    const answer = answerName((Object.hasOwn(links, name) ? links[name] : undefined) ?? name, asker, networks);
     if (answer.kind === 'known' || answer.kind === 'no-such-name') return answer;
-    const { nameservers = [], search = [] } = this.namings.get(container.taskId) ?? {};
+    if (answer.kind === 'elsewhere' && isStartup) return { kind: 'no-such-name' };
     const servers = nameservers.length > 0 ? nameservers : await this.serversOfHost();
-    const names = search.map((domain) => `${question.name}.${domain}`);
+    const names = search.map((domain) => `${name}.${domain}`);
     if (answer.kind === 'elsewhere') return { kind: 'forward', servers, relatives: names };
     return names.length === 0 || servers.length === 0 ? { kind: 'no-such-name' } : { kind: 'search', names, servers };
   }

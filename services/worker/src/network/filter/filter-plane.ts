@@ -38,6 +38,7 @@ import { PUBLISH_FINDINGS_MAX, toPublishFinding } from '../mesh/publish-findings
 import {
   conflictsAmong,
   mergeObstacles,
+  meshPortsOf,
   type PortConflict,
   type PortObstacle,
   type PublishedPortsPlan,
@@ -290,7 +291,8 @@ export class FilterPlane {
     const ipv6Addresses = this.localAddresses(gatewayIpv6AddressOf);
     await this.relays.ip.reconcile(relayedPorts(state.ports, addresses));
     await this.relays.ip6.reconcile(relayedPorts(state.ports, ipv6Addresses));
-    const plan = await this.planPorts(pass, state.ports, { addresses, family: IPV4 }, signal);
+    const ports = meshPortsOf(state);
+    const plan = await this.planPorts(pass, ports, { addresses, family: IPV4 }, signal);
     const mesh = renderMeshTable({
       ...place,
       ...plan,
@@ -304,7 +306,7 @@ export class FilterPlane {
       return [guard, mesh];
     }
     const ipv6 = { addresses: ipv6Addresses, family: IPV6 };
-    const ipv6Plan = await this.planPorts(pass, state.ports, ipv6, signal);
+    const ipv6Plan = await this.planPorts(pass, ports, ipv6, signal);
     this.openPorts = { ipv4: plan.ports, ipv6: ipv6Plan.ports };
     await this.noteObstacles(mergeObstacles(plan.obstacles, ipv6Plan.obstacles));
     const sources = {

@@ -1,5 +1,5 @@
 import type { Listener } from '@skep/adapter-iproute';
-import type { PublishedPort } from '@skep/contracts';
+import type { NetworkState, PublishedPort } from '@skep/contracts';
 import { type AddressFamily, canonicalAddress, IPV4, IPV6 } from '../model/address-family.ts';
 import type {
   HostListener,
@@ -96,6 +96,17 @@ export function planPublishedPorts(input: PublishedPortsInput): PublishedPortsPl
     ports.push(toMeshPort(port, isHeld ? { addresses: [] } : binding, input));
   }
   return { ports, specificListeners: [...specific.values()], obstacles };
+}
+
+/**
+ * The ports that this node's tables translate. That of a standalone container on this node is left to the engine, whose
+ * rules also take the connections that other nodes forward to the mesh address.
+ */
+export function meshPortsOf({ ports, peers }: Pick<NetworkState, 'ports' | 'peers'>): PublishedPort[] {
+  const others = new Set(peers.map(({ nodeId }) => nodeId));
+  return ports.filter(
+    ({ standalone, backends }) => standalone !== true || backends.some(({ nodeId }) => others.has(nodeId)),
+  );
 }
 
 /** The ports that the agent must relay: those with the PROXY protocol and a replica on this node. */

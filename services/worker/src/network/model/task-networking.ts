@@ -11,6 +11,8 @@ export interface TaskNaming {
   readonly nameservers: readonly string[];
   /** Domains in which names are looked for that are neither the cluster's nor known elsewhere as they stand. */
   readonly search?: readonly string[];
+  /** From `docker run --link`: alias in lower case -> the name that it stands for. */
+  readonly links?: Readonly<Record<string, string>>;
 }
 
 /** What must be remembered of the names of a task, or of a container that is none. */

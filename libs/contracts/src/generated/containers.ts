@@ -1,0 +1,195 @@
+// Generated from proto/ by `npm run contracts`. Do not edit.
+
+import type { Rpc } from '../rpc.ts';
+import type { Meta, Platform, PortProtocol } from './types.ts';
+
+/** Callers: operators. The routes of the Docker API use it. */
+export interface ContainersMethods {
+  /**
+   * Chooses a node and dynamic ports for a new container, and creates its record with a lease. Errors: ALREADY_EXISTS
+   * (the name), FAILED_PRECONDITION (no suitable node, no free port, or the feature level), INVALID_ARGUMENT.
+   */
+  readonly placeContainer: Rpc<'one-one', PlaceContainerRequest, PlaceContainerResponse>;
+  /**
+   * Leases a record for 30 s, and reserves what an operation needs. Repeat it to renew the lease. Errors: NOT_FOUND,
+   * ALREADY_EXISTS (the name or a port), FAILED_PRECONDITION (an address).
+   */
+  readonly leaseContainer: Rpc<'one-one', LeaseContainerRequest, LeaseContainerResponse>;
+  /** Ends the lease and updates the record from the engine. Waits up to 3 s for all nodes to apply the result. */
+  readonly settleContainer: Rpc<'one-one', SettleContainerRequest, SettleContainerResponse>;
+  /** Frees the name and ports of a container whose node does not answer. The container is removed when the node is back. */
+  readonly abandonContainer: Rpc<'one-one', AbandonContainerRequest, AbandonContainerResponse>;
+  /** All records of containers and volumes. */
+  readonly listContainers: Rpc<'one-one', ListContainersRequest, ListContainersResponse>;
+  /** Chooses the node for a new volume. Idempotent. */
+  readonly pinVolume: Rpc<'one-one', PinVolumeRequest, PinVolumeResponse>;
+  /** Removes the records of volumes that were removed, unless a container uses them. */
+  readonly unpinVolumes: Rpc<'one-one', UnpinVolumesRequest, UnpinVolumesResponse>;
+}
+
+export type StandaloneState =
+  /** It has never run. It holds its resource reservations. */
+  | 'created'
+  /** Starting, running, paused or restarting. It holds its resource reservations and its published ports. */
+  | 'running'
+  | 'stopped'
+  /** Waiting to be removed from a node that did not answer. It holds nothing. */
+  | 'abandoned';
+
+/** The record of a standalone container. */
+export interface StandaloneContainer {
+  readonly id: string;
+  readonly meta: Meta;
+  readonly nodeId: string;
+  /** The engine's ID. Empty until the container exists. */
+  readonly containerId: string;
+  /** Unique and case-sensitive. Empty until the engine has generated one, or if the engine's name is taken. */
+  readonly name: string;
+  readonly state: StandaloneState;
+  readonly spec: StandaloneSpec;
+  /** When the record got its container ID. Orders containers that were created in the same second. */
+  readonly createdAtMs: number;
+  /** Until then an operation is in progress, and the record is not reconciled. 0 without a lease. */
+  readonly leasedUntilMs: number;
+  /** During a rename, the old name, which stays reserved. */
+  readonly formerName: string;
+}
+
+/** What the cluster needs to know about a standalone container. */
+export interface StandaloneSpec {
+  /** The image and labels are reported while the node does not answer. */
+  readonly image: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly ports: readonly StandalonePort[];
+  /** Names of the named volumes that it mounts. */
+  readonly volumes: readonly string[];
+  /** Reservations. */
+  readonly nanoCpus: number;
+  readonly memoryBytes: number;
+}
+
+/** A port that the container's engine publishes, and that the other nodes forward to it. */
+export interface StandalonePort {
+  readonly protocol: PortProtocol;
+  readonly targetPort: number;
+  /** Ignored in requests. */
+  readonly publishedPort: number;
+  /** Empty for every IPv4 address. A port on a specific address is not forwarded. */
+  readonly hostAddress: string;
+  /** As the client wrote it: "8080", "8080-8090", or "" or "0" for any. Unset if "publish all" added the port. */
+  readonly hostPort?: string;
+}
+
+/** The node that has a named volume. */
+export interface VolumePin {
+  /** The volume's name. */
+  readonly id: string;
+  readonly meta: Meta;
+  readonly nodeId: string;
+  /** No container has been placed with it, so it may still move. */
+  readonly unused: boolean;
+}
+
+/** Limits a container to some nodes. */
+export interface NodeRequirement {
+  readonly nodeIds: readonly string[];
+  /** Completes "the node must …" in error messages. */
+  readonly reason: string;
+}
+
+/** A fixed IPv4 address on an attachable network. */
+export interface FixedAddress {
+  readonly networkId: string;
+  readonly address: string;
+}
+
+export interface PlaceContainerRequest {
+  /** Empty if the engine generates it. */
+  readonly name: string;
+  readonly spec: StandaloneSpec;
+  /** In the syntax of services, or of classic Swarm: "node==web-*", "storage!=hdd", "zone==~east". */
+  readonly constraints: readonly string[];
+  readonly requirements: readonly NodeRequirement[];
+  /** Attachable networks that it joins. */
+  readonly networkIds: readonly string[];
+  readonly addresses: readonly FixedAddress[];
+  /** Empty for any. */
+  readonly platforms: readonly Platform[];
+  readonly logDriver: string;
+  readonly volumeDrivers: readonly string[];
+  /** Where its volumes were found. */
+  readonly foundVolumes: readonly FoundVolume[];
+  /** The node that took the call. New volumes go there if possible. */
+  readonly entryNodeId: string;
+}
+
+export interface FoundVolume {
+  readonly name: string;
+  readonly nodeIds: readonly string[];
+  /** It is known to have no data. If it is also unused, it moves to the container's node. */
+  readonly empty: boolean;
+}
+
+export interface PlaceContainerResponse {
+  readonly container: StandaloneContainer;
+  /** Volumes that the caller must move to the container's node, with their former nodes. */
+  readonly movedVolumes: readonly VolumePin[];
+}
+
+export interface LeaseContainerRequest {
+  /** The record's ID. */
+  readonly id: string;
+  /** Reserves its published ports. */
+  readonly start: boolean;
+  /** Reserves a new name. */
+  readonly name?: string;
+  /** Routes these addresses to its node. */
+  readonly addresses: readonly FixedAddress[];
+}
+
+export type LeaseContainerResponse = Readonly<Record<never, never>>;
+
+export interface SettleContainerRequest {
+  /** The record's ID. */
+  readonly id: string;
+  /** The engine's ID of a container that was just created. */
+  readonly containerId?: string;
+}
+
+export interface SettleContainerResponse {
+  /** Unset if the container no longer exists. */
+  readonly container?: StandaloneContainer;
+}
+
+export interface AbandonContainerRequest {
+  /** The record's ID. */
+  readonly id: string;
+}
+
+export type AbandonContainerResponse = Readonly<Record<never, never>>;
+
+export interface ListContainersRequest {
+  /** Answer from this manager's replica, which may lag. */
+  readonly stale?: boolean;
+}
+
+export interface ListContainersResponse {
+  readonly containers: readonly StandaloneContainer[];
+  readonly volumes: readonly VolumePin[];
+}
+
+export interface PinVolumeRequest {
+  readonly name: string;
+  /** Nodes that could take it, the preferred one first. */
+  readonly nodeIds: readonly string[];
+}
+
+export interface PinVolumeResponse {
+  readonly volume: VolumePin;
+}
+
+export interface UnpinVolumesRequest {
+  readonly names: readonly string[];
+}
+
+export type UnpinVolumesResponse = Readonly<Record<never, never>>;

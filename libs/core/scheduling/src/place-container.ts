@@ -1,0 +1,97 @@
+import type { Mount, NodeRequirement, Platform, Task } from '@skep/contracts';
+import { emptyContainerSpec, emptyPlacement } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { parseContainerConstraint } from './container-constraint.ts';
+import { explainRefusal } from './explanation.ts';
+import { type Filter, filterContextOf, filtersFor, passesAll } from './filters.ts';
+import type { Candidate } from './node-usage.ts';
+import { PlacementIndex } from './placement-index.ts';
+import { preferencesOf } from './preferences.ts';
+import { compareRanks, type Rank } from './ranking.ts';
+
+/** What a standalone container needs from its node. */
+export interface ContainerDemands {
+  readonly nanoCpus: number;
+  readonly memoryBytes: number;
+  readonly constraints: readonly string[];
+  readonly requirements: readonly NodeRequirement[];
+  readonly networkIds: readonly string[];
+  readonly platforms: readonly Platform[];
+  readonly logDriver: string;
+  readonly volumeDrivers: readonly string[];
+  /** The first of these that is suitable wins over the placement strategy. */
+  readonly preferredNodeIds: readonly string[];
+}
+
+export type ContainerPlacement =
+  | { readonly kind: 'placed'; readonly nodeId: string }
+  | { readonly kind: 'invalid' | 'refused'; readonly problem: string };
+
+/** Picks a node with the filters and strategy that tasks get. It preempts nothing. Linear in the number of tasks. */
+export function placeContainer(view: StoreView, demands: ContainerDemands): ContainerPlacement {
+  const own = demands.requirements.map(({ nodeIds, reason }) => {
+    const allowed = new Set(nodeIds);
+    return filterOf(`must ${reason}`, ({ node }) => allowed.has(node.id));
+  });
+  const soft: Filter[] = [];
+  for (const constraint of demands.constraints.map(parseContainerConstraint)) {
+    if (constraint.kind === 'problem') return { kind: 'invalid', problem: constraint.problem };
+    const filter = filterOf(`must satisfy ${constraint.text}`, ({ node }) => constraint.holds(node));
+    (constraint.isSoft ? soft : own).push(filter);
+  }
+  const index = PlacementIndex.fromView(view);
+  const task = asTask(demands);
+  const { ofNode, ofRoom } = filtersFor(task, filterContextOf(index, task, view));
+  const filters = [...ofNode, ...own, ...ofRoom];
+  const fitting = index.candidates().filter((candidate) => passesAll(filters, candidate));
+  const preferred = demands.preferredNodeIds.map((id) => ({ accepts: ({ node }: Candidate) => node.id === id }));
+  const best = [...soft, ...preferred].reduce(
+    (left, wish) => (left.some((one) => wish.accepts(one)) ? left.filter((one) => wish.accepts(one)) : left),
+    fitting,
+  );
+  const { strategy } = preferencesOf(task, view);
+  const ranks = best.map((candidate): Rank => ({ candidate, failures: 0, affinity: 0, copies: 0 }));
+  const [first] = ranks.sort((a, b) => compareRanks(strategy, a, b));
+  if (first !== undefined) return { kind: 'placed', nodeId: first.candidate.node.id };
+  return { kind: 'refused', problem: explainRefusal(filters, index.candidates()).summary };
+}
+
+function filterOf(demand: string, accepts: Filter['accepts']): Filter {
+  return {
+    code: 'constraint',
+    accepts,
+    explain: (count) => `${count} excluded because the node ${demand}`,
+    detail: () => `the node ${demand}`,
+  };
+}
+
+/** A task with the same demands, for the filters to read. */
+function asTask(demands: ContainerDemands): Task {
+  const { nanoCpus, memoryBytes, platforms } = demands;
+  const mounts = demands.volumeDrivers.map((driver): Mount => {
+    const volume = { noCopy: false, labels: {}, driver, driverOptions: {}, subpath: '' };
+    return { type: 'volume', source: '', target: '', readOnly: false, tmpfsSizeBytes: 0, volume };
+  });
+  return {
+    id: '',
+    meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 },
+    serviceId: '',
+    serviceName: '',
+    slot: 0,
+    nodeId: '',
+    spec: {
+      container: { ...emptyContainerSpec(''), mounts },
+      resources: { reservations: { nanoCpus, memoryBytes, pids: 0 } },
+      placement: { ...emptyPlacement(), platforms },
+      logDriver: { name: demands.logDriver, options: {} },
+      networks: [],
+      forceUpdate: 0,
+    },
+    specVersion: 0,
+    desiredState: 'running',
+    status: { state: 'pending', timestampMs: 0, message: '', error: '' },
+    networks: demands.networkIds.map((networkId) => ({ networkId, address: '', aliases: [] })),
+    ports: [],
+    replacesTaskId: '',
+  };
+}

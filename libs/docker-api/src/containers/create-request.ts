@@ -1,0 +1,155 @@
+import type { Network, StandalonePort, StandaloneSpec } from '@skep/contracts';
+import { withStartupDns } from '@skep/objects';
+import { DockerError } from '../docker-error.ts';
+import { BodyFields, type JsonObject } from './body-fields.ts';
+import { type Endpoint, isPredefinedMode, readEndpoint } from './container-networks.ts';
+import type { HostConfigJson } from './engine-json.ts';
+import { engineBindings, requestedPorts } from './port-bindings.ts';
+
+const NAME = /^\/?([a-zA-Z0-9][a-zA-Z0-9_.-]+)$/;
+const PLACEMENT_VARIABLE = /^(constraint|affinity):(.*)$/s;
+/** From this API version on, a MAC address belongs to an endpoint and not to the container. */
+const ENDPOINT_MAC_API = 44;
+
+/** A container's name without its slash. Throws DockerError with the engine's text. */
+export function parseContainerName(text: string): string {
+  const name = NAME.exec(text)?.[1];
+  if (name !== undefined) return name;
+  throw new DockerError(400, `Invalid container name (${text}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed`);
+}
+
+/** As in classic Swarm, limits count as reservations. A memory reservation takes precedence. */
+export function reservationsOf(config: HostConfigJson): Pick<StandaloneSpec, 'nanoCpus' | 'memoryBytes'> {
+  const { NanoCpus = 0, Memory = 0, MemoryReservation = 0 } = config;
+  return { nanoCpus: Math.max(NanoCpus, 0), memoryBytes: Math.max(MemoryReservation || Memory, 0) };
+}
+
+/** The body of `POST /containers/create`: what placement needs from it, and what the engine gets. Throws DockerError. */
+export class CreateRequest {
+  readonly image: string;
+  /** The network of the network mode first. */
+  readonly endpoints: readonly Endpoint[];
+  readonly constraints: readonly string[];
+  /** Names of named volumes. */
+  readonly volumes: readonly string[];
+  readonly volumeDrivers: readonly string[];
+  readonly logDriver: string;
+  readonly hasBindMount: boolean;
+  readonly publishesAll: boolean;
+  /** Containers that must be on the same node. */
+  readonly neighbours: readonly string[];
+  private readonly body: BodyFields;
+  private readonly hostConfig: BodyFields;
+  private readonly networkMode: string;
+
+  constructor(json: unknown, networks: readonly Network[]) {
+    this.body = new BodyFields(json);
+    this.hostConfig = this.body.object('HostConfig');
+    this.image = this.body.text('Image');
+    if (this.image === '') throw new DockerError(400, 'invalid request: Image is required to create a container');
+    const mode = readEndpoint(networks, this.hostConfig.text('NetworkMode'), new BodyFields({}));
+    this.networkMode = mode.name;
+    this.endpoints = endpointsOf(this.body.object('NetworkingConfig').object('EndpointsConfig'), mode, networks);
+    const { constraints, affinities } = placementOf(this.body.texts('Env'));
+    this.constraints = constraints;
+    this.neighbours = [...new Set([...affinities, ...neighboursOf(this.hostConfig)])];
+    const mounts = mountsOf(this.hostConfig);
+    this.volumes = [
+      ...new Set(mounts.flatMap(({ type, source }) => (type === 'volume' && source !== '' ? [source] : []))),
+    ];
+    this.volumeDrivers = [...new Set(mounts.flatMap(({ driver }) => (driver === '' ? [] : [driver])))];
+    this.hasBindMount = mounts.some(({ type }) => type === 'bind');
+    this.publishesAll = this.hostConfig.flag('PublishAllPorts');
+    this.logDriver = this.hostConfig.object('LogConfig').text('Type');
+  }
+
+  spec(exposedByImage: readonly string[]): StandaloneSpec {
+    const amounts = ['NanoCpus', 'Memory', 'MemoryReservation'].map((key) => [key, this.hostConfig.integer(key)]);
+    return {
+      image: this.image,
+      labels: this.body.textMap('Labels'),
+      ports: requestedPorts(this.body, exposedByImage),
+      volumes: this.volumes,
+      ...reservationsOf(Object.fromEntries(amounts) as HostConfigJson),
+    };
+  }
+
+  /** For an engine that serves API 1.`apiMinor`. It has the first endpoint only; the caller connects the others. */
+  engineBody(ports: readonly StandalonePort[], apiMinor: number): JsonObject {
+    const { body, hostConfig } = this;
+    const [first] = this.endpoints;
+    const env = body.texts('Env');
+    const keptEnv = env.filter((entry) => !PLACEMENT_VARIABLE.test(entry));
+    const mac = new BodyFields(first?.settings).text('MacAddress');
+    return {
+      ...body.json,
+      ...(keptEnv.length < env.length && { Env: keptEnv }),
+      ...(mac !== '' && apiMinor < ENDPOINT_MAC_API && { MacAddress: mac }),
+      HostConfig: {
+        ...hostConfig.json,
+        ...(this.networkMode !== '' && { NetworkMode: this.networkMode }),
+        ...(ports.length > 0 && { PortBindings: engineBindings(hostConfig, ports) }),
+        ...this.startupDns(),
+      },
+      NetworkingConfig: { EndpointsConfig: first === undefined ? {} : { [first.name]: first.settings } },
+    };
+  }
+
+  private startupDns(): HostConfigJson {
+    const gateway = this.endpoints.find(({ network }) => network !== undefined)?.network?.gateway;
+    if (gateway === undefined) return {};
+    const [nameservers = [], search = [], options = []] = ['Dns', 'DnsSearch', 'DnsOptions'].map((key) =>
+      this.hostConfig.texts(key),
+    );
+    const dns = withStartupDns({ nameservers, search, options }, gateway);
+    return { Dns: dns.nameservers, DnsSearch: dns.search, DnsOptions: dns.options };
+  }
+}
+
+function endpointsOf(configs: BodyFields, mode: Endpoint, networks: readonly Network[]): Endpoint[] {
+  const listed = configs.keys.map((reference) => readEndpoint(networks, reference, configs.object(reference)));
+  const others = listed.filter(({ name }) => name !== mode.name);
+  const own = listed.find(({ name }) => name === mode.name) ?? (isPredefinedMode(mode.name) ? undefined : mode);
+  return own === undefined ? others : [own, ...others];
+}
+
+function placementOf(env: readonly string[]): { readonly constraints: string[]; readonly affinities: string[] } {
+  const constraints: string[] = [];
+  const affinities: string[] = [];
+  for (const entry of env) {
+    const [, kind, expression = ''] = PLACEMENT_VARIABLE.exec(entry) ?? [];
+    if (kind === 'constraint') constraints.push(expression);
+    if (kind !== 'affinity') continue;
+    const container = /^container==([\w.-]+)$/.exec(expression)?.[1];
+    if (container === undefined) {
+      throw new DockerError(400, `Invalid affinity "${expression}": only affinity:container==NAME is supported.`);
+    }
+    affinities.push(container);
+  }
+  return { constraints, affinities };
+}
+
+function neighboursOf(hostConfig: BodyFields): string[] {
+  const shared = ['NetworkMode', 'PidMode', 'IpcMode', 'Cgroup'].flatMap(
+    (key) => /^container:(.+)$/s.exec(hostConfig.text(key))?.[1] ?? [],
+  );
+  // On other networks a link is only a DNS alias, which works across nodes.
+  const links = isPredefinedMode(hostConfig.text('NetworkMode')) ? hostConfig.texts('Links') : [];
+  return [...shared, ...[...hostConfig.texts('VolumesFrom'), ...links].map((entry) => entry.split(':')[0] ?? '')];
+}
+
+function mountsOf(
+  hostConfig: BodyFields,
+): { readonly type: string; readonly source: string; readonly driver: string }[] {
+  const binds = hostConfig.texts('Binds').map((bind) => {
+    const [source = '', target] = bind.split(':');
+    if (target !== undefined && source.startsWith('/')) return { type: 'bind', source, driver: '' };
+    return { type: 'volume', source: target === undefined ? '' : source, driver: hostConfig.text('VolumeDriver') };
+  });
+  const mounts = hostConfig.objects('Mounts').map((mount) => ({
+    type: mount.text('Type'),
+    source: mount.text('Source'),
+    driver: mount.object('VolumeOptions').object('DriverConfig').text('Name'),
+  }));
+  return [...binds, ...mounts];
+}

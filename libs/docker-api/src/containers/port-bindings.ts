@@ -1,0 +1,83 @@
+import type { StandalonePort } from '@skep/contracts';
+import { DockerError } from '../docker-error.ts';
+import type { BodyFields } from './body-fields.ts';
+import type { HostConfigJson, PortBindingJson } from './engine-json.ts';
+
+type PortBindings = Record<string, PortBindingJson[]>;
+
+/**
+ * The ports that a create publishes, without their numbers. With `PublishAllPorts`, that includes every port that the
+ * request or the image (`exposedByImage`) exposes.
+ */
+export function requestedPorts(body: BodyFields, exposedByImage: readonly string[]): StandalonePort[] {
+  const hostConfig = body.object('HostConfig');
+  // The engine ignores or refuses port bindings in these modes.
+  if (/^(host$|none$|container:)/.test(hostConfig.text('NetworkMode'))) return [];
+  const bindings = hostConfig.object('PortBindings');
+  const ports = bindings.keys.flatMap((key): StandalonePort[] => {
+    const given = bindings.objects(key).map((binding) => {
+      return { ...parsePort(key), hostAddress: hostAddressOf(binding), hostPort: binding.text('HostPort') };
+    });
+    // The engine takes an empty list for one binding with a dynamic port.
+    return given.length > 0 || !Array.isArray(bindings.json[key]) ? given : [{ ...parsePort(key), hostPort: '' }];
+  });
+  if (!hostConfig.flag('PublishAllPorts')) return ports;
+  const bound = new Set(ports.map(keyOf));
+  const exposed = [...body.object('ExposedPorts').keys, ...exposedByImage].map(parsePort);
+  return [
+    ...ports,
+    ...new Map(exposed.filter((port) => !bound.has(keyOf(port))).map((port) => [keyOf(port), port])).values(),
+  ];
+}
+
+/** `HostConfig.PortBindings` with the numbers that the cluster chose. */
+export function engineBindings(hostConfig: BodyFields, ports: readonly StandalonePort[]): PortBindings {
+  const given = hostConfig.object('PortBindings');
+  const bindings: PortBindings = {};
+  for (const port of ports) {
+    const list = (bindings[keyOf(port)] ??= []);
+    // "0.0.0.0" and "" differ for the engine: the second includes IPv6.
+    const written = given.objects(keyOf(port))[list.length];
+    const HostIp =
+      written !== undefined && hostAddressOf(written) === port.hostAddress ? written.text('HostIp') : port.hostAddress;
+    list.push({ HostIp, HostPort: String(port.publishedPort) });
+  }
+  return bindings;
+}
+
+/** The reverse, for inspect: clients compare `HostConfig.PortBindings` with what they asked for. */
+export function clientBindings(
+  bindings: HostConfigJson['PortBindings'],
+  ports: readonly StandalonePort[],
+): PortBindings {
+  const entries = Object.entries(bindings ?? {}).map(([key, list]) => {
+    const restored = (list ?? []).flatMap((binding) => {
+      const port = ports.find((one) => keyOf(one) === key && String(one.publishedPort) === binding.HostPort);
+      if (port === undefined) return [binding];
+      return port.hostPort === undefined ? [] : [{ ...binding, HostPort: port.hostPort }];
+    });
+    return [key, restored] as const;
+  });
+  return Object.fromEntries(entries.filter(([, list]) => list.length > 0));
+}
+
+function hostAddressOf(binding: BodyFields): string {
+  const address = binding.text('HostIp');
+  return address === '0.0.0.0' ? '' : address;
+}
+
+function parsePort(key: string): StandalonePort {
+  const [, number, protocol = 'tcp'] = /^(\d{1,5})(?:\/(tcp|udp|sctp))?$/i.exec(key) ?? [];
+  const targetPort = Number(number);
+  if (!(targetPort >= 1 && targetPort <= 65_535)) throw new DockerError(400, `invalid port specification: "${key}"`);
+  return {
+    protocol: protocol.toLowerCase() as StandalonePort['protocol'],
+    targetPort,
+    publishedPort: 0,
+    hostAddress: '',
+  };
+}
+
+function keyOf({ targetPort, protocol }: StandalonePort): string {
+  return `${targetPort}/${protocol}`;
+}

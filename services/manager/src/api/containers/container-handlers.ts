@@ -1,0 +1,187 @@
+import { Permits } from '@skep/adapter-system';
+import type { ContainersMethods, StandaloneContainer } from '@skep/contracts';
+import { deepEqual } from '@skep/objects';
+import { containerUpdateOf, observedOf, reconcileContainer, unpin } from '@skep/orchestration';
+import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
+import type { Change, StoreView } from '@skep/store';
+import type { EngineObserver, InspectedContainer } from '../../pool/engine-observer.ts';
+import { joinChanges } from '../../reconcile/propose-changes.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { objectIn, StoreAccess, type WritePlan } from '../base/store-access.ts';
+import { HeldByContainer, pinChange, planLease, planPlacement, recordOf, refuseOldCluster } from './container-plans.ts';
+
+/** The reconciler and the allocator write the same objects, so a plan can lose a race. */
+const WRITE_ATTEMPTS_MAX = 5;
+/** A node that does not acknowledge its network state delays an operation by at most this long. */
+const CONVERGENCE_MS = 3_000;
+const CONVERGENCE_POLL_MS = 10;
+/** While waiting, the container is inspected again after this many polls, because it may have exited. */
+const POLLS_PER_INSPECTION = 10;
+
+export interface ContainerDependencies {
+  readonly engines: Pick<EngineObserver, 'inspect'>;
+  /** Whether every connected node has applied the current network state. Leader only. */
+  readonly isNetworkApplied: () => boolean;
+}
+
+type Dependencies = ControlDependencies & ContainerDependencies;
+
+/** The records of standalone containers and their volumes. */
+export function createContainerHandlers(dependencies: Dependencies): RpcHandlers<ContainersMethods> {
+  const { clock, random } = dependencies;
+  const records = new ContainerRecords(dependencies);
+  return {
+    placeContainer: (request, context) => {
+      const [id, offset] = [random.objectId(), random.nextInt(0, 65_536)];
+      return records.reserve(context, (view) =>
+        planPlacement(view, request, { id, offset, nowMs: clock.wallTimeMs() }),
+      );
+    },
+
+    leaseContainer: async (request, context) => {
+      const plan = (view: StoreView): Change => planLease(view, request, clock.wallTimeMs());
+      await records.reserve(context, (view) => planOf(plan(view)));
+      // A service that takes the same port does not wait for this write. The caller settles after a refusal.
+      if (request.start) plan(dependencies.store.view);
+      return {};
+    },
+
+    settleContainer: async ({ id, containerId }, context) => {
+      const record = (await records.access.read(context)).get('container', id);
+      if (record === undefined) return {};
+      await records.settle({ ...record, containerId: containerId ?? record.containerId }, context);
+      const container = dependencies.store.view.get('container', id);
+      return container === undefined ? {} : { container };
+    },
+
+    abandonContainer: ({ id }, context) =>
+      records.write(context, (view) => {
+        const record = recordOf(view, id);
+        const spec = { ...record.spec, volumes: [] };
+        return planOf(containerUpdateOf({ ...record, spec, state: 'abandoned', name: '', formerName: '' }));
+      }),
+
+    listContainers: async (request, context) => {
+      const view = await records.access.read(context, request);
+      return { containers: view.list('container'), volumes: view.list('pin') };
+    },
+
+    pinVolume: ({ name, nodeIds }, context) =>
+      records.write(context, (view) => {
+        refuseOldCluster(view);
+        const volume = view.get('pin', name);
+        if (volume !== undefined) return { kind: 'unchanged', result: { volume } };
+        const nodeId = nodeIds.find((id) => view.get('node', id)?.spec.availability === 'active') ?? nodeIds[0];
+        if (nodeId === undefined) throw new RpcError('unavailable', `No node is available for volume "${name}".`);
+        const change = pinChange(view, { id: name, nodeId, unused: true });
+        return { kind: 'change', change, result: (commit) => ({ volume: objectIn(commit, 'pin', name) }) };
+      }),
+
+    unpinVolumes: ({ names }, context) =>
+      records.write(context, (view) => {
+        const pins = [...new Set(names)].flatMap((name) => view.get('pin', name) ?? []);
+        const changes = unpin(view, pins);
+        return planOf(changes.length === 0 ? undefined : joinChanges(changes));
+      }),
+  };
+}
+
+class ContainerRecords {
+  readonly access: StoreAccess;
+  private readonly dependencies: Dependencies;
+  /** Version preconditions cannot express uniqueness across records, so each plan sees the outcome of the last. */
+  private readonly turn = new Permits(1);
+
+  constructor(dependencies: Dependencies) {
+    this.dependencies = dependencies;
+    this.access = new StoreAccess(dependencies.store, dependencies.clock, dependencies.selfNodeId);
+  }
+
+  write<T>(context: CallContext, plan: (view: StoreView) => WritePlan<T>): Promise<T> {
+    return this.turn.hold(context.signal, async () => {
+      for (let attempt = 1; ; attempt += 1) {
+        try {
+          return await this.access.write(context, plan);
+        } catch (error) {
+          const isRace = error instanceof RpcError && (error.code === 'aborted' || error.code === 'not-found');
+          if (!isRace || attempt === WRITE_ATTEMPTS_MAX) throw error;
+        }
+      }
+    });
+  }
+
+  /** As `write`. A container in the way may have exited or been removed a moment ago, so its engine is asked first. */
+  async reserve<T>(context: CallContext, plan: (view: StoreView) => WritePlan<T>): Promise<T> {
+    const asked = new Set<string>();
+    for (;;) {
+      try {
+        return await this.write(context, plan);
+      } catch (error) {
+        if (!(error instanceof HeldByContainer)) throw error;
+        const { holder } = error;
+        if (asked.has(holder.id) || holder.leasedUntilMs > this.dependencies.clock.wallTimeMs()) throw error;
+        asked.add(holder.id);
+        await this.reconcile(holder, context);
+      }
+    }
+  }
+
+  async settle(record: StandaloneContainer, context: CallContext): Promise<void> {
+    const { store, clock, engines, isNetworkApplied } = this.dependencies;
+    const answer = await this.reconcile(record, context);
+    if (answer === 'silent') return;
+    let observed = answer;
+    const hasPorts = observed?.state === 'running' && record.spec.ports.length > 0;
+    const { expected, reported } = attachmentsOf(store.view, record, observed);
+    if (!hasPorts && expected.length + reported.length === 0) return;
+    const deadlineMs = clock.monotonicMs() + CONVERGENCE_MS;
+    for (let poll = 1; clock.monotonicMs() < deadlineMs && !context.signal.aborted; poll += 1) {
+      const { expected, reported } = attachmentsOf(store.view, record, observed);
+      if (deepEqual(expected, reported) && isNetworkApplied()) return;
+      await clock.sleep(CONVERGENCE_POLL_MS, context.signal);
+      if (poll % POLLS_PER_INSPECTION !== 0) continue;
+      const again = await engines.inspect(record.nodeId, record.containerId, context.signal);
+      if (again.kind === 'silent') return;
+      observed = again.value;
+    }
+  }
+
+  /** Updates the record from its engine, unless another operation has leased it since it was read. */
+  private async reconcile(
+    record: StandaloneContainer,
+    context: CallContext,
+  ): Promise<InspectedContainer | undefined | 'silent'> {
+    const { clock, engines } = this.dependencies;
+    const reference = record.containerId || record.name;
+    const answer = reference === '' ? undefined : await engines.inspect(record.nodeId, reference, context.signal);
+    const found = answer?.kind === 'answer' ? answer.value : undefined;
+    await this.write(context, (view) => {
+      if (view.get('container', record.id)?.meta.versionIndex !== record.meta.versionIndex) return planOf(undefined);
+      // The container ID is kept for the reconciler, which takes over when the node answers again.
+      if (answer?.kind === 'silent') return planOf(record.leasedUntilMs === 0 ? undefined : containerUpdateOf(record));
+      const observed = observedOf(view, record, found === undefined ? [] : [found]);
+      return planOf(reconcileContainer(view, record, observed, clock.wallTimeMs()));
+    });
+    return answer?.kind === 'silent' ? 'silent' : found;
+  }
+}
+
+/** The container's attachments to cluster networks as its engine has them, and as its node has reported them. */
+function attachmentsOf(
+  view: StoreView,
+  { nodeId, containerId }: StandaloneContainer,
+  observed: InspectedContainer | undefined,
+): { readonly expected: readonly string[]; readonly reported: readonly string[] } {
+  const networks = (observed?.networks ?? []).flatMap((name) => view.byName('network', name) ?? []);
+  const attachments = view.get('node', nodeId)?.containerAttachments ?? [];
+  return {
+    expected: networks.flatMap(({ id, spec }) => (spec.attachable ? [`${id} ${observed?.name}`] : [])).sort(),
+    reported: attachments
+      .flatMap((one) => (one.containerId === containerId ? [`${one.networkId} ${one.name}`] : []))
+      .sort(),
+  };
+}
+
+function planOf(change: Change | undefined): WritePlan<Record<string, never>> {
+  return change === undefined ? { kind: 'unchanged', result: {} } : { kind: 'change', change, result: () => ({}) };
+}

@@ -1,0 +1,204 @@
+import { containerPortConflict, nodeOfAddress, resolveContainerPorts, routeFixedAddress } from '@skep/allocation';
+import type {
+  FixedAddress,
+  LeaseContainerRequest,
+  NodeRequirement,
+  PlaceContainerRequest,
+  PlaceContainerResponse,
+  StandaloneContainer,
+  VolumePin,
+} from '@skep/contracts';
+import { containerUpdateOf, holderOfName } from '@skep/orchestration';
+import { RpcError } from '@skep/ports';
+import { placeContainer } from '@skep/scheduling';
+import { type Change, featureLevelOf, LEVEL_OF_CONTAINERS, type StoreView } from '@skep/store';
+import { joinChanges } from '../../reconcile/propose-changes.ts';
+import { resolveNetwork } from '../base/references.ts';
+import { objectIn, type WritePlan } from '../base/store-access.ts';
+
+/** Callers renew a lease well within this time. After a manager's crash, a name stays taken for at most this long. */
+const LEASE_MS = 30_000;
+const COMPOSE_PROJECT_LABEL = 'com.docker.compose.project';
+const NO_META = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
+
+/** A name or port belongs to another container's record, which may be out of date. */
+export class HeldByContainer extends RpcError {
+  readonly holder: StandaloneContainer;
+
+  constructor(holder: StandaloneContainer, message: string) {
+    super('already-exists', message);
+    this.holder = holder;
+  }
+}
+
+/** The record of a new container, with the pins of its volumes. `offset` varies the choice of dynamic ports. */
+export function planPlacement(
+  view: StoreView,
+  request: PlaceContainerRequest,
+  { id, nowMs, offset }: { readonly id: string; readonly nowMs: number; readonly offset: number },
+): WritePlan<PlaceContainerResponse> {
+  refuseOldCluster(view);
+  const { name, spec, networkIds, addresses } = request;
+  refuseTakenName(view, name, id);
+  const ports = resolveContainerPorts(view, spec.ports, offset);
+  if (ports.kind !== 'ports') throw refusal(ports.kind === 'invalid', ports.problem);
+  const requirements = [
+    ...request.requirements,
+    ...spec.volumes.flatMap((volume) => volumeRequirement(view, request, volume) ?? []),
+    ...networkIds.map((networkId) => networkRequirement(view, networkId)),
+    ...addresses.flatMap((address) => addressRequirement(view, address) ?? []),
+  ];
+  const preferredNodeIds = preferredNodes(view, request);
+  const placement = placeContainer(view, { ...request, ...spec, requirements, preferredNodeIds });
+  if (placement.kind !== 'placed') throw refusal(placement.kind === 'invalid', placement.problem);
+  const { nodeId } = placement;
+  const object: StandaloneContainer = {
+    id,
+    meta: NO_META,
+    nodeId,
+    containerId: '',
+    name,
+    state: 'created',
+    spec: { ...spec, ports: ports.ports },
+    createdAtMs: 0,
+    leasedUntilMs: nowMs + LEASE_MS,
+    formerName: '',
+  };
+  const volumes = [...new Set(spec.volumes)];
+  const movedVolumes = volumes
+    .flatMap((volume) => view.get('pin', volume) ?? [])
+    .filter((pin) => pin.nodeId !== nodeId);
+  const change = joinChanges([
+    { preconditions: [], actions: [{ action: 'create', kind: 'container', object }] },
+    ...volumes.map((volume) => pinChange(view, { id: volume, nodeId, unused: false })),
+    ...addresses.flatMap((address) => addressChange(view, address, nodeId) ?? []),
+  ]);
+  return {
+    kind: 'change',
+    change,
+    result: (commit) => ({ container: objectIn(commit, 'container', id), movedVolumes }),
+  };
+}
+
+/** The leased record, with the ports, name and addresses that the request reserves. */
+export function planLease(view: StoreView, request: LeaseContainerRequest, nowMs: number): Change {
+  const record = recordOf(view, request.id);
+  const { name = record.name, start, addresses } = request;
+  if (name !== record.name) refuseTakenName(view, name, record.id);
+  if (start) refuseTakenPorts(view, record);
+  const leased: StandaloneContainer = {
+    ...record,
+    name,
+    formerName: name === record.name ? record.formerName : record.name,
+    state: start ? 'running' : record.state,
+    leasedUntilMs: nowMs + LEASE_MS,
+  };
+  const routes = addresses.flatMap((address) => addressChange(view, address, record.nodeId) ?? []);
+  return joinChanges([containerUpdateOf(leased), ...routes]);
+}
+
+/** Throws RpcError when there is none, or its container counts as removed. */
+export function recordOf(view: StoreView, id: string): StandaloneContainer {
+  const record = view.get('container', id);
+  if (record === undefined || record.state === 'abandoned') {
+    throw new RpcError('not-found', `No such container: ${record?.containerId ?? id}`);
+  }
+  return record;
+}
+
+export function pinChange(view: StoreView, pin: Omit<VolumePin, 'meta'>): Change {
+  const { meta = NO_META } = view.get('pin', pin.id) ?? {};
+  return {
+    preconditions: [{ kind: 'pin', id: pin.id, versionIndex: meta.versionIndex }],
+    actions: [{ action: meta === NO_META ? 'create' : 'update', kind: 'pin', object: { ...pin, meta } }],
+  };
+}
+
+export function refuseOldCluster(view: StoreView): void {
+  if (featureLevelOf(view.cluster()) >= LEVEL_OF_CONTAINERS) return;
+  throw new RpcError(
+    'failed-precondition',
+    'Cannot create containers or volumes: a manager runs a version without them. Upgrade every manager.',
+  );
+}
+
+/** Clients match the engine's wording of this error. */
+function refuseTakenName(view: StoreView, name: string, id: string): void {
+  const holder = holderOfName(view, name);
+  if (holder === undefined || holder.id === id) return;
+  throw new HeldByContainer(
+    holder,
+    `Conflict. The container name "/${name}" is already in use by container "${holder.containerId || holder.id}". ` +
+      'You have to remove (or rename) that container to be able to reuse that name.',
+  );
+}
+
+/** Clients match "port is already allocated". */
+function refuseTakenPorts(view: StoreView, record: StandaloneContainer): void {
+  const conflict = containerPortConflict(view, record);
+  if (conflict === undefined) return;
+  const { hostAddress, publishedPort } = conflict.port;
+  const failure = `Bind for ${hostAddress || '0.0.0.0'}:${publishedPort} failed: port is already allocated`;
+  if (conflict.kind === 'service') {
+    throw new RpcError('already-exists', `${failure} by service "${conflict.holder.spec.annotations.name}"`);
+  }
+  const { name, nodeId } = conflict.holder;
+  throw new HeldByContainer(conflict.holder, `${failure} by container "${name}" on node ${hostnameOf(view, nodeId)}`);
+}
+
+/** Undefined for a volume that does not exist yet, or may move. */
+function volumeRequirement(view: StoreView, request: PlaceContainerRequest, name: string): NodeRequirement | undefined {
+  const found = request.foundVolumes.find((volume) => volume.name === name);
+  const pin = view.get('pin', name);
+  if (pin?.unused === true && found?.empty === true) return undefined;
+  const nodeIds = pin === undefined ? (found?.nodeIds ?? []) : [pin.nodeId];
+  if (nodeIds.length === 0) return undefined;
+  const places = nodeIds.slice(0, 3).map((nodeId) => hostnameOf(view, nodeId));
+  return { nodeIds, reason: `have volume "${name}", which is on ${places.join(', ')}` };
+}
+
+function networkRequirement(view: StoreView, networkId: string): NodeRequirement {
+  const { addressBlocks, spec } = resolveNetwork(view, networkId);
+  const nodeIds = addressBlocks.map(({ nodeId }) => nodeId);
+  return { nodeIds, reason: `have an address block in network "${spec.annotations.name}"` };
+}
+
+function addressRequirement(view: StoreView, { networkId, address }: FixedAddress): NodeRequirement | undefined {
+  const nodeId = nodeOfAddress(resolveNetwork(view, networkId), address);
+  if (nodeId === undefined) return undefined;
+  return { nodeIds: [nodeId], reason: `have address ${address}, which is on ${hostnameOf(view, nodeId)}` };
+}
+
+function addressChange(view: StoreView, { networkId, address }: FixedAddress, nodeId: string): Change | undefined {
+  const network = resolveNetwork(view, networkId);
+  const route = routeFixedAddress(view, network, address, nodeId);
+  if (route.kind === 'problem') throw new RpcError('failed-precondition', route.problem);
+  if (route.network === network) return undefined;
+  return {
+    preconditions: [{ kind: 'network', id: network.id, versionIndex: network.meta.versionIndex }],
+    actions: [{ action: 'update', kind: 'network', object: route.network }],
+  };
+}
+
+/**
+ * Placement cannot look ahead. A later container may combine this one's volume with another volume or a bind mount, so
+ * new volumes go where the Compose project has its others, or else to the node that took the call.
+ */
+function preferredNodes(view: StoreView, { spec, entryNodeId }: PlaceContainerRequest): string[] {
+  if (spec.volumes.length === 0) return [];
+  const project = spec.labels[COMPOSE_PROJECT_LABEL];
+  const siblings = view
+    .list('container')
+    .filter((one) => project !== undefined && one.spec.labels[COMPOSE_PROJECT_LABEL] === project)
+    .filter((one) => one.spec.volumes.length > 0);
+  const pins = spec.volumes.flatMap((name) => view.get('pin', name) ?? []);
+  return [...new Set([...[...pins, ...siblings].map(({ nodeId }) => nodeId), entryNodeId])];
+}
+
+function hostnameOf(view: StoreView, nodeId: string): string {
+  return view.get('node', nodeId)?.description?.hostname || nodeId;
+}
+
+function refusal(isInvalid: boolean, problem: string): RpcError {
+  return new RpcError(isInvalid ? 'invalid-argument' : 'failed-precondition', problem);
+}

@@ -1,0 +1,71 @@
+import { Controller, Delete, Param, Post } from '@nestjs/common';
+import { DockerError, parseContainerName } from '@skep/docker-api';
+import type { EngineResponse } from '../../pool/node-engine.ts';
+import { Backend } from '../backend.ts';
+import { Call, DockerCall } from '../docker-call.ts';
+import { forward, proxy, relay } from '../proxy.ts';
+import { ContainerLocator, type Located } from './container-locator.ts';
+import { refuseNameOn } from './create-survey.ts';
+import { StandaloneRecords } from './standalone-records.ts';
+
+/**
+ * The container endpoints that change what the cluster records: names, ports, reservations and DNS names. Each answers
+ * once the other nodes know, so that a client's next call sees the change.
+ */
+@Controller('containers/:reference')
+export class LifecycleController {
+  constructor(
+    private readonly backend: Backend,
+    private readonly locator: ContainerLocator,
+    private readonly records: StandaloneRecords,
+  ) {}
+
+  @Post(['start', 'restart'])
+  async start(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
+    const located = await this.locator.container(reference, call);
+    const record = await this.records.of(located.id, call, { fresh: true });
+    await relay(call, await this.records.during(record, { start: true }, call, () => send(call, located)));
+  }
+
+  @Post(['stop', 'update'])
+  async change(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
+    await this.sendAndSettle(call, await this.locator.container(reference, call));
+  }
+
+  @Post('rename')
+  async rename(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
+    const name = parseContainerName(call.query.get('name') ?? '');
+    const located = await this.locator.container(reference, call);
+    await this.backend.pool.askAll((engine, within) => refuseNameOn(engine, name, within, located.id), call.signal);
+    const record = await this.records.of(located.id, call, { fresh: true });
+    await relay(call, await this.records.during(record, { name }, call, () => send(call, located)));
+  }
+
+  @Delete()
+  async remove(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
+    // The reference is then "PARENT/ALIAS", and only the link goes.
+    if (call.flag('link')) {
+      const [parent = ''] = reference.split('/').filter((part) => part !== '');
+      return proxy(call, (await this.locator.container(parent, call)).engine);
+    }
+    const found = await this.locator.find(reference, call);
+    if ('engine' in found) return this.sendAndSettle(call, found);
+    if (!call.flag('force')) {
+      const remedy = 'Use "docker rm --force" to free its name and ports now, and remove it when the node is back.';
+      throw new DockerError(503, `Cannot remove container ${reference}: ${found.why}. ${remedy}`);
+    }
+    await this.backend.api.Containers.abandonContainer({ id: found.record.id }, call.context);
+    call.warn([`${found.why}; the container is removed when the node is back`]);
+    call.reply(204);
+  }
+
+  private async sendAndSettle(call: DockerCall, located: Located): Promise<void> {
+    const response = await send(call, located);
+    await this.records.settle(await this.records.of(located.id, call), call);
+    await relay(call, response);
+  }
+}
+
+function send(call: DockerCall, { engine, id }: Located): Promise<EngineResponse> {
+  return forward(call, engine, { path: call.path.replace(/^\/containers\/[^/]+/, `/containers/${id}`) });
+}
