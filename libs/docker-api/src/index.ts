@@ -76,3 +76,5 @@ export { presentInspection, presentSummary, silentInspection, silentSummary } fr
 export { CreateRequest, parseContainerName, reservationsOf } from './containers/create-request.ts';
 export type { ContainerInspection, ContainerSummary, VolumeJson } from './containers/engine-json.ts';
 export { containerPruneFilter, isPlainVolume, volumePruneFilter } from './containers/prune.ts';
+export { DISK_USAGE_TYPES, type DiskUsage, poolDiskUsage } from './images/disk-usage.ts';
+export { type ImageUser, isLastName, refuseDeletion } from './images/image-removal.ts';

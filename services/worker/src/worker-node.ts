@@ -6,7 +6,7 @@ import { IprouteHost, ProcessCommandRunner, ShellCommandRunner } from '@skep/ada
 import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
 import { RunnableGroup, SystemBootClock } from '@skep/adapter-system';
 import { type Validity, validityOf } from '@skep/adapter-x509';
-import type { LogBrokerMethods, NetworkState } from '@skep/contracts';
+import type { ImageCopiesMethods, LogBrokerMethods, NetworkState } from '@skep/contracts';
 import type { Clock, ContainerEngine, EngineDiagnostics, Logger, Random, Runnable, Signer } from '@skep/ports';
 import { createNodeAgent, type NodeAgent, type NodeAgentDependencies } from './agent/node-agent.ts';
 import { diagnoseNode } from './doctor/node-doctor.ts';
@@ -18,6 +18,7 @@ import { CertificateRenewal } from './identity/certificate-renewal.ts';
 import { noticingLeader } from './logs/leader-notice.ts';
 import { LogAgent } from './logs/log-agent.ts';
 import { ImageCollector } from './images/image-collector.ts';
+import { ImageFetcher } from './images/image-fetcher.ts';
 import { ImageRecord } from './images/image-record.ts';
 import { LocalManager } from './manager-process/local-manager.ts';
 import { ManagerControl } from './manager-process/manager-control.ts';
@@ -114,6 +115,7 @@ export class WorkerNode implements Runnable {
     network.encryption.onDescription(() => descriptionChanged.raise());
     const images = new ImageRecord(`${state.workerPath}/images.json`);
     await images.load();
+    const fetcher = createImageFetcher(images, credentials);
     const { plugins, volumes } = createVolumeMounts(this.parts);
     const logs = this.createLogAgent(credentials);
     const gate = new AttachGate(clock);
@@ -134,6 +136,7 @@ export class WorkerNode implements Runnable {
       contactFile: new ContactFile(`${state.workerPath}/contact.json`),
       identity: { nodeId, clusterId },
       images,
+      fetcher,
       files: createTaskFiles(this.parts, nodeId),
       volumes,
       hooks: {
@@ -148,7 +151,10 @@ export class WorkerNode implements Runnable {
       hostname: settings.hostname,
       genericResources: settings.genericResources,
       sysctl: (path) => host.sysctl(path),
-      connector: noticingLeader(new GrpcDispatcherConnector(credentials), (leader) => logs.followLeader(leader)),
+      connector: noticingLeader(new GrpcDispatcherConnector(credentials), (leader) => {
+        logs.followLeader(leader);
+        fetcher.followLeader(leader);
+      }),
       managers,
       nodeRequests: new NodeRequestHandler({
         engine,
@@ -169,6 +175,7 @@ export class WorkerNode implements Runnable {
       descriptionChanged,
       onDirectives: (directives) => {
         role.follow(directives.role);
+        fetcher.follow(directives.poolImages?.items ?? []);
         // Other marks, or fewer images to keep.
         collector.wake();
       },
@@ -308,6 +315,16 @@ export class WorkerNode implements Runnable {
       this.parts.logger.error('managers-not-saved', { error: String(error) });
     });
   }
+}
+
+function createImageFetcher(record: ImageRecord, credentials: NodeCredentials): ImageFetcher {
+  return new ImageFetcher({
+    record,
+    connect: (address) => {
+      const channel = new RpcChannel({ address, credentials, keepConnected: false });
+      return { client: channel.client<ImageCopiesMethods>('ImageCopies'), close: () => channel.close() };
+    },
+  });
 }
 
 /** Secrets and configs of the node's tasks. */

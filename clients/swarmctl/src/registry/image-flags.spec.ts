@@ -51,3 +51,13 @@ it.each([
   expect(rest).toEqual({ code: 0, image: 'lab.test/web:latest' });
   expect(err).toContain(`Cannot pin lab.test/web to a digest: ${reason}`);
 });
+
+it.each([
+  { inRegistry: false, image: 'lab.test/web' },
+  { inRegistry: true, image: `lab.test/web:latest@${DIGEST}` },
+])('pins a name of the pool only if it is in a registry: $inRegistry', async ({ inRegistry, image }) => {
+  const meta = { versionIndex: 1, createdAtMs: 0, updatedAtMs: 0 };
+  manager.imageNames = [{ id: 'lab.test/web:latest', meta, imageId: DIGEST, inRegistry, staleNodeIds: [] }];
+  manager.resolveImage = async () => ({ digest: DIGEST, platforms: [] });
+  expect(await create()).toEqual({ code: 0, err: '', image });
+});

@@ -59,6 +59,7 @@ export async function resolveSpecImage(
   const reference = parseImageReference(image);
   if (flags.resolveImage === false || reference === undefined || reference.digest !== '') return spec;
   const named = reference.tag === '' ? `${image}:latest` : image;
+  if (await isPoolImage(named, resolvers)) return spec;
   const reasons: string[] = [];
   const noted = (error: unknown): undefined => void reasons.push(reasonOf(error));
   const found =
@@ -70,6 +71,17 @@ export async function resolveSpecImage(
     kept === spec ? 'A node that already has this tag will not pull it again.' : 'The service keeps its digest.';
   if (reasons.length > 0) printLine(terminal.err, `Cannot pin ${image} to a digest: ${reasons.join('; ')}. ${effect}`);
   return kept;
+}
+
+/** Whatever a registry has under the name of an image that was built or loaded in the pool is somebody else's. */
+async function isPoolImage(name: string, { connection }: Resolvers): Promise<boolean> {
+  try {
+    const { names } = await connection.images.listImageNames({ names: [name] }, READ);
+    return names.some(({ imageId, inRegistry }) => imageId !== '' && !inRegistry);
+  } catch (error) {
+    if (failedWith(error, 'unimplemented')) return false;
+    throw error;
+  }
 }
 
 function reasonOf(error: unknown): string {

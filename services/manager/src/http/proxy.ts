@@ -68,7 +68,8 @@ function forwardedHeaders(headers: IncomingHttpHeaders): OutgoingHttpHeaders {
   return Object.fromEntries(Object.entries(headers).filter(([name]) => !NOT_FORWARDED.has(name)));
 }
 
-function rawHead({ statusCode, statusMessage, rawHeaders }: IncomingMessage): string {
+/** The head of a 101 response, as the engine sent it. */
+export function rawHead({ statusCode, statusMessage, rawHeaders }: IncomingMessage): string {
   const fields = rawHeaders.map((text, index) => (index % 2 === 0 ? `${text}: ` : `${text}\r\n`));
   return `HTTP/1.1 ${statusCode} ${statusMessage}\r\n${fields.join('')}\r\n`;
 }

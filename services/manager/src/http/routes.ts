@@ -10,11 +10,15 @@ import { ListingController } from './containers/listing.controller.ts';
 import { ContainerPruneController } from './containers/prune.controller.ts';
 import { StandaloneRecords } from './containers/standalone-records.ts';
 import { ArchiveController } from './images/archive.controller.ts';
+import { BuildController } from './images/build.controller.ts';
+import { BuildNode } from './images/build-node.ts';
+import { DiskUsageController } from './images/disk-usage.controller.ts';
 import { ImageDistributor } from './images/image-distributor.ts';
 import { ImageLocator } from './images/image-locator.ts';
 import { ImagesController } from './images/images.controller.ts';
 import { NameRecorder } from './images/name-recorder.ts';
 import { RegistryController } from './images/registry.controller.ts';
+import { RemovalController } from './images/removal.controller.ts';
 import { ConfigsController } from './swarm/configs.controller.ts';
 import { DistributionController } from './swarm/distribution.controller.ts';
 import { LogsController } from './swarm/logs.controller.ts';
@@ -66,6 +70,9 @@ export const CONTROLLERS: readonly Type[] = [
   ImagesController,
   RegistryController,
   ArchiveController,
+  RemovalController,
+  BuildController,
+  DiskUsageController,
 ];
 
 /** State that controllers share. Each is constructed from the Backend and other providers. */
@@ -73,6 +80,7 @@ export const PROVIDERS: readonly Type[] = [
   ClusterNetworks,
   StandaloneRecords,
   Formats,
+  BuildNode,
   ImageDistributor,
   ImageLocator,
   NameRecorder,

@@ -7,6 +7,8 @@ import { ImageCatalog, type ImageCatalogDependencies, type ImageSurvey } from '.
 import { type CopyOptions, ImageCopier, type ImageCopierDependencies, shortId } from './image-copier.ts';
 import type { NodeEngine } from './node-engine.ts';
 
+const LOOK_UP_DEADLINE_MS = 60_000;
+
 export interface SupplyOptions extends CopyOptions {
   /**
    * The node pulls registry images itself, with its service's credentials. It gets no copy of one that another node
@@ -20,6 +22,7 @@ export class ImageSupply {
   readonly catalog: ImageCatalog;
   private readonly pool: EnginePool;
   private readonly copier: ImageCopier;
+  private readonly lookUps = new Map<string, Promise<ImageSurvey>>();
 
   constructor(dependencies: ImageCatalogDependencies & Omit<ImageCopierDependencies, 'pool'>) {
     this.pool = dependencies.pool;
@@ -39,7 +42,8 @@ export class ImageSupply {
     ]);
     const isDigest = reference.includes('@');
     if (local !== undefined && (isDigest || local.Id === (record?.imageId ?? reference))) return true;
-    const survey = await this.catalog.lookUp(reference, signal);
+    const isLastResort = options.isForTask === true && record === undefined;
+    const survey = await (isLastResort ? this.sharedLookUp(reference) : this.catalog.lookUp(reference, signal));
     const image = survey.inventory.find(reference);
     if (image === undefined) {
       refuseLost(reference, survey);
@@ -65,6 +69,17 @@ export class ImageSupply {
     return true;
   }
 
+  /** A service with a misspelt image makes every node ask, and each question would go to every node. */
+  private sharedLookUp(reference: string): Promise<ImageSurvey> {
+    const lookUp =
+      this.lookUps.get(reference) ??
+      this.catalog
+        .lookUp(reference, AbortSignal.timeout(LOOK_UP_DEADLINE_MS))
+        .finally(() => this.lookUps.delete(reference));
+    this.lookUps.set(reference, lookUp);
+    return lookUp;
+  }
+
   private hasPlatformOf(target: NodeEngine, { copies }: InventoryImage): boolean {
     const architectureOf = ({ node }: NodeEngine): string | undefined => node.description?.platform.architecture;
     return copies.some(({ nodeId }) => architectureOf(this.pool.engine(nodeId)) === architectureOf(target));
@@ -85,7 +100,8 @@ export function refuseLost(reference: string, { records, silent }: ImageSurvey):
   throw new DockerError(409, `${subject}, and no node has it any more. ${remedy}`);
 }
 
-function isOwnName(record: ImageName | undefined): record is ImageName {
+/** Whether the name was given to an image of the pool, which no registry has. */
+export function isOwnName(record: ImageName | undefined): record is ImageName {
   return record !== undefined && record.imageId !== '' && !record.inRegistry;
 }
 

@@ -48,6 +48,7 @@ import { EngineObserver } from '../pool/engine-observer.ts';
 import { EnginePool } from '../pool/engine-pool.ts';
 import { imageFetchHandlers } from '../pool/image-fetch-handlers.ts';
 import { ImageSupply } from '../pool/image-supply.ts';
+import { StaleNameSweeper } from '../pool/stale-name-sweeper.ts';
 import { TunnelBroker } from '../tunnels/tunnel-broker.ts';
 import { LeaderDuties } from './leader-duties.ts';
 import { PROPOSAL_DEADLINE_MS } from '../reconcile/propose-changes.ts';
@@ -355,6 +356,7 @@ export class ClusterRuntime implements Runnable {
       ask: async (...question) => dispatcher.ask(...question),
       observer: this.options.metrics,
     });
+    const staleNames = new StaleNameSweeper({ ...dependencies, pool: this.pool });
     const logBroker = new LogBroker(dependencies);
     const brokering: Runnable = {
       name: logBroker.name,
@@ -368,7 +370,7 @@ export class ClusterRuntime implements Runnable {
       },
     };
     const containers = new ContainerController({ ...dependencies, engines: new EngineObserver(this.pool) });
-    return [...createControllers(dependencies), autoscaler, volumes, containers, serving, brokering];
+    return [...createControllers(dependencies), autoscaler, volumes, containers, staleNames, serving, brokering];
   }
 }
 

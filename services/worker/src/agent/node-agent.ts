@@ -16,7 +16,7 @@ import type { WakeSignal } from '../wake-signal.ts';
 export interface NodeAgentDependencies
   extends Pick<
       TaskExecutorDependencies,
-      'identity' | 'images' | 'hasProcess' | 'signalProcess' | 'diagnostics' | 'hooks'
+      'identity' | 'images' | 'fetcher' | 'hasProcess' | 'signalProcess' | 'diagnostics' | 'hooks'
     >,
     Pick<NodeDescriberOptions, 'hostname' | 'genericResources' | 'sysctl'>,
     Pick<
@@ -83,6 +83,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
     file: parts.assignmentFile,
     identity,
     images,
+    fetcher: parts.fetcher,
     files,
     volumes,
     describeNode: (within) => describer.ensure(within),

@@ -1,5 +1,7 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import type { PoolImage } from '@skep/contracts';
+import { deepEqual, listedImageName } from '@skep/objects';
 import type { PulledImage } from '@skep/task-machine';
 
 /** More are not remembered: those pulled first are then no longer Skep's to remove. */
@@ -8,6 +10,7 @@ const IMAGES_MAX = 10_000;
 interface SavedImages {
   readonly format: 1;
   readonly images: readonly PulledImage[];
+  readonly poolImages?: readonly PoolImage[];
 }
 
 /**
@@ -17,6 +20,7 @@ interface SavedImages {
 export class ImageRecord {
   private readonly path: string;
   private images = new Map<string, PulledImage>();
+  private pool: readonly PoolImage[] = [];
   private isChanged = false;
 
   constructor(path: string) {
@@ -27,10 +31,17 @@ export class ImageRecord {
     return [...this.images.values()];
   }
 
+  /** As the managers last said. A restarted worker prepares its tasks before it has a session. */
+  get poolImages(): readonly PoolImage[] {
+    return this.pool;
+  }
+
   async load(): Promise<void> {
     try {
       const saved = JSON.parse(await readFile(this.path, 'utf8')) as SavedImages;
-      if (saved.format === 1) this.images = new Map(saved.images.map((image) => [image.reference, image]));
+      if (saved.format !== 1) return;
+      this.images = new Map(saved.images.map((image) => [image.reference, image]));
+      this.pool = saved.poolImages ?? [];
     } catch (error) {
       if (!(error instanceof SyntaxError) && (error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     }
@@ -55,6 +66,15 @@ export class ImageRecord {
     this.isChanged = true;
   }
 
+  /** A name that was built or loaded in the pool cannot be pulled again, so its image is no longer removable. */
+  notePoolImages(images: readonly PoolImage[]): void {
+    if (deepEqual(images, this.pool)) return;
+    this.pool = images;
+    this.isChanged = true;
+    const own = new Set<string | undefined>(images.filter(({ inRegistry }) => !inRegistry).map(({ name }) => name));
+    for (const reference of this.images.keys()) if (own.has(listedImageName(reference))) this.forget(reference);
+  }
+
   forget(reference: string): void {
     this.isChanged = this.images.delete(reference) || this.isChanged;
   }
@@ -63,7 +83,7 @@ export class ImageRecord {
   async save(): Promise<void> {
     if (!this.isChanged) return;
     this.isChanged = false;
-    const saved: SavedImages = { format: 1, images: this.all };
+    const saved: SavedImages = { format: 1, images: this.all, ...(this.pool.length > 0 && { poolImages: this.pool }) };
     try {
       await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
       await writeFile(`${this.path}.new`, JSON.stringify(saved), { mode: 0o600 });

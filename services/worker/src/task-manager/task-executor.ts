@@ -36,6 +36,7 @@ export interface TaskExecutorDependencies {
   readonly file: Pick<AssignmentFile, 'load' | 'save'>;
   readonly identity: WorkerIdentity;
   readonly images: Pick<ImageRecord, 'notePulled' | 'noteUsed'>;
+  readonly fetcher?: TaskRunnerDependencies['fetcher'];
   readonly files: Pick<TaskFiles, 'take' | 'write' | 'remove' | 'sweep'>;
   readonly volumes: Pick<VolumeMounts, 'prepare'>;
   /** The node as containers depend on it. */
@@ -85,6 +86,7 @@ export class TaskExecutor implements Runnable {
       identity,
       describeNode,
       images,
+      fetcher: parts.fetcher,
       files: { write: (...args) => files.write(...args), remove: (taskId) => files.remove(taskId) },
       volumes,
       diagnostics: parts.diagnostics,

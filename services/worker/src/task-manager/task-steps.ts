@@ -15,6 +15,7 @@ import {
   type FileOwner,
   type MountedFile,
 } from '@skep/ports';
+import type { ImageFetcher } from '../images/image-fetcher.ts';
 import type { ImageRecord } from '../images/image-record.ts';
 import type { NetworkAgent, TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
@@ -45,6 +46,8 @@ export interface TaskStepDependencies {
   readonly registryAuthOf: (serviceId: string) => string | undefined;
   /** Told of every image that is used or was pulled. */
   readonly images: Pick<ImageRecord, 'notePulled' | 'noteUsed'>;
+  /** Without it, images come from registries only. */
+  readonly fetcher?: Pick<ImageFetcher, 'meaningOf' | 'isCurrent' | 'noteObtained' | 'fetch'> | undefined;
   readonly volumes: Pick<VolumeMounts, 'prepare'>;
   /** By the wall clock. */
   readonly nowMs: () => number;
@@ -85,25 +88,56 @@ export async function findContainer(
 /** Told before a pull begins, with no bytes yet, and of how far it has come as often as the engine tells. */
 export type OnPull = (pulledBytes: number) => void;
 
-/** Has the image here, pulling it only when it is not. */
+/** Makes sure that the task's image is here. An image that is here is used, unless the pool means another one. */
 export async function prepareImage(
   parts: TaskStepDependencies,
   task: Task,
   signals: StepSignals,
   onPull: OnPull,
 ): Promise<void> {
+  const { engine, fetcher } = parts;
   const { image } = task.spec.container;
+  const isHere = async (): Promise<boolean> => {
+    const id = await engine.findImage(image, signals.step);
+    const meant = fetcher?.meaningOf(image);
+    return id !== undefined && (meant === undefined || fetcher?.isCurrent(meant, id) === true);
+  };
   // Before it is looked for, so that it is not taken for unused in between.
   parts.images.noteUsed(image, parts.nowMs());
-  if ((await parts.engine.findImage(image, signals.step)) !== undefined) return;
+  if (await isHere()) return;
   onPull(0);
   await parts.pulls.hold(signals.step, async () => {
     // Another task may have pulled it while this one waited its turn.
-    if ((await parts.engine.findImage(image, signals.step)) !== undefined) return;
-    await pullImage(parts, task, signals.step, onPull);
-    const id = await parts.engine.findImage(image, signals.step);
-    if (id !== undefined) parts.images.notePulled({ reference: image, id, usedAtMs: parts.nowMs() });
+    if (await isHere()) return;
+    const meant = fetcher?.meaningOf(image);
+    const { inRegistry } = await obtainImage(parts, task, signals.step, onPull);
+    const id = await engine.findImage(image, signals.step);
+    if (id === undefined) return;
+    if (meant !== undefined) fetcher?.noteObtained(meant, id);
+    // The collector removes only what a registry can give back.
+    if (inRegistry) parts.images.notePulled({ reference: image, id, usedAtMs: parts.nowMs() });
   });
+}
+
+/** A name of the pool is copied from another node. Any other is pulled, and looked for on other nodes if that fails. */
+async function obtainImage(
+  parts: TaskStepDependencies,
+  task: Task,
+  signal: AbortSignal,
+  onPull: OnPull,
+): Promise<{ readonly inRegistry: boolean }> {
+  const { image } = task.spec.container;
+  const meant = parts.fetcher?.meaningOf(image);
+  const fetch = async (): Promise<boolean> => (await parts.fetcher?.fetch(task, signal, onPull)) ?? false;
+  if (meant !== undefined && (await (meant.inRegistry ? fetch().catch(() => false) : fetch()))) return meant;
+  try {
+    await pullImage(parts, task, signal, onPull);
+    return { inRegistry: true };
+  } catch (error) {
+    const mayBeOnNode = meant === undefined && !image.includes('@') && !signal.aborted;
+    if (mayBeOnNode && (await fetch().catch(() => false))) return { inRegistry: false };
+    throw error;
+  }
 }
 
 async function pullImage(parts: TaskStepDependencies, task: Task, signal: AbortSignal, onPull: OnPull): Promise<void> {

@@ -1,6 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { RpcError } from '@skep/ports';
 import { inspectImage } from '../../pool/engine-images.ts';
+import type { ImageSurvey } from '../../pool/image-catalog.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { Backend } from '../backend.ts';
 import type { DockerCall } from '../docker-call.ts';
@@ -26,13 +27,27 @@ export class NameRecorder {
       const signal = AbortSignal.timeout(RECORD_DEADLINE_MS);
       const id = imageId ?? (await inspectImage(engine, name, signal))?.Id;
       if (id === undefined) continue;
-      try {
-        await this.backend.api.Images.setImageName({ name, imageId: id, inRegistry }, { ...call.context, signal });
-      } catch (error) {
-        // Until every manager is upgraded, names work as those of images that were loaded by hand.
-        if (!(error instanceof RpcError) || error.code !== 'failed-precondition') throw error;
-        this.backend.process.logger.warn('image-name-not-recorded', { name, error: error.message });
-      }
+      await this.write(
+        name,
+        this.backend.api.Images.setImageName({ name, imageId: id, inRegistry }, { ...call.context, signal }),
+      );
+    }
+  }
+
+  /** After the name was removed from every node that answered in the survey. */
+  async forget(call: DockerCall, name: string, { silent }: ImageSurvey): Promise<void> {
+    const staleNodeIds = silent.filter(({ node }) => node.description?.opensTunnels).map(({ node }) => node.id);
+    const context = { ...call.context, signal: AbortSignal.timeout(RECORD_DEADLINE_MS) };
+    await this.write(name, this.backend.api.Images.removeImageName({ name, staleNodeIds }, context));
+  }
+
+  private async write(name: string, change: Promise<unknown>): Promise<void> {
+    try {
+      await change;
+    } catch (error) {
+      // Until every manager is upgraded, names work as those of images that were loaded by hand.
+      if (!(error instanceof RpcError) || error.code !== 'failed-precondition') throw error;
+      this.backend.process.logger.warn('image-name-not-recorded', { name, error: error.message });
     }
   }
 }

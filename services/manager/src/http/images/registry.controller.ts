@@ -1,17 +1,16 @@
 import { Controller, Get, Param, Post } from '@nestjs/common';
-import { pulledReference, repositoryOf, targetName } from '@skep/docker-api';
+import { DockerError, pulledReference, repositoryOf, targetName } from '@skep/docker-api';
 import { listedImageName } from '@skep/objects';
 import { completeOperation, imagePath } from '../../pool/engine-images.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { forward, proxy } from '../proxy.ts';
+import { askPatiently } from './ask-patiently.ts';
 import { ImageDistributor } from './image-distributor.ts';
 import { ImageLocator } from './image-locator.ts';
 import { NameRecorder } from './name-recorder.ts';
 import { relayProgress } from './progress-relay.ts';
-
-const PULL_DEADLINE_MS = 60 * 60_000;
 
 /** Requests that reach a registry. An engine makes them, so that its mirrors, proxies and certificates apply. */
 @Controller()
@@ -91,14 +90,17 @@ export class RegistryController {
 
   /** A digest cannot be copied between engines, and only this request has the credentials. */
   private async pullElsewhere(call: DockerCall, done: NodeEngine): Promise<void> {
-    const { query, apiMinor, signal } = call;
+    const { query, apiMinor } = call;
     const headers = { 'x-registry-auth': call.headers['x-registry-auth'] ?? '' };
     const request = { method: 'POST', path: '/images/create', query, headers, apiMinor };
-    const { silent } = await this.backend.pool.askAll(
-      async (engine, within) => (engine === done ? '' : completeOperation(engine, { ...request, signal: within })),
-      signal,
-      PULL_DEADLINE_MS,
-    );
+    const { silent } = await askPatiently(this.backend.pool, call, async (engine, signal) => {
+      try {
+        if (engine !== done) await completeOperation(engine, { ...request, signal });
+      } catch (cause) {
+        // One node's refusal, as for a platform that the image lacks, does not undo the pull.
+        throw cause instanceof DockerError ? new DockerError(500, cause.message, { cause }) : cause;
+      }
+    });
     for (const { warning } of silent) await call.write(`${JSON.stringify({ status: `Not pulled: ${warning}` })}\r\n`);
   }
 

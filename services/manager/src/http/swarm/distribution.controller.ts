@@ -1,4 +1,6 @@
-import { Controller, Get } from '@nestjs/common';
+import { Controller, Get, Param } from '@nestjs/common';
+import { DockerError } from '@skep/docker-api';
+import { isOwnName } from '../../pool/image-supply.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 
@@ -12,8 +14,12 @@ export class DistributionController {
 
   /** As with ResolveImage, only manager nodes receive credentials. */
   @Get(':name/json')
-  async inspect(@Call() call: DockerCall): Promise<void> {
-    const { pool } = this.backend;
+  async inspect(@Call() call: DockerCall, @Param('name') name: string): Promise<void> {
+    const { pool, images } = this.backend.cluster;
+    // Clients would pin the service to whatever a registry has under this name.
+    if (isOwnName(await images.catalog.recordOf(name, call.signal))) {
+      throw new DockerError(404, `image ${name} was built or loaded in the pool, and has no digest in a registry`);
+    }
     const manager = pool.engines().find(({ node }) => node.role === 'manager');
     const auth = call.headers['x-registry-auth'];
     const headers = manager === undefined || auth === undefined ? {} : { 'x-registry-auth': auth };

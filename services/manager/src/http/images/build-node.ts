@@ -1,0 +1,52 @@
+import { Injectable } from '@nestjs/common';
+import { DockerError } from '@skep/docker-api';
+import type { NodeEngine } from '../../pool/node-engine.ts';
+import { Backend } from '../backend.ts';
+import type { DockerCall } from '../docker-call.ts';
+import { ping } from './ask-patiently.ts';
+
+const CANDIDATES_MAX = 3;
+
+/**
+ * Chooses the engine that builds: this manager's own, or else the first that answers. Nothing ties the connections of
+ * a BuildKit build together, so the choice stands while any build request is open on this manager.
+ */
+@Injectable()
+export class BuildNode {
+  private choice: { readonly engine: Promise<NodeEngine>; users: number } | undefined;
+
+  constructor(private readonly backend: Backend) {}
+
+  async engineFor({ signal }: DockerCall): Promise<NodeEngine> {
+    signal.throwIfAborted();
+    const held = this.choice;
+    // The builds on a node that is down are lost anyway.
+    const nodeId = (await held?.engine.catch(() => undefined))?.nodeId;
+    if (this.choice === held && !this.backend.pool.engines().some((engine) => engine.nodeId === nodeId)) {
+      this.choice = undefined;
+    }
+    signal.throwIfAborted();
+    const choice = (this.choice ??= { engine: this.choose(), users: 0 });
+    choice.users += 1;
+    signal.addEventListener('abort', () => {
+      choice.users -= 1;
+      if (choice.users === 0 && this.choice === choice) this.choice = undefined;
+    });
+    return choice.engine;
+  }
+
+  private async choose(): Promise<NodeEngine> {
+    const { pool } = this.backend;
+    const problems: string[] = [];
+    for (const engine of new Set([pool.anyEngine(), ...pool.engines().slice(0, CANDIDATES_MAX)])) {
+      try {
+        await ping(engine, new AbortController().signal);
+        return engine;
+      } catch (error) {
+        if (!(error instanceof DockerError)) throw error;
+        problems.push(error.message);
+      }
+    }
+    throw new DockerError(503, `No node can build: ${problems.join('; ')}.`);
+  }
+}

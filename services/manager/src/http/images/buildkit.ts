@@ -1,0 +1,127 @@
+import { type ClientHttp2Session, constants, type OutgoingHttpHeaders } from 'node:http2';
+import protobuf from 'protobufjs';
+import { DOCKERFILE_BYTES_MAX } from './base-images.ts';
+import { framed, messagesOf } from './grpc-relay.ts';
+
+export const CONTROL_SOLVE = '/moby.buildkit.v1.Control/Solve';
+export const CONTROL_PRUNE = '/moby.buildkit.v1.Control/Prune';
+export const GATEWAY_SOLVE = '/moby.buildkit.v1.frontend.LLBBridge/Solve';
+export const DIFF_COPY = '/moby.filesync.v1.FileSync/DiffCopy';
+
+/** The fields of BuildKit's messages that the pool reads. */
+const MESSAGES = protobuf.parse(`
+  syntax = "proto3";
+  message Exporter { string type = 1; map<string, string> attrs = 2; }
+  message Solve {
+    string ref = 1; string type = 3; map<string, string> attrs = 4; string session = 5;
+    map<string, string> options = 7; repeated Exporter exporters = 13;
+  }
+  message Solved { map<string, string> result = 1; }
+  message GatewaySolve { map<string, string> options = 3; }
+  message Stat { string path = 1; uint32 mode = 2; int64 size = 5; }
+  message Packet { uint32 type = 1; Stat stat = 2; uint32 id = 3; bytes data = 4; }
+`).root;
+
+const PACKET = { stat: 0, request: 1, data: 2, finish: 3 };
+/** The bits of Go's os.FileMode that mark anything but a regular file. */
+const MODE_TYPE_MASK = 0x8f280000;
+/** The client sends the Dockerfile and its ignore file. More means that it has sent a whole directory. */
+const FILES_MAX = 16;
+const READ_DEADLINE_MS = 30_000;
+
+type Attributes = Readonly<Record<string, string>>;
+
+interface Exporter {
+  readonly type: string;
+  readonly attrs: Attributes;
+}
+
+/** A build, as its client asks for it. */
+export interface BuildRequest {
+  readonly ref: string;
+  readonly session: string;
+  /** Of the Dockerfile frontend, such as `build-arg:NAME`. */
+  readonly options: Attributes;
+  /** The names that the result gets in the engine. */
+  readonly names: readonly { readonly name: string; readonly isPushed: boolean }[];
+}
+
+export function decodeBuild(message: Buffer): BuildRequest {
+  const { ref, session, options, exporters, ...single } = decode<
+    Omit<BuildRequest, 'names'> & Exporter & { readonly exporters: readonly Exporter[] }
+  >('Solve', message);
+  const names = (exporters.length > 0 ? exporters : [single])
+    .filter(({ type }) => type === 'moby' || type === 'image')
+    .flatMap(({ attrs }) => {
+      const isPushed = ['', '1', 'true'].includes(attrs['push']?.toLowerCase() ?? 'false');
+      return (attrs['name'] ?? '').split(',').map((name) => ({ name: name.trim(), isPushed }));
+    });
+  return { ref, session, options, names: names.filter(({ name }) => name !== '') };
+}
+
+export function decodeFrontendOptions(message: Buffer): Attributes {
+  return decode<{ readonly options: Attributes }>('GatewaySolve', message).options;
+}
+
+/** Which of the two is the image's id depends on the engine's image store. */
+export function decodeResultDigests(message: Buffer): readonly string[] {
+  const { result } = decode<{ readonly result: Attributes }>('Solved', message);
+  return [result['containerimage.digest'], result['containerimage.config.digest']].filter((id) => id !== undefined);
+}
+
+/**
+ * Reads the Dockerfile from the client, with a copy of the engine's own request. Listening to the engine's transfer
+ * would not do, because it skips a file that it has cached.
+ */
+export async function readDockerfiles(
+  client: ClientHttp2Session,
+  headers: OutgoingHttpHeaders,
+): Promise<readonly string[]> {
+  const call = client.request(headers, { endStream: false, signal: AbortSignal.timeout(READ_DEADLINE_MS) });
+  const send = (packet: object): void => void call.write(framed(MESSAGES.lookupType('Packet').encode(packet).finish()));
+  const unread = new Map<number, Buffer>();
+  const texts: string[] = [];
+  let count = 0;
+  let isListed = false;
+  try {
+    for await (const message of messagesOf(call.on('error', () => undefined))) {
+      const { type, stat, id, data } = decode<Packet>('Packet', message);
+      if (type === PACKET.finish) break;
+      if (type === PACKET.stat && stat === null) isListed = true;
+      else if (type === PACKET.stat && stat !== null) {
+        if (mayBeDockerfile(stat) && count < FILES_MAX) {
+          unread.set(count, Buffer.alloc(0));
+          send({ type: PACKET.request, id: count });
+        }
+        count += 1;
+      } else if (type === PACKET.data && unread.has(id)) {
+        const content = Buffer.concat([unread.get(id) ?? Buffer.alloc(0), Buffer.from(data)]);
+        if (content.length > DOCKERFILE_BYTES_MAX) break;
+        unread.set(id, content);
+        if (data.length === 0 && unread.delete(id)) texts.push(content.toString());
+      }
+      if (isListed && unread.size === 0) send({ type: PACKET.finish });
+    }
+  } catch {
+    // The engine's own request fails in the same way, and BuildKit reports that better.
+  } finally {
+    call.close(constants.NGHTTP2_CANCEL);
+  }
+  return texts;
+}
+
+interface Packet {
+  readonly type: number;
+  /** Null at the end of the list. */
+  readonly stat: { readonly path: string; readonly mode: number; readonly size: unknown } | null;
+  readonly id: number;
+  readonly data: Uint8Array;
+}
+
+function mayBeDockerfile({ path, mode, size }: NonNullable<Packet['stat']>): boolean {
+  return (mode & MODE_TYPE_MASK) === 0 && Number(size) <= DOCKERFILE_BYTES_MAX && !path.endsWith('.dockerignore');
+}
+
+function decode<T>(type: string, message: Buffer): T {
+  return MESSAGES.lookupType(type).decode(message) as T;
+}

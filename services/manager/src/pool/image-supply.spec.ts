@@ -1,0 +1,131 @@
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
+import { type AddressInfo, connect } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { aNode, aTask } from '@skep/objects/testing';
+import { VirtualClock } from '@skep/testing';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { aCall, failureOf, RecordedOutput } from '../../testing/control-fixture.ts';
+import { EnginePool } from './engine-pool.ts';
+import { imageFetchHandlers } from './image-fetch-handlers.ts';
+import { ImageSupply } from './image-supply.ts';
+
+const ID = `sha256:${'a'.repeat(64)}`;
+const silent = { debug() {}, info() {}, warn() {}, error() {}, child: () => silent };
+const NEVER = new AbortController().signal;
+
+interface Engine {
+  /** How it sends the image. Absent: it does not have it. */
+  readonly save?: (response: ServerResponse) => void;
+  readonly digests?: string[];
+  readonly architecture?: string;
+  readonly failsPings?: boolean;
+}
+
+/** HTTP servers that answer as engines do. The last one is the target. */
+async function poolOf(...engines: Engine[]) {
+  const journal: string[] = [];
+  const servers = engines.map(({ save, digests = [], failsPings }, index) =>
+    createServer((request, response) => {
+      const action = new URL(request.url ?? '', 'http://engine').pathname.split('/').at(-1);
+      if (action === '_ping') return void response.writeHead(failsPings ? 500 : 200).end();
+      const found = JSON.stringify({ Id: ID, RepoTags: ['app:latest'], RepoDigests: digests });
+      if (action === 'json') return void response.writeHead(save ? 200 : 404).end(found);
+      if (action === 'load') {
+        const loaded = (body: Buffer) => void (journal.push(`loaded ${body.toString()}`), response.end());
+        return void buffer(request).then(loaded, () => undefined);
+      }
+      journal.push(`${action} on ${index}`);
+      if (action === 'get') save?.(response);
+      else response.end();
+    }).listen(0, '127.0.0.1'),
+  );
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const nodes = engines.map(({ architecture = 'amd64' }, index) =>
+    aNode({
+      id: String(index),
+      description: { opensTunnels: true, platform: { architecture }, engine: { version: '1' } },
+    }),
+  );
+  const dial = async ({ nodeId }: { nodeId: string }) =>
+    connect((servers[Number(nodeId)]?.address() as AddressInfo).port, '127.0.0.1');
+  const pool = new EnginePool({ selfNodeId: '', nodes: () => nodes, dial });
+  onTestFinished(() => {
+    pool.close();
+    for (const server of servers) server.close().closeAllConnections();
+  });
+  const clock = new VirtualClock();
+  const images = new ImageSupply({ pool, clock, logger: silent, listNames: async () => [] });
+  const target = pool.engine(String(engines.length - 1));
+  const ensure = (signal = NEVER, isForTask = false) => images.ensure(target, 'app', { signal, isForTask });
+  return { journal, clock, pool, images, ensure };
+}
+
+const whole = (response: ServerResponse) => void response.end('whole');
+
+it('replaces a source whose connection breaks', async () => {
+  const { journal, ensure } = await poolOf(
+    { save: (out) => out.write('half', () => out.destroy()) },
+    { save: whole },
+    {},
+  );
+  expect(await ensure()).toBe(true);
+  expect(journal).toEqual(['get on 0', 'get on 1', 'loaded whole', 'tag on 2']);
+});
+
+it('waits for a source that is only slow, and replaces one that stops answering', async () => {
+  let slow: ServerResponse | undefined;
+  const frozen = { save: (out: ServerResponse) => out.write('half'), failsPings: true };
+  const { journal, clock, ensure } = await poolOf(frozen, { save: (out) => (slow = out) }, {});
+  const ensured = ensure();
+  await vi.waitFor(async () => {
+    await clock.advance(2_000);
+    expect(slow !== undefined && clock.monotonicMs() > 30_000).toBe(true);
+  }, 10_000);
+  slow?.end('whole');
+  expect(await ensured).toBe(true);
+  expect(journal).toEqual(['get on 0', 'get on 1', 'loaded whole', 'tag on 2']);
+});
+
+it('shares a copy, which goes on when the caller that started it gives up', async () => {
+  let source: ServerResponse | undefined;
+  const { journal, pool, images } = await poolOf({ save: (out) => (source = out).write('who') }, {});
+  const impatient = new AbortController();
+  const heard = new Set<string>();
+  const ensure = (who: string, signal: AbortSignal) =>
+    images.ensure(pool.engine('1'), 'app', { signal, onProgress: () => heard.add(who) });
+  const [first, second] = [ensure('first', impatient.signal), ensure('second', NEVER)];
+  await vi.waitFor(() => {
+    source?.write(' ');
+    expect(heard.size).toBe(2);
+  }, 10_000);
+  impatient.abort();
+  await expect(first).rejects.toThrow('cancelled');
+  source?.end('le');
+  expect(await second).toBe(true);
+  expect(journal).toEqual(['get on 0', expect.stringMatching(/^loaded who +le$/), 'tag on 1']);
+});
+
+it('gives a task no image that another node pulled with its own credentials', async () => {
+  const { journal, ensure } = await poolOf({ save: whole, digests: [`app@sha256:${'b'.repeat(64)}`] }, {});
+  expect([await ensure(NEVER, true), journal]).toEqual([false, []]);
+});
+
+it('pulls a registry image on a node of another architecture', async () => {
+  const source = { save: whole, digests: [`app@sha256:${'b'.repeat(64)}`] };
+  const { journal, ensure } = await poolOf(source, { architecture: 'arm64' });
+  expect([await ensure(), journal]).toEqual([true, ['create on 1']]);
+});
+
+it('copies an image to a node only for a task of that node', async () => {
+  const { journal, ...parts } = await poolOf({ save: whole }, {});
+  const task = aTask({ nodeId: '1', spec: { container: { image: 'app' } } });
+  const { fetchImage } = imageFetchHandlers({ ...parts, taskOf: async () => task });
+  const fetchAs = (nodeId: string) => {
+    const caller = { kind: 'certificate', nodeId, role: 'worker', clusterId: '' } as const;
+    return fetchImage({ taskId: task.id }, aCall({ caller }), new RecordedOutput());
+  };
+  expect([(await failureOf(fetchAs('0'))).code, journal]).toEqual(['permission-denied', []]);
+  await fetchAs('1');
+  expect(journal).toEqual(['get on 0', 'loaded whole', 'tag on 1']);
+});

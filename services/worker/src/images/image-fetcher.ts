@@ -1,0 +1,68 @@
+import type { ImageCopiesMethods, PoolImage, Task } from '@skep/contracts';
+import { listedImageName } from '@skep/objects';
+import { EngineError, type RpcClient, RpcError } from '@skep/ports';
+import type { ImageRecord } from './image-record.ts';
+
+export interface ImageFetcherDependencies {
+  readonly record: Pick<ImageRecord, 'poolImages' | 'notePoolImages'>;
+  readonly connect: (address: string) => { readonly client: RpcClient<ImageCopiesMethods>; close(): void };
+}
+
+/** Knows what the pool means by the image names of this node's tasks, and has images copied from other nodes. */
+export class ImageFetcher {
+  private readonly dependencies: ImageFetcherDependencies;
+  /** By name: an image that stands for the pool's here, because this engine has another platform or image store. */
+  private readonly substitutes = new Map<string, { readonly imageId: string; readonly localId: string }>();
+  private managerAddress: string | undefined;
+
+  constructor(dependencies: ImageFetcherDependencies) {
+    this.dependencies = dependencies;
+  }
+
+  /** A former leader can still serve a copy, so the end of a session changes nothing. */
+  followLeader(address: string | undefined): void {
+    this.managerAddress = address ?? this.managerAddress;
+  }
+
+  follow(images: readonly PoolImage[]): void {
+    this.dependencies.record.notePoolImages(images);
+    for (const { name, imageId } of images) {
+      if (this.substitutes.get(name)?.imageId !== imageId) this.substitutes.delete(name);
+    }
+  }
+
+  /** Undefined for a name that was not set through the pool. */
+  meaningOf(image: string): PoolImage | undefined {
+    const listed = listedImageName(image);
+    return this.dependencies.record.poolImages.find(({ name }) => name === listed);
+  }
+
+  isCurrent({ name, imageId }: PoolImage, localId: string): boolean {
+    return localId === imageId || this.substitutes.get(name)?.localId === localId;
+  }
+
+  /** This is what a copy or a pull gave for the name. */
+  noteObtained({ name, imageId }: PoolImage, localId: string): void {
+    if (localId !== imageId) this.substitutes.set(name, { imageId, localId });
+  }
+
+  /** False when the pool has no such image. Rejects with EngineError, as a pull does. */
+  async fetch(task: Task, signal: AbortSignal, onProgress: (copiedBytes: number) => void): Promise<boolean> {
+    const failure = (reason: string): string => `cannot copy image "${task.spec.container.image}": ${reason}`;
+    if (this.managerAddress === undefined) throw new EngineError('failed', failure('no manager answers'), 'temporary');
+    const connection = this.dependencies.connect(this.managerAddress);
+    try {
+      for await (const { copiedBytes } of connection.client.fetchImage({ taskId: task.id }, { signal })) {
+        onProgress(copiedBytes);
+      }
+      return true;
+    } catch (cause) {
+      if (!(cause instanceof RpcError) || signal.aborted) throw cause;
+      if (cause.code === 'not-found' || cause.code === 'unimplemented') return false;
+      if (cause.code === 'failed-precondition') throw new EngineError('invalid', cause.message, 'terminal', { cause });
+      throw new EngineError('pull-failed', failure(cause.message), 'temporary', { cause });
+    } finally {
+      connection.close();
+    }
+  }
+}

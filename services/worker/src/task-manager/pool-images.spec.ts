@@ -1,0 +1,108 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { Permits } from '@skep/adapter-system';
+import { EngineError, RpcError } from '@skep/ports';
+import { expect, it, onTestFinished } from 'vitest';
+import { task } from '../../testing/executor-world.ts';
+import { ImageFetcher } from '../images/image-fetcher.ts';
+import { ImageRecord } from '../images/image-record.ts';
+import { prepareImage, type TaskStepDependencies } from './task-steps.ts';
+
+const OWN = { name: 'app:latest', imageId: 'new', inRegistry: false };
+const PULLED = { ...OWN, inRegistry: true };
+
+/** `local`, `registry` and `pool` are the ids that each has for the name; an error is the manager's answer. */
+function aNode(has: { local?: string; registry?: string; pool?: string | RpcError }, record = new ImageRecord('')) {
+  const asked: string[] = [];
+  const fetchImage = async function* () {
+    asked.push('pool');
+    if (typeof has.pool !== 'string') throw has.pool ?? new RpcError('not-found', 'none');
+    has.local = has.pool;
+    yield { copiedBytes: 1 };
+  };
+  const fetcher = new ImageFetcher({ record, connect: () => ({ client: { fetchImage }, close: () => undefined }) });
+  fetcher.followLeader('manager:2377');
+  const engine = {
+    findImage: async () => has.local,
+    pullImage: async () => {
+      asked.push('registry');
+      if (has.registry === undefined) throw new EngineError('image-not-found', 'not in the registry', 'terminal');
+      has.local = has.registry;
+    },
+  };
+  const parts = { engine, fetcher, images: record, pulls: new Permits(1), nowMs: () => 0, registryAuthOf: () => '' };
+  const { signal } = new AbortController();
+  const prepare = () =>
+    prepareImage(
+      parts as unknown as TaskStepDependencies,
+      task('t', {}, { image: 'app' }),
+      { process: signal, step: signal },
+      () => {},
+    );
+  return { asked, fetcher, record, prepare };
+}
+
+it.each([
+  { what: 'loaded by hand', meant: [], has: { local: 'old', pool: 'new' }, asked: [], runs: 'old', removable: 0 },
+  {
+    what: 'of a registry',
+    meant: [],
+    has: { registry: 'r', pool: 'new' },
+    asked: ['registry'],
+    runs: 'r',
+    removable: 1,
+  },
+  { what: 'of one node', meant: [], has: { pool: 'new' }, asked: ['registry', 'pool'], runs: 'new', removable: 0 },
+  { what: 'that is current', meant: [OWN], has: { local: 'new' }, asked: [], runs: 'new', removable: 0 },
+  {
+    what: 'that was rebuilt',
+    meant: [OWN],
+    has: { local: 'old', registry: 'r', pool: 'new' },
+    asked: ['pool'],
+    runs: 'new',
+    removable: 0,
+  },
+  { what: 'with another id here', meant: [OWN], has: { pool: 'alias' }, asked: ['pool'], runs: 'alias', removable: 0 },
+  {
+    what: 'pulled by a lost node',
+    meant: [PULLED],
+    has: { local: 'old', registry: 'r' },
+    asked: ['pool', 'registry'],
+    runs: 'r',
+    removable: 1,
+  },
+])('gets an image $what, once for two tasks', async ({ meant, has, asked, runs, removable }) => {
+  const node = aNode(has);
+  node.fetcher.follow(meant);
+  await Promise.all([node.prepare(), node.prepare()]);
+  expect([node.asked, (has as { local?: string }).local, node.record.all.length]).toEqual([asked, runs, removable]);
+});
+
+it.each([
+  { code: 'unavailable', retry: 'temporary' },
+  { code: 'failed-precondition', retry: 'terminal' },
+] as const)('uses neither an old image nor a registry for a name of the pool: $code', async ({ code, retry }) => {
+  const node = aNode({ local: 'old', registry: 'stranger', pool: new RpcError(code, 'its node is down') });
+  node.fetcher.follow([OWN]);
+  await expect(node.prepare()).rejects.toMatchObject({ retry, message: expect.stringContaining('its node is down') });
+  expect(node.asked).toEqual(['pool']);
+});
+
+it("reports the registry's error when the managers are too old to copy images", async () => {
+  const node = aNode({ pool: new RpcError('unimplemented', 'No such method.') });
+  await expect(node.prepare()).rejects.toThrow('not in the registry');
+});
+
+it('keeps a pulled image from the collector once the pool owns its name, and remembers the name', async () => {
+  const directory = await mkdtemp(`${tmpdir()}/skep-images-`);
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const before = aNode({ registry: 'r' }, new ImageRecord(`${directory}/images.json`));
+  await before.prepare();
+  before.fetcher.follow([OWN]);
+  await before.record.save();
+  const restarted = aNode({ local: 'r', pool: 'new' }, new ImageRecord(`${directory}/images.json`));
+  await restarted.record.load();
+  expect(restarted.record.all).toEqual([]);
+  await restarted.prepare();
+  expect(restarted.asked).toEqual(['pool']);
+});
