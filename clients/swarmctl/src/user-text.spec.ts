@@ -11,6 +11,7 @@ let manager: FakeManager;
 beforeEach(async () => {
   manager = await FakeManager.start();
   manager.nodes[0] = aNode({ id: anId('worker1'), description: { hostname: TEXT } });
+  manager.operations = { listNetworks: async () => ({ networks: [], uses: [], nextPageToken: '' }) };
   const annotations = { name: 'web', labels: { 'com.docker.stack.namespace': TEXT, note: TEXT } };
   manager.put(aService({ spec: { annotations } }).spec);
 });
@@ -47,7 +48,7 @@ describe('control characters in labels and host names', () => {
 
 describe('inspect --format', () => {
   it.each([
-    ['{{.Spec.Name}}', /\.Spec has no field "Name"\. Its fields are \.annotations, \.task, /],
+    ['{{.Spec.Title}}', /\.Spec has no field "Title"\. Its fields are \.annotations, \.task, /],
     ['{{json .nothing}}', /the object has no field "nothing"\. Its fields are \.id, /],
     ['{{.updateStatus.stat}}', /Its fields are \.state, /],
     ['{{.spec.mode.replicated}}', /Its fields are \.kind, \.replicas/],

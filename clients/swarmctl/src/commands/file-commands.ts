@@ -4,7 +4,7 @@ import { describeProblems, type FileKind, validateConfigSpec, validateSecretSpec
 import type { Command } from 'commander';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
 import { withFreshRead } from '../client/conflict.ts';
-import { withConnection } from '../client/connection.ts';
+import { type Connection, withConnection } from '../client/connection.ts';
 import { type FileMethods, fileMethods } from '../client/file-objects.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
 import { addInspectFlags, type InspectFlags, printInspection } from '../output/inspection.ts';
@@ -25,7 +25,7 @@ export function addFileCommands(parent: Command, terminal: Terminal, kind: FileK
     terminal,
     kind,
     withMethods: (command, work) =>
-      withConnection(addressFor(command, terminal), ({ control }) => work(fileMethods(control, kind))),
+      withConnection(addressFor(command, terminal), ({ control }) => work(fileMethods(control, kind), control)),
   };
   for (const add of [addCreate, addLs, addInspect, addUpdate, addRm]) addHostFlag(add(parent, context));
 }
@@ -33,7 +33,10 @@ export function addFileCommands(parent: Command, terminal: Terminal, kind: FileK
 interface Context {
   readonly terminal: Terminal;
   readonly kind: FileKind;
-  readonly withMethods: (command: Command, work: (methods: FileMethods) => Promise<void>) => Promise<void>;
+  readonly withMethods: (
+    command: Command,
+    work: (methods: FileMethods, control: Connection['control']) => Promise<void>,
+  ) => Promise<void>;
 }
 
 interface CreateFlags {
@@ -110,12 +113,17 @@ function addInspect(parent: Command, { terminal, kind, withMethods }: Context): 
     .argument(`<${kind}...>`, 'Names or IDs');
   addInspectFlags(command);
   return command.action(async (references: readonly string[], flags: InspectFlags) => {
-    await withMethods(command, async (methods) => {
+    await withMethods(command, async (methods, control) => {
       const found = await Promise.all(references.map((reference) => methods.get(reference)));
-      printInspection(terminal.out, flags, {
-        objects: found.map(({ file, services }) => ({ ...file, services })),
-        pretty: () => found.map(({ file, services }) => describeFile(file, services, terminal.now())),
-      });
+      await printInspection(
+        terminal.out,
+        flags,
+        {
+          objects: found.map(({ file, services }) => ({ ...file, services })),
+          pretty: () => found.map(({ file, services }) => describeFile(file, services, terminal.now())),
+        },
+        control,
+      );
     });
   });
 }

@@ -62,7 +62,7 @@ function addTaskInspect(parent: Command, terminal: Terminal): void {
       const nameOf = nodeNamer(nodes);
       const objects = found.map(({ task }) => task);
       const pretty = () => objects.map((task) => describeTask(task, nameOf(task.nodeId), terminal.now()));
-      printInspection(terminal.out, flags, { objects, pretty });
+      await printInspection(terminal.out, flags, { objects, pretty }, control);
     });
   });
 }

@@ -147,10 +147,15 @@ function addVolumeInspect(parent: Command, terminal: Terminal): void {
         Promise.all(references.map((reference) => control.getVolume({ reference }, READ))),
         nodeNames(control),
       ]);
-      printInspection(terminal.out, flags, {
-        objects: found.map(({ volume, users }) => ({ ...volume, users })),
-        pretty: () => found.map(({ volume, users }) => describeVolume(volume, users, names)),
-      });
+      await printInspection(
+        terminal.out,
+        flags,
+        {
+          objects: found.map(({ volume, users }) => ({ ...volume, users })),
+          pretty: () => found.map(({ volume, users }) => describeVolume(volume, users, names)),
+        },
+        control,
+      );
     });
   });
 }

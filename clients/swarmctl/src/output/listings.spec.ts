@@ -72,8 +72,8 @@ describe('a listing', () => {
       /Unknown field "\{\{\.Color\}\}" in --format\. Expected one of \.ID, \.Name, /,
     ],
     [
-      ['service', 'ls', '--format', '{{range .}}'],
-      /Unsupported expression "\{\{range \.\}\}" in --format\. Expected \{\{\.FIELD\}\}/,
+      ['service', 'ls', '--format', '{{with .}}'],
+      /Unsupported expression "\{\{with \.\}\}" in --format\. Expected \{\{\.FIELD\}\}/,
     ],
   ])('refuses %j', async (args, message) => {
     const { code, out, err } = await swarmctl(...args);

@@ -35,10 +35,15 @@ function addClusterInspect(parent: Command, terminal: Terminal): void {
         control.getManagerStatus({}, READ),
         listNodes(control),
       ]);
-      printInspection(terminal.out, flags, {
-        objects: [{ ...cluster, managerStatus: status, addressPools }],
-        pretty: () => [describeCluster({ cluster, addressPools }, status, nodeNamer(nodes))],
-      });
+      await printInspection(
+        terminal.out,
+        flags,
+        {
+          objects: [{ ...cluster, managerStatus: status, addressPools }],
+          pretty: () => [describeCluster({ cluster, addressPools }, status, nodeNamer(nodes))],
+        },
+        control,
+      );
     });
   });
 }

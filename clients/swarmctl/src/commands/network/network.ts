@@ -138,10 +138,15 @@ function addNetworkInspect(parent: Command, terminal: Terminal): void {
         Promise.all(references.map((reference) => control.getNetwork({ reference }, READ))),
         listNodes(control),
       ]);
-      printInspection(terminal.out, flags, {
-        objects: found.map(({ network, use }) => ({ ...network, use })),
-        pretty: () => found.map(({ network, use }) => describeNetwork(network, use, nodeNamer(nodes))),
-      });
+      await printInspection(
+        terminal.out,
+        flags,
+        {
+          objects: found.map(({ network, use }) => ({ ...network, use })),
+          pretty: () => found.map(({ network, use }) => describeNetwork(network, use, nodeNamer(nodes))),
+        },
+        control,
+      );
     });
   });
 }

@@ -90,7 +90,7 @@ function addNodeInspect(parent: Command, terminal: Terminal): void {
       const found = await Promise.all(references.map((reference) => control.getNode({ reference }, READ)));
       const objects = found.map(({ node }) => node);
       const pretty = () => found.map(({ node, warnings }) => describeNode(node, warnings, terminal.now()));
-      printInspection(terminal.out, flags, { objects, pretty });
+      await printInspection(terminal.out, flags, { objects, pretty }, control);
     });
   });
 }

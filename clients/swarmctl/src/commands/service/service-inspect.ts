@@ -18,10 +18,15 @@ export function addServiceInspect(parent: Command, terminal: Terminal): void {
     await withConnection(addressFor(command, terminal), async ({ control }) => {
       const found = await Promise.all(references.map((reference) => control.getService({ reference }, READ)));
       const { nodes } = flags.pretty === true ? await listNodes(control) : { nodes: [] };
-      printInspection(terminal.out, flags, {
-        objects: found.map(({ service }) => service),
-        pretty: () => found.map(({ service, status }) => describeService(service, status, terminal.now(), nodes)),
-      });
+      await printInspection(
+        terminal.out,
+        flags,
+        {
+          objects: found.map(({ service }) => service),
+          pretty: () => found.map(({ service, status }) => describeService(service, status, terminal.now(), nodes)),
+        },
+        control,
+      );
     });
   });
 }
