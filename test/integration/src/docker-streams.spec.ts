@@ -3,8 +3,10 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, readlinkSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type IncomingMessage, request } from 'node:http';
+import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
+import type { Task } from '@skep/contracts';
 import { buildTestImage, condaForgeProgram, mustRunCommand, releasedProgram, runCommand } from '@skep/testing';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
@@ -154,6 +156,41 @@ describe.skipIf(DOCKER === undefined)('the Docker API', () => {
     });
   });
 
+  it('takes a long query string, and refuses a body or headers beyond the limits', async () => {
+    const path = `/containers/${containers[0]}/exec`;
+    expect((await send('POST', `${path}?Env=${'x'.repeat(100_000)}`, '{"Cmd":["true"]}')).status).toBe(201);
+    expect(await send('POST', path, '{"Cmd":')).toMatchObject({
+      status: 400,
+      body: expect.stringContaining('invalid JSON'),
+    });
+    const statusLineOf = async (head: string) => {
+      const socket = connect(pool.entry.dockerApiSocketPath).on('error', () => undefined);
+      socket.write(`POST ${path} HTTP/1.1\r\n${head}\r\n\r\n`);
+      const [line] = (await once(createInterface(socket), 'line')) as [string];
+      socket.destroy();
+      return line;
+    };
+    expect(await statusLineOf('Content-Length: 5000000')).toMatch(/^HTTP\/1.1 413/);
+    expect(await statusLineOf('Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 5000000')).toMatch(
+      /^HTTP\/1.1 413/,
+    );
+    expect(await statusLineOf(`X-Long: ${'x'.repeat(1024 * 1024)}`)).toMatch(/^HTTP\/1.1 431/);
+  });
+
+  it('keeps serving others while a client of the leader does not read its stream', async () => {
+    const leader = pool.cluster.node('m1');
+    const stuck = spawn(DOCKER ?? '', ['exec', containers[2] ?? '', 'yes'], { env: pool.environment(leader) });
+    onTestFinished(() => void stuck.kill());
+    await once(stuck.stdout, 'readable');
+    const { term } = await pool.status(leader);
+
+    await pool.cluster.mustSwarmctl(['node', 'update', '--label-add', 'a=b', 'w3']);
+    expect(await pool.docker(['exec', containers[2] ?? '', 'echo', 'hi'], { on: leader })).toMatchObject({
+      stdout: 'hi\n',
+    });
+    expect((await pool.status(leader)).term).toBe(term);
+  });
+
   describe('swarmctl', () => {
     const environment = () => ({ SKEP_HOST: `unix://${pool.entry.promoted.socketPath}` });
     const swarmctl = (args: readonly string[], input = '') =>
@@ -264,5 +301,23 @@ describe.skipIf(DOCKER === undefined)('the Docker API', () => {
     expect(JSON.parse(await grpcurl(['-d', '{"reference":"web"}'], 'skep.v1.Control/GetService'))).toMatchObject({
       service: { spec: { mode: { global: {} } } },
     });
+  });
+
+  it('names a node that is down, and ends its streams', async () => {
+    const [task] = (await pool.tasks('web')).filter(
+      ({ status }) => status.state === 'running' && status.container?.containerId === containers[0],
+    );
+    const node = await pool.workerOf(task as Task);
+    const shell = spawn(releasedProgram('swarmctl'), ['exec', task?.id ?? '', 'sh', '-c', 'echo up; sleep 600'], {
+      env: { SKEP_HOST: `unix://${pool.cluster.node('m1').socketPath}` },
+    });
+    await once(shell.stdout, 'data');
+    const exit = once(shell, 'exit');
+
+    await node.kill();
+
+    expect(await exit).toEqual([1, null]);
+    expect((await pool.docker(['top', containers[0] ?? ''])).stderr).toContain(`node ${node.name} `);
+    expect((await pool.docker(['top', containers[1] ?? ''])).code).toBe(0);
   });
 });

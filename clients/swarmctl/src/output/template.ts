@@ -65,7 +65,8 @@ function parsePiece(piece: string, declared: readonly string[]): Part {
   if (variable === undefined && dotted === undefined) {
     throw new CliError(
       'usage',
-      `Unsupported expression "${piece}" in --format. Expected {{.FIELD}}, {{json .FIELD}} or {{range .FIELD}}…{{end}}.`,
+      `Unsupported expression "${piece}" in --format. ` +
+        'Expected {{.FIELD}}, {{json .FIELD}} or {{range .FIELD}}…{{end}}.',
     );
   }
   if (variable !== undefined && !declared.includes(variable)) {

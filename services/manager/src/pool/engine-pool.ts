@@ -16,7 +16,7 @@ export interface EnginePoolDependencies {
   readonly dial: (target: TunnelTarget, signal: AbortSignal) => Promise<Duplex>;
 }
 
-export interface NodeAnswer<T> {
+interface NodeAnswer<T> {
   readonly engine: NodeEngine;
   readonly value: T;
 }

@@ -7,7 +7,7 @@ import type { Mount, Task } from '@skep/contracts';
 import type { Clock, ContainerCreation, ContainerEngine, Logger, Runnable } from '@skep/ports';
 
 /** On containers with the redirected socket. Its value names the worker process that serves it. */
-export const SOCKET_OWNER_LABEL = 'com.skep.docker-socket';
+const SOCKET_OWNER_LABEL = 'com.skep.docker-socket';
 const USUAL_PATHS = ['/var/run/docker.sock', '/run/docker.sock'];
 const RETRY_MS = 2_000;
 

@@ -23,7 +23,7 @@ import { TASK_ID_LABEL, taskName, toContainerCreation, type WorkerIdentity } fro
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';
 
 /** Features of a real node that take part in creating and starting a container. */
-export interface TaskHooks {
+interface TaskHooks {
   /** Returns what is to be created instead. */
   beforeCreate(creation: ContainerCreation): Promise<ContainerCreation>;
   beforeStart(task: Task, containerId: string, signal: AbortSignal): Promise<void>;
