@@ -101,7 +101,7 @@ it('gives a task the device of a block volume, to read and to write', async () =
 
 it('keeps a volume that is in use', async () => {
   const { code, stderr } = await fixture.cluster.swarmctl(['volume', 'rm', 'data']);
-  expect([code, stderr]).toEqual([1, expect.stringContaining('Volume "data" is in use by service db;')]);
+  expect([code, stderr]).toEqual([1, expect.stringContaining('Volume "data" is in use by service db.')]);
 });
 
 it('replaces the task of a drained volume by one that waits, and says for what', async () => {

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import type { Task } from '@skep/contracts';
 import { buildTestImage, condaForgeProgram, mustRunCommand, releasedProgram, runCommand } from '@skep/testing';
-import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
 import { DOCKER, poolForFile } from './docker-pool.ts';
 
@@ -20,6 +20,10 @@ describe.skipIf(DOCKER === undefined)('the Docker API', () => {
 
   beforeAll(async () => {
     await pool.cluster.mustSwarmctl(['service', 'create', '--name', 'web', '--mode', 'global', 'skep/web:1']);
+  });
+
+  // A worker that one test restarts may count as down for a moment, and get a new task.
+  beforeEach(async () => {
     containers = (await pool.running('web', 3)).map(containerOf);
   });
 
@@ -182,11 +186,13 @@ describe.skipIf(DOCKER === undefined)('the Docker API', () => {
     const stuck = spawn(DOCKER ?? '', ['exec', containers[2] ?? '', 'yes'], { env: pool.environment(leader) });
     onTestFinished(() => void stuck.kill());
     await once(stuck.stdout, 'readable');
+    expect(stuck.stdout.readableLength).toBeGreaterThan(0);
     const { term } = await pool.status(leader);
 
     await pool.cluster.mustSwarmctl(['node', 'update', '--label-add', 'a=b', 'w3']);
     expect(await pool.docker(['exec', containers[2] ?? '', 'echo', 'hi'], { on: leader })).toMatchObject({
       stdout: 'hi\n',
+      stderr: '',
     });
     expect((await pool.status(leader)).term).toBe(term);
   });
