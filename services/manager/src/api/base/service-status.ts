@@ -1,4 +1,4 @@
-import type { Service, ServiceStatus } from '@skep/contracts';
+import type { Service, ServiceStatus, Task } from '@skep/contracts';
 import { isJob, resolveReplicas } from '@skep/objects';
 import { jobProgress, nextRunAtMs, updatedTasks } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
@@ -19,12 +19,21 @@ export function serviceStatus(view: StoreView, service: Service, nowMs: number):
   };
 }
 
+/** The store gives the same list of a service's tasks until one of them changes. */
+const COUNTS = new WeakMap<readonly Task[], { readonly desired: number; readonly running: number }>();
+
 /** Tasks that are to run and do. A global service wants as many as the orchestrator found nodes for. */
 export function taskCounts(view: StoreView, service: Service): ServiceStatus {
-  const desired = view.tasksOfService(service.id).filter((task) => task.desiredState === 'running');
+  const tasks = view.tasksOfService(service.id);
+  let counts = COUNTS.get(tasks);
+  if (counts === undefined) {
+    const desired = tasks.filter((task) => task.desiredState === 'running');
+    counts = { desired: desired.length, running: desired.filter((task) => task.status.state === 'running').length };
+    COUNTS.set(tasks, counts);
+  }
   return {
     serviceId: service.id,
-    runningTasks: desired.filter((task) => task.status.state === 'running').length,
-    desiredTasks: resolveReplicas(service.spec.mode) ?? desired.length,
+    runningTasks: counts.running,
+    desiredTasks: resolveReplicas(service.spec.mode) ?? counts.desired,
   };
 }

@@ -1,9 +1,9 @@
 import { Injectable } from '@nestjs/common';
-import type { Network, Service, Task } from '@skep/contracts';
+import type { Service, Task } from '@skep/contracts';
 import { NetworkIndex } from '@skep/docker-api';
 import { Backend } from '../backend.ts';
 import type { DockerCall } from '../docker-call.ts';
-import { ListWriter } from './list-writer.ts';
+import { isSameList, ListWriter } from './list-writer.ts';
 import { type Freshness, listNetworks } from './lists.ts';
 
 /** Longer than the polling periods of Traefik and Prometheus. After it, the cached JSON is freed. */
@@ -40,8 +40,4 @@ export class Formats {
     }
     return this.latest;
   }
-}
-
-function isSameList(a: readonly Network[], b: readonly Network[]): boolean {
-  return a.length === b.length && a.every((network, index) => network === b[index]);
 }

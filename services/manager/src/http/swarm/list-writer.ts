@@ -1,32 +1,47 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { DockerCall } from '../docker-call.ts';
 
-/** A batch takes a few milliseconds to format, and is all that a slow client keeps in memory. */
+/** A batch takes a few milliseconds to format. */
 const BATCH_ITEMS = 250;
+
+interface Batch<T> {
+  readonly items: readonly T[];
+  readonly variants: readonly string[];
+  readonly bytes: Buffer;
+}
 
 /**
  * Answers with a JSON array, in batches between which the event loop runs. Objects of the store are immutable, so the
- * bytes of each one and of each batch are kept for as long as the objects and this writer exist.
+ * bytes of each one are kept for as long as it and this writer exist, and so are the batches of the last long list.
  */
 export class ListWriter<T extends object> {
   private readonly items = new WeakMap<T, { readonly variant: string; readonly bytes: Buffer }>();
+  private batches: readonly Batch<T>[] = [];
 
   /** `variant` names whatever the JSON of an item depends on beside the item. */
   async reply(
     call: DockerCall,
-    items: readonly T[],
+    all: readonly T[],
     format: (item: T) => object,
     variant: (item: T) => string = () => '',
   ): Promise<void> {
+    if (all.length === 0) return call.reply(200, []);
     call.response.writeHead(200, { 'content-type': 'application/json' });
-    let last: Buffer = Buffer.from('[');
-    for (let start = 0; start < items.length; start += BATCH_ITEMS) {
-      if (start > 0) await Promise.all([call.write(last), nextTurn()]);
-      const parts = items.slice(start, start + BATCH_ITEMS).map((item) => this.bytesOf(item, variant(item), format));
-      last = Buffer.concat(parts);
-      if (start === 0) last.write('[');
+    const isLong = all.length > BATCH_ITEMS;
+    const batches = isLong ? [...this.batches] : [];
+    for (let at = 0; at * BATCH_ITEMS < all.length; at += 1) {
+      const items = all.slice(at * BATCH_ITEMS, (at + 1) * BATCH_ITEMS);
+      const variants = items.map(variant);
+      let batch = batches[at];
+      if (batch === undefined || !isSameList(batch.items, items) || !isSameList(batch.variants, variants)) {
+        const bytes = Buffer.concat(items.map((item, index) => this.bytesOf(item, variants[index] ?? '', format)));
+        if (at === 0) bytes.write('[');
+        batch = batches[at] = { items, variants, bytes };
+      }
+      if (isLong) await Promise.all([call.write(batch.bytes), nextTurn()]);
+      else call.response.write(batch.bytes);
     }
-    call.response.write(last);
+    if (isLong) this.batches = batches.slice(0, Math.ceil(all.length / BATCH_ITEMS));
     call.response.end(']\n');
   }
 
@@ -38,4 +53,8 @@ export class ListWriter<T extends object> {
     this.items.set(item, { variant, bytes });
     return bytes;
   }
+}
+
+export function isSameList<T>(a: readonly T[], b: readonly T[]): boolean {
+  return a.length === b.length && a.every((item, index) => item === b[index]);
 }
