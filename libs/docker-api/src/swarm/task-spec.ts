@@ -1,5 +1,5 @@
 import type { NetworkAttachmentConfig, Placement, ResourceRequirements, Resources, TaskSpec } from '@skep/contracts';
-import { canonicalArchitecture, resolveRestartPolicy } from '@skep/objects';
+import { resolveRestartPolicy } from '@skep/objects';
 import { CONTAINER_SPEC, formatContainerSpec } from './container-spec.ts';
 import {
   type Decoder,
@@ -81,7 +81,7 @@ const PLACEMENT: Decoder<Placement> = mapped(
     constraints: Constraints,
     preferences: Preferences.map(({ Spread }) => ({ spreadDescriptor: Spread.SpreadDescriptor })),
     maxReplicasPerNode: MaxReplicas,
-    platforms: Platforms.map(({ Architecture, OS }) => ({ os: OS, architecture: canonicalArchitecture(Architecture) })),
+    platforms: Platforms.map(({ Architecture, OS }) => ({ os: OS, architecture: Architecture })),
     affinities: [],
   }),
 );

@@ -50,6 +50,8 @@ export class MembershipController {
     if ((await localNode.getLocalStatus({}, call.context)).nodeId !== '') throw alreadyMember();
     if (parseJoinToken(request.token) === undefined) throw new DockerError(400, 'invalid join token');
     const { role } = await localNode.join({ ...request, ...withAddresses(request) }, call.context);
+    // The CLI asks for /info next, which needs this manager's copy of the store.
+    if (role === 'manager') await this.backend.api.Control.getCluster({}, call.context).catch(() => undefined);
     call.warn([...warnings, ...(role === 'manager' ? await this.joinWorker(request.managerAddresses) : [])]);
     const { socket } = call.request;
     call.reply(200);

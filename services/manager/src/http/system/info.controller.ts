@@ -12,6 +12,7 @@ import {
 import { canonicalArchitecture } from '@skep/objects';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
+import { hasCode } from '../swarm/errors.ts';
 import { listNodes } from '../swarm/lists.ts';
 import { raftSettings } from '../swarm/raft-settings.ts';
 
@@ -53,7 +54,7 @@ export class InfoController {
       ID: status.clusterId,
       Name: hostname,
       SystemTime: new Date(clock.wallTimeMs()).toISOString(),
-      Swarm: cluster === undefined ? formatIdleInfo(status, refusal()) : await this.managerInfo(call),
+      Swarm: (cluster && (await this.managerInfo(call))) ?? formatIdleInfo(status, refusal()),
       Warnings: [...silent.map(({ warning }) => `WARNING: ${warning}`), ...pool.Warnings],
     });
   }
@@ -79,13 +80,17 @@ export class InfoController {
     });
   }
 
-  private async managerInfo(call: DockerCall): Promise<object> {
+  /** Undefined while a manager that has just joined waits for its copy of the store. */
+  private async managerInfo(call: DockerCall): Promise<object | undefined> {
     const { api, nodeId } = this.backend.cluster;
     const { leaderRaftId } = await api.Control.getManagerStatus({}, call.context);
-    const { cluster } = await api.Control.getCluster({ stale: true }, call.context);
+    const found = await api.Control.getCluster({ stale: true }, call.context).catch((error: unknown) => {
+      if (!hasCode(error, 'failed-precondition')) throw error;
+    });
+    if (found === undefined) return undefined;
     const nodes = await listNodes(this.backend, call, { stale: true });
     const error = leaderRaftId === '' ? NO_LEADER : '';
-    return formatManagerInfo({ nodeId, nodes, cluster, raft: raftSettings(this.backend), error });
+    return formatManagerInfo({ nodeId, nodes, cluster: found.cluster, raft: raftSettings(this.backend), error });
   }
 
   private async engineVersion(call: DockerCall): Promise<EngineVersion | undefined> {
