@@ -4,6 +4,7 @@
  */
 import { ensureDebianPackages, DATA_PLANE_PACKAGES, requireLab } from '@skep/testing';
 import { parseBenchOptions } from './bench-options.ts';
+import { benchDockerLists } from './docker-lists.ts';
 import { benchFailover } from './failover.ts';
 import { benchLogWrites } from './log-writes.ts';
 import { benchNetwork } from './network.ts';
@@ -22,6 +23,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   writes: benchWrites,
   reads: benchReads,
   swarm: benchSwarm,
+  'docker-lists': benchDockerLists,
   replicas: benchReplicas,
   placements: benchPlacements,
   scale: () => benchScale(options),

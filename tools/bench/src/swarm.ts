@@ -1,4 +1,6 @@
-import { Agent, request } from 'node:http';
+import { Agent, type IncomingMessage, request } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { finished } from 'node:stream/promises';
 import { eventually, type LabHost } from '@skep/testing';
 
 /** Of Swarm's own cluster traffic. Skep's managers listen on the same port, on other hosts. */
@@ -137,7 +139,7 @@ function swarmAddresses(host: LabHost): object {
 }
 
 /** Requests to one engine over as many kept connections as there are clients. */
-class EngineCalls {
+export class EngineCalls {
   readonly #socketPath: string;
   readonly #agent: Agent;
 
@@ -146,36 +148,40 @@ class EngineCalls {
     this.#agent = new Agent({ keepAlive: true, maxSockets: connections, maxFreeSockets: connections });
   }
 
-  get(path: string): Promise<string> {
-    return this.#call('GET', path);
+  async get(path: string): Promise<string> {
+    return text(await this.#call('GET', path));
   }
 
-  post(path: string, body: object): Promise<string> {
-    return this.#call('POST', path, JSON.stringify(body));
+  async post(path: string, body: object): Promise<string> {
+    return text(await this.#call('POST', path, JSON.stringify(body)));
+  }
+
+  /** Reads a response and keeps only its size in bytes. */
+  async sizeOf(path: string): Promise<number> {
+    let bytes = 0;
+    const response = await this.#call('GET', path);
+    await finished(
+      response.on('data', (part: Buffer) => {
+        bytes += part.length;
+      }),
+    );
+    return bytes;
   }
 
   close(): void {
     this.#agent.destroy();
   }
 
-  #call(method: string, path: string, body?: string): Promise<string> {
+  async #call(method: string, path: string, body?: string): Promise<IncomingMessage> {
     const headers = body === undefined ? {} : { 'content-type': 'application/json' };
     const options = { socketPath: this.#socketPath, agent: this.#agent, method, path: `/v1.41${path}`, headers };
-    return new Promise((resolve, reject) => {
-      const call = request({ ...options, signal: AbortSignal.timeout(CALL_DEADLINE_MS) }, (response) => {
-        let text = '';
-        response.setEncoding('utf8');
-        response.on('data', (part: string) => {
-          text += part;
-        });
-        response.on('end', () => {
-          const { statusCode = 0 } = response;
-          if (statusCode < 300) resolve(text);
-          else reject(new Error(`${method} ${path} returned ${statusCode}: ${text.trim()}`));
-        });
-      });
-      call.once('error', reject);
-      call.end(body);
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request({ ...options, signal: AbortSignal.timeout(CALL_DEADLINE_MS) }, resolve)
+        .on('error', reject)
+        .end(body);
     });
+    const { statusCode = 0 } = response;
+    if (statusCode < 300) return response;
+    throw new Error(`${method} ${path} returned ${statusCode}: ${(await text(response)).trim()}`);
   }
 }
