@@ -34,7 +34,7 @@ export { LabError } from './lab/lab-error.ts';
 export { LabHost } from './lab/lab-host.ts';
 export type { ProcessExit, SpawnOptions } from './lab/lab-process.ts';
 export { LabProcess, nodeBinary } from './lab/lab-process.ts';
-export { DATA_PLANE_PACKAGES, LAB_PACKAGES, requireLab, TEST_PACKAGES } from './lab/lab-requirements.ts';
+export { DATA_PLANE_PACKAGES, findOnPath, LAB_PACKAGES, requireLab, TEST_PACKAGES } from './lab/lab-requirements.ts';
 export type { GetManyOptions, GetOptions, Load, LoadOptions } from './lab/probe.ts';
 export { Probe } from './lab/probe.ts';
 export type { DnsAnswer, HttpAnswer, HttpFailure, HttpOutcome, LoadSummary, TcpAnswer } from './lab/probe-protocol.ts';

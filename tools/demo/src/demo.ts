@@ -3,6 +3,7 @@ import {
   type ClusterNode,
   eventually,
   LabCluster,
+  mustRunCommand,
   releasedProgram,
   runCommand,
   type WebAnswer,
@@ -73,6 +74,7 @@ class Demo {
     heading('Creating a service with three replicas');
     await this.#run(['service', 'create', '--name', 'web', '--replicas', '3', '-p', `${PUBLISHED_PORT}:80`, image]);
     await this.#showTasks();
+    await this.#showDocker();
     await this.#showSpread();
     await this.#killReplica();
     await this.#killWorker();
@@ -85,6 +87,22 @@ class Demo {
     process.stdout.write(await this.#cluster.mustSwarmctl(args));
   }
 
+  /** Runs the stock docker CLI against a manager's Docker API, and returns its output. */
+  async #docker(args: readonly string[]): Promise<string> {
+    console.log(`$ docker ${args.join(' ')}`);
+    const manager = this.#cluster.managers.find((candidate) => candidate.isRunning);
+    return mustRunCommand(['docker', '-H', `unix://${manager?.dockerApiSocketPath}`, ...args], { timeoutMs: 60_000 });
+  }
+
+  async #showDocker(): Promise<void> {
+    heading('Using the docker CLI on the whole cluster');
+    process.stdout.write(await this.#docker(['service', 'ls']));
+    for (const task of await this.#running()) {
+      const address = await this.#docker(['exec', shortContainerId(task), 'hostname', '-i']);
+      console.log(`${address.trim()} (on ${(await this.#workerOf(task)).name})`);
+    }
+  }
+
   async #showTasks(): Promise<void> {
     await this.#run(['service', 'ls']);
     await this.#run(['service', 'ps', 'web']);
@@ -94,21 +112,8 @@ class Demo {
     heading('Sending 20 requests to the virtual IP from inside a container');
     const task = (await this.#running())[0];
     if (task === undefined) throw new Error('no replica is running');
-    const worker = await this.#workerOf(task);
-    const script = ['/bin/get-many', 'http://web/', '20'];
-    const inside = await runCommand(
-      [
-        'docker',
-        '-H',
-        `unix://${worker.host.dockerSocket}`,
-        'exec',
-        task.status.container?.containerId ?? '',
-        ...script,
-      ],
-      { timeoutMs: 60_000 },
-    );
-    console.log(`$ docker exec CONTAINER ${script.join(' ')}`);
-    printSpread(inside.stdout.trim().split('\n'));
+    const inside = await this.#docker(['exec', shortContainerId(task), '/bin/get-many', 'http://web/', '20']);
+    printSpread(inside.trim().split('\n'));
     heading('Sending 20 external requests to the published port, rotating through the workers');
     const answers: string[] = [];
     for (let index = 0; index < 20; index += 1) {
@@ -194,6 +199,10 @@ class Demo {
   }
 }
 
+function shortContainerId({ status }: TaskRow): string {
+  return status.container?.containerId.slice(0, 12) ?? '';
+}
+
 function printSpread(answers: readonly string[]): void {
   const counts = new Map<string, number>();
   for (const answer of answers) {
@@ -216,6 +225,9 @@ function tryNext(cluster: LabCluster, keep: boolean): void {
   swarmctl node ls
   swarmctl service scale web=6
   swarmctl service ps web
+  export DOCKER_HOST=unix://${manager?.dockerApiSocketPath}
+  docker service ls
+  docker ps
   ${cluster.client.enterCommand.join(' ')} curl http://${cluster.workers[0]?.host.address}:${PUBLISHED_PORT}/
 
 Press Ctrl-C here to stop the cluster and remove everything.`);

@@ -2,7 +2,7 @@
  * `npm run demo`: a real cluster with a real service on it, on this one machine. See `runDemo` for what it shows.
  * Options: `--keep` leaves the cluster running until it is interrupted.
  */
-import { ensureDebianPackages, LAB_PACKAGES, LabError, requireLab } from '@skep/testing';
+import { ensureDebianPackages, findOnPath, LAB_PACKAGES, LabError, requireLab } from '@skep/testing';
 import { runDemo } from './demo.ts';
 
 const HELP = `Usage: npm run demo [-- --keep]
@@ -24,6 +24,8 @@ async function main(args: readonly string[]): Promise<number> {
     return 2;
   }
   await ensureDebianPackages(LAB_PACKAGES, { log: (line) => console.log(`  ${line}`) });
+  // Debian 13 moved the CLI out of docker.io.
+  if (findOnPath('docker') === undefined) await ensureDebianPackages(['docker-cli']);
   const obstacle = requireLab();
   if (obstacle !== undefined) {
     process.stderr.write(`${obstacle}\n`);
