@@ -52,7 +52,7 @@ describe.skipIf(DOCKER === undefined)('standalone containers on the pool', () =>
     expect((await attempt(`create -m 4000g ${IMAGE}`)).stderr).toContain('insufficient memory on 3 nodes');
     expect((await attempt('create --pull never skep/absent')).stderr).toContain('No such image: skep/absent:latest');
     await pool.cluster.node('w2').host.importImage(await buildTestImage({ version: 'solo' }));
-    expect(await docker(`run --rm ${on('w3')} skep/web:solo printenv WEB_VERSION`)).toBe('solo');
+    expect(await docker(`run --rm ${on('w3')} skep/web:solo env`)).toContain('WEB_VERSION=solo');
   });
 
   it('gives a name to one container, under concurrent calls to two managers and across renames', async () => {
@@ -122,6 +122,9 @@ describe.skipIf(DOCKER === undefined)('standalone containers on the pool', () =>
     expect(await docker(`run --rm --network container:base ${IMAGE} wget -qO- 127.0.0.1`)).toContain('"base"');
     expect(await docker(`run --rm --link base:peer ${IMAGE} wget -qO- peer`)).toContain('"base"');
     expect(await docker(`run --rm --volumes-from base ${IMAGE} ls /scratch`)).toBe('mark');
+    await docker(`create --name child --link base:peer ${IMAGE}`);
+    await docker('rm --link child/peer');
+    expect((await inspect('child')).HostConfig.Links).toBeNull();
     const bound = await Promise.all([1, 2].map(() => docker(`create -v ${pool.configDirectory}:/c:ro ${IMAGE}`)));
     expect(await Promise.all(bound.map(nodeOf))).toEqual(['w1', 'w1']);
   });

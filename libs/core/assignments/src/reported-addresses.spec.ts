@@ -45,6 +45,6 @@ describe('what other nodes are told of a node', () => {
 
     const containers = modelWith({ containerAttachments }).networks.get(NETWORK)?.containers;
 
-    expect(containers?.map(({ names }) => names)).toEqual([['good']]);
+    expect(containers?.map(({ names }) => names)).toEqual([['good', 'c']]);
   });
 });

@@ -10,17 +10,22 @@ const INSTALL_TIMEOUT_MS = 10 * 60_000;
 /**
  * The path of a program that Debian does not have: from the PATH, else from its conda-forge package, which micromamba
  * installs into the lab's cache. With neither it prints why and returns undefined, so that the caller skips its tests.
- * In CI (`CI=true`) it rejects instead.
+ * In CI (`CI=true`) it rejects instead. `ignoresPath` is for a name that Debian gives to an older program.
  */
-export async function condaForgeProgram(program: string, condaPackage: string): Promise<string | undefined> {
-  const onPath = findOnPath(program);
+export async function condaForgeProgram(
+  program: string,
+  condaPackage: string,
+  { ignoresPath } = { ignoresPath: false },
+): Promise<string | undefined> {
+  const onPath = ignoresPath ? undefined : findOnPath(program);
   if (onPath !== undefined) return onPath;
   const prefix = `${LAB_CACHE}/conda-forge/${condaPackage}`;
   // Written last: an interrupted installation starts over.
   const complete = `${prefix}/complete`;
   if (!existsSync(complete) && findOnPath('micromamba') === undefined) {
     const problem =
-      `${program} is not on the PATH. Install it, ` + `or install micromamba to get ${condaPackage} from conda-forge.`;
+      `${program} is ${ignoresPath ? 'missing. Install' : 'not on the PATH. Install it, or install'} ` +
+      `micromamba to get ${condaPackage} from conda-forge.`;
     if (process.env['CI'] === 'true') throw new LabError('unavailable', problem);
     process.stderr.write(`Skipping tests: ${problem}\n`);
     return undefined;

@@ -16,7 +16,7 @@ export interface EnginePoolDependencies {
   readonly dial: (target: TunnelTarget, signal: AbortSignal) => Promise<Duplex>;
 }
 
-interface NodeAnswer<T> {
+export interface NodeAnswer<T> {
   readonly engine: NodeEngine;
   readonly value: T;
 }

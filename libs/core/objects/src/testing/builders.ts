@@ -1,5 +1,16 @@
 import { emptyContainerSpec, emptyNetworkSpec } from '../empty-specs.ts';
-import type { Cluster, Config, Network, Node, NodeNetwork, Secret, Service, Task, Volume } from '@skep/contracts';
+import type {
+  Cluster,
+  Config,
+  Network,
+  Node,
+  NodeNetwork,
+  Secret,
+  Service,
+  StandaloneContainer,
+  Task,
+  Volume,
+} from '@skep/contracts';
 import { defaultClusterSpec } from '../defaults.ts';
 
 // Objects for tests, whole and valid, of which a test names only what matters to it. They stand here and not in
@@ -123,6 +134,25 @@ export function aNodeNetwork(overrides: DeepPartial<NodeNetwork> = {}): NodeNetw
       addressBlocks: [],
       containers: [],
       mtuBytes: 0,
+    },
+    overrides,
+  );
+}
+
+/** The record of a running standalone container "plain". */
+export function aContainer(overrides: DeepPartial<StandaloneContainer> = {}): StandaloneContainer {
+  return merge<StandaloneContainer>(
+    {
+      id: anId('container'),
+      meta: META,
+      nodeId: anId('node'),
+      containerId: 'c'.repeat(64),
+      name: 'plain',
+      state: 'running',
+      spec: { image: 'web', labels: {}, ports: [], volumes: [], nanoCpus: 0, memoryBytes: 0 },
+      createdAtMs: 1_000,
+      leasedUntilMs: 0,
+      formerName: '',
     },
     overrides,
   );

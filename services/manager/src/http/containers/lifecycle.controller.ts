@@ -41,13 +41,15 @@ export class LifecycleController {
     await relay(call, await this.records.during(record, { name }, call, () => send(call, located)));
   }
 
+  /** "docker rm --link PARENT/ALIAS". */
+  @Delete(':alias')
+  async unlink(@Call() call: DockerCall, @Param('reference') parent: string): Promise<void> {
+    if (!call.flag('link')) throw new DockerError(404, `No such container: ${call.path.replace('/containers/', '')}`);
+    await proxy(call, (await this.locator.container(parent, call)).engine);
+  }
+
   @Delete()
   async remove(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    // The reference is then "PARENT/ALIAS", and only the link goes.
-    if (call.flag('link')) {
-      const [parent = ''] = reference.split('/').filter((part) => part !== '');
-      return proxy(call, (await this.locator.container(parent, call)).engine);
-    }
     const found = await this.locator.find(reference, call);
     if ('engine' in found) return this.sendAndSettle(call, found);
     if (!call.flag('force')) {

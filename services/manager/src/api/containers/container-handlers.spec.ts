@@ -1,0 +1,91 @@
+import type { PlaceContainerRequest } from '@skep/contracts';
+import { aCluster, aContainer, aNetwork, aNode, anId } from '@skep/objects/testing';
+import { LEVEL_OF_CONTAINERS } from '@skep/store';
+import { describe, expect, it } from 'vitest';
+import { aCall, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
+import { type ContainerDependencies, createContainerHandlers } from './container-handlers.ts';
+
+const call = aCall();
+const { spec } = aContainer();
+
+function fixture(featureLevel = LEVEL_OF_CONTAINERS, answer: 'silent' | 'gone' = 'silent') {
+  const { store, clock, dependencies } = controlFixture();
+  store.seed(
+    { action: 'update', kind: 'cluster', object: aCluster({ featureLevel }) },
+    { action: 'create', kind: 'node', object: aNode({ description: { hostname: 'second' } }) },
+  );
+  const engines: ContainerDependencies['engines'] = {
+    inspect: async () => (answer === 'silent' ? { kind: 'silent' } : { kind: 'answer', value: undefined }),
+  };
+  const handlers = createContainerHandlers({ ...dependencies, engines, isNetworkApplied: () => true });
+  const lists = { constraints: [], requirements: [], networkIds: [], addresses: [], platforms: [], volumeDrivers: [] };
+  const place = (request: Partial<PlaceContainerRequest>) =>
+    handlers.placeContainer(
+      { ...lists, name: '', spec, logDriver: '', foundVolumes: [], entryNodeId: '', ...request },
+      call,
+    );
+  return { store, clock, handlers, place };
+}
+
+describe('the records of standalone containers', () => {
+  it('are refused until every manager can store them', async () => {
+    const { place, handlers } = fixture(LEVEL_OF_CONTAINERS - 1);
+    const refusal = { code: 'failed-precondition', message: expect.stringContaining('Upgrade every manager') };
+    expect(await failureOf(place({}))).toEqual(refusal);
+    expect(await failureOf(handlers.pinVolume({ name: 'data', nodeIds: [anId('node')] }, call))).toEqual(refusal);
+  });
+
+  it('give a name to one of two concurrent creates, and tell case apart', async () => {
+    const { place } = fixture();
+    const outcomes = await Promise.all(['web', 'web', 'Web'].map((name) => failureOf(place({ name }))));
+    expect(outcomes.map(({ code }) => code)).toEqual(['ok', 'already-exists', 'ok']);
+  });
+
+  it.each([
+    ['gone', 'ok'],
+    ['silent', 'already-exists'],
+  ] as const)('after a lease has expired and the container is %s, a create of its name is %s', async (answer, code) => {
+    const { place, clock } = fixture(LEVEL_OF_CONTAINERS, answer);
+    await place({ name: 'web' });
+    expect((await failureOf(place({ name: 'web' }))).code).toBe('already-exists');
+    clock.pass(30_000);
+    expect((await failureOf(place({ name: 'web' }))).code).toBe(code);
+  });
+
+  it("keep a Compose project's volumes on one node, whichever manager is called", async () => {
+    const { place } = fixture();
+    const labels = { 'com.docker.compose.project': 'shop' };
+    const placed = await Promise.all(
+      ['self', 'node'].map((entry) => place({ spec: { ...spec, labels, volumes: [entry] }, entryNodeId: anId(entry) })),
+    );
+    expect(placed.map(({ container }) => container.nodeId)).toEqual([anId('self'), anId('self')]);
+  });
+
+  it('move a volume only while it is unused and empty', async () => {
+    const { place, handlers } = fixture();
+    await handlers.pinVolume({ name: 'data', nodeIds: [anId('self')] }, call);
+    const to = (node: string, empty: boolean) => {
+      const foundVolumes = [{ name: 'data', nodeIds: [anId('self')], empty }];
+      return place({ spec: { ...spec, volumes: ['data'] }, constraints: [`node==${node}`], foundVolumes });
+    };
+    expect((await failureOf(to('second', false))).message).toContain('volume "data", which is on first');
+    expect((await to('second', true)).movedVolumes).toMatchObject([{ id: 'data', nodeId: anId('self') }]);
+    expect((await failureOf(to('first', true))).message).toContain('volume "data", which is on second');
+  });
+
+  it('route a fixed address to one node', async () => {
+    const { place, store } = fixture();
+    const addressBlocks = ['self', 'node'].map((node, at) => ({
+      nodeId: anId(node),
+      subnet: `10.64.15.${at * 16}/28`,
+    }));
+    store.seed({ action: 'update', kind: 'network', object: aNetwork({ addressBlocks }) });
+    const at = (address: string, ...constraints: string[]) =>
+      place({ addresses: [{ networkId: anId('network'), address }], constraints });
+    expect((await at('10.64.15.3')).container.nodeId).toBe(anId('self'));
+    await at('10.64.0.10', 'node==second');
+    expect((await failureOf(at('10.64.0.10', 'node==first'))).message).toContain('10.64.0.10, which is on second');
+    expect((await failureOf(at('10.9.9.9'))).message).toContain('outside its subnet');
+    expect((await failureOf(at('10.64.0.1'))).message).toContain('is its gateway');
+  });
+});
