@@ -7,6 +7,7 @@ import {
 } from '@grpc/grpc-js';
 import { assert } from '@skep/base';
 import { type RpcClient, RpcError } from '@skep/ports';
+import { tuneBulkWindows } from './bulk-windows.ts';
 import { CallPipe } from './call-pipe.ts';
 import type { CallTarget } from './call-target.ts';
 import { buildClient } from './client.ts';
@@ -67,6 +68,7 @@ export class RpcChannel {
       options.credentials !== undefined || options.address.startsWith('unix:'),
       `a channel to ${options.address} needs credentials`,
     );
+    tuneBulkWindows();
     this.address = options.address;
     this.options = options;
     this.keepConnected = options.keepConnected ?? true;

@@ -6,6 +6,7 @@ import {
 } from '@grpc/grpc-js';
 import { assert } from '@skep/base';
 import { type Authorise, type CallContext, type Logger, RpcError, type RpcHandlers } from '@skep/ports';
+import { tuneBulkWindows } from './bulk-windows.ts';
 import { type ExchangedMethod, exchangeHandler } from './call-exchange.ts';
 import { type Method, methodsOf } from './contract.ts';
 import { type NodeCredentials, serverCredentials } from './credentials.ts';
@@ -147,6 +148,7 @@ class GrpcListener implements RpcListener {
     const { messageSizeBytesMax } = environment;
     this.environment = environment;
     this.placement = placement;
+    tuneBulkWindows();
     this.server = new Server({
       'grpc.max_receive_message_length': messageSizeBytesMax,
       'grpc.max_send_message_length': messageSizeBytesMax,
