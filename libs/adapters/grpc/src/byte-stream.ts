@@ -1,5 +1,6 @@
 import { Duplex } from 'node:stream';
 import { type DuplexStream, RpcError } from '@skep/ports';
+import { noteMoved } from './buffer-garbage.ts';
 
 /** One message of a byte stream. `end` closes its direction only. */
 export interface ByteChunk {
@@ -46,6 +47,7 @@ export class ByteStream extends Duplex {
       (next) => {
         if (next.done === true) return void this.destroy(interrupted());
         const { data, end } = next.value;
+        noteMoved(data.length);
         if (data.length > 0) this.push(data);
         if (end) this.push(null);
         else if (data.length === 0) this._read();
@@ -86,6 +88,7 @@ export class ByteStream extends Duplex {
   }
 
   private async send(data: Uint8Array): Promise<void> {
+    noteMoved(data.length);
     for (let offset = 0; offset < data.length; offset += CHUNK_BYTES_MAX) {
       await this.channel.write({ data: data.subarray(offset, offset + CHUNK_BYTES_MAX), end: false });
     }
