@@ -1,7 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
+import type { Duplex } from 'node:stream';
 import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { condaForgeProgram, eventually, runCommand } from '@skep/testing';
@@ -125,6 +127,12 @@ describe.skipIf(DOCKER === undefined || BUILDX === undefined)('images in the poo
     expect(await marksOf('hand', 3)).toEqual(['by hand', 'by hand', 'by hand']);
     const log = readFileSync(pool.cluster.node('m1').process.logFile, 'utf8').split('\n');
     expect(log.filter((line) => line.includes('image-copied') && line.includes(id))).toHaveLength(1);
+
+    await build(name, 'pushed', { engine: 'w2' });
+    const from = `unix://${pool.cluster.node('w2').host.dockerSocket}`;
+    await pool.cluster.mustSwarmctl(['image', 'push', '--from', from, name]);
+    await pool.cluster.mustSwarmctl(['service', 'update', '--force', 'hand']);
+    expect(await marksOf('hand', 3)).toEqual(['pushed', 'pushed', 'pushed']);
     await must(['service', 'rm', 'hand']);
   });
 
@@ -239,7 +247,6 @@ describe.skipIf(DOCKER === undefined || BUILDX === undefined)('images in the poo
 
   it('removes an image from all nodes or from none', async () => {
     const id = await build('used:1', 'used');
-    await build('elsewhere', 'used elsewhere', { engine: 'w2' });
     await must(['save', '-o', `${pool.configDirectory}/used.tar`, 'used:1']);
     await must(['load', '-i', `${pool.configDirectory}/used.tar`], { engine: 'w2' });
     const container = await must(['create', 'used:1'], { engine: 'w2' });
@@ -271,16 +278,48 @@ describe.skipIf(DOCKER === undefined || BUILDX === undefined)('images in the poo
     }
   });
 
+  it('holds a sender back while its receiver does not read, in both directions', async () => {
+    const [totalBytes, bufferedBytesMax] = [96 * 2 ** 20, 48 * 2 ** 20];
+    const id = await must(['run', '-d', '--network=none', 'skep/web:1'], { engine: 'w3' });
+    // It writes first and reads afterwards, and so does the client.
+    const Cmd = ['sh', '-c', `head -c ${totalBytes} /dev/zero & echo $! > /writer; wait; wc -c`];
+    const { engine } = pool.cluster.node('w3').host;
+    const attached = { AttachStdin: true, AttachStdout: true };
+    const exec = await engine.json<{ Id: string }>('POST', `/containers/${id}/exec`, { Cmd, ...attached });
+    const headers = { connection: 'Upgrade', upgrade: 'tcp', 'content-type': 'application/json' };
+    const target = { socketPath: pool.entry.dockerApiSocketPath, method: 'POST', path: `/exec/${exec.Id}/start` };
+    const [, socket] = (await once(request({ ...target, headers }).end('{}'), 'upgrade')) as [unknown, Duplex];
+    let sentBytes = 0;
+    const sending = (async () => {
+      for (const chunk = Buffer.alloc(2 ** 16); sentBytes < totalBytes; sentBytes += chunk.length) {
+        if (!socket.write(chunk)) await once(socket, 'drain');
+      }
+      socket.end();
+    })();
+
+    const progress = async () => {
+      const io = await must(['exec', id, 'sh', '-c', 'cat /proc/$(cat /writer)/io']);
+      return [sentBytes, Number(/wchar: (\d+)/.exec(io)?.[1])];
+    };
+    await until('both senders stand still', async () => expect(await progress()).toEqual(await progress()));
+    for (const bytes of await progress()) expect(bytes).toBeLessThan(bufferedBytesMax);
+
+    let tail = Buffer.alloc(0);
+    for await (const chunk of socket) tail = Buffer.concat([tail.subarray(-32), chunk]);
+    await sending;
+    expect(tail.toString()).toMatch(new RegExp(`${totalBytes}\n$`));
+    await must(['rm', '-f', id], { engine: 'w3' });
+  });
+
   it('catches up a node that was down, and waits for the only node that has an image', async () => {
     const w3 = pool.cluster.node('w3');
     const only = `${registry.open}/only:1`;
     await build(only, 'stranger', { engine: 'w2' });
     await must(['push', only], { engine: 'w2' });
-    for (const name of ['rebuilt', 'removed', 'source']) await build(name, `old ${name}`, { engine: 'w3' });
+    for (const name of ['rebuilt', 'source']) await build(name, `old ${name}`, { engine: 'w3' });
     await must(['tag', 'source', only]);
-    await must(['tag', 'skep/web:2', 'removed']);
-    await must(['rmi', 'rebuilt'], { engine: 'w3' });
-    await build('rebuilt', 'old', { engine: 'w3' });
+    await must(['tag', 'skep/web:2', 'removed'], { engine: 'w3' });
+    await must(['tag', 'skep/web:2', 'removed'], { engine: 'w2' });
     await w3.kill();
 
     await must(['tag', await build('fresh', 'new'), 'rebuilt']);

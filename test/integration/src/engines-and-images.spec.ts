@@ -1,14 +1,8 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import {
-  chosenEngine,
-  type EngineClient,
-  ensureDebianPackages,
-  eventually,
-  mustRunCommand,
-  runCommand,
-} from '@skep/testing';
+import { chosenEngine, type EngineClient, eventually, mustRunCommand, runCommand } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, DEADLINE_MS, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { startRegistries } from './image-registry.ts';
 import { kernelLimitsOf } from './kernel-limits.ts';
 import { serviceSpec } from './service-spec.ts';
 
@@ -20,21 +14,6 @@ let lockedRegistry = '';
 let loggedIn: Readonly<Record<string, string>> = {};
 
 const LOGIN = Buffer.from('lab:lab-password').toString('base64');
-/** What `htpasswd -B` makes of that login. */
-const PASSWORD_FILE = 'lab:$2b$05$abcdefghijklmnopqrstuuL/Ej5MNdcjasz4Sr7bjTMIxZn.WGpgG\n';
-
-async function startRegistry(name: string, address: string, more: string): Promise<void> {
-  const { client } = fixture.cluster;
-  const directory = `${client.directory}/registry`;
-  mkdirSync(directory, { recursive: true });
-  const configuration = `version: 0.1
-storage: { filesystem: { rootdirectory: ${directory}/data } }
-http: { addr: '${address}' }
-${more}
-`;
-  writeFileSync(`${directory}/${name}.yml`, configuration);
-  await client.spawn(['docker-registry', 'serve', `${directory}/${name}.yml`], { what: name });
-}
 
 /** Gives an image of worker w1's engine a name in the registry, and pushes it there. */
 async function push(image: string, repository: string): Promise<void> {
@@ -45,22 +24,12 @@ async function push(image: string, repository: string): Promise<void> {
 
 describe('an image that a node lacks', () => {
   beforeAll(async () => {
-    await ensureDebianPackages(['docker-registry']);
     const { client } = fixture.cluster;
-    registry = `${client.address}:5000`;
-    lockedRegistry = `${client.address}:5001`;
-    await startRegistry('open', registry, '');
-    const passwords = `${client.directory}/registry/passwords`;
-    writeFileSync(passwords, PASSWORD_FILE);
-    await startRegistry('locked', lockedRegistry, `auth: { htpasswd: { realm: lab, path: ${passwords} } }`);
+    ({ open: registry, locked: lockedRegistry } = await startRegistries(client));
     const settings = `${client.directory}/docker`;
     mkdirSync(settings);
     writeFileSync(`${settings}/config.json`, JSON.stringify({ auths: { [lockedRegistry]: { auth: LOGIN } } }));
     loggedIn = { DOCKER_CONFIG: settings, DOCKER_HOST: `unix://${fixture.cluster.node('w1').host.dockerSocket}` };
-    await eventually(async () => expect((await client.probe().get(`http://${registry}/v2/`)).status).toBe(200), {
-      timeoutMs: SETTLE_TIMEOUT_MS,
-      what: 'the registry answers',
-    });
   });
 
   it('is pulled from its registry before the task starts', async () => {

@@ -20,17 +20,20 @@ interface Engine {
   readonly digests?: string[];
   readonly architecture?: string;
   readonly failsPings?: boolean;
+  /** It reads nothing of an archive. */
+  readonly isStuck?: boolean;
 }
 
 /** HTTP servers that answer as engines do. The last one is the target. */
 async function poolOf(...engines: Engine[]) {
   const journal: string[] = [];
-  const servers = engines.map(({ save, digests = [], failsPings }, index) =>
+  const servers = engines.map(({ save, digests = [], failsPings, isStuck }, index) =>
     createServer((request, response) => {
       const action = new URL(request.url ?? '', 'http://engine').pathname.split('/').at(-1);
       if (action === '_ping') return void response.writeHead(failsPings ? 500 : 200).end();
       const found = JSON.stringify({ Id: ID, RepoTags: ['app:latest'], RepoDigests: digests });
       if (action === 'json') return void response.writeHead(save ? 200 : 404).end(found);
+      if (action === 'load' && isStuck) return;
       if (action === 'load') {
         const loaded = (body: Buffer) => void (journal.push(`loaded ${body.toString()}`), response.end());
         return void buffer(request).then(loaded, () => undefined);
@@ -104,6 +107,25 @@ it('shares a copy, which goes on when the caller that started it gives up', asyn
   source?.end('le');
   expect(await second).toBe(true);
   expect(journal).toEqual(['get on 0', expect.stringMatching(/^loaded who +le$/), 'tag on 1']);
+});
+
+it('takes no more from the source than the target reads', async () => {
+  const totalBytes = 256 * 2 ** 20;
+  let sentBytes = 0;
+  const save = (out: ServerResponse) => {
+    const chunk = Buffer.alloc(2 ** 16);
+    do sentBytes += chunk.length;
+    while (out.write(chunk) && sentBytes < totalBytes);
+    if (sentBytes < totalBytes) out.once('drain', () => save(out));
+  };
+  const { ensure } = await poolOf({ save }, { isStuck: true });
+  const stop = new AbortController();
+  const ensured = ensure(stop.signal);
+  const samples: number[] = [];
+  await vi.waitUntil(() => samples.push(sentBytes) && sentBytes > 0 && samples.at(-5) === sentBytes, 10_000);
+  expect(sentBytes).toBeLessThan(totalBytes / 4);
+  stop.abort();
+  await expect(ensured).rejects.toThrow('cancelled');
 });
 
 it('gives a task no image that another node pulled with its own credentials', async () => {
