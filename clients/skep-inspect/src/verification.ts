@@ -12,7 +12,7 @@ export interface Verification {
   readonly checked: readonly string[];
   /** What is wrong, each with its file and, where it can be told, its offset. */
   readonly problems: readonly string[];
-  /** What a restart would mend by itself. */
+  /** What a restart would repair automatically. */
   readonly repairs: readonly string[];
   readonly restart: string;
 }

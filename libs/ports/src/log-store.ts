@@ -7,7 +7,7 @@ export interface RecoveredLog {
   readonly entries: readonly Entry[];
   /** Checked already. `read` gives its bytes piece by piece, so that a large one is never in memory as a whole. */
   readonly snapshot?: OpenSnapshot;
-  /** What was repaired on the way, for the log: a torn record cut off, an unfinished snapshot removed. */
+  /** What was repaired on the way, for the log: a torn record truncated, an unfinished snapshot removed. */
   readonly repairs: readonly string[];
 }
 
@@ -58,7 +58,7 @@ export interface LogStore {
   append(write: LogWrite): Promise<void>;
   /**
    * Makes a snapshot durable, beside the log and renamed into place. `data` is produced piece by piece so that a large
-   * one does not hold up the process. Entries up to `meta.index` may be dropped afterwards by `compact`.
+   * one does not block the process. Entries up to `meta.index` may be dropped afterwards by `compact`.
    */
   saveSnapshot(meta: SnapshotMeta, data: AsyncIterable<Uint8Array>): Promise<void>;
   /** The newest snapshot's bytes, for a follower that needs them; undefined when there is none. */

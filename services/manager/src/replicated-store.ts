@@ -5,7 +5,7 @@ import type { ApplyOutcome, Change, CommitEvent, StoreView } from '@skep/store';
 export interface Leadership {
   readonly role: RaftRole;
   readonly term: Term;
-  /** Empty when there is no leader just now. */
+  /** Empty when there is no leader. */
   readonly leaderRaftId: RaftId;
   /** host:port of the leader; empty when there is none. */
   readonly leaderAddress: string;

@@ -12,7 +12,7 @@ import { CliError } from '../cli/cli-error.ts';
  *  20  u32 scrypt's p                   then chunks: u32 length of the sealed bytes, highest bit set in the last one;
  *  24  16 bytes salt                    u32 CRC32 of the sealed bytes; sealed bytes (AES-256-GCM, tag at the end)
  *
- * The nonce is the chunk's number and whether it is the last, so that chunks can't be swapped, dropped or cut off
+ * The nonce is the chunk's number and whether it is the last, so that chunks can't be swapped, dropped or truncated
  * (STREAM, Hoang et al. 2015). The length is authenticated with each chunk, the file's header with all.
  */
 export const FILE_HEADER_BYTES = 64;

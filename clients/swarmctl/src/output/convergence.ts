@@ -21,7 +21,7 @@ export interface SlotProgress {
   readonly state: TaskState;
   /** Why it is not running; empty when nothing is known to be wrong. */
   readonly error: string;
-  /** It runs what is wanted, or has ended as its restart policy lets it. */
+  /** It runs the desired spec, or has ended as its restart policy lets it. */
   readonly isSettled: boolean;
   /** Set while only a task of an earlier spec occupies the place: that task's state. */
   readonly previousState?: TaskState;
@@ -34,7 +34,7 @@ export interface ServiceProgress {
   readonly slots: readonly SlotProgress[];
   readonly settledCount: number;
   readonly desiredCount: number;
-  /** Tasks that run although their place, or their spec, is not wanted any more. */
+  /** Tasks that run although their slot or spec is no longer desired. */
   readonly surplusCount: number;
   readonly isConverged: boolean;
   /** What holds the update up, or how it differs from what was asked; empty when there is nothing to say. */

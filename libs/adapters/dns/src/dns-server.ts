@@ -14,7 +14,7 @@ import {
   parseQuery,
 } from './message.ts';
 
-/** What to do with a question. */
+/** What to do with a query. */
 export type DnsAnswer =
   /** The name is known here, with these of each kind; nothing of the kind asked for stands for "it exists". */
   | {
@@ -40,7 +40,7 @@ export type DnsAnswer =
   | { readonly kind: 'search'; readonly names: readonly string[]; readonly servers: readonly string[] }
   | { readonly kind: 'failure' };
 
-/** Decides on a question by who asks it. May take its time; the server bounds how many are under way. */
+/** Decides on a query, based on its sender. May take its time; the server bounds how many are under way. */
 export type DnsResolver = (question: DnsQuestion, clientAddress: string, signal: AbortSignal) => Promise<DnsAnswer>;
 
 export interface DnsServerOptions {
@@ -74,8 +74,9 @@ interface Endpoint {
 }
 
 /**
- * A DNS server for containers: answers from a callback, passes on what that does not know. Listens by UDP and TCP on a
- * set of addresses that may change while it runs. Keeps no cache: answers are made from what the caller has in memory.
+ * A DNS server for containers: answers from a callback, and forwards the queries that it cannot answer. Listens by UDP
+ * and TCP on a set of addresses that may change while it runs. Keeps no cache: answers are made from what the caller
+ * has in memory.
  */
 export class DnsServer {
   private readonly options: DnsServerOptions;
@@ -92,7 +93,7 @@ export class DnsServer {
     this.options = options;
   }
 
-  /** The addresses it listens on just now. */
+  /** The addresses it listens on. */
   get addresses(): readonly string[] {
     return [...this.endpoints.keys()];
   }

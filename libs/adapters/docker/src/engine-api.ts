@@ -20,7 +20,7 @@ export interface ApiVersion {
 
 /**
  * Requests in the negotiated version of the Engine API. The version is asked for once, and again after the engine was
- * away or a reply names another one: an engine may be upgraded at any time.
+ * unavailable or a reply names another one: an engine may be upgraded at any time.
  */
 export class EngineApi {
   private readonly http: EngineHttp;

@@ -5,8 +5,8 @@ import type { EngineReply } from './engine-http.ts';
  * What the engine says went wrong, as an EngineError with its own words. `action` completes "cannot ...".
  *
  * 5xx other than 503 is terminal for a change: Docker answers 500 to what will not work by trying again (a port taken,
- * a runtime that refuses the container). An engine that is away or starting counts as temporary, and so does one that
- * can't answer a question: that says nothing of what was asked about.
+ * a runtime that refuses the container). An engine that is unavailable or starting counts as temporary, and so does one
+ * that fails a read: that says nothing about the object.
  */
 export function toEngineError(reply: EngineReply, action: string): EngineError {
   const message = `cannot ${action}: ${engineMessage(reply)}`;

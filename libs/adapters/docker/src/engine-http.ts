@@ -10,7 +10,7 @@ const STREAM_CONNECTIONS_MAX = 256;
 /** A reply past this size is not from an engine in its senses. */
 const REPLY_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Which connections a request uses, so that long ones never hold up short ones. */
+/** Which connections a request uses, so that long ones never block short ones. */
 export type Lane = 'call' | 'stop' | 'stream';
 
 export interface EngineRequest {
@@ -29,7 +29,7 @@ export interface EngineRequest {
 export interface EngineReply {
   readonly status: number;
   readonly text: string;
-  /** It was a question: nothing was to be changed. */
+  /** The request was a read. */
   readonly changesNothing?: boolean;
   /** The newest API of the engine that answered: "1.41". */
   readonly apiVersion?: string | undefined;

@@ -17,7 +17,7 @@ export class EngineNetworks {
     this.api = api;
   }
 
-  /** Makes the network exist as wanted. One that differs is replaced while nothing uses it, else it is a conflict. */
+  /** Makes the network exist as desired. One that differs is replaced while nothing uses it, else it is a conflict. */
   async ensure(wanted: EngineNetwork, signal: AbortSignal): Promise<void> {
     const complete = withGatewayModes(wanted, (await this.api.version(signal)).minor);
     for (let round = 0; round < ENSURE_ROUNDS_MAX; round += 1) {

@@ -37,7 +37,7 @@ export function toNetworkBody(network: EngineNetwork): Record<string, unknown> {
 }
 
 /**
- * In what the engine's network differs from the wanted one, each as a phrase; empty when it agrees. Labels and options
+ * In what the engine's network differs from the desired one, each as a phrase; empty when it agrees. Labels and options
  * that others added are left alone, and so is the size of packets: it changes while containers are on the network, and
  * the agent gives it to their devices.
  */

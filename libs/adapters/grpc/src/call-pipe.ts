@@ -13,7 +13,7 @@ import { fromReportedFailure, trailersOf } from './rpc-error.ts';
 
 const EXCHANGE = mustExist(methodsOf('Calls')[0], 'method Exchange');
 
-/** A larger request goes on its own, so that it does not hold up what comes behind it. */
+/** A larger request goes on its own, so that it does not block what comes behind it. */
 export const PIPED_REQUEST_BYTES_MAX = EXCHANGE_BYTES_MAX;
 
 /**

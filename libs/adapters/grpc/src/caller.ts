@@ -25,7 +25,7 @@ export function parseSubject(subject: SubjectNames): CertificateSubject | undefi
 const FORWARDED_CALLER = 'skep-forwarded-caller';
 const FORWARDED_HOPS = 'skep-forwarded-hops';
 
-/** How a manager names the caller of a call that it passes on. Refuses a call that was passed on before. */
+/** How a manager names the caller of a call that it forwards. Refuses a call that was already forwarded. */
 export function forwardedCallerOf(context: CallContext): string {
   if (context.forwardedBy !== undefined) {
     throw new RpcError(
@@ -36,7 +36,7 @@ export function forwardedCallerOf(context: CallContext): string {
   return encodeCaller(context.caller);
 }
 
-/** The metadata with which a manager passes a call on. Refuses a call that was passed on before. */
+/** The metadata with which a manager forwards a call. Refuses a call that was already forwarded. */
 export function forwardingMetadata(context: CallContext): Metadata {
   const metadata = new Metadata();
   metadata.set(FORWARDED_CALLER, forwardedCallerOf(context));

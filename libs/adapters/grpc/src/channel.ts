@@ -23,7 +23,7 @@ import {
 
 /**
  * How it stands with a channel's connection.
- * - idle: none, and none wanted until a call is made.
+ * - idle: none, and none is opened until a call is made.
  * - connecting: none yet; calls wait.
  * - ready: there is one.
  * - failed: the last attempt failed, and the next one follows; calls fail at once.

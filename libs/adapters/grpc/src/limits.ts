@@ -14,8 +14,8 @@ export const RECONNECT_BACKOFF_MS_MIN = 100;
 export const RECONNECT_BACKOFF_MS_MAX = 1_000;
 
 /**
- * An attempt to connect that is silent for this long is given up and made anew: the kernel by itself repeats a lost SYN
- * after 1, 3, 7, 15, 31… seconds, and would come back half a minute after the network did.
+ * An attempt to connect that is silent for this long is abandoned and restarted: the kernel by itself repeats a lost
+ * SYN after 1, 3, 7, 15, 31… seconds, and would come back half a minute after the network did.
  */
 export const CONNECT_TIMEOUT_MS = 3_000;
 

@@ -3,7 +3,7 @@ import { RpcError, type StreamOutput } from '@skep/ports';
 
 /**
  * The receiving half of a stream, to be iterated once. Messages are taken from the stream only when they are asked for,
- * so a slow consumer closes the HTTP/2 window and thereby holds up the sender. A few (Node's object high-water mark)
+ * so a slow consumer closes the HTTP/2 window and thereby stalls the sender. A few (Node's object high-water mark)
  * are read ahead.
  *
  * grpc-js reports failure by `emit('error')` without destroying the stream, which Node's own iterator forgets when it

@@ -105,7 +105,7 @@ export class RpcServer {
 
   /**
    * Ends all listeners: no new calls, running streams are told to end through their context's signal, calls with one
-   * answer may finish. After `graceMs` whatever is left is cut off.
+   * answer may finish. After `graceMs` whatever is left is cancelled.
    */
   async stop(graceMs: number): Promise<void> {
     await Promise.all([...this.listeners].map((listener) => listener.stop(graceMs)));

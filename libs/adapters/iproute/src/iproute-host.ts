@@ -177,7 +177,7 @@ export class IprouteHost {
 
   /**
    * Runs firewalld's command; undefined when it is not installed, firewalld does not run, or it says no, which is how
-   * it answers questions too.
+   * it answers queries too.
    */
   async askFirewalld(args: readonly string[], signal: AbortSignal): Promise<string | undefined> {
     try {
@@ -320,7 +320,7 @@ export class IprouteHost {
     );
   }
 
-  /** Whether the kernel can show frames that a bridge passes on to the packet filter: br_netfilter is there. */
+  /** Whether the kernel can show frames that a bridge forwards to the packet filter: br_netfilter is there. */
   async filtersBridges(): Promise<boolean> {
     return (await readOrEmpty('/proc/sys/net/bridge/bridge-nf-call-iptables')) !== '';
   }

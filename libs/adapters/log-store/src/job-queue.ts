@@ -34,7 +34,7 @@ export interface JobWorker {
 }
 
 /**
- * Carries out jobs in order. Writes that wait together are one group; what arrives while it is written is the next.
+ * Runs jobs in order. Writes that wait together are one group; what arrives while it is written is the next.
  */
 export class JobQueue {
   private readonly worker: JobWorker;

@@ -10,7 +10,7 @@ export async function hasMemberFile(fileSystem: FileSystem, raftDirectory: strin
 
 /**
  * Whether the next start puts the raft directory that a recovery has made in the place of the one in use: when the
- * recovery was cut off after it had set the old one aside. Otherwise the next start removes the new one.
+ * recovery was interrupted after it had set the old one aside. Otherwise the next start removes the new one.
  */
 export async function isReplacementDue(
   fileSystem: FileSystem,

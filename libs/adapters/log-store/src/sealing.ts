@@ -28,7 +28,7 @@ export function keyCheckOf(dataKey: Uint8Array): Uint8Array {
  * Seals and opens the numbered pieces of one file with AES-256-GCM. Each file has a key of its own, derived from the
  * data key and the file's random salt (HKDF, RFC 5869); the nonce is the piece's number. A file is only ever appended
  * to by the process that created it, with rising numbers, so a nonce never repeats under a key: not even when a torn
- * piece is cut off, because writing goes on in a new file then.
+ * chunk is truncated, because writing goes on in a new file then.
  *
  * `authenticated` is not hidden, but opening fails when it was changed.
  */

@@ -34,7 +34,7 @@ export interface SegmentContent {
   readonly items: readonly LogItem[];
   /** Where the good records end. */
   readonly endOffset: number;
-  /** Why the rest is to be cut off; undefined when nothing was written behind the good records. */
+  /** Why the rest must be truncated; undefined when nothing was written behind the good records. */
   readonly tornTail?: string;
   /** What is wrong behind the good records, and no crash can have caused. */
   readonly damage?: LogStoreError;

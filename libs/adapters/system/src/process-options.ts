@@ -10,7 +10,7 @@ export interface ProcessOption {
   readonly expected: string;
 }
 
-/** All problems at once, one sentence each: the operator mends them in one go. */
+/** All problems at once, one sentence each: the operator fixes them in one go. */
 export class SettingsError extends Error {
   override readonly name = 'SettingsError';
   readonly problems: readonly string[];

@@ -6,7 +6,7 @@ import { NetworkUsers } from './network-users.ts';
 
 /**
  * The address books of the networks, each made when it is asked for: most runs give no address and never pay for one.
- * Without `users` the first one costs a look at every task.
+ * Without `users` the first one costs a scan of all tasks.
  *
  * An address belongs to a task until it has ended or is removed. A task on a silent node has not ended: its container
  * may well run and keep the address in use.

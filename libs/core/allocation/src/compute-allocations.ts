@@ -16,7 +16,7 @@ import { computeTaskAddresses } from './task-addresses.ts';
  *
  * Contract: uniqueness across objects can't be said in version preconditions, so there is one allocator (on the
  * leader), and it computes again only once the outcome of every change of its last plan is known. `users` are kept up
- * by its caller; without them they are made from the view, at the cost of a look at every task.
+ * by its caller; without them they are made from the view, at the cost of a scan of all tasks.
  */
 export function computeAllocations(view: StoreView, now: number, users?: NetworkUsers): readonly Change[] {
   const books = new AddressBooks(view, users);

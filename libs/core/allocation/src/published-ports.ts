@@ -16,7 +16,7 @@ export interface PortProblem {
  * they bind on one node only, and the scheduler keeps them apart.
  *
  * A port stays with its service while its endpoint has it, also when the spec no longer asks for it; it is free for
- * others once that endpoint has been written anew.
+ * others once that endpoint has been rewritten.
  */
 export class PublishedPorts {
   private readonly holders = new Map<string, Service>();

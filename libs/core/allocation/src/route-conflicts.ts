@@ -26,7 +26,7 @@ export function describeConflict({ network, node, route, subnet }: RouteConflict
 
 /**
  * What a network's subnet can't be kept off any more: nodes and routes that came after it. In the order of the nodes;
- * the allocator sees to it that there are none when a network gets its subnet.
+ * the allocator ensures that there are none when a network gets its subnet.
  */
 export function computeRouteConflicts(view: StoreView): readonly RouteConflict[] {
   const subnets = view.list('network').flatMap(subnetsOf);

@@ -5,7 +5,7 @@ import { awaitsFiles } from './node-files.ts';
 import { diffOrdered } from './ordered-lists.ts';
 
 /**
- * The tasks a node must hold, ordered by id. A task is in the set from the moment it is assigned to the node until it
+ * The tasks assigned to a node, ordered by id. A task is in the set from the moment it is assigned to the node until it
  * leaves the store. An ended one stays in it as part of the history, so that its container and log can still be looked
  * at; the worker sees from `status.state` that there is nothing left to run. What leaves the set is stopped, if need
  * be, and its container removed.

@@ -7,8 +7,8 @@ const WEIGHT_MAX = 10_000;
 const LABEL_WEIGHT_MAX = 100;
 
 /**
- * How connections are placed on a service's replicas, in the order of `tasks`; undefined when that is evenly and anew
- * each time, as for most services.
+ * How connections are placed on a service's replicas, in the order of `tasks`; undefined when that is evenly, without
+ * affinity, as for most services.
  */
 export function computeBalancing(view: StoreView, service: Service, tasks: readonly Task[]): Balancing | undefined {
   const sessionAffinity = service.spec.endpoint?.sessionAffinity ?? 'none';

@@ -31,9 +31,9 @@ export const OVERDUE_NODES_MAX = 10;
  *                                        closed ◄──time── settling ◄──own node── closing ◄──others
  * ```
  * - entering: in virtual addresses, but in published ports of its own node alone. Another node would send connections
- *   there that the node does not pass on yet.
+ *   there that the node does not forward yet.
  * - held: told to stop, yet still open: a replica of its service is entering, which should be there first.
- * - leaving: in no virtual address, and in published ports of its own node alone, which still passes on what others
+ * - leaving: in no virtual address, and in published ports of its own node alone, which still forwards what others
  *   send there.
  * - closing: nowhere; its own node has yet to acknowledge it.
  * - settling: acknowledged; takes up what was on its way.

@@ -2,7 +2,7 @@ import type { JobConcurrency, JobSchedule } from '@skep/contracts';
 // The one library of the core: reading cron patterns and time zones is arithmetic, and it is told every time.
 import { Cron } from 'croner';
 
-/** Longer patterns are no one's honest wish, and each is read again for every decision. */
+/** No real schedule needs a longer pattern, and each is read again for every decision. */
 export const CRON_LENGTH_MAX = 256;
 /** Ended runs of each sort that may be kept: they are part of the service's object, and so are not free. */
 export const JOB_HISTORY_MAX = 100;
@@ -40,7 +40,7 @@ export interface ScheduleTimes {
   lastUntil(atMs: number): number | undefined;
 }
 
-/** What can't be read says which half of the schedule is at fault, and what is wanted instead. */
+/** What can't be read says which half of the schedule is at fault, and what is expected. */
 export type ParsedSchedule =
   | { readonly kind: 'times'; readonly times: ScheduleTimes }
   | { readonly kind: 'problem'; readonly field: 'cron' | 'timeZone'; readonly wanted: string };

@@ -18,7 +18,7 @@ import { resolveJobSchedule } from './job-schedule.ts';
 
 /**
  * The spec with every default written out, so that what is stored keeps its meaning should a default ever change.
- * Applying it twice changes nothing more. It mends nothing: validate first.
+ * Applying it twice changes nothing more. It repairs nothing: validate first.
  */
 export function normaliseServiceSpec(spec: ServiceSpec): ServiceSpec {
   const dependencies = resolveDependencies(spec);

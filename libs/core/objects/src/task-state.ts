@@ -57,7 +57,7 @@ export function isObservable(state: TaskState): boolean {
 /**
  * May the observed state of a task go from `from` to `to`? Observed state only rises, and an ended attempt stays as it
  * ended. States may be skipped: a worker reports the last of several quick steps. False when both are the same;
- * whether a new message may be noted in the same state is the caller's question.
+ * whether a new message may be noted in the same state is up to the caller.
  */
 export function canAdvance(from: TaskState, to: TaskState): boolean {
   return isObservable(to) && !isTerminal(from) && TASK_STATE_RANK[to] > TASK_STATE_RANK[from];

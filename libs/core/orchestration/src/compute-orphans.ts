@@ -9,8 +9,8 @@ import { isOrderedToStop } from './task-condition.ts';
 
 /**
  * How long a node must be down before its tasks count as ended, which frees their addresses. Long, because a node that
- * is merely cut off may still run them. The same as in Swarm, but counted from the stored time: a change of leader
- * does not start it anew.
+ * is merely partitioned may still run them. The same as in Swarm, but counted from the stored time: a change of leader
+ * does not restart it.
  */
 export const ORPHAN_AFTER_MS = 24 * 60 * 60 * 1000;
 

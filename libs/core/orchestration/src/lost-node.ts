@@ -21,7 +21,7 @@ export function fenceHorizonMs(task: Task): number {
 
 /**
  * When the tasks of a service on a node that is down are to be replaced, by the leader's wall clock; infinite for
- * never. Counted from the stored time, so that a change of leader does not start it anew. With a task: not before it
+ * never. Counted from the stored time, so that a change of leader does not restart it. With a task: not before it
  * has surely stopped.
  */
 export function replacementDueAtMs(service: Service, node: Node, task?: Task): number {

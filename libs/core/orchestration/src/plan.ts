@@ -83,7 +83,7 @@ export class ChangeDraft {
     return this.raiseDesired(withHold(task, undefined), 'running', 'promote', reason);
   }
 
-  /** Says anew why a task is not to start. */
+  /** Updates why a task is not to start. */
   hold(task: Task, reason: string): this {
     this.restsOnTask(task);
     this.actions.push({ action: 'update', kind: 'task', object: withHold(task, reason) });

@@ -92,7 +92,7 @@ export class Rollout {
     return this.filled.filter((condition) => !this.isSettled(condition)).length;
   }
 
-  /** Whether all new tasks have run for the monitor time; asks for a look when they will have. */
+  /** Whether all new tasks have run for the monitor time; requests a reconciliation for when they will have. */
   isWatchedToTheEnd(): boolean {
     const watched = this.changedByUs();
     if (watched.some((condition) => !runs(condition) && !this.isPassedOver(condition))) return false;

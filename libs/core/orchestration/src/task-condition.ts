@@ -157,7 +157,7 @@ export class ServiceContext {
 
   /**
    * Whether the task's node is removed or silent for too long: nothing more will be heard of the task. One that stops
-   * itself when it is cut off counts as lost only once it must have.
+   * itself when it is partitioned counts as lost only once it must have.
    */
   hasLostNode(task: Task): boolean {
     if (task.nodeId === '') return false;
@@ -240,7 +240,9 @@ export class ServiceContext {
     });
   }
 
-  /** Whether the task still counts as a copy in its place: wanted, not ended, and on a node where it may stay. */
+  /**
+   * Whether the task still counts as a replica in its slot: desired to run, not ended, and on a node where it may stay.
+   */
   isLive(task: Task): boolean {
     return !isOrderedToStop(task) && !isTerminal(task.status.state) && this.evictionReason(task) === undefined;
   }

@@ -7,7 +7,7 @@ export interface TailBounds {
   /** For followers that were away shortly, on every member. */
   readonly entriesMax: number;
   readonly bytesMax: number;
-  /** For followers that the leader is bringing up to date just now: that many bytes behind the snapshot in all. */
+  /** For followers that the leader is bringing up to date: that many bytes behind the snapshot in all. */
   readonly catchUpBytesMax: number;
 }
 

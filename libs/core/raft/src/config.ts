@@ -31,7 +31,7 @@ export interface RaftConfig {
   /** Soft limit of `Ready.committed`, so that a member far behind applies in steps and keeps ticking. Default 4 MiB. */
   readonly maxCommittedBytesPerReady?: number;
   /**
-   * When followers learn of a new commit index that no entries carry to them: with an append of its own at once (the
+   * When followers learn of a new commit index that no entries deliver to them: with an append of its own at once (the
    * default), or when the driver calls `announceCommit`. Heartbeats tell it in either case.
    */
   readonly announcesCommits?: 'at-once' | 'when-told';

@@ -134,7 +134,7 @@ export function suspectLeader(raft: Raft): void {
   raft.electionDeadlineTicks = Math.min(raft.electionDeadlineTicks, deadline);
 }
 
-/** A message from the leader of this term: it lives, so the wait for it starts anew. */
+/** A message from the leader of this term: it lives, so the wait for it starts again. */
 export function hearLeader(raft: Raft, leader: RaftId): void {
   raft.leader = leader;
   raft.electionElapsedTicks = 0;

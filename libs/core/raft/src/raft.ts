@@ -70,7 +70,7 @@ export class Raft {
   /** Since a follower heard its leader, a candidate began, or a leader last checked its quorum. */
   electionElapsedTicks = 0;
   heartbeatElapsedTicks = 0;
-  /** When to stand for election: drawn anew for each wait, so that split votes do not repeat (paper 5.2). */
+  /** When to stand for election: drawn again for each wait, so that split votes do not repeat (paper 5.2). */
   electionDeadlineTicks: number;
   /** The connection to the leader is gone: its lease no longer counts, see `suspectLeader`. */
   isLeaderSuspected = false;

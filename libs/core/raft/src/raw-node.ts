@@ -27,7 +27,7 @@ import {
 
 /**
  * What the driver holds: one member of the consensus group, as a synchronous state machine. The driver tells it of time
- * (`tick`), messages (`step`) and wishes (`propose`, ...), and then works off what `ready` returns:
+ * (`tick`), messages (`step`) and requests (`propose`, ...), and then works off what `ready` returns:
  *
  * ```
  * while (node.hasReady()) {

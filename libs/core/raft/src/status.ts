@@ -9,7 +9,7 @@ export interface MemberStatus {
   readonly state: ProgressState;
   /** Heard of in the current check-quorum period (one election timeout); always true for the leader itself. */
   readonly recentActive: boolean;
-  /** The snapshot being streamed to it, 0 for none: entries after this one are still wanted. */
+  /** The snapshot being streamed to it, 0 for none: entries after this one are still needed. */
   readonly pendingSnapshot: LogIndex;
 }
 

@@ -103,7 +103,7 @@ export interface HeartbeatResponse extends Envelope {
   readonly readContext: string;
 }
 
-/** `transfer` marks an election a leader asked for, which leases and check-quorum must not hold up (thesis 3.10). */
+/** `transfer` marks an election a leader asked for, which leases and check-quorum must not block (thesis 3.10). */
 export interface VoteRequest extends Envelope {
   readonly kind: 'vote' | 'pre-vote';
   readonly lastIndex: LogIndex;
@@ -214,5 +214,7 @@ export type ProposeOutcome =
  */
 export type ReadIndexOutcome = 'accepted' | 'no-leader' | 'too-many-reads';
 
-/** What became of a wish to hand leadership over. `started` is given up after one election timeout without success. */
+/**
+ * What became of a request to transfer leadership. `started` is given up after one election timeout without success.
+ */
 export type TransferOutcome = 'started' | 'already-leader' | 'not-leader' | 'not-a-voter';

@@ -35,7 +35,7 @@ export interface Placements {
  * Contract: reservations on a node can't be said in version preconditions, so there is one scheduler (on the leader),
  * and it computes again only once the outcome of every change of its last plan is known. To be asked when a task
  * becomes pending, when one ends or is removed, and when a node changes. `index` is kept up by its caller; without one
- * it is made from the view, at the cost of a look at every task.
+ * it is made from the view, at the cost of a scan of all tasks.
  *
  * It never creates tasks, and leaves what runs where it is (see computeRebalance).
  */

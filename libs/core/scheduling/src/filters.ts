@@ -25,15 +25,15 @@ export type RefusalCode =
   | 'cluster-volume';
 
 /**
- * One reason why a task may not go to a node. Stateless; made for one group of identical tasks, whose wishes it has
- * read once.
+ * One reason why a task may not go to a node. Stateless; made for one group of identical tasks, whose requirements it
+ * has read once.
  */
 export interface Filter {
   readonly code: RefusalCode;
   accepts(candidate: Candidate): boolean;
   /** Half a sentence about the nodes it refused, of which there is at least one. */
   explain(count: number, refused: readonly Candidate[]): string;
-  /** What is wanted, and how near the refused nodes come to it. */
+  /** What is required, and how near the refused nodes come to it. */
   detail(refused: readonly Candidate[]): string;
 }
 

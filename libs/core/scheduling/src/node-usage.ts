@@ -118,7 +118,7 @@ export function nodeFullnessPermille(view: StoreView, node: Node): number {
   return reservedPermille(node, usage);
 }
 
-/** Whether the task has what it reserves on its node, wanted there or not. */
+/** Whether the task has what it reserves on its node, whatever its desired state. */
 export function holdsNode({ status }: Task): boolean {
   return TASK_STATE_RANK[status.state] >= TASK_STATE_RANK.assigned && !isTerminal(status.state);
 }

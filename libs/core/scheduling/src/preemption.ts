@@ -20,7 +20,7 @@ export interface PreemptionChoice {
 }
 
 /**
- * Finds room for tasks that fit nowhere, by displacing tasks of a lower priority. Never tasks of the same or a higher
+ * Finds room for tasks that fit nowhere, by preempting tasks of a lower priority. Never tasks of the same or a higher
  * one, never more of a service than its disruption limit allows, and never one that could stay.
  */
 export class Preemption {

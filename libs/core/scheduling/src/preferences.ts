@@ -56,7 +56,7 @@ export function nodeAffinity({ toNodes }: PlacementPreferences, { node }: Pick<C
   return toNodes.reduce((sum, { weight, constraint }) => sum + (meetsConstraint(node, constraint) ? weight : 0), 0);
 }
 
-/** The value by which nodes count as near each other for a wish. */
+/** The value by which nodes count as near each other for a preference. */
 export function domainOf({ domain }: ServicePreference, { node }: Candidate): string {
   return domain === undefined ? node.id : spreadValueOf(node, domain);
 }

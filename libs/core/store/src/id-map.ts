@@ -3,7 +3,7 @@ const SHARD_COUNT = 4_096;
 
 /**
  * Objects by id, in many small maps. A single one is rebuilt as a whole whenever it has doubled, which holds everything
- * else up for 0.3 s at half a million ids. And the collector goes through dozens of maps between two looks at its
+ * else up for 0.3 s at half a million ids. And the collector goes through dozens of maps between two evaluationss
  * clock: with a million ids in 64 of them, that was 50 ms.
  */
 export class IdMap<T> {

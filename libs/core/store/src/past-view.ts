@@ -17,8 +17,8 @@ type Overrides = { readonly [K in ObjectKind]: Map<string, StoredObjects[K] | un
 
 /**
  * The store as it was at a version, made of the present and what has changed since. Stays what it is only until the
- * next change is applied: to be used without an `await`, and made anew after one. Costs the changes since, and one walk
- * for each list.
+ * next change is applied: to be used without an `await`, and created again after one. Costs the changes since, and one
+ * walk for each list.
  */
 export class PastView implements StoreView {
   readonly versionIndex: number;

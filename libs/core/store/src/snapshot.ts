@@ -116,7 +116,7 @@ export class SnapshotReader {
     }
   }
 
-  /** After the last line. A snapshot that was cut off is refused here. */
+  /** After the last line. A truncated snapshot is refused here. */
   finish(): SnapshotContents {
     if (this.header === undefined) throw new StoreFormatError('malformed', 'The snapshot is empty.');
     const { versionIndex, objectCount, history } = this.header;

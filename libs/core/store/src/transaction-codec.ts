@@ -6,7 +6,7 @@ import type { Change, Precondition, StoreAction, Transaction } from './types.ts'
 const TRANSACTION_FORMAT = 1;
 
 /**
- * Swarm: 1.5 MiB. Enough for a thousand ordinary tasks at once; a larger entry would hold up every heartbeat behind it.
+ * Swarm: 1.5 MiB. Enough for a thousand ordinary tasks at once; a larger entry would delay every heartbeat behind it.
  */
 export const TRANSACTION_BYTES_MAX = 1_536 * 1024;
 /** One object may not fill a transaction, or it could never be changed together with another. */

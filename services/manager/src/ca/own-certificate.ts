@@ -25,7 +25,7 @@ export interface OwnCertificateOptions {
 }
 
 /**
- * Sees to it that this manager always shows a valid certificate: one that a worker has left in the state directory,
+ * Ensures that this manager always shows a valid certificate: one that a worker has left in the state directory,
  * else one that it signs itself, since every manager holds the cluster's root. It asks nobody, because managers whose
  * certificates have all run out (a cluster that was off for months, a clock that was set) could not answer each other.
  */

@@ -11,13 +11,13 @@ export interface MemberApplication {
   readonly managerAddresses: readonly string[];
   /** host:port at which this one is reached. */
   readonly advertiseAddress: string;
-  /** The member it is; empty to become one anew. */
+  /** The member it is; empty to become a new one. */
   readonly raftId: string;
   readonly deadlineMs?: number;
 }
 
 /**
- * Asks each manager once, until one has seen to it. Rejects with RpcError: the refusal of a cluster that has a leader
+ * Asks each manager once, until one has added it. Rejects with RpcError: the refusal of a cluster that has a leader
  * (permission-denied, failed-precondition), else unavailable with the reason of each.
  */
 export async function askToJoinOnce(wish: MemberApplication, signal: AbortSignal): Promise<JoinRaftResponse> {

@@ -91,7 +91,7 @@ export async function prepareReplacement({ raftPath, newRaftPath }: StateDirecto
 }
 
 /**
- * Sees to what a recovery that was cut off has left. Where the old log was set aside already, the new one takes its
+ * Completes or undoes an interrupted recovery. Where the old log was set aside already, the new one takes its
  * place, and true is returned; else the old one counts, and the other is removed. No process may use either.
  */
 export async function finishReplacement({ raftPath, newRaftPath }: StateDirectory): Promise<boolean> {

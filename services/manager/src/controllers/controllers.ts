@@ -37,8 +37,8 @@ export function createControllers(dependencies: ControllerDependencies): readonl
 }
 
 /**
- * What follows from the objects in the store alone, and so can be tried out on a copy of it. To be made anew for each
- * store: some remember what they have seen of it.
+ * What follows from the objects in the store alone, and so can be tried out on a copy of it. To be created again for
+ * each store: some remember what they have seen of it.
  */
 export function createDecisions(newId: () => string): readonly KeyedDecision[] {
   return [orchestrator(newId), orphanReaper(), new SchedulerDecision()];

@@ -4,7 +4,7 @@ import type { ChangeEvent, StoreView } from '@skep/store';
 
 /**
  * Which services wait, or may come to wait, for which others. Kept from events, so that a task's change does not have
- * to look at every service; made anew for each term of a leader.
+ * to look at every service; created again for each term of a leader.
  */
 export class Dependents {
   private readonly byName = new Map<string, Set<string>>();

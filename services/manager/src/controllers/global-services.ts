@@ -3,7 +3,7 @@ import type { ChangeEvent, StoreView } from '@skep/store';
 
 /**
  * The services that want to be on every node. Kept from events, so that a change of a node does not have to look at
- * every service; made anew for each term of a leader.
+ * every service; created again for each term of a leader.
  */
 export class GlobalServices {
   private readonly known = new Set<string>();

@@ -24,8 +24,8 @@ const TURN_MS = 20;
 
 /**
  * Gives new tasks their addresses, and waiting ones their nodes; both at once where it can (decision 15). Keeps the
- * indexes of both between its runs: made by the survey, then carried along by every event, so that it must be asked for
- * the keys of each.
+ * indexes of both between its runs: built by the initial sync, then updated by every event, so that it must be asked
+ * for the keys of each.
  */
 export class SchedulerDecision implements KeyedDecision {
   readonly name = 'scheduler';

@@ -5,7 +5,7 @@ import type { Dispatcher } from './dispatcher.ts';
 
 /**
  * Handlers of the dispatcher service: the leader serves sessions, any other manager says where the leader is.
- * `current` is the dispatcher of the present spell of leadership.
+ * `current` is the dispatcher of the current term of leadership.
  */
 export function createDispatcherHandlers(
   store: ReplicatedStore,

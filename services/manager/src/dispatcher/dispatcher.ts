@@ -116,7 +116,7 @@ export class Dispatcher implements Runnable {
     });
   }
 
-  /** Sessions open just now. */
+  /** Sessions open. */
   get sessionCount(): number {
     return this.sessions.size;
   }

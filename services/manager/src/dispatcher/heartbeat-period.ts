@@ -35,7 +35,7 @@ export function nextHeartbeatMs(view: StoreView, random: Pick<Random, 'nextInt'>
 
 /**
  * From when the grace period counts for a node whose session closes at `nowMs`. One that had fallen silent does not get
- * it anew: its connection is closed for that very silence, by pings that went unanswered.
+ * it again: its connection is closed for that very silence, by pings that went unanswered.
  */
 export function graceStartMs(view: StoreView, lastHeardAtMs: number, nowMs: number): number {
   const silentSinceMs = lastHeardAtMs + heartbeatStretchMs(view);

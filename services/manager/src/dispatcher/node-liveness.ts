@@ -81,7 +81,7 @@ function stateWithoutSession(
 
 /**
  * What a new leader does first: it has no sessions yet, and holds that against nobody. A node that the leader before it
- * had not heard of yet is given its time anew: it may have been looking for that one all along.
+ * had not heard of yet is given its time again: it may have been looking for that one all along.
  */
 export function computeTakeover(view: StoreView, nowMs: number): readonly Change[] {
   return view

@@ -110,7 +110,7 @@ export class LogSubscriptionStream {
     this.notify();
   }
 
-  /** The node listens anew: it has forgotten what it was told. */
+  /** The node listens again: it has forgotten what it was told. */
   listenerOpened(nodeId: string): void {
     const share = this.shares.get(nodeId);
     if (share === undefined) return;

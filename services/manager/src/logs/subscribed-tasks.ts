@@ -104,7 +104,7 @@ export class SubscribedTasks {
   }
 
   /**
-   * Whether no further task can come into it, whatever happens to those that are wanted: a service that exists may
+   * Whether no further task can come into it, whatever happens to the desired ones: a service that exists may
    * always get new ones.
    */
   get isComplete(): boolean {

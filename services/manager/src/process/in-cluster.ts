@@ -4,7 +4,7 @@ import { RpcError, type RpcHandlers } from '@skep/ports';
 /**
  * Handlers that stand in for those of a cluster the node is not part of yet, so that a process that has just been
  * started answers with what to do instead of "unimplemented". `refusal` is why a node
- * that is part of one takes no part just now.
+ * that is part of one takes no part.
  */
 export function whenInCluster<Methods>(
   serviceName: string,

@@ -3,8 +3,8 @@ import type { RpcClient } from '@skep/ports';
 import type { ReplicatedStore } from '../replicated-store.ts';
 
 /**
- * The connection to whichever manager leads, made anew when the leader changes. Everything that clients of this manager
- * write goes through here.
+ * The connection to whichever manager leads, created again when the leader changes. Everything that clients of this
+ * manager write goes through here.
  */
 export class LeaderLink {
   private readonly store: ReplicatedStore;

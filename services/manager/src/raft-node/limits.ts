@@ -48,7 +48,7 @@ export const COMMITTED_BYTES_PER_READY = 1024 * 1024;
 export const SNAPSHOT_ENTRIES = 100_000;
 export const SNAPSHOT_BYTES = 64 * 1024 * 1024;
 export const KEEP_OLD_SNAPSHOTS = 1;
-/** Entries kept in memory behind a snapshot, so that a follower that was away shortly needs no snapshot. */
+/** Entries kept in memory behind a snapshot, so that a follower that was briefly unavailable needs no snapshot. */
 export const TAIL_ENTRIES_MAX = 5_000;
 export const TAIL_BYTES_MAX = 16 * 1024 * 1024;
 /**

@@ -50,7 +50,7 @@ export class MemberList {
 
   /**
    * A member has come back at another address, and has said so itself. It is answered there, or without a leader nobody
-   * could ever write the address to the log. Returns whether that is news.
+   * could ever write the address to the log. Returns whether that is a change.
    */
   hearFrom(raftId: RaftId, address: string): boolean {
     const known = this.applied.get(raftId);

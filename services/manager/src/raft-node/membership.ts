@@ -46,7 +46,7 @@ export interface Joined {
 /**
  * Adds a manager as a learner; the leader makes it a voter once it has caught up. For a member that still has its log
  * it only changes the address and the feature level. A node that is a member but does not know its raft id has lost its
- * log, and with it the votes it gave: its old self is removed and it starts anew, because a member that forgets may
+ * log, and with it the votes it gave: its old self is removed and it starts again, because a member that forgets may
  * elect two leaders.
  *
  * Leader only. Rejects with ReplicationError, or RemovedMemberError.

@@ -12,7 +12,7 @@ export interface ReceivedSnapshot {
   readonly staged: StagedSnapshot;
   readonly members: readonly MemberAddress[];
   readonly store: Store;
-  /** Settled when it is installed, or known not to be wanted. */
+  /** Settled when it is installed, or known not to be needed. */
   readonly settle: PromiseWithResolvers<void>;
 }
 
@@ -38,7 +38,7 @@ export class SnapshotIntake {
     this.options = options;
   }
 
-  /** Resolves when the snapshot is installed, or known not to be wanted. */
+  /** Resolves when the snapshot is installed, or known not to be needed. */
   async take(message: InstallSnapshot, sizeBytes: number, data: AsyncIterable<Uint8Array>): Promise<void> {
     if (this.isBusy) throw new ReplicationError('overloaded', 'Another snapshot is being received.');
     this.isBusy = true;

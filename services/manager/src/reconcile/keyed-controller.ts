@@ -7,7 +7,7 @@ import { ALL_KEYS, DirtyKeys } from './dirty-keys.ts';
 import { timeSliced, STRETCH_MS } from './time-slice.ts';
 import { proposeChanges } from './propose-changes.ts';
 
-/** What a decision wants done for one key, and when it wants to look again although nothing may have changed. */
+/** What a decision wants done for one key, and when it is to run again although nothing may have changed. */
 export interface KeyedPlan {
   readonly changes: readonly Change[];
   /** Why, for people; of decisions that say so. */

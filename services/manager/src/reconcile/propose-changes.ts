@@ -83,10 +83,9 @@ export function joinChanges(changes: readonly Change[]): Change {
 }
 
 /**
- * Proposes all changes. True when each was applied; false when one met a conflict, or a manager that has too much to do
- * just now: the caller looks at the state again and decides anew. A change that is too large by itself is logged and
- * left out: to give up leadership for it would only have the next leader meet it. Rejects when leadership or quorum is
- * lost.
+ * Proposes all changes. True when each was applied; false when one met a conflict, or a manager that has too much to
+ * do: the caller looks at the state again and decides again. A change that is too large by itself is logged and left
+ * out: to give up leadership for it would only have the next leader meet it. Rejects when leadership or quorum is lost.
  */
 export async function proposeChanges(
   store: ReplicatedStore,

@@ -64,7 +64,7 @@ export interface NodeAgent {
 }
 
 /**
- * Puts together what holds a node to its assignments: session, executor, reporter, limits of nodes that are cut off,
+ * Puts together what holds a node to its assignments: session, executor, reporter, limits of partitioned nodes,
  * and measures. Takes up what an earlier life of the process has left in the files. Nothing here touches a socket, a
  * file or the kernel but by what it is given, so a simulation runs the same.
  */

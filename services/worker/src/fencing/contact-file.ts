@@ -17,7 +17,7 @@ export class ContactFile {
     this.path = path;
   }
 
-  /** Undefined when there is none, or what is there is not one: the node then counts as cut off. */
+  /** Undefined when there is none, or what is there is not one: the node then counts as partitioned. */
   async load(): Promise<BootMoment | undefined> {
     try {
       const { format, bootId, sinceBootMs } = JSON.parse(await readFile(this.path, 'utf8')) as SavedContact;

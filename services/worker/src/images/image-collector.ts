@@ -21,7 +21,10 @@ export interface CollectionOrder {
 export interface ImageCollectorDependencies {
   readonly engine: Pick<ContainerEngine, 'listImages' | 'removeImage' | 'diskUsage'>;
   readonly record: ImageRecord;
-  /** Undefined until the managers have said what this node must hold and keep; nothing is removed before that. */
+  /**
+   * Undefined until the managers have said this node's assignments and the images to keep; nothing is removed before
+   * that.
+   */
   readonly order: () => CollectionOrder | undefined;
   readonly observer: ImageObserver;
   readonly clock: Clock;

@@ -31,7 +31,7 @@ export interface LogAgentDependencies extends LogReaderDependencies {
 
 /**
  * Hears from the leader which tasks' logs operators want, and sends them. Listens wherever the node has its session,
- * over a connection of its own: lines must not hold up heartbeats.
+ * over a connection of its own: lines must not block heartbeats.
  */
 export class LogAgent implements Runnable {
   readonly name = 'log-agent';
@@ -56,7 +56,7 @@ export class LogAgent implements Runnable {
     };
   }
 
-  /** The node has a session with the manager at this address; undefined: with none just now. */
+  /** The node has a session with the manager at this address; undefined: with none. */
   followLeader(address: string | undefined): void {
     if (address === this.leader) return;
     this.leader = address;

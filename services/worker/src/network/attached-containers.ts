@@ -43,7 +43,7 @@ export interface AttachedContainersDependencies {
 /**
  * Containers that users run on attachable networks by themselves (`docker run --network NAME`). Their address is the
  * engine's choice, out of the block that is this node's alone, so nobody is asked. They get what a task gets: the
- * gateway network as their way out, the agent as their name server, virtual addresses, and a name for others.
+ * gateway network for egress, the agent as their name server, virtual addresses, and a name for others.
  */
 export class AttachedContainers {
   private readonly parts: AttachedContainersDependencies;
@@ -72,7 +72,7 @@ export class AttachedContainers {
     this.listener = listener;
   }
 
-  /** Somebody joined or left a network: look again in the next pass. */
+  /** Somebody joined or left a network: check again in the next pass. */
   noteChange(): void {
     this.isStale = true;
   }

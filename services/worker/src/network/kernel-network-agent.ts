@@ -77,7 +77,7 @@ export interface KernelNetworkAgentOptions {
   readonly gatewaySubnet?: string;
   /** This node's id, by which it knows its own block of addresses in attachable networks. */
   readonly nodeId?: string;
-  /** Directory of the accelerator's program; absent when none is wanted. */
+  /** Directory of the accelerator's program; absent when it is disabled. */
   readonly accelerator?: string | undefined;
   /** The period of the resync that detects drift in the kernel. */
   readonly resyncPeriodMs?: number;

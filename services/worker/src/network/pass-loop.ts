@@ -6,7 +6,7 @@ const RETRY_FIRST_MS = 250;
 const RETRY_LAST_MS = 10_000;
 
 export interface PassLoopOptions {
-  /** With `isLook` it compares everything with what was left there, rather than carry out what is new. */
+  /** With `isLook` it compares everything with what was left there, rather than apply what is new. */
   readonly pass: (isLook: boolean, signal: AbortSignal) => Promise<void>;
   /** Whether the last pass left a part undone without failing; the next then comes as soon as after a failure. */
   readonly isIncomplete?: () => boolean;

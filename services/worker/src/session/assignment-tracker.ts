@@ -33,7 +33,7 @@ export class AssignmentTracker {
     this.note(set.tasks, set.asOfIndex);
   }
 
-  /** False when the change does not follow on what is held: the session must begin anew, with a full set. */
+  /** False when the change does not follow on what is held: the session must start again, with a full set. */
   takeChange(change: AssignmentChange): boolean {
     if (this.state !== change.appliesTo) {
       this.asOfIndex = undefined;

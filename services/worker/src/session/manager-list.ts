@@ -17,7 +17,7 @@ export class ManagerList {
     return this.addresses;
   }
 
-  /** The managers as the leader lists them. True when that is news. An empty list is no list: the old one stays. */
+  /** The managers as the leader lists them. True when that is a change. An empty list is no list: the old one stays. */
   replace(addresses: readonly string[]): boolean {
     const next = unique(addresses);
     if (next.length === 0 || next.join() === this.addresses.join()) return false;

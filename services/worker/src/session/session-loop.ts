@@ -89,7 +89,7 @@ export class SessionLoop implements Runnable {
     });
   }
 
-  /** Whether the leader has this node registered just now. */
+  /** Whether the leader has this node registered. */
   get isRegistered(): boolean {
     return this.hasRegistered;
   }

@@ -68,7 +68,7 @@ export interface UsageSource {
   onReport(listener: () => void): void;
 }
 
-/** Says what the node is and has. May be slow, and may fail while the engine is away. */
+/** Says what the node is and has. May be slow, and may fail while the engine is unavailable. */
 export type DescribeNode = (signal: AbortSignal) => Promise<NodeDescription>;
 
 /** How a session came to its end. */

@@ -52,7 +52,7 @@ export class TaskFiles {
 
   /**
    * Has all files of a task there, and says how they come into its container. Done again before it starts, for a
-   * machine that was started anew has none of those in memory. Rejects while something has not been sent yet.
+   * machine that has restarted has none of those in memory. Rejects while something has not been sent yet.
    * `root` is the container's root as the node sees it; the files' owners count from it.
    */
   async write(task: Task, context: TemplateContext, root: FileOwner): Promise<readonly MountedFile[]> {
@@ -87,7 +87,7 @@ export class TaskFiles {
     return `${directory}/${name}`;
   }
 
-  /** At once, not later on: the task might be prepared anew in between. */
+  /** At once, not later on: the task might be prepared again in between. */
   remove(taskId: string): void {
     for (const kind of KINDS) rmSync(this.directoryOf(kind, taskId), { recursive: true, force: true });
   }

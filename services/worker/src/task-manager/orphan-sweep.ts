@@ -15,7 +15,7 @@ export interface OrphanSweepDependencies {
 /**
  * Removes containers that this node's worker made for tasks it no longer has: left by a crash in between, or by an
  * assignment that was taken away while the worker was down. Containers of anyone else are not even looked at. May only
- * be called once the managers have said what this node must hold.
+ * be called once the managers have sent this node's assignments.
  */
 export async function sweepOrphans(parts: OrphanSweepDependencies, signal: AbortSignal): Promise<void> {
   const { engine, nodeId } = parts;

@@ -113,7 +113,7 @@ export class TaskExecutor implements Runnable {
     for (const task of await this.parts.file.load()) this.wanted.set(task.id, task);
   }
 
-  /** Everything this node must hold: what is not in it leaves. */
+  /** All assignments of this node: what is not in it leaves. */
   takeSet(tasks: readonly Task[]): void {
     this.wanted = new Map(tasks.map((task) => [task.id, task]));
     this.hasFullSet = true;
@@ -125,7 +125,7 @@ export class TaskExecutor implements Runnable {
     this.saveWake.raise();
   }
 
-  /** A difference to what this node must hold. */
+  /** A difference to this node's assignments. */
   takeChange(updated: readonly Task[], removedTaskIds: readonly string[]): void {
     for (const task of updated) {
       this.wanted.set(task.id, task);

@@ -150,7 +150,7 @@ export class TaskRunner {
   }
 
   /**
-   * The container's process has ended. The engine answers no question about the container before it has taken its
+   * The container's process has ended. The engine answers no request about the container before it has taken its
    * network apart, and by then everybody should know: until the managers hear of it, connections go on being sent
    * there.
    */

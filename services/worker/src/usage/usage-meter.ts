@@ -73,7 +73,7 @@ export class UsageMeter implements Runnable {
     return taken;
   }
 
-  /** Measures of before a session are not news to the next one's manager. */
+  /** Measures of before a session are of no use to the next one's manager. */
   forgetUnsent(): void {
     this.unsent = new Map();
   }

@@ -11,7 +11,7 @@ const PREFIX_LENGTH = { low: 48, high: 96 } as const;
 /** Ranges whose addresses mean something else: unspecified, loopback and mapped ones, link-local, multicast. */
 const RESERVED = ['::/8', 'fe80::/10', 'ff00::/8'].map(parseIpv6Range);
 
-/** What is wrong with a network's wish for IPv6. */
+/** What is wrong with a network's IPv6 configuration. */
 export function checkIpv6Config(list: ProblemList, path: string, config: Ipv6Config | undefined): void {
   if (config?.subnet === undefined) return;
   const range = parseIpv6Range(config.subnet);

@@ -12,7 +12,7 @@ export interface SpecProblem {
 const GIVEN_LENGTH_MAX = 120;
 const PROBLEMS_DESCRIBED_MAX = 20;
 
-/** One sentence: where, what was given, what is wanted. */
+/** One sentence: where, what was given, and what is expected. */
 export function describeProblem(problem: SpecProblem): string {
   const text = problem.given.replaceAll('\n', '\\n');
   const given = text === '' ? 'missing value' : `invalid value "${text}"`;

@@ -5,15 +5,18 @@ export interface Recommendation {
 }
 
 /**
- * What a leader remembers of one autoscaled service between two looks at it. Lost with the leader: the next one takes
- * the number of replicas it finds for a wish of that moment, and so waits for a whole cooldown of its own.
+ * What a leader remembers of one autoscaled service between two evaluations. Lost with the leader: the next one takes
+ * the number of replicas it finds for a recommendation of that moment, and so waits for a whole cooldown of its own.
  */
 export interface AutoscaleMemory {
   /** The number that the last look left behind. */
   readonly replicas: number;
-  /** For the largest wish of a time: falling, for one that a later wish equals or exceeds never matters again. */
+  /**
+   * For the largest recommendation in a window: falling, for one that a later recommendation equals or exceeds never
+   * matters again.
+   */
   readonly highest: readonly Recommendation[];
-  /** For the smallest wish of a time: rising. */
+  /** For the smallest recommendation in a window: rising. */
   readonly lowest: readonly Recommendation[];
   /** Additions of the last RATE_WINDOW_MS. */
   readonly additions: readonly { readonly atMs: number; readonly added: number }[];
@@ -52,7 +55,8 @@ export function withRecommendation(
 }
 
 /**
- * The number that all wishes within their cooldown agree on: no more than the least, no fewer than the most of them.
+ * The number that all recommendations within their cooldown agree on: no more than the least, no fewer than the most of
+ * them.
  */
 export function settledReplicas(memory: AutoscaleMemory, current: number): number {
   const least = memory.lowest[0]?.replicas ?? current;

@@ -28,13 +28,13 @@ const LOOK_AGAIN_MS = 60_000;
  * What is to be done for a job: which runs begin and end, and which tasks those under way need.
  *
  * ```
- *   (due, asked for, spec changed) ──► running ──► succeeded   every task wanted has completed
+ *   (due, asked for, spec changed) ──► running ──► succeeded   every desired task has completed
  *                                         ├──────► failed      the rest has no more attempts
  *                                         └──────► replaced    a newer run takes its place
  * ```
  *
- * A change of the runs goes alone, and their tasks follow in the next look: no task is ever made for a run that is not
- * in the store. A task carries its run's number; one whose run is no longer kept is stopped and forgotten.
+ * A change of the runs goes alone, and their tasks follow in the next reconciliation: no task is ever made for a run
+ * that is not in the store. A task carries its run's number; one whose run is no longer kept is stopped and forgotten.
  */
 export function computeJob(context: ServiceContext): ServicePlan {
   const plan = new PlanBuilder();

@@ -133,7 +133,7 @@ function standingOf(context: ServiceContext, place: Slot): RunSlot {
   return { place, standing: { kind: 'open', verdict }, live: undefined };
 }
 
-/** Whether a container of the task runs or may come to, wanted or not, on a node that can be heard of. */
+/** Whether a container of the task runs or may come to, desired or not, on a reachable node. */
 export function mayRun(context: ServiceContext, task: Task): boolean {
   return context.isLive(task) || context.isStopping(task);
 }

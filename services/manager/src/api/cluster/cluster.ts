@@ -81,7 +81,7 @@ export function clusterHandlers(
   };
 }
 
-/** Asks for the tasks to be rebalanced once. What was asked before and is not done yet begins anew. */
+/** Asks for the tasks to be rebalanced once. What was asked before and is not done yet starts again. */
 export function planRebalance(view: StoreView, nowMs: number): WritePlan<Cluster> {
   const before = mustHaveCluster(view);
   const { id, meta } = before;

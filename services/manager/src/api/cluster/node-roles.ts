@@ -12,8 +12,9 @@ import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access
 type NodeRoleMethod = 'promoteNode' | 'demoteNode' | 'removeNode';
 
 /**
- * What operators make of nodes: managers, workers, or nothing any more. Leader only. The wish is stored before the raft
- * configuration changes, so that a cut-off call can be made again; quorum is judged before anything is stored.
+ * What operators make of nodes: managers, workers, or nothing any more. Leader only. The desired role is stored before
+ * the raft configuration changes, so that an interrupted call can be made again; quorum is judged before anything is
+ * stored.
  */
 export function nodeRoleHandlers(
   access: StoreAccess,

@@ -19,26 +19,26 @@ import { changedFields } from './spec-changes.ts';
 /** Places listed for one service; all are counted. */
 const TASKS_LISTED_MAX = 1_000;
 
-/** Networks that a rehearsal made, and those whose spec it changed. */
+/** Networks that a dry run made, and those whose spec it changed. */
 export function plannedNetworks(before: StoreView, after: StoreView): readonly PlannedObject[] {
   const nameOf = ({ spec }: Network): string => spec.annotations.name;
   return inOrder(after.list('network').flatMap((one) => plannedObject(before.get('network', one.id), one, nameOf)));
 }
 
-/** Secrets or configs that a rehearsal made, and those whose labels it changed. */
+/** Secrets or configs that a dry run made, and those whose labels it changed. */
 export function plannedFiles(before: StoreView, after: StoreView, kind: FileKind): readonly PlannedObject[] {
   const nameOf = ({ spec }: Secret | Config): string => spec.annotations.name;
   const files: readonly (Secret | Config)[] = after.list(kind);
   return inOrder(files.flatMap((one) => plannedObject(before.get(kind, one.id), one, nameOf)));
 }
 
-/** Volumes that a rehearsal made, and those whose labels or availability it changed. */
+/** Volumes that a dry run made, and those whose labels or availability it changed. */
 export function plannedVolumes(before: StoreView, after: StoreView): readonly PlannedObject[] {
   const nameOf = ({ spec }: Volume): string => spec.annotations.name;
   return inOrder(after.list('volume').flatMap((one) => plannedObject(before.get('volume', one.id), one, nameOf)));
 }
 
-/** Nodes whose spec a rehearsal changed. What becomes of their state is not up to the changes. */
+/** Nodes whose spec a dry run changed. What becomes of their state is not up to the changes. */
 export function plannedNodes(before: StoreView, after: StoreView): readonly PlannedObject[] {
   const nameOf = ({ id, description }: Node): string => description?.hostname || id;
   return inOrder(after.list('node').flatMap((one) => plannedObject(before.get('node', one.id), one, nameOf)));
@@ -59,7 +59,7 @@ function inOrder<T extends { readonly name: string }>(planned: readonly T[]): re
   return planned.toSorted((a, b) => compareText(a.name, b.name));
 }
 
-/** Services of which anything differs between the store and what a rehearsal made of it. */
+/** Services of which anything differs between the store and what a dry run made of it. */
 export function plannedServices(
   before: StoreView,
   after: StoreView,

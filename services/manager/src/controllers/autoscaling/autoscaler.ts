@@ -39,8 +39,8 @@ export interface AutoscalerDependencies {
 
 /**
  * Looks at each autoscaled service once in its period and sets its number of replicas. One service is never looked at
- * twice at once, and is read anew after its query was answered. What it remembers between two looks is lost with the
- * leader; see AutoscaleMemory for why that does no harm.
+ * twice at once, and is read again after its query was answered. What it remembers between two evaluations is lost with
+ * the leader; see AutoscaleMemory for why that does no harm.
  */
 export class Autoscaler implements Runnable {
   readonly name = 'autoscaler';

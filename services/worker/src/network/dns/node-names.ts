@@ -15,7 +15,7 @@ export interface NodeNamesDependencies {
 }
 
 /**
- * What containers miss first while the worker is away, and all that it takes to have it back: their names, from what
+ * What containers miss first while the worker is down, and all that it takes to have it back: their names, from what
  * the kernel carried when the worker ended. It needs little of the program, so that it can go before the rest is
  * loaded. The network agent goes on with its parts.
  */

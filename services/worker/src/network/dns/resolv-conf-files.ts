@@ -32,7 +32,7 @@ export class ResolvConfFiles {
     await Promise.allSettled(names.map((name) => chmod(`${this.directory}/${name}`, FILE_MODE)));
   }
 
-  /** At once, not later on: the task might be prepared anew in between. */
+  /** At once, not later on: the task might be prepared again in between. */
   remove(taskId: string): void {
     rmSync(this.pathOf(taskId), { force: true });
   }

@@ -25,7 +25,7 @@ export interface AgentFacts {
   readonly meshIndex: number;
   /** Published ports that are not open as their services ask. */
   readonly publishFindings: readonly PublishFinding[];
-  /** Engine networks that can't be made as wanted: name -> why. */
+  /** Engine networks that can't be created as desired: name -> why. */
   readonly engineConflicts: ReadonlyMap<string, string>;
   /** Addresses at which containers are to find names and don't: address -> error. */
   readonly nameFailures: ReadonlyMap<string, string>;
@@ -76,7 +76,7 @@ export async function findOnNode(
   return findings;
 }
 
-/** `problem` is why the accelerator that is wanted does nothing. */
+/** `problem` is why the enabled accelerator does nothing. */
 export function acceleratorFindings(problem: string | undefined): NetworkFinding[] {
   if (problem === undefined) return [];
   const message = `The accelerator is enabled but not running, so connections use nftables: ${problem}`;

@@ -5,7 +5,7 @@ import type { OwnKey } from './key-store.ts';
 export const KEY_AGE_MAX_MS = 12 * 3_600_000;
 
 /**
- * How long packets for a key are taken after it was withdrawn: for those under way, and for the news to reach every
+ * How long packets for a key are taken after it was withdrawn: for those under way, and for the update to reach every
  * node by way of the managers.
  */
 export const WITHDRAWN_KEPT_MS = 60_000;

@@ -9,7 +9,7 @@ import {
 } from '../model/data-plane-names.ts';
 
 /**
- * What the engine does for containers by IPv4 and, up to version 27 at least, not by IPv6: their way out behind the
+ * What the engine does for containers by IPv4 and, up to version 27 at least, not by IPv6: their egress behind the
  * node's own address, and nobody's way in but by published ports. Containers on the gateway are kept from each other,
  * overlays from everything that is not theirs. `overlayBridges` are those of networks with IPv6.
  */

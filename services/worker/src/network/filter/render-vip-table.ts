@@ -62,7 +62,7 @@ export function renderVipTable(
 
 /**
  * The nft commands that make of one such table the other: what it costs depends on what differs, but for services that
- * come, go, get their first replica or lose their last. The sets of addresses are then filled anew, so that whatever a
+ * come, go, get their first replica or lose their last. The sets of addresses are then refilled, so that whatever a
  * change touches is whole after it. In order for one transaction: a chain is there before it is led to, and no longer
  * led to when it goes.
  */

@@ -63,7 +63,7 @@ export function reachablePeers(state: NetworkState): NetworkPeer[] {
 }
 
 /**
- * Without a state there is the gateway only, so that what runs keeps its way out; without the tunnels' destinations
+ * Without a state there is the gateway only, so that what runs keeps its egress; without the tunnels' destinations
  * (node id -> address) there are no encrypted networks.
  */
 export function planHost(

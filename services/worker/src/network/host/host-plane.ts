@@ -96,7 +96,7 @@ export class HostPlane {
     this.detour = new LoopbackDetour(parts.host);
   }
 
-  /** Engine networks that can't be made as wanted, and why. */
+  /** Engine networks that can't be created as desired, and why. */
   get engineConflicts(): ReadonlyMap<string, string> {
     return this.conflicts;
   }
@@ -121,7 +121,7 @@ export class HostPlane {
     return { ...this.options, underlayMtuBytes, nodeIpv6Address, lacksBridgeNetfilter };
   }
 
-  /** Carries out a state: only the difference to the one before where that is who is where. */
+  /** Applies a state: only the difference to the one before where that is who is where. */
   async follow(
     state: NetworkState | undefined,
     destinations: ReadonlyMap<string, string> | undefined,
@@ -140,7 +140,7 @@ export class HostPlane {
 
   /**
    * Idempotent. The order matters: bridges before the engine's networks on them, devices before their entries. Whatever
-   * there is to do for a state that was carried out before is told as drift. `destinations` are those of the tunnels
+   * there is to do for a state that was applied before is told as drift. `destinations` are those of the tunnels
    * for encrypted networks, which need them.
    */
   async reconcile(

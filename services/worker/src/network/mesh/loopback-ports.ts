@@ -24,7 +24,7 @@ type LoopbackTable = FilterTable | 'none';
 
 /**
  * Opens published ports on `[::1]` whose replicas have no IPv6: nothing in the kernel translates between the two, so
- * this process passes on to 127.0.0.1 what the packet filter leads to its sockets. These have ports of their own, and
+ * this process forwards to 127.0.0.1 what the packet filter leads to its sockets. These have ports of their own, and
  * are in the way of no program that wants the published one. Connections end with this process, unlike those to
  * replicas with IPv6, for which there is the `LoopbackDetour`.
  */

@@ -45,7 +45,7 @@ export type SpecificListener = HostListener;
 /** A socket that takes connections or datagrams on this node; "0.0.0.0" or "::" stands for every address. */
 export type HostListener = Pick<Listener, 'protocol' | 'address' | 'port'>;
 
-/** A published port whose connections a process passes on. */
+/** A published port whose connections a process forwards. */
 export interface RelayedPort {
   readonly publishedPort: number;
   readonly targetPort: number;

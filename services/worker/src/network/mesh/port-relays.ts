@@ -24,10 +24,10 @@ interface Listening {
 }
 
 /**
- * Passes connections to published ports with the PROXY protocol on to this node's replicas, each with a header that
+ * Forwards connections to published ports with the PROXY protocol to this node's replicas, each with a header that
  * tells the client's real address: the mesh leads them to a socket here, with that address kept.
  *
- * A port that is no longer wanted takes no new connection, and those there are go on to their end. They end with the
+ * A port that is no longer published takes no new connection, and those there are go on to their end. They end with the
  * agent: unlike all else in the data plane they are carried by a process.
  */
 export class PortRelays {

@@ -11,7 +11,7 @@ import { addressKey, addressKeys, FROM_OUTSIDE, portKey } from './render-mesh-po
 const FROM_CONFINED = `meta iiftype ether @ll,48,16 ${hex(CONFINED_MAC_PREFIX)} iifname ${GATEWAYS}`;
 
 /**
- * What is answered with a refusal rather than passed on. A connection whose tracking was forgotten, because its
+ * What is answered with a refusal rather than forwarded. A connection whose tracking was forgotten, because its
  * replica ended, must not be taken up in the middle and handed to another replica. A new one to a port without a
  * healthy replica is refused at once, whatever the node's own filter would do with it; those that a last replica still
  * serves go on.

@@ -11,7 +11,7 @@ import {
 import type { MeshPort } from './mesh-port.ts';
 import { elements, GATEWAYS } from '../model/nft-elements.ts';
 
-/** Matches connections that a peer has passed on to this node. */
+/** Matches connections that a peer has forwarded to this node. */
 export const FROM_PEER = `ct mark and ${hex(MARK_FAMILY_MASK)} == ${hex(MARK_BASE)}`;
 
 export interface MeshSourcesInput {

@@ -67,7 +67,7 @@ export interface GuardTableInput {
 
 /**
  * Keeps strangers out of the tunnels: VXLAN has no authentication of its own, so only peers may send any. And keeps
- * from containers that nobody listens for their questions about names: that is so for a moment when the agent is
+ * from containers that nobody listens for their DNS queries: that is so for a moment when the agent is
  * restarted, and a C library that hears of it gives up at once, where one that hears nothing asks again.
  *
  * The tunnels' own packets are not tracked. Their source port stands for the connection inside, and both directions go

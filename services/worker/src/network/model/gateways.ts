@@ -73,8 +73,9 @@ export function nameAddressesOf(state: NetworkState | undefined, subnet: string)
 }
 
 /**
- * Lines of `ip` that have the node ask anew who has a new container's address on the gateway bridge. Needed where there
- * are internal networks: either this container or whoever had the address before may be one of theirs (confinedMac).
+ * Lines of `ip` that have the node ask again who has a new container's address on the gateway bridge. Needed where
+ * there are internal networks: either this container or whoever had the address before may be one of theirs
+ * (confinedMac).
  */
 export function formerNeighbour(
   addresses: Readonly<Record<string, string>>,

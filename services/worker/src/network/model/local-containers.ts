@@ -87,8 +87,8 @@ export class LocalContainers {
   }
 
   /**
-   * Takes a container on. True when it is news, as when it has joined another network; what the namespace carries is
-   * then unknown.
+   * Takes a container on. True when it is a change, as when it has joined another network; what the namespace carries
+   * is then unknown.
    */
   put(container: LocalContainer): boolean {
     const present = this.byTask.get(container.taskId);
@@ -206,7 +206,7 @@ function isOutside({ addresses }: ContainerInspection): boolean {
   return names.length > 0 && names.every(isPredefinedNetwork);
 }
 
-/** The tasks' containers that run just now, whoever started them, and that are on networks of ours. */
+/** The tasks' containers that run, whoever started them, and that are on networks of ours. */
 export async function findRunningTasks(
   engine: Pick<ContainerEngine, 'listContainers'>,
   host: Pick<IprouteHost, 'networkNamespace'>,

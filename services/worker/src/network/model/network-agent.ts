@@ -47,7 +47,7 @@ export interface NetworkAgent {
   /** The container engine has come back: what it may have changed in the kernel meanwhile is looked at soon. */
   resynchronise(): void;
   /**
-   * Reconciles until the signal aborts. Leaves the data plane as it is, so that traffic flows while the agent is away.
+   * Reconciles until the signal aborts. Leaves the data plane as it is, so that traffic flows while the agent is down.
    */
   run(signal: AbortSignal): Promise<void>;
   /** Removes everything the agent ever made on this node: for a node that leaves the cluster. */

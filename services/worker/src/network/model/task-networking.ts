@@ -57,7 +57,7 @@ export function locateTask(task: Task, state: NetworkState | undefined): TaskPla
   return { kind: 'ready', networks, joinsGateway, isConfined, hasIpv6 };
 }
 
-/** Whether who is on these networks is to have no way out. */
+/** Whether who is on these networks is to have no egress. */
 export function hasInternalOnly(networks: readonly NodeNetwork[]): boolean {
   return networks.length > 0 && networks.every((network) => network.internal);
 }

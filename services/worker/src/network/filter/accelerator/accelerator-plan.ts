@@ -41,7 +41,7 @@ function isSimple({ mode, virtualIp, backends, balancing }: NetworkService): boo
   return balancing?.sessionAffinity !== 'client-address' && new Set(balancing?.weights).size <= 1;
 }
 
-/** bpftool's commands that make the map's entries those that are wanted. Each is replaced in one step. */
+/** bpftool's commands that make the map's entries the desired ones. Each is replaced in one step. */
 export function planEntries(
   map: number,
   wanted: ReadonlyMap<string, string>,
@@ -59,8 +59,8 @@ export function planEntries(
 }
 
 /**
- * bpftool's commands that leave a cgroup with the wanted programs of ours, each once; `wanted` is empty for none. Those
- * of an earlier worker are known by their names; programs of others stay.
+ * bpftool's commands that leave a cgroup with the desired programs of ours, each once; `wanted` is empty for none.
+ * Those of an earlier worker are known by their names; programs of others stay.
  */
 export function planAttachment(
   controlGroup: string,

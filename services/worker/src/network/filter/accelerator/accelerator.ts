@@ -27,7 +27,7 @@ export interface AcceleratorOptions {
   readonly nodeId: string;
   /** Where the worker keeps its state. */
   readonly directory: string;
-  /** Directory of accelerator.c and, in a release, of what was made of it; undefined when it is not wanted. */
+  /** Directory of accelerator.c and, in a release, of what was made of it; undefined when it is disabled. */
   readonly accelerator: string | undefined;
 }
 
@@ -63,7 +63,7 @@ export class Accelerator {
     this.mark = `${options.directory}/accelerated`;
   }
 
-  /** Why connections go by nftables alone although the accelerator is wanted, in a sentence. */
+  /** Why connections go by nftables alone although the accelerator is enabled, in a sentence. */
   get problem(): string | undefined {
     return this.obstacle;
   }
