@@ -244,6 +244,8 @@ export interface ListServicesRequest {
   /** From the previous response. Empty for the first page. */
   readonly pageToken: string;
   readonly stale?: boolean;
+  /** Leave `statuses` empty, which makes a long list faster. */
+  readonly withoutStatuses?: boolean;
 }
 
 export interface ListServicesResponse {

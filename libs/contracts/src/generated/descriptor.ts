@@ -2860,6 +2860,11 @@ export const descriptor = {
          "oneof": [
           "stale"
          ]
+        },
+        "_withoutStatuses": {
+         "oneof": [
+          "withoutStatuses"
+         ]
         }
        },
        "fields": {
@@ -2884,6 +2889,13 @@ export const descriptor = {
         "stale": {
          "type": "bool",
          "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "withoutStatuses": {
+         "type": "bool",
+         "id": 100,
          "options": {
           "proto3_optional": true
          }

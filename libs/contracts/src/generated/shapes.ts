@@ -146,7 +146,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   GetServiceRequest: {"fields":[{"field":"stale","holder":"one","optional":true}]},
   GetServiceResponse: {"fields":[{"field":"service","holder":"one","message":"Service","required":true},{"field":"status","holder":"one","message":"ServiceStatus","required":true},{"field":"staleRead","holder":"one","message":"StaleRead","required":false}]},
   ServiceStatus: {"fields":[{"field":"completedTasks","holder":"one","optional":true},{"field":"nextRunAtMs","holder":"one","optional":true},{"field":"updatedTasks","holder":"one","optional":true}]},
-  ListServicesRequest: {"fields":[{"field":"stale","holder":"one","optional":true}]},
+  ListServicesRequest: {"fields":[{"field":"stale","holder":"one","optional":true},{"field":"withoutStatuses","holder":"one","optional":true}]},
   ListServicesResponse: {"fields":[{"field":"services","holder":"list","message":"Service","required":false},{"field":"statuses","holder":"list","message":"ServiceStatus","required":false},{"field":"staleRead","holder":"one","message":"StaleRead","required":false}]},
   UpdateServiceRequest: {"fields":[{"field":"spec","holder":"one","message":"ServiceSpec","required":true},{"field":"registryCredentials","holder":"one","message":"RegistryCredentials","required":false},{"field":"checkIndex","holder":"one","optional":true},{"field":"clearFinishedUpdate","holder":"one","optional":true}]},
   UpdateServiceResponse: {"fields":[{"field":"service","holder":"one","message":"Service","required":true}]},

@@ -44,7 +44,8 @@ export function serviceHandlers(
       const candidates = wanted.length === 0 ? view.list('service') : mergeById(wanted);
       const { items, nextPageToken } = page.cut(candidates, (service) => hasLabels(service, request.labels));
       const nowMs = clock.wallTimeMs();
-      const statuses = items.map((service) => serviceStatus(view, service, nowMs));
+      const statuses =
+        request.withoutStatuses === true ? [] : items.map((service) => serviceStatus(view, service, nowMs));
       return { services: items.map(redactService), statuses, nextPageToken, ...access.mark(request) };
     },
 

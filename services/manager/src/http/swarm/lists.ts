@@ -49,13 +49,13 @@ export async function listNodes({ api }: Backend, call: DockerCall, how?: Freshn
   return joined(pages.map(({ nodes }) => nodes));
 }
 
-/** The statuses are in the order of the services. */
+/** The statuses, if asked for, are in the order of the services. */
 export async function listServices(
   { api }: Backend,
   call: DockerCall,
-  how?: Freshness,
+  how: Freshness & { readonly withStatuses?: boolean } = {},
 ): Promise<{ readonly services: Service[]; readonly statuses: ServiceStatus[] }> {
-  const all = { references: [], labels: {} };
+  const all = { references: [], labels: {}, withoutStatuses: how.withStatuses !== true };
   const pages = await allPages((page) => api.Control.listServices({ ...all, ...page }, call.context), how);
   return {
     services: joined(pages.map(({ services }) => services)),

@@ -33,10 +33,11 @@ export class ServicesController {
   async list(@Call() call: DockerCall): Promise<void> {
     const filters = call.filters(SERVICE_FILTERS);
     const matches = serviceFilter(filters);
-    const { services: all, statuses } = await listServices(this.backend, call);
+    const withStatuses = call.flag('status');
+    const { services: all, statuses } = await listServices(this.backend, call, { withStatuses });
     const { networks, ...writers } = await this.formats.current(call);
     const services = filters.size === 0 ? all : all.filter(matches);
-    if (!call.flag('status')) return writers.services.reply(call, services, (one) => formatService(one, networks));
+    if (!withStatuses) return writers.services.reply(call, services, (one) => formatService(one, networks));
     const statusOf = new Map(all.map((service, index) => [service, statuses[index]]));
     await writers.servicesWithStatus.reply(
       call,
