@@ -98,8 +98,8 @@ class Demo {
     heading('Using the docker CLI on the whole cluster');
     process.stdout.write(await this.#docker(['service', 'ls']));
     for (const task of await this.#running()) {
-      const address = await this.#docker(['exec', shortContainerId(task), 'hostname', '-i']);
-      console.log(`${address.trim()} (on ${(await this.#workerOf(task)).name})`);
+      const hostname = await this.#docker(['exec', shortContainerId(task), 'hostname']);
+      console.log(`${hostname.trim()} (on ${(await this.#workerOf(task)).name})`);
     }
   }
 
