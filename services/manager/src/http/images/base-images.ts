@@ -2,7 +2,7 @@ import { listedImageName } from '@skep/objects';
 import { DockerfileParser } from 'dockerfile-ast';
 
 /** A larger one is not read: parsing it would stall the manager. */
-export const DOCKERFILE_BYTES_MAX = 256 * 1024;
+export const DOCKERFILE_BYTES_MAX = 64 * 1024;
 /** No image reference is longer. */
 const VALUE_LENGTH_MAX = 1_024;
 

@@ -37,10 +37,10 @@ interface BuildInputs {
   readonly pulls: boolean;
 }
 
-/** The BuildKit builds of one session. With `docker buildx bake` there are several. */
-interface OpenSession {
-  readonly buildRefs: Set<string>;
-  readonly inputs: BuildInputs[];
+/** A BuildKit build. Its calls and its session arrive in any order, but all before the Dockerfile is read. */
+interface OpenBuild {
+  sessionId?: string;
+  inputs?: BuildInputs;
 }
 
 /**
@@ -49,7 +49,7 @@ interface OpenSession {
  */
 @Controller()
 export class BuildController {
-  private readonly sessions = new Map<string, OpenSession>();
+  private readonly builds = new Map<string, OpenBuild>();
 
   constructor(
     private readonly backend: Backend,
@@ -64,7 +64,8 @@ export class BuildController {
     const { query } = call;
     const engine = await this.builder.engineFor(call);
     const inputs = { buildArgs: buildArgsOf(query.get('buildargs')), contexts: new Map(), pulls: call.flag('pull') };
-    this.sessions.get(query.get('session') ?? '')?.inputs.push(inputs);
+    const sessionId = query.get('session');
+    if (sessionId) Object.assign(this.openBuild(query.get('buildid') ?? sessionId, call), { sessionId, inputs });
     let bases: readonly string[] = [];
     let refusal: unknown;
     const context = scanContext(call.request, query.get('dockerfile') || 'Dockerfile', async (dockerfile) => {
@@ -125,36 +126,41 @@ export class BuildController {
   @Post('session')
   async session(@Call() call: DockerCall): Promise<void> {
     const id = String(call.headers['x-docker-expose-session-uuid']);
-    const session = this.sessions.get(id) ?? { buildRefs: new Set(), inputs: [] };
-    this.sessions.set(id, session);
-    try {
-      const engine = await this.builder.engineFor(call);
-      const ends = await upgrade(call, engine);
-      if (ends === undefined) return;
-      await relayGrpc(ends.engine, ends.client, (headers) => {
-        if (headers[':path'] !== DIFF_COPY || headers['dir-name'] !== 'dockerfile') return {};
-        return {
-          before: async (client) => {
-            for (const dockerfile of await readDockerfiles(client, headers)) {
-              for (const inputs of session.inputs.length > 0 ? session.inputs : [inputsOf({})]) {
-                await this.provide(engine, baseImagesOf(dockerfile, inputs.buildArgs), inputs, call);
-              }
+    const engine = await this.builder.engineFor(call);
+    const ends = await upgrade(call, engine);
+    if (ends === undefined) return;
+    await relayGrpc(ends.engine, ends.client, (headers) => {
+      if (headers[':path'] !== DIFF_COPY || headers['dir-name'] !== 'dockerfile') return {};
+      return {
+        before: async (client) => {
+          // With "docker buildx bake", several builds may share a session.
+          const known = [...this.builds.values()].filter(({ sessionId }) => sessionId === id);
+          for (const dockerfile of await readDockerfiles(client, headers)) {
+            for (const { inputs = inputsOf({}) } of known.length > 0 ? known : [{ inputs: undefined }]) {
+              await this.provide(engine, baseImagesOf(dockerfile, inputs.buildArgs), inputs, call);
             }
-          },
-        };
-      });
-    } finally {
-      this.sessions.delete(id);
-    }
+          }
+        },
+      };
+    });
+  }
+
+  /** It is forgotten when the call ends. */
+  private openBuild(ref: string, { signal }: DockerCall): OpenBuild {
+    const build = this.builds.get(ref) ?? {};
+    if (signal.aborted) return build;
+    this.builds.set(ref, build);
+    signal.addEventListener('abort', () => this.builds.delete(ref));
+    return build;
   }
 
   private controlHooks(headers: OutgoingHttpHeaders, engine: NodeEngine, call: DockerCall): CallHooks {
     if (headers[':path'] === GATEWAY_SOLVE) {
-      const ref = String(headers['buildkit-controlapi-buildid']);
       return {
         onRequest: (message) => {
-          const session = [...this.sessions.values()].find(({ buildRefs }) => buildRefs.has(ref));
-          noteOptions(session, decodeFrontendOptions(message));
+          const options = decodeFrontendOptions(message);
+          const build = this.openBuild(String(headers['buildkit-controlapi-buildid']), call);
+          if (Object.keys(options).length > 0) build.inputs = inputsOf(options);
         },
       };
     }
@@ -164,9 +170,9 @@ export class BuildController {
     return {
       onRequest: (message) => {
         build = decodeBuild(message);
-        const session = this.sessions.get(build.session);
-        session?.buildRefs.add(build.ref);
-        noteOptions(session, build.options);
+        const open = this.openBuild(build.ref, call);
+        open.sessionId = build.session;
+        open.inputs ??= inputsOf(build.options);
       },
       onResponse: async (response) => {
         const found = decodeResultDigests(response.subarray(5)).map((digest) =>
@@ -226,10 +232,6 @@ async function upgrade(call: DockerCall, engine: NodeEngine): Promise<{ client: 
   if (response.upgraded === undefined || call.upgrade === undefined) return void (await relay(call, response));
   call.upgrade.socket.write(rawHead(response.message));
   return { client: call.upgrade.socket, engine: response.upgraded };
-}
-
-function noteOptions(session: OpenSession | undefined, options: Readonly<Record<string, string>>): void {
-  if (Object.keys(options).length > 0) session?.inputs.push(inputsOf(options));
 }
 
 function inputsOf(options: Readonly<Record<string, string>>): BuildInputs {
