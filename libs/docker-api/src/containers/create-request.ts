@@ -24,7 +24,7 @@ export function reservationsOf(config: HostConfigJson): Pick<StandaloneSpec, 'na
   return { nanoCpus: Math.max(NanoCpus, 0), memoryBytes: Math.max(MemoryReservation || Memory, 0) };
 }
 
-/** The body of `POST /containers/create`: what placement needs from it, and what the engine gets. Throws DockerError. */
+/** The body of a container create: what placement needs from it, and what the engine gets. Throws DockerError. */
 export class CreateRequest {
   readonly image: string;
   /** The network of the network mode first. */
