@@ -88,7 +88,7 @@ export interface ContainerInspection {
   readonly finishedAtMs: number;
   /** Engine network name -> the IPv4 address there. */
   readonly addresses: Readonly<Record<string, string>>;
-  /** Engine network name -> further names of the container there, as the user gave them. */
+  /** Engine network name -> further names of the container there: its aliases and its host name. */
   readonly aliases?: Readonly<Record<string, readonly string[]>>;
   /** Links on user-defined networks: alias -> the container's name, both in lower case. Absent: none. */
   readonly links?: Readonly<Record<string, string>>;

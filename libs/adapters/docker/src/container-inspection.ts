@@ -25,8 +25,10 @@ export function toInspection(json: ContainerJson): ContainerInspection {
   for (const [name, endpoint] of Object.entries(networks)) {
     addresses[name] = endpoint.IPAddress || endpoint.IPAMConfig?.IPv4Address || '';
     if (endpoint.MacAddress) macAddresses[name] = endpoint.MacAddress.toLowerCase();
-    // Below API 1.45 the engine adds the short id, which nobody asks for by name.
-    const given = (endpoint.Aliases ?? []).filter((alias) => alias !== json.Id?.slice(0, SHORT_ID_LENGTH));
+    // Below API 1.45 the aliases include the host name and the short id. The leader adds the short id itself.
+    const others = (endpoint.DNSNames ?? []).filter((one) => `/${one}` !== json.Name);
+    const names = [...new Set([...(endpoint.Aliases ?? []), ...others])];
+    const given = names.filter((alias) => alias !== json.Id?.slice(0, SHORT_ID_LENGTH));
     if (given.length > 0) aliases[name] = given;
     const ipv6Address = endpoint.GlobalIPv6Address || endpoint.IPAMConfig?.IPv6Address || '';
     if (ipv6Address !== '') ipv6Addresses[name] = ipv6Address;

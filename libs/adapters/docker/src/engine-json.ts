@@ -52,6 +52,8 @@ interface EndpointJson {
   readonly GlobalIPv6Address?: string;
   readonly IPAMConfig?: { readonly IPv4Address?: string; readonly IPv6Address?: string } | null;
   readonly Aliases?: readonly string[] | null;
+  /** From API 1.44 on: the name, aliases, short id and host name. */
+  readonly DNSNames?: readonly string[] | null;
   /** Each is "NAME:ALIAS" or "NAME". */
   readonly Links?: readonly string[] | null;
 }
