@@ -218,8 +218,8 @@ describe.skipIf(DOCKER === undefined)("the docker CLI's swarm commands", () => {
   });
 
   it('waits for jobs, and prints their logs', async () => {
-    const job = `${CREATE} --name count --mode replicated-job --replicas 3 --max-concurrent 2 --env SLOT={{.Task.Slot}}`;
-    await docker(`${job} skep/web:1 sh -c`, 'echo first; echo slot $SLOT');
+    const job = `${CREATE} --name count --mode replicated-job --replicas 3 --max-concurrent 2`;
+    await docker(`${job} --env SLOT={{.Task.Slot}} skep/web:1 sh -c`, 'echo first; echo slot $SLOT');
     expect(await docker('service ls --filter mode=replicated-job --format', '{{.Replicas}}')).toBe(
       '0/0 (3/3 completed)',
     );

@@ -184,9 +184,14 @@ describe('updating a service', () => {
   });
 
   it('applies what a client changed, and keeps the fields that only Skep has', () => {
-    const kept =
-      /^(Name|Mode|TaskTemplate$)|\.(Mounts|Ports)(\.\d(\.(Type|Source|Target|Protocol|TargetPort))?)?$|^EndpointSpec$|ContainerSpec$/;
-    const removals = pathsOf(request()).flatMap((path): Edit[] => (kept.test(path) ? [] : [[path, undefined]]));
+    // Without these, it would be another service, mount or port.
+    const kept = [
+      /^(Name|Mode|TaskTemplate$|EndpointSpec$)|ContainerSpec$/,
+      /\.(Mounts|Ports)(\.\d(\.(Type|Source|Target|Protocol|TargetPort))?)?$/,
+    ];
+    const removals = pathsOf(request()).flatMap((path): Edit[] =>
+      kept.some((one) => one.test(path)) ? [] : [[path, undefined]],
+    );
     const changes: Edit[] = [
       ['TaskTemplate.ContainerSpec.Image', 'other:2'],
       ['TaskTemplate.ContainerSpec.Mounts.1.ReadOnly', true],

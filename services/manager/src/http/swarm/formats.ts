@@ -9,7 +9,7 @@ import { type Freshness, listNetworks } from './lists.ts';
 /** Longer than the polling periods of Traefik and Prometheus. After it, the cached JSON is freed. */
 const IDLE_MS = 120_000;
 
-/** What services and tasks are formatted with. Their JSON depends on the networks, so it is cached together with them. */
+/** What services and tasks are formatted with. Their JSON depends on the networks, and is cached with them. */
 interface Formatting {
   readonly networks: NetworkIndex;
   readonly services: ListWriter<Service>;

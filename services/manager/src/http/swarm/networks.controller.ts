@@ -133,7 +133,8 @@ export class NetworksController {
     const names = Object.values(containers).map(({ Name }) => Name);
     const plain = names.filter((name) => !taskIds.has(name.split('.').at(-1) ?? ''));
     if (plain.length > 0) {
-      const problem = `network ${spec.annotations.name} id ${id} has active endpoints (${plain.slice(0, 5).join(', ')})`;
+      const some = plain.slice(0, 5).join(', ');
+      const problem = `network ${spec.annotations.name} id ${id} has active endpoints (${some})`;
       throw new DockerError(403, `error while removing network: ${problem}`);
     }
     const graceMs = tasks.reduce((longest, task) => Math.max(longest, resolveStopGracePeriodMs(task.spec)), 0);
