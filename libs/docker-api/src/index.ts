@@ -1,4 +1,5 @@
 export { API_MINOR_MAX, API_MINOR_MIN, parseApiVersion, servedVersion, splitVersion } from './api-version.ts';
+export { withDockerSocket } from './containers/docker-socket.ts';
 export { DockerError, statusOfCode } from './docker-error.ts';
 export { CLUSTER_EVENT_TYPES, ClusterEvents, type EventLine, needsEngineEvents } from './events/cluster-events.ts';
 export { formatTimestamp, parseTimestamp, toPoolEvent } from './events/engine-events.ts';

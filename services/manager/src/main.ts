@@ -25,6 +25,7 @@ async function run(settings: ManagerSettings): Promise<void> {
   metrics.followDisk(() => stateDirectory.space());
   const manager = new ManagerProcess({
     socketPath: settings.socketPath,
+    dockerApiSocketPath: settings.dockerApiSocketPath,
     stateDirectory,
     signer: new X509Signer(),
     clock,

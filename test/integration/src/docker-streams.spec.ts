@@ -141,6 +141,13 @@ describe.skipIf(DOCKER === undefined)('the Docker API', () => {
     expect(listed.map(({ Id }) => Id)).toEqual((await pool.entry.host.engine.list()).map(({ Id }) => Id));
     expect(await versionAt(await socketOf('elsewhere'))).toMatch(/^Docker/);
 
+    const plain = await pool.mustDocker('run', '-d', '-v', '/var/run/docker.sock:/docker.sock:ro', 'skep/web:1');
+    const pid = await pool.mustDocker('inspect', '-f', '{{.State.Pid}}', plain);
+    expect(await text(await open('GET', '/containers/json', `/proc/${pid}/root/docker.sock`))).toContain(
+      '/elsewhere.1.',
+    );
+    expect(await text(await open('GET', '/services', socketPath))).toContain('"Name":"elsewhere"');
+
     await pool.entry.stop();
     await pool.entry.start();
     await vi.waitFor(async () => expect(await versionAt(await socketOf('agent'))).toMatch(/^Skep/), SETTLE_TIMEOUT_MS);

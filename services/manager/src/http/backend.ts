@@ -23,6 +23,7 @@ export interface BackendDependencies {
   /** The manager's own local socket. */
   readonly socketPath: string;
   readonly snapshots: SnapshotSettings;
+  readonly dockerApiSocketPath: string;
   readonly productVersion: string;
   readonly hostname: string;
   readonly clock: Clock;

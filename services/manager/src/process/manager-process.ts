@@ -20,6 +20,7 @@ const STOP_GRACE_MS = 1_000;
 
 export interface ManagerProcessOptions {
   readonly socketPath: string;
+  readonly dockerApiSocketPath: string;
   readonly stateDirectory: StateDirectory;
   readonly signer: Signer;
   readonly clock: Clock;

@@ -1,6 +1,12 @@
 import { Controller, Post } from '@nestjs/common';
 import type { NodeRequirement, PlaceContainerResponse, StandaloneContainer } from '@skep/contracts';
-import { CreateRequest, DockerError, type InventoryImage, parseContainerName } from '@skep/docker-api';
+import {
+  CreateRequest,
+  DockerError,
+  type InventoryImage,
+  parseContainerName,
+  withDockerSocket,
+} from '@skep/docker-api';
 import { RpcError } from '@skep/ports';
 import { refuseLost } from '../../pool/image-supply.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
@@ -157,13 +163,14 @@ export class CreateController {
     const signal = AbortSignal.timeout(ENGINE_DEADLINE_MS);
     const json = request.engineBody(record.spec.ports, max);
     const query = { name: record.name, platform: call.query.get('platform') ?? '' };
-    const created = await engine.json<Created>({
-      method: 'POST',
-      path: '/containers/create',
-      query,
-      json,
-      apiMinor,
-      signal,
+    const create = (body: object): Promise<Created> =>
+      engine.json<Created>({ method: 'POST', path: '/containers/create', query, json: body, apiMinor, signal });
+    // A bind mount has put the container on this node. The engine cannot see the socket of a manager in a container.
+    const withPool = withDockerSocket(json, this.backend.process.dockerApiSocketPath);
+    const created = await create(withPool ?? json).catch(async (error: unknown) => {
+      if (withPool === undefined || !(error instanceof DockerError) || error.status !== 400) throw error;
+      const { Id, Warnings } = await create(json);
+      return { Id, Warnings: [...(Warnings ?? []), "The Docker socket leads to this node's engine, not to the pool."] };
     });
     try {
       // Engines before 25.0 take only one network in a create.
