@@ -138,8 +138,8 @@ function rpc(service: string, method: string): Rpc {
 }
 
 const OPEN = ['Ca', 'Health'];
-const OF_NODES = ['Dispatcher', 'LogBroker', 'Tunnels'];
-const OF_OPERATORS = ['Control', 'Engines', 'Images', 'Logs'];
+const OF_NODES = ['Dispatcher', 'ImageCopies', 'LogBroker', 'Tunnels'];
+const OF_OPERATORS = ['Containers', 'Control', 'Engines', 'Images', 'Logs'];
 
 describe('every RPC of the contract', () => {
   it('has an access rule, and every rule has an RPC', () => {
