@@ -50,7 +50,11 @@ export class NodeEngine {
     this.node = node;
     this.agent.createConnection = (_options, done) => {
       dial(AbortSignal.timeout(DIAL_DEADLINE_MS)).then(
-        (socket) => done?.(null, socket),
+        (socket) =>
+          done?.(
+            null,
+            socket.once('end', () => this.dropIfIdle(socket)),
+          ),
         (error: Error) => done?.(error, undefined as never),
       );
       return undefined;
@@ -110,6 +114,12 @@ export class NodeEngine {
 
   close(): void {
     this.agent.destroy();
+  }
+
+  /** An engine closes a connection after five idle minutes, which a tunnel passes on as a half-close only. */
+  private dropIfIdle(socket: Duplex): void {
+    const isIdle = Object.values(this.agent.freeSockets).some((idle) => idle?.some((one) => one === socket));
+    if (isIdle) socket.destroy();
   }
 
   private exchange(request: EngineRequest, prefix: string): Promise<EngineResponse> {
