@@ -241,6 +241,8 @@ describe.skipIf(DOCKER === undefined || BUILDX === undefined)('images in the poo
     expect(await must(['image', 'prune', '-f', '--filter', 'label=other'])).not.toContain(imported);
     expect(await must(['image', 'prune', '-f'])).toContain(imported);
     expect([await holders(imported), await holders('made:1')]).toEqual([[], ['w3']]);
+    // Each node imported this one itself, so it has three ids.
+    expect(await holders('skep/web:2')).toEqual(['w1', 'w2', 'w3']);
     expect(await must(['image', 'prune', '-af', '--filter', 'label=made'])).toMatch(/untagged: made:1/i);
     expect((await send('DELETE', '/images/made:1')).status).toBe(404);
   });

@@ -4,7 +4,6 @@ import {
   DockerError,
   type ImageCopy,
   IMAGE_PRUNE_FILTERS,
-  type ImageInventory,
   imageSelector,
   type ImageUser,
   type InventoryImage,
@@ -68,7 +67,7 @@ export class RemovalController {
     danglingFilter(filters);
     const before = await this.images.survey(call);
     const { answers } = await askPatiently(this.backend.pool, call, async (engine, signal) => {
-      const superseded = await pruneSuperseded(engine, before.inventory, isSelected, signal);
+      const superseded = await pruneSuperseded(engine, before, isSelected, signal);
       const report = await engine.json<PruneReport>({ method: 'POST', path: '/images/prune', query, apiMinor, signal });
       return [superseded, report];
     });
@@ -150,7 +149,7 @@ async function keepNamed(
 /** Makes the engine agree with the pool about what is dangling, and deletes what only an outdated tag kept there. */
 async function pruneSuperseded(
   engine: NodeEngine,
-  inventory: ImageInventory,
+  { inventory, records }: ImageSurvey,
   isSelected: (image: InventoryImage) => boolean,
   signal: AbortSignal,
 ): Promise<PruneReport> {
@@ -158,11 +157,13 @@ async function pruneSuperseded(
     image.copies.filter(({ nodeId }) => nodeId === engine.nodeId).map((copy) => ({ image, copy })),
   );
   for (const { image, copy } of here) await keepNamed(engine, image, copy, signal);
+  // Tasks use a node's own image under a name that was never set through the pool.
+  const recorded = new Set(records.map(({ id }) => id));
   const items: RemovedItem[] = [];
   let sizeBytes = 0;
   for (const { image, copy } of here) {
     const isSuperseded = image.tags.length === 0 && copy.tags.length > 0 && !inventory.isParent(image);
-    if (!isSuperseded || !isSelected(image)) continue;
+    if (!isSuperseded || !copy.tags.every((tag) => recorded.has(tag)) || !isSelected(image)) continue;
     // By id: the tag may have moved since the survey.
     const removed = await unlessInUse(deleteImage(engine, image.id, {}, signal));
     items.push(...removed);
