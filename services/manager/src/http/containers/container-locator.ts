@@ -44,7 +44,9 @@ export class ContainerLocator {
   }
 
   /** As `container`, but a standalone container on a silent node is no error. */
-  async find(reference: string, call: Caller): Promise<Located | Unreachable> {
+  async find(given: string, call: Caller): Promise<Located | Unreachable> {
+    // Lists and inspections give names with a slash, and clients pass them back.
+    const reference = given.replace(/^\//, '');
     const { signal } = call;
     const known = (await this.recorded(reference, call)) ?? this.recall(reference);
     if (known !== undefined) return known;
@@ -54,7 +56,7 @@ export class ContainerLocator {
       signal,
     );
     const found = answers.flatMap(({ engine, value }) => (value === undefined ? [] : [{ engine, ...value }]));
-    const exact = found.filter(({ Id, Name }) => Id === reference || Name === `/${reference.replace(/^\//, '')}`);
+    const exact = found.filter(({ Id, Name }) => Id === reference || Name === `/${reference}`);
     const [first, ...others] = exact.length > 0 ? exact : found;
     if (first === undefined) throw new DockerError(404, `No such container: ${reference}${missing(silent)}`);
     if (others.length > 0) {
@@ -88,9 +90,8 @@ export class ContainerLocator {
   /** Asks only the node that a record names. Undefined when there is no record, or it is out of date. */
   private async recorded(reference: string, call: Caller): Promise<Located | Unreachable | undefined> {
     const records = (await this.records.list(call)).containers.filter(({ state }) => state !== 'abandoned');
-    const name = reference.replace(/^\//, '');
     const record =
-      records.find((one) => name !== '' && one.name === name) ??
+      records.find((one) => reference !== '' && one.name === reference) ??
       records.find(({ containerId }) => reference.length >= SHORT_ID_LENGTH && containerId.startsWith(reference));
     if (record === undefined) return undefined;
     try {
