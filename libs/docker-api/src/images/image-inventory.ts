@@ -55,9 +55,18 @@ export class ImageInventory {
     for (const { id, imageId } of recorded) if (imageId !== '') this.idsByName.set(id, imageId);
     for (const { nodeId, tags, summary } of groups.flat()) {
       this.parentIds.add(summary.ParentId);
-      for (const name of [...tags, ...namesIn(summary.RepoDigests)]) {
+      for (const name of tags) {
         const isRemoved = records.get(name)?.staleNodeIds.includes(nodeId) === true;
         if (!isRemoved && !this.idsByName.has(name)) this.idsByName.set(name, summary.Id);
+      }
+      // The containerd image store derives a digest from every tag, also from an outdated one.
+      const outdated = tags.filter((tag) => this.idsByName.get(tag) !== summary.Id);
+      const derivedFrom = (names: readonly string[]): string[] =>
+        names.map((tag) => `${repositoryOf(tag)}@${summary.Id}`);
+      const [dropped, kept] = [derivedFrom(outdated), derivedFrom(tags.filter((tag) => !outdated.includes(tag)))];
+      for (const name of namesIn(summary.RepoDigests)) {
+        const isOutdated = dropped.includes(name) && !kept.includes(name);
+        if (!isOutdated && !this.idsByName.has(name)) this.idsByName.set(name, summary.Id);
       }
     }
     const namesById = Map.groupBy([...this.idsByName.keys()].sort(), (name) => this.idsByName.get(name));

@@ -44,6 +44,12 @@ describe('a name', () => {
     expect(inventoryOf({ n1: [old], n2: [fresh] }, record('app:latest', '', ['n2'])).find('app')?.id).toBe(old.Id);
   });
 
+  it('takes along the digest that the containerd image store derives from it', () => {
+    const images = [old, fresh].map((one) => ({ ...one, RepoDigests: [`app@${one.Id}`] }));
+    const inventory = inventoryOf({ n1: images.slice(0, 1), n2: images.slice(1) });
+    expect(inventory.images.map(({ digests }) => digests)).toEqual([[`app@${fresh.Id}`], []]);
+  });
+
   it('comes before an id prefix, which must be unique', () => {
     const inventory = inventoryOf({ n1: [old, image('b', 3, ['a1:latest'])], n2: [fresh] });
     expect(['a1', 'a2', 'sha256:a1', 'c'].map((text) => inventory.find(text)?.id)).toEqual([
@@ -108,11 +114,11 @@ it.each([
 
 describe('a removal', () => {
   const pulled = image('1', 1, ['app:1'], { RepoDigests: [`app@${DIGEST}`] });
-  const [single] = inventoryOf({ n1: [pulled] }).images;
-  const [double] = inventoryOf({ n1: [pulled], n2: [image('1', 1, ['db:1'])] }).images;
+  const single = inventoryOf({ n1: [pulled] }).images[0] ?? expect.unreachable();
+  const double = inventoryOf({ n1: [pulled], n2: [image('1', 1, ['db:1'])] }).images[0] ?? expect.unreachable();
 
   it('counts the names on all nodes', () => {
-    expect([isLastName(single!, 'app:1'), isLastName(single!, `app@${DIGEST}`), isLastName(double!, 'app:1')]).toEqual([
+    expect([isLastName(single, 'app:1'), isLastName(single, `app@${DIGEST}`), isLastName(double, 'app:1')]).toEqual([
       true,
       false,
       false,
@@ -127,7 +133,7 @@ describe('a removal', () => {
     { State: 'exited', isName: false, force: true, refusal: undefined },
   ])('of an image in use: $State, name $isName, force $force', ({ State, refusal, ...request }) => {
     const facts = { users: [{ Id: 'c', State }], isParent: false };
-    const remove = () => refuseDeletion(single!, facts, { reference: 'app:1', ...request });
+    const remove = () => refuseDeletion(single, facts, { reference: 'app:1', ...request });
     if (refusal === undefined) expect(remove).not.toThrow();
     else expect(remove).toThrow(refusal);
   });

@@ -23,7 +23,8 @@ it('keeps a tunnel for later requests, until the engine closes it for being idle
     return answer;
   };
   expect([await ask(), await ask(), tunnels.length]).toEqual([1, 1, 1]);
-  tunnels[0]!.replies.write({ data: NO_BYTES, end: true });
-  await once(tunnels[0]!.stream, 'end');
+  const { stream, replies } = tunnels[0] ?? expect.unreachable();
+  replies.write({ data: NO_BYTES, end: true });
+  await once(stream, 'end');
   expect([await ask(), tunnels.length]).toEqual([1, 2]);
 });

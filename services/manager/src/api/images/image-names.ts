@@ -5,7 +5,7 @@ import { featureLevelOf, LEVEL_OF_IMAGE_NAMES, type StoreAction, type StoreView 
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 
 /** All of them fit into one response. */
-export const IMAGE_NAMES_MAX = 10_000;
+const IMAGE_NAMES_MAX = 10_000;
 /** A write conflicts only with another one of the same name, and the later one wins. */
 const WRITE_ATTEMPTS_MAX = 5;
 

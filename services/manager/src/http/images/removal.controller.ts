@@ -46,7 +46,8 @@ export class RemovalController {
       const facts = { users: await this.usersOf(image, call), isParent: inventory.isParent(image) };
       const force = call.flag('force');
       refuseDeletion(image, facts, { reference, isName: name !== undefined, force });
-      const names = [...image.tags, ...image.digests];
+      // A digest that is the image's id only mirrors a tag, and engines do not report its removal.
+      const names = [...image.tags, ...image.digests.filter((digest) => !digest.endsWith(image.id))];
       const deleted = await this.deleteCopies(image, call);
       for (const each of image.tags) await this.dropName(each, survey, call, image);
       // An image that a container on one node still uses has not left the pool.
