@@ -53,7 +53,7 @@ it.each([
 });
 
 it.each([
-  { inRegistry: false, image: 'lab.test/web' },
+  { inRegistry: false, image: 'lab.test/web:latest' },
   { inRegistry: true, image: `lab.test/web:latest@${DIGEST}` },
 ])('pins a name of the pool only if it is in a registry: $inRegistry', async ({ inRegistry, image }) => {
   const meta = { versionIndex: 1, createdAtMs: 0, updatedAtMs: 0 };
