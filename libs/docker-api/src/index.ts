@@ -65,12 +65,13 @@ export {
 } from './containers/container-list.ts';
 export {
   type Endpoint,
+  engineNetworkName,
   findNetwork,
   GATEWAY_NETWORK,
   isPredefinedMode,
+  needsGateway,
   NETWORK_ID_LABEL,
   NetworkNames,
-  needsGateway,
   readEndpoint,
 } from './containers/container-networks.ts';
 export { presentInspection, presentSummary, silentInspection, silentSummary } from './containers/container-view.ts';

@@ -9,7 +9,7 @@ export const GATEWAY_NETWORK = 'skep_gw';
 /** The label of the engine networks that a worker manages. Its value is the cluster network's ID. */
 export const NETWORK_ID_LABEL = 'com.skep.network.id';
 
-const GATEWAY_NETWORKS: ReadonlySet<string> = new Set([GATEWAY_NETWORK, 'skep_gw6']);
+export const GATEWAY_NETWORKS: ReadonlySet<string> = new Set([GATEWAY_NETWORK, 'skep_gw6']);
 const PREDEFINED = /^(|default|bridge|host|none|container:.*)$/s;
 
 /** A network that a container is to join. */
@@ -36,7 +36,7 @@ export function findNetwork(networks: readonly Network[], reference: string): Ne
 }
 
 /** A cluster network's name on the engines. */
-function engineNetworkName({ id, spec }: Network): string {
+export function engineNetworkName({ id, spec }: Network): string {
   return spec.attachable ? spec.annotations.name : `skep-${id.slice(0, 12)}`;
 }
 

@@ -1,3 +1,5 @@
+import type { Network } from '@skep/contracts';
+import { GATEWAY_NETWORKS } from '../containers/container-networks.ts';
 import { DockerError } from '../docker-error.ts';
 import type { EventLine } from './cluster-events.ts';
 
@@ -13,24 +15,31 @@ interface EngineEvent {
 export interface EventOrigin {
   readonly nodeId: string;
   readonly nodeName: string;
-  /** The id of the cluster network of this name; undefined for a network of the engine alone. */
-  readonly clusterNetworkId: (name: string) => string | undefined;
+  /** The cluster's networks, by their names on the engines. */
+  readonly networks: ReadonlyMap<string, Network>;
 }
 
 /**
- * An engine's event as the pool reports it: with its node, as classic Swarm did, and with the pool's id for a network.
- * Undefined for a node's own copy of a cluster network coming or going, and for a line that is not an event.
+ * An engine's event as the pool reports it: with its node, as classic Swarm did, and with a network as clients know it.
+ * Undefined for a gateway network, a node's copy of a cluster network coming or going, and a line that is not an event.
  */
 export function toPoolEvent(line: string, origin: EventOrigin): EventLine | undefined {
   const digits = /"timeNano":(\d+)\}\s*$/.exec(line)?.[1];
   if (digits === undefined) return undefined;
   const { timeNano: _rounded, ...event } = JSON.parse(line) as EngineEvent & { readonly timeNano: number };
   const attributes = event.Actor?.Attributes ?? {};
-  const networkId = event.Type === 'network' ? origin.clusterNetworkId(attributes['name'] ?? '') : undefined;
-  if (networkId !== undefined && (event.Action === 'create' || event.Action === 'destroy')) return undefined;
+  const engineName = event.Type === 'network' ? (attributes['name'] ?? '') : '';
+  const network = origin.networks.get(engineName);
+  if (GATEWAY_NETWORKS.has(engineName)) return undefined;
+  if (network !== undefined && (event.Action === 'create' || event.Action === 'destroy')) return undefined;
   const Actor = {
-    ID: networkId ?? event.Actor?.ID,
-    Attributes: { ...attributes, 'node.id': origin.nodeId, 'node.name': origin.nodeName },
+    ID: network?.id ?? event.Actor?.ID,
+    Attributes: {
+      ...attributes,
+      ...(network && { name: network.spec.annotations.name }),
+      'node.id': origin.nodeId,
+      'node.name': origin.nodeName,
+    },
   };
   return {
     timeNano: BigInt(digits),

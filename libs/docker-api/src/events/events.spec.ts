@@ -1,4 +1,4 @@
-import { aService, aTask } from '@skep/objects/testing';
+import { aNetwork, aService, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { parseFilters } from '../query.ts';
 import { ClusterEvents, needsEngineEvents } from './cluster-events.ts';
@@ -34,20 +34,22 @@ describe('a change in the cluster', () => {
 });
 
 describe("an engine's event", () => {
-  const origin = { nodeId: 'n1', nodeName: 'w1', clusterNetworkId: (name: string) => ({ front: 'pool-id' })[name] };
+  const front = aNetwork({ id: 'pool-id', spec: { annotations: { name: 'front' } } });
+  const origin = { nodeId: 'n1', nodeName: 'w1', networks: new Map([['skep-pool-id', front]]) };
   const line = (action: string, name: string) =>
     `{"Type":"network","Action":"${action}","Actor":{"ID":"own","Attributes":{"name":"${name}"}},` +
     '"timeNano":1795214355154825327}';
 
   it("names its node and the pool's network, and keeps every digit of its time", () => {
-    expect(toPoolEvent(line('connect', 'front'), origin)?.text).toBe(
+    expect(toPoolEvent(line('connect', 'skep-pool-id'), origin)?.text).toBe(
       '{"Type":"network","Action":"connect","Actor":{"ID":"pool-id","Attributes":' +
         '{"name":"front","node.id":"n1","node.name":"w1"}},"timeNano":1795214355154825327}\n',
     );
   });
 
-  it("is dropped when it is about a node's copy of a cluster network", () => {
-    expect(toPoolEvent(line('create', 'front'), origin)).toBeUndefined();
+  it("is dropped when it is about a gateway network, or a node's copy of a cluster network", () => {
+    expect(toPoolEvent(line('create', 'skep-pool-id'), origin)).toBeUndefined();
+    expect(toPoolEvent(line('connect', 'skep_gw'), origin)).toBeUndefined();
     expect(toPoolEvent(line('create', 'local'), origin)).toBeDefined();
   });
 });

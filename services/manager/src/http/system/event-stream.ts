@@ -1,10 +1,11 @@
 import type { IncomingMessage } from 'node:http';
 import { StringDecoder } from 'node:string_decoder';
-import type { WatchResponse } from '@skep/contracts';
+import type { Network, WatchResponse } from '@skep/contracts';
 import {
   CLUSTER_EVENT_TYPES,
   ClusterEvents,
   DockerError,
+  engineNetworkName,
   type EventLine,
   type Filters,
   formatFilters,
@@ -41,7 +42,7 @@ export class EventStream {
   private readonly ended = new AbortController();
   private readonly context: CallContext;
   private readonly startedAt: bigint;
-  private readonly networkIds = new Map<string, string>();
+  private readonly networks = new Map<string, Network>();
   /** By node: the time from which its events are still to be read. */
   private readonly positions = new Map<string, bigint>();
   private readonly following = new Map<string, Promise<void>>();
@@ -96,7 +97,7 @@ export class EventStream {
       begun.resolve();
       for (const event of response.events) {
         const { kind, object } = event.object;
-        if (kind === 'network') this.networkIds.set(object.spec.annotations.name, object.id);
+        if (kind === 'network') this.networks.set(engineNetworkName(object), object);
         await this.emit(events.toLine(event, this.clock.wallTimeMs()));
       }
     };
@@ -106,7 +107,7 @@ export class EventStream {
     return { watching };
   }
 
-  /** Network ids for the engines' events, and the state that the first updates are compared with. */
+  /** The networks for the engines' events, and the state that the first updates are compared with. */
   private async readObjects(events: ClusterEvents | undefined): Promise<void> {
     const { Control } = this.cluster.api;
     const pages = async (read: (page: Page) => Promise<{ readonly nextPageToken: string }>): Promise<void> => {
@@ -116,7 +117,7 @@ export class EventStream {
     };
     await pages(async (page) => {
       const listed = await Control.listNetworks(page, this.context);
-      for (const { id, spec } of listed.networks) this.networkIds.set(spec.annotations.name, id);
+      for (const network of listed.networks) this.networks.set(engineNetworkName(network), network);
       return listed;
     });
     if (events === undefined) return;
@@ -170,7 +171,7 @@ export class EventStream {
   }
 
   private async read({ nodeId, name }: NodeEngine, message: IncomingMessage): Promise<void> {
-    const origin = { nodeId, nodeName: name, clusterNetworkId: (network: string) => this.networkIds.get(network) };
+    const origin = { nodeId, nodeName: name, networks: this.networks };
     const decoder = new StringDecoder();
     let rest = '';
     for await (const chunk of message as AsyncIterable<Buffer>) {
