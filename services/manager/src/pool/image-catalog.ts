@@ -11,7 +11,7 @@ export interface ImageCatalogDependencies {
 }
 
 /** What the nodes that answered have. */
-export interface ImageSurvey {
+export interface ImageScan {
   readonly inventory: ImageInventory;
   readonly records: readonly ImageName[];
   readonly silent: PoolAnswers<unknown>['silent'];
@@ -26,10 +26,10 @@ export class ImageCatalog {
   }
 
   /** Every image of every node, intermediate ones too. */
-  async survey(
+  async scan(
     signal: AbortSignal,
     { query = {}, ...version }: { readonly query?: Readonly<Record<string, string>>; readonly apiMinor?: number } = {},
-  ): Promise<ImageSurvey> {
+  ): Promise<ImageScan> {
     const request = { path: '/images/json', query: { ...query, all: '1' }, ...version };
     const ask = this.dependencies.pool.askAll(
       (engine, within) => engine.json<ImageSummary[]>({ ...request, signal: within }),
@@ -38,19 +38,19 @@ export class ImageCatalog {
     return this.combine(await ask, signal);
   }
 
-  /** A survey from lists that the caller has collected. */
-  async combine(lists: PoolAnswers<readonly ImageSummary[]>, signal: AbortSignal): Promise<ImageSurvey> {
-    return surveyOf(lists, await this.dependencies.listNames([], signal));
+  /** A scan from lists that the caller has collected. */
+  async combine(lists: PoolAnswers<readonly ImageSummary[]>, signal: AbortSignal): Promise<ImageScan> {
+    return scanOf(lists, await this.dependencies.listNames([], signal));
   }
 
-  /** A cheaper survey, which is complete only for what one reference means. */
-  async lookUp(reference: string, signal: AbortSignal): Promise<ImageSurvey> {
+  /** A cheaper scan, which is complete only for what one reference means. */
+  async lookUp(reference: string, signal: AbortSignal): Promise<ImageScan> {
     const record = await this.recordOf(reference, signal);
     const lists = await this.dependencies.pool.askAll(async (engine, within) => {
       const found = await inspectImage(engine, record?.imageId || reference, within);
       return found === undefined ? [] : [summaryOf(found)];
     }, signal);
-    return surveyOf(lists, record === undefined ? [] : [record]);
+    return scanOf(lists, record === undefined ? [] : [record]);
   }
 
   async recordOf(reference: string, signal: AbortSignal): Promise<ImageName | undefined> {
@@ -59,7 +59,7 @@ export class ImageCatalog {
   }
 }
 
-function surveyOf(lists: PoolAnswers<readonly ImageSummary[]>, records: readonly ImageName[]): ImageSurvey {
+function scanOf(lists: PoolAnswers<readonly ImageSummary[]>, records: readonly ImageName[]): ImageScan {
   const nodes = lists.answers.map(({ engine, value }) => ({ nodeId: engine.nodeId, images: value }));
   return { inventory: new ImageInventory(nodes, records), records, silent: lists.silent };
 }

@@ -3,7 +3,7 @@ import { DockerError, type InventoryImage, repositoryOf } from '@skep/docker-api
 import { listedImageName, parseImageReference } from '@skep/objects';
 import { completeOperation, inspectImage, tagImage } from './engine-images.ts';
 import type { EnginePool } from './engine-pool.ts';
-import { ImageCatalog, type ImageCatalogDependencies, type ImageSurvey } from './image-catalog.ts';
+import { ImageCatalog, type ImageCatalogDependencies, type ImageScan } from './image-catalog.ts';
 import { type CopyOptions, ImageCopier, type ImageCopierDependencies, shortId } from './image-copier.ts';
 import type { NodeEngine } from './node-engine.ts';
 
@@ -22,7 +22,7 @@ export class ImageSupply {
   readonly catalog: ImageCatalog;
   private readonly pool: EnginePool;
   private readonly copier: ImageCopier;
-  private readonly lookUps = new Map<string, Promise<ImageSurvey>>();
+  private readonly lookUps = new Map<string, Promise<ImageScan>>();
 
   constructor(dependencies: ImageCatalogDependencies & Omit<ImageCopierDependencies, 'pool'>) {
     this.pool = dependencies.pool;
@@ -43,14 +43,14 @@ export class ImageSupply {
     const isDigest = reference.includes('@');
     if (local !== undefined && (isDigest || local.Id === (record?.imageId ?? reference))) return true;
     const isLastResort = options.isForTask === true && record === undefined;
-    const survey = await (isLastResort ? this.sharedLookUp(reference) : this.catalog.lookUp(reference, signal));
-    const image = survey.inventory.find(reference);
+    const scan = await (isLastResort ? this.sharedLookUp(reference) : this.catalog.lookUp(reference, signal));
+    const image = scan.inventory.find(reference);
     if (image === undefined) {
-      refuseLost(reference, survey);
+      refuseLost(reference, scan);
       return false;
     }
     if (local?.Id === image.id) return true;
-    const name = survey.inventory.nameIn(reference);
+    const name = scan.inventory.nameIn(reference);
     const isRecorded = Boolean(record?.imageId);
     const isInRegistry = name !== undefined && (isRecorded ? record?.inRegistry === true : wasPulled(image, name));
     const isForeign = name !== undefined && !this.hasPlatformOf(engine, image);
@@ -70,7 +70,7 @@ export class ImageSupply {
   }
 
   /** A service with a misspelt image makes every node ask, and each question would go to every node. */
-  private sharedLookUp(reference: string): Promise<ImageSurvey> {
+  private sharedLookUp(reference: string): Promise<ImageScan> {
     const lookUp =
       this.lookUps.get(reference) ??
       this.catalog
@@ -86,8 +86,8 @@ export class ImageSupply {
   }
 }
 
-/** Throws DockerError if the name was given to an image of the pool, which no node in the survey has. */
-export function refuseLost(reference: string, { records, silent }: ImageSurvey): void {
+/** Throws DockerError if the name was given to an image of the pool, which no node in the scan has. */
+export function refuseLost(reference: string, { records, silent }: ImageScan): void {
   const name = listedImageName(reference);
   const record = records.find(({ id }) => id === name);
   if (!isOwnName(record)) return;

@@ -16,7 +16,7 @@ import { ImageDistributor } from '../images/image-distributor.ts';
 import { noSuchImage } from '../images/image-locator.ts';
 import { ClusterNetworks } from './cluster-networks.ts';
 import { ContainerLocator } from './container-locator.ts';
-import { CreateSurvey } from './create-survey.ts';
+import { CreateFindings } from './create-findings.ts';
 import { StandaloneRecords } from './standalone-records.ts';
 
 /** An engine finishes a create whether or not the client waits, so the manager waits for the container's ID. */
@@ -44,17 +44,17 @@ export class CreateController {
     const request = await this.networks.whenAllocated(call, (networks) => new CreateRequest(body, networks));
     const given = call.query.get('name') ?? '';
     const name = given === '' ? '' : parseContainerName(given);
-    const [image, survey] = await Promise.all([
+    const [image, findings] = await Promise.all([
       this.findImage(request.image, call),
-      CreateSurvey.of(this.backend.pool, request, name, call.signal),
+      CreateFindings.of(this.backend.pool, request, name, call.signal),
     ]);
-    const placed = await this.place({ name, request, image, survey }, call);
+    const placed = await this.place({ name, request, image, findings }, call);
     const record = placed.container;
     let created: Created;
     try {
       created = await this.records.renewing(record, call, async () => {
         const engine = this.backend.pool.engine(record.nodeId);
-        await this.bringVolumes(engine, placed, survey, call);
+        await this.bringVolumes(engine, placed, findings, call);
         if (!(await this.images.ensureOn(engine, request.image, call))) throw noSuchImage(request.image);
         await this.networks.whenOn(engine, request.endpoints, call);
         return this.createOn(engine, request, record, call);
@@ -69,25 +69,25 @@ export class CreateController {
   }
 
   private async findImage(reference: string, { signal }: DockerCall): Promise<InventoryImage> {
-    const survey = await this.backend.cluster.images.catalog.lookUp(reference, signal);
-    const image = survey.inventory.find(reference);
+    const findings = await this.backend.cluster.images.catalog.lookUp(reference, signal);
+    const image = findings.inventory.find(reference);
     if (image !== undefined) return image;
-    refuseLost(reference, survey);
+    refuseLost(reference, findings);
     throw noSuchImage(reference);
   }
 
   private async place(
-    given: { name: string; request: CreateRequest; image: InventoryImage; survey: CreateSurvey },
+    given: { name: string; request: CreateRequest; image: InventoryImage; findings: CreateFindings },
     call: DockerCall,
   ): Promise<PlaceContainerResponse> {
-    const { name, request, image, survey } = given;
+    const { name, request, image, findings } = given;
     const { cluster } = this.backend;
     const spec = request.spec(request.publishesAll ? await this.exposedPorts(image, call) : []);
     const demands = {
       name,
       spec,
       constraints: request.constraints,
-      requirements: [...survey.requirements(cluster, spec.ports), ...(await this.neighbours(request, call))],
+      requirements: [...findings.requirements(cluster, spec.ports), ...(await this.neighbours(request, call))],
       networkIds: request.endpoints.flatMap(({ network }) => network?.id ?? []),
       addresses: request.endpoints.flatMap(({ fixedAddresses }) => fixedAddresses),
       platforms: image.copies.flatMap(({ nodeId }) => cluster.pool.engine(nodeId).node.description?.platform ?? []),
@@ -96,7 +96,7 @@ export class CreateController {
       entryNodeId: cluster.nodeId,
     };
     const place = (empty?: ReadonlySet<string>): Promise<PlaceContainerResponse> =>
-      cluster.api.Containers.placeContainer({ ...demands, foundVolumes: survey.foundVolumes(empty) }, call.context);
+      cluster.api.Containers.placeContainer({ ...demands, foundVolumes: findings.foundVolumes(empty) }, call.context);
     try {
       return await place();
     } catch (error) {
@@ -105,7 +105,7 @@ export class CreateController {
       // A volume was given a node before anything was known about its containers. It can move until it is used.
       const { volumes } = await this.records.list(call, { fresh: true });
       const unused = volumes.filter(({ id, unused }) => unused && spec.volumes.includes(id)).map(({ id }) => id);
-      return place(await survey.emptyVolumes(unused, call.signal));
+      return place(await findings.emptyVolumes(unused, call.signal));
     }
   }
 
@@ -133,11 +133,11 @@ export class CreateController {
   private async bringVolumes(
     engine: NodeEngine,
     { container, movedVolumes }: PlaceContainerResponse,
-    survey: CreateSurvey,
+    findings: CreateFindings,
     { signal }: DockerCall,
   ): Promise<void> {
     for (const name of container.spec.volumes) {
-      const copies = survey.copiesOf(name);
+      const copies = findings.copiesOf(name);
       const [original] = copies;
       if (original === undefined || copies.some((copy) => copy.engine.nodeId === engine.nodeId)) continue;
       const { Name, Driver, Labels, Options } = original.value;

@@ -5,7 +5,7 @@ import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { forward, proxy, relay } from '../proxy.ts';
 import { ContainerLocator, type Located } from './container-locator.ts';
-import { refuseNameOn } from './create-survey.ts';
+import { refuseNameOn } from './create-findings.ts';
 import { StandaloneRecords } from './standalone-records.ts';
 
 /**

@@ -40,12 +40,12 @@ export class ArchiveController {
 
   /** One engine writes the archive, so that shared layers are in it once. It first gets the images that it lacks. */
   private async save(call: DockerCall, given: readonly string[]): Promise<void> {
-    const survey = await this.images.survey(call);
+    const scan = await this.images.scan(call);
     const references = given.flatMap((reference) => {
-      const tags = survey.inventory.tagsOfRepository(reference) ?? [];
+      const tags = scan.inventory.tagsOfRepository(reference) ?? [];
       return tags.length > 0 ? tags : [reference];
     });
-    const located = references.map((reference) => this.images.locate(survey, reference));
+    const located = references.map((reference) => this.images.locate(scan, reference));
     const sizeOn = (nodeId: string): number =>
       located
         .flatMap(({ image }) => image.copies.filter((copy) => copy.nodeId === nodeId))

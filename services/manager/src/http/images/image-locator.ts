@@ -1,7 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { DockerError, type InventoryImage } from '@skep/docker-api';
 import { listedImageName } from '@skep/objects';
-import type { ImageCatalog, ImageSurvey } from '../../pool/image-catalog.ts';
+import type { ImageCatalog, ImageScan } from '../../pool/image-catalog.ts';
 import { refuseLost } from '../../pool/image-supply.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { Backend } from '../backend.ts';
@@ -23,18 +23,18 @@ export class ImageLocator {
   }
 
   /** All images. Nodes that do not answer are reported in Warning headers. */
-  async survey(call: DockerCall, options?: Parameters<ImageCatalog['survey']>[1]): Promise<ImageSurvey> {
-    const survey = await this.catalog.survey(call.signal, options);
-    call.warn(survey.silent.map(({ warning }) => warning));
-    return survey;
+  async scan(call: DockerCall, options?: Parameters<ImageCatalog['scan']>[1]): Promise<ImageScan> {
+    const scan = await this.catalog.scan(call.signal, options);
+    call.warn(scan.silent.map(({ warning }) => warning));
+    return scan;
   }
 
   /** Throws DockerError. */
-  locate(survey: ImageSurvey, reference: string): LocatedImage {
-    const image = survey.inventory.find(reference);
+  locate(scan: ImageScan, reference: string): LocatedImage {
+    const image = scan.inventory.find(reference);
     if (image !== undefined) return { image, engine: this.backend.pool.engine(image.copies[0].nodeId) };
     // Clients answer a 404 by pulling the name, which would replace the image of a node that is only down.
-    if (survey.silent.length > 0) refuseLost(reference, survey);
+    if (scan.silent.length > 0) refuseLost(reference, scan);
     throw noSuchImage(reference);
   }
 }

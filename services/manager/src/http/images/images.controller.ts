@@ -28,14 +28,14 @@ export class ImagesController {
     const oldFilter = apiMinor < 41 ? call.query.get('filter') : null;
     if (oldFilter) filters.set('reference', [...(filters.get('reference') ?? []), oldFilter]);
     const query = Object.fromEntries([...call.query].filter(([name]) => DETAIL_PARAMETERS.includes(name)));
-    const { inventory } = await this.images.survey(call, { query, apiMinor });
+    const { inventory } = await this.images.scan(call, { query, apiMinor });
     const nowMs = this.backend.process.clock.wallTimeMs();
     call.reply(200, listImages(inventory, { all: call.flag('all'), filters, apiMinor, nowMs }));
   }
 
   @Get('images/:reference/json')
   async inspect(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    const { image, engine } = this.images.locate(await this.images.survey(call), reference);
+    const { image, engine } = this.images.locate(await this.images.scan(call), reference);
     const { query, apiMinor, signal } = call;
     const inspection = await engine.json<object>({ path: imagePath(image.id, '/json'), query, apiMinor, signal });
     call.reply(200, { ...inspection, RepoTags: image.tags, RepoDigests: image.digests });
@@ -43,8 +43,8 @@ export class ImagesController {
 
   @Get('images/:reference/history')
   async history(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    const survey = await this.images.survey(call);
-    const { image, engine } = this.images.locate(survey, reference);
+    const scan = await this.images.scan(call);
+    const { image, engine } = this.images.locate(scan, reference);
     const { query, apiMinor, signal } = call;
     const steps = await engine.json<{ Id: string }[]>({
       path: imagePath(image.id, '/history'),
@@ -53,7 +53,7 @@ export class ImagesController {
       signal,
     });
     const withTags = steps.map((step) => {
-      const tags = survey.inventory.find(step.Id)?.tags ?? [];
+      const tags = scan.inventory.find(step.Id)?.tags ?? [];
       return { ...step, Tags: tags.length === 0 ? null : tags };
     });
     call.reply(200, withTags);
@@ -63,8 +63,8 @@ export class ImagesController {
   async tag(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const name = targetName(call.query);
     if (name === undefined) throw new DockerError(400, 'The parameter "repo" is missing. Give the new name in it.');
-    const survey = await this.images.catalog.lookUp(reference, call.signal);
-    const { image, engine } = this.images.locate(survey, reference);
+    const scan = await this.images.catalog.lookUp(reference, call.signal);
+    const { image, engine } = this.images.locate(scan, reference);
     await tagImage(engine, image.id, name, call.signal);
     // The name keeps a worker's image collector from deleting any of the copies.
     await this.backend.pool.askAll(async (other, within) => {

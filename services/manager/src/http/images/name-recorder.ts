@@ -1,7 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { RpcError } from '@skep/ports';
 import { inspectImage } from '../../pool/engine-images.ts';
-import type { ImageSurvey } from '../../pool/image-catalog.ts';
+import type { ImageScan } from '../../pool/image-catalog.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { Backend } from '../backend.ts';
 import type { DockerCall } from '../docker-call.ts';
@@ -34,8 +34,8 @@ export class NameRecorder {
     }
   }
 
-  /** After the name was removed from every node that answered in the survey. */
-  async forget(call: DockerCall, name: string, { silent }: ImageSurvey): Promise<void> {
+  /** After the name was removed from every node that answered in the scan. */
+  async forget(call: DockerCall, name: string, { silent }: ImageScan): Promise<void> {
     const staleNodeIds = silent.filter(({ node }) => node.description?.opensTunnels).map(({ node }) => node.id);
     const context = { ...call.context, signal: AbortSignal.timeout(RECORD_DEADLINE_MS) };
     await this.write(name, this.backend.api.Images.removeImageName({ name, staleNodeIds }, context));

@@ -40,12 +40,12 @@ export class RegistryController {
   @Post('images/:reference/push')
   async push(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const tag = call.query.get('tag');
-    const survey = await this.images.survey(call);
+    const scan = await this.images.scan(call);
     const listed = listedImageName(reference) ?? reference;
-    const asked = tag ? [`${repositoryOf(listed)}:${tag}`] : (survey.inventory.tagsOfRepository(reference) ?? [listed]);
+    const asked = tag ? [`${repositoryOf(listed)}:${tag}`] : (scan.inventory.tagsOfRepository(reference) ?? [listed]);
     const located = asked
-      .filter((name) => survey.inventory.nameIn(name) !== undefined)
-      .map((name) => ({ name, ...this.images.locate(survey, name) }));
+      .filter((name) => scan.inventory.nameIn(name) !== undefined)
+      .map((name) => ({ name, ...this.images.locate(scan, name) }));
     // Without the image, the engine words the refusal.
     const engine = located[0]?.engine ?? this.backend.pool.anyEngine();
     for (const { name } of located) await this.distributor.ensureOn(engine, name, call);

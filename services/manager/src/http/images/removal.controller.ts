@@ -12,7 +12,7 @@ import {
 } from '@skep/docker-api';
 import { listedImageName } from '@skep/objects';
 import { deleteImage, type RemovedItem, tagImage } from '../../pool/engine-images.ts';
-import type { ImageSurvey } from '../../pool/image-catalog.ts';
+import type { ImageScan } from '../../pool/image-catalog.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
@@ -36,8 +36,8 @@ export class RemovalController {
 
   @Delete(':reference')
   async remove(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    const survey = await this.images.survey(call);
-    const { inventory } = survey;
+    const scan = await this.images.scan(call);
+    const { inventory } = scan;
     const name = inventory.nameIn(reference);
     const image = inventory.find(reference);
     if (image === undefined && name === undefined) throw noSuchImage(reference);
@@ -49,12 +49,12 @@ export class RemovalController {
       // A digest that is the image's id only mirrors a tag, and engines do not report its removal.
       const names = [...image.tags, ...image.digests.filter((digest) => !digest.endsWith(image.id))];
       const deleted = await this.deleteCopies(image, call);
-      for (const each of image.tags) await this.dropName(each, survey, call, image);
+      for (const each of image.tags) await this.dropName(each, scan, call, image);
       // An image that a container on one node still uses has not left the pool.
       const isKept = (await this.images.catalog.lookUp(image.id, call.signal)).inventory.find(image.id) !== undefined;
       items.push(...names.map((Untagged) => ({ Untagged })), ...(isKept ? [] : deleted));
     } else if (name !== undefined) {
-      await this.dropName(name, survey, call);
+      await this.dropName(name, scan, call);
       items.push({ Untagged: name });
     }
     call.reply(200, items);
@@ -66,13 +66,13 @@ export class RemovalController {
     const filters = call.filters(IMAGE_PRUNE_FILTERS);
     const isSelected = imageSelector(filters, this.backend.process.clock.wallTimeMs());
     danglingFilter(filters);
-    const before = await this.images.survey(call);
+    const before = await this.images.scan(call);
     const { answers } = await askPatiently(this.backend.pool, call, async (engine, signal) => {
       const superseded = await pruneSuperseded(engine, before, isSelected, signal);
       const report = await engine.json<PruneReport>({ method: 'POST', path: '/images/prune', query, apiMinor, signal });
       return [superseded, report];
     });
-    const after = await this.images.catalog.survey(call.signal);
+    const after = await this.images.catalog.scan(call.signal);
     const gone = before.inventory.images.filter(({ id }) => after.inventory.find(id) === undefined);
     const reports = answers.flatMap(({ value }) => value);
     const engineItems = reports.flatMap(({ ImagesDeleted }) => ImagesDeleted ?? []);
@@ -115,11 +115,11 @@ export class RemovalController {
   }
 
   /** Takes the name from every node's images, except from one that was deleted already, and from the pool. */
-  private async dropName(name: string, survey: ImageSurvey, call: DockerCall, deleted?: InventoryImage): Promise<void> {
+  private async dropName(name: string, scan: ImageScan, call: DockerCall, deleted?: InventoryImage): Promise<void> {
     const { pool } = this.backend;
     const { signal } = call;
     const options = { force: true, noprune: call.flag('noprune') };
-    const tagged = survey.inventory.copiesTagged(name).filter(({ image }) => image !== deleted);
+    const tagged = scan.inventory.copiesTagged(name).filter(({ image }) => image !== deleted);
     await Promise.all(
       tagged.map(async ({ image, copy }) => {
         const engine = pool.engine(copy.nodeId);
@@ -129,9 +129,9 @@ export class RemovalController {
       }),
     );
     if (name.includes('@')) {
-      const copies = survey.inventory.find(name)?.copies ?? [];
+      const copies = scan.inventory.find(name)?.copies ?? [];
       await Promise.all(copies.map(({ nodeId }) => deleteImage(pool.engine(nodeId), name, options, signal)));
-    } else await this.recorder.forget(call, name, survey);
+    } else await this.recorder.forget(call, name, scan);
   }
 }
 
@@ -150,7 +150,7 @@ async function keepNamed(
 /** Makes the engine agree with the pool about what is dangling, and deletes what only an outdated tag kept there. */
 async function pruneSuperseded(
   engine: NodeEngine,
-  { inventory, records }: ImageSurvey,
+  { inventory, records }: ImageScan,
   isSelected: (image: InventoryImage) => boolean,
   signal: AbortSignal,
 ): Promise<PruneReport> {
@@ -165,7 +165,7 @@ async function pruneSuperseded(
   for (const { image, copy } of here) {
     const isSuperseded = image.tags.length === 0 && copy.tags.length > 0 && !inventory.isParent(image);
     if (!isSuperseded || !copy.tags.every((tag) => recorded.has(tag)) || !isSelected(image)) continue;
-    // By id: the tag may have moved since the survey.
+    // By id: the tag may have moved since the scan.
     const removed = await unlessInUse(deleteImage(engine, image.id, {}, signal));
     items.push(...removed);
     if (removed.length > 0) sizeBytes += copy.summary.Size ?? 0;

@@ -54,7 +54,7 @@ export class VolumesController {
       throw new DockerError(501, 'Create a cluster volume with "swarmctl volume create".');
     }
     const name = body.text('Name') || randomBytes(32).toString('hex');
-    const { copies, answering } = await this.survey(name, call);
+    const { copies, answering } = await this.scan(name, call);
     const createOn = (engine: NodeEngine): Promise<VolumeJson> => {
       const json = { ...body.json, Name: name, ClusterVolumeSpec: undefined };
       return engine.json({
@@ -78,7 +78,7 @@ export class VolumesController {
 
   @Get(':name')
   async inspect(@Call() call: DockerCall, @Param('name') name: string): Promise<void> {
-    const [first] = (await this.survey(name, call)).copies;
+    const [first] = (await this.scan(name, call)).copies;
     if (first === undefined) throw noSuchVolume(name);
     const { nodeId: ID, name: Name } = first.engine;
     call.reply(200, { ...first.value, Node: { ID, Name } });
@@ -87,7 +87,7 @@ export class VolumesController {
   @Delete(':name')
   async remove(@Call() call: DockerCall, @Param('name') name: string): Promise<void> {
     const { signal, apiMinor, query } = call;
-    const { copies } = await this.survey(name, call);
+    const { copies } = await this.scan(name, call);
     if (copies.length === 0 && !call.flag('force')) throw noSuchVolume(name);
     // Either every copy is removed or none is.
     const filters = JSON.stringify({ volume: [name] });
@@ -136,7 +136,7 @@ export class VolumesController {
   }
 
   /** The copies of a volume, the pinned one first. Throws DockerError when that one's node does not answer. */
-  private async survey(
+  private async scan(
     name: string,
     call: DockerCall,
   ): Promise<{ readonly copies: readonly NodeAnswer<VolumeJson>[]; readonly answering: readonly string[] }> {

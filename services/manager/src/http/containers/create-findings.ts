@@ -24,7 +24,7 @@ interface EngineFindings {
 }
 
 /** What the engines know and the store does not: their volumes and own networks, and whether they answer. */
-export class CreateSurvey {
+export class CreateFindings {
   private readonly request: CreateRequest;
   private readonly answers: readonly NodeAnswer<EngineFindings>[];
 
@@ -34,7 +34,12 @@ export class CreateSurvey {
   }
 
   /** Throws DockerError when a container has the name. */
-  static async of(pool: EnginePool, request: CreateRequest, name: string, signal: AbortSignal): Promise<CreateSurvey> {
+  static async of(
+    pool: EnginePool,
+    request: CreateRequest,
+    name: string,
+    signal: AbortSignal,
+  ): Promise<CreateFindings> {
     const { answers } = await pool.askAll(async (engine, within) => {
       const find = <T>(kind: string, reference: string): Promise<T | undefined> =>
         engine.find<T>({ path: `/${kind}/${encodeURIComponent(reference)}`, signal: within });
@@ -46,7 +51,7 @@ export class CreateSurvey {
       ]);
       return { volumes: volumes.filter((volume) => volume !== undefined), networks: networks.flat() };
     }, signal);
-    return new CreateSurvey(request, answers);
+    return new CreateFindings(request, answers);
   }
 
   /** The engines that have a volume, each with its description there. */
