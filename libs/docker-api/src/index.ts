@@ -45,6 +45,7 @@ export {
 } from './swarm/network.ts';
 export { formatNode, NODE_FILTERS, nodeFilter, parseNodeUpdate } from './swarm/node.ts';
 export {
+  awaitsEndpoint,
   findPortConflict,
   formatService,
   parseRegistryAuth,

@@ -147,6 +147,36 @@ describe.skipIf(DOCKER === undefined)("the docker CLI's swarm commands", () => {
     }
   });
 
+  it('updates a service right after its creation, and reads its logs before a task has started', async () => {
+    const TaskTemplate = { ContainerSpec: { Image: 'skep/web:1' }, Placement: { Constraints: ['node.labels.no==1'] } };
+    await send('POST', '/services/create', { Name: 'early', TaskTemplate });
+    const { Spec, Version, Endpoint } = JSON.parse((await send('GET', '/services/early')).body);
+    expect(Endpoint.VirtualIPs).toHaveLength(1);
+    const update = `/services/early/update?version=${Version.Index}`;
+    expect(await send('POST', update, { ...Spec, Labels: { a: 'b' } })).toMatchObject({ status: 200 });
+    const task = await eventually(
+      async () => {
+        const id = await docker('service ps --quiet early');
+        expect(id).not.toBe('');
+        return id;
+      },
+      { timeoutMs: SETTLE_TIMEOUT_MS, what: 'the service has a task' },
+    );
+    expect(await docker('service logs early')).toBe('');
+    expect(await failure(`service logs ${task}`)).toContain('has not started yet');
+    await docker('service rm early');
+  });
+
+  it('has an empty unlock key', async () => {
+    expect(await failure('swarm unlock-key')).toContain('no unlock key is set');
+  });
+
+  it('answers the creation of a volume as it answers an inspection', async () => {
+    const created = JSON.parse((await send('POST', '/volumes/create', { Name: 'same' })).body);
+    expect(created).toEqual(JSON.parse((await send('GET', '/volumes/same')).body));
+    await docker('volume rm same');
+  });
+
   it('finds objects of any kind with docker inspect', async () => {
     const [task = ''] = await taskIds('app');
     const [service, node, ofTask] = JSON.parse(await docker(`inspect app w2 ${task}`));

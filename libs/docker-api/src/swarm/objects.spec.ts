@@ -8,7 +8,7 @@ import { sumEngineInfo } from './info.ts';
 import { formatLogLines, parseLogOptions } from './logs.ts';
 import { formatNetwork, NetworkIndex, networkFilter, parseNetworkSpec, pruneFilter } from './network.ts';
 import { formatNode, nodeFilter, parseNodeUpdate } from './node.ts';
-import { formatService, parseRegistryAuth } from './service.ts';
+import { awaitsEndpoint, formatService, parseRegistryAuth } from './service.ts';
 import { filterTasks, formatTask } from './task.ts';
 
 const RAFT = { SnapshotInterval: 10_000, KeepOldSnapshots: 1, ElectionTick: 10, HeartbeatTick: 1 };
@@ -218,5 +218,21 @@ it("sums the engines' info, and names the nodes of a warning that not all have",
     Images: 0,
     Driver: 'overlay2',
     Warnings: ['all', 'one (a)'],
+  });
+});
+
+describe('awaitsEndpoint', () => {
+  const onNetwork = { task: { networks: [{ target: network.id, aliases: [] }] } };
+  const onHost = { task: { networks: [{ target: 'host', aliases: [] }] } };
+  const virtualIps = [{ networkId: network.id, address: '10.64.0.2' }];
+
+  it.each([
+    ['without its virtual IP', { spec: onNetwork }, true],
+    ['with its virtual IP', { spec: onNetwork, endpoint: { virtualIps } }, false],
+    ['with DNS round robin', { spec: { ...onNetwork, endpoint: { mode: 'dnsrr' as const, ports: [] } } }, false],
+    ['on the host network', { spec: onHost }, false],
+    ['without its ingress port', { spec: { ...onHost, endpoint: { ports: [port] } } }, true],
+  ])('judges a service %s', (_, given, expected) => {
+    expect(awaitsEndpoint(aService(given))).toBe(expected);
   });
 });

@@ -1,5 +1,14 @@
 import type { RegistryCredentials, Service, ServiceSpec, ServiceStatus, UpdateStatus } from '@skep/contracts';
-import { type FormerVersion, formerVersions, isJob, NAME_LENGTH_MAX, registryOf, resolvePort } from '@skep/objects';
+import {
+  type FormerVersion,
+  formerVersions,
+  isJob,
+  isPredefinedNetwork,
+  NAME_LENGTH_MAX,
+  registryOf,
+  resolveEndpointMode,
+  resolvePort,
+} from '@skep/objects';
 import { DockerError } from '../docker-error.ts';
 import type { Filters } from '../query.ts';
 import { omitEmpty, timestamp } from './go-json.ts';
@@ -30,6 +39,16 @@ export function formatService(service: Service, networks: NetworkIndex, status?:
     },
     JobStatus: isJob(spec.mode) ? formatJobStatus(service) : undefined,
   };
+}
+
+/** Whether the allocator has yet to give a new service its virtual IPs and ports, which changes its version. */
+export function awaitsEndpoint({ spec, endpoint }: Service): boolean {
+  if (endpoint.virtualIps.length + endpoint.ports.length > 0) return false;
+  const isOnClusterNetwork = spec.task.networks.some(({ target }) => !isPredefinedNetwork(target));
+  return (
+    (isOnClusterNetwork && resolveEndpointMode(spec) === 'vip') ||
+    (spec.endpoint?.ports ?? []).some((port) => resolvePort(port).publishMode === 'ingress')
+  );
 }
 
 /** The version that PreviousSpec shows and a rollback restores. */

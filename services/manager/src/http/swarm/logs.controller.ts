@@ -2,6 +2,7 @@ import { Controller, Get, Param } from '@nestjs/common';
 import type { SubscribeLogsRequest, TaskSpec } from '@skep/contracts';
 import { formatLogFailure, formatLogLines, parseLogOptions } from '@skep/docker-api';
 import { RpcError } from '@skep/ports';
+import { isNotStartedWarning } from '../../logs/subscribed-tasks.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about } from './errors.ts';
@@ -40,7 +41,9 @@ export class LogsController {
     try {
       await Logs.subscribeLogs({ ...selection, ...options.request }, call.context, {
         write: async ({ lines, warning }) => {
-          if (warning !== '' && reasons.size < REASONS_MAX) reasons.add(warning);
+          // Swarm leaves a service's tasks out until they run. A reason would make the client fail.
+          const isSkipped = selection.services.length > 0 && isNotStartedWarning(warning);
+          if (warning !== '' && !isSkipped && reasons.size < REASONS_MAX) reasons.add(warning);
           const bytes = formatLogLines(lines, options, tty);
           if (bytes.length > 0) await call.write(bytes);
         },

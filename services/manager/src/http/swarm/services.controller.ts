@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { Controller, Delete, Get, Param, Post } from '@nestjs/common';
 import type { RegistryCredentials, Service, ServiceSpec } from '@skep/contracts';
 import {
+  awaitsEndpoint,
   DockerError,
   findPortConflict,
   formatService,
@@ -16,11 +17,15 @@ import {
   withGeneratedName,
 } from '@skep/docker-api';
 import { isPredefinedNetwork } from '@skep/objects';
+import { RpcError } from '@skep/ports';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about, hasCode } from './errors.ts';
 import { Formats } from './formats.ts';
 import { listServices } from './lists.ts';
+
+const ALLOCATION_WAIT_MS = 2000;
+const ALLOCATION_POLL_MS = 10;
 
 @Controller('services')
 export class ServicesController {
@@ -63,6 +68,7 @@ export class ServicesController {
     const spec = withGeneratedName(value, randomBytes(4).toString('hex'));
     const creation = Control.createService({ spec, ...credentialsOf(call, spec) }, call.context);
     const { service } = await about('service', spec.annotations.name, this.explained(call, spec, creation));
+    await this.waitForEndpoint(call, service);
     call.reply(201, { ID: service.id, Warnings: warnings.length === 0 ? undefined : warnings });
   }
 
@@ -88,6 +94,23 @@ export class ServicesController {
   private async get(call: DockerCall, reference: string): Promise<Service> {
     return (await about('service', reference, this.backend.api.Control.getService({ reference }, call.context)))
       .service;
+  }
+
+  /** Clients read a new service and update it right away, which fails if the allocator writes in between. */
+  private async waitForEndpoint(call: DockerCall, created: Service): Promise<void> {
+    const { Control } = this.backend.api;
+    const { clock } = this.backend.process;
+    const endMs = clock.monotonicMs() + ALLOCATION_WAIT_MS;
+    let service = created;
+    try {
+      while (awaitsEndpoint(service) && clock.monotonicMs() < endMs) {
+        await clock.sleep(ALLOCATION_POLL_MS, call.signal);
+        ({ service } = await Control.getService({ reference: created.id }, call.context));
+      }
+    } catch (error) {
+      // The service was created, even if it cannot be read now.
+      if (!(error instanceof RpcError)) throw error;
+    }
   }
 
   private async change(call: DockerCall, service: Service, body: unknown): Promise<readonly string[]> {

@@ -33,9 +33,11 @@ export class SwarmController {
     call.reply(200);
   }
 
+  /** An empty key is Docker's answer for a cluster without autolock. Outside a cluster, the read fails. */
   @Get('unlockkey')
-  unlockKey(): never {
-    throw autolockNotImplemented();
+  async unlockKey(@Call() call: DockerCall): Promise<void> {
+    await this.backend.api.Control.getCluster({}, call.context);
+    call.reply(200, { UnlockKey: '' });
   }
 
   @Post('unlock')

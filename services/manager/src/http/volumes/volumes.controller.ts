@@ -55,15 +55,16 @@ export class VolumesController {
     }
     const name = body.text('Name') || randomBytes(32).toString('hex');
     const { copies, answering } = await this.scan(name, call);
-    const createOn = (engine: NodeEngine): Promise<VolumeJson> => {
+    const createOn = async (engine: NodeEngine): Promise<VolumeJson> => {
       const json = { ...body.json, Name: name, ClusterVolumeSpec: undefined };
-      return engine.json({
+      const created = await engine.json<VolumeJson>({
         method: 'POST',
         path: '/volumes/create',
         json,
         apiMinor: call.apiMinor,
         signal: call.signal,
       });
+      return withNode(created, engine);
     };
     if (copies[0] !== undefined) return call.reply(201, await createOn(copies[0].engine));
     const { volume } = await this.backend.api.Containers.pinVolume({ name, nodeIds: answering }, call.context);
@@ -80,8 +81,7 @@ export class VolumesController {
   async inspect(@Call() call: DockerCall, @Param('name') name: string): Promise<void> {
     const [first] = (await this.scan(name, call)).copies;
     if (first === undefined) throw noSuchVolume(name);
-    const { nodeId: ID, name: Name } = first.engine;
-    call.reply(200, { ...first.value, Node: { ID, Name } });
+    call.reply(200, withNode(first.value, first.engine));
   }
 
   @Delete(':name')
@@ -163,6 +163,10 @@ export class VolumesController {
   private async unpin(names: readonly string[], call: DockerCall): Promise<void> {
     if (names.length > 0) await this.backend.api.Containers.unpinVolumes({ names }, call.context);
   }
+}
+
+function withNode(volume: VolumeJson, { nodeId: ID, name: Name }: NodeEngine): VolumeJson & { readonly Node: object } {
+  return { ...volume, Node: { ID, Name } };
 }
 
 function noSuchVolume(name: string): DockerError {
