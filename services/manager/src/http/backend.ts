@@ -1,10 +1,9 @@
 import type { LocalNodeMethods, RecoveryMethods } from '@skep/contracts';
-import { DockerError } from '@skep/docker-api';
+import { DockerError, type RaftSettings } from '@skep/docker-api';
 import type { Clock, Logger, RpcHandlers } from '@skep/ports';
 import type { OperatorApi } from '../api/operator-api.ts';
 import type { EnginePool } from '../pool/engine-pool.ts';
 import type { ImageSupply } from '../pool/image-supply.ts';
-import type { SnapshotSettings } from '../raft-node/options.ts';
 
 /** What exists while this manager is active in a cluster. */
 export interface ActiveCluster {
@@ -22,7 +21,9 @@ export interface BackendDependencies {
   readonly recovery: RpcHandlers<RecoveryMethods>;
   /** The manager's own local socket. */
   readonly socketPath: string;
-  readonly snapshots: SnapshotSettings;
+  /** This manager's own settings, which Docker shows as the cluster's. */
+  readonly raft: RaftSettings;
+  readonly localAddresses: () => readonly { readonly interfaceName: string; readonly address: string }[];
   readonly dockerApiSocketPath: string;
   readonly productVersion: string;
   readonly hostname: string;

@@ -9,6 +9,7 @@ import { toRpcError } from '../api/base/errors.ts';
 import { Backend } from '../http/backend.ts';
 import { createLocalNodeHandlers } from '../local-node/local-node-handlers.ts';
 import { systemAddresses } from '../local-node/system-addresses.ts';
+import { ELECTION_TIMEOUT_TICKS, HEARTBEAT_TICKS } from '../raft-node/limits.ts';
 import type { SnapshotSettings } from '../raft-node/options.ts';
 import type { ManagerMetrics } from '../telemetry/manager-metrics.ts';
 import { ClusterMembership } from './cluster-membership.ts';
@@ -80,7 +81,20 @@ export class ManagerProcess {
       resume: (state) => membership.resume(state),
       startJoined: (state, joined) => membership.startJoined(state, joined),
     });
-    this.backend = new Backend({ ...options, active: () => membership.runtime, refusal, localNode, recovery });
+    this.backend = new Backend({
+      ...options,
+      active: () => membership.runtime,
+      refusal,
+      localNode,
+      recovery,
+      localAddresses: systemAddresses,
+      raft: {
+        SnapshotInterval: options.snapshots.snapshotEntries,
+        KeepOldSnapshots: options.snapshots.keepOldSnapshots,
+        ElectionTick: ELECTION_TIMEOUT_TICKS,
+        HeartbeatTick: HEARTBEAT_TICKS,
+      },
+    });
     this.local.addService<RecoveryMethods>('Recovery', recovery, authoriseWithoutStore('Recovery'));
     const health = createHealthHandlers(() => membership.runtime?.store);
     this.local.addService<HealthMethods>('Health', health, authoriseWithoutStore('Health'));

@@ -8,11 +8,9 @@ import type { InitRequest, LocalNodeMethods, NodeAvailability } from '@skep/cont
 import { type ClusterChange, DockerError, parseSwarmInit, parseSwarmJoin } from '@skep/docker-api';
 import { defaultClusterSpec, describeProblems, validateClusterSpec } from '@skep/objects';
 import type { RpcClient } from '@skep/ports';
-import { systemAddresses } from '../../local-node/system-addresses.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { hasCode } from './errors.ts';
-import { raftSettings } from './raft-settings.ts';
 
 const JOIN_DEADLINE_MS = 90_000;
 /** Containers can take their stop grace period. */
@@ -28,7 +26,7 @@ export class MembershipController {
   @Post('init')
   async init(@Call() call: DockerCall): Promise<void> {
     const { localNode, recovery } = this.backend.process;
-    const { value, warnings } = parseSwarmInit(await call.json(), raftSettings(this.backend));
+    const { value, warnings } = parseSwarmInit(await call.json(), this.backend.process.raft);
     const { nodeId } = await localNode.getLocalStatus({}, call.context);
     call.warn(warnings);
     if (nodeId !== '') {
@@ -37,7 +35,10 @@ export class MembershipController {
       return call.reply(200, nodeId);
     }
     refuseBadSettings(value.change);
-    const made = await localNode.init({ ...value.request, ...withAddresses(value.request) }, call.context);
+    const made = await localNode.init(
+      { ...value.request, ...withAddresses(this.backend, value.request) },
+      call.context,
+    );
     await this.configure(call, made.nodeId, value.change, value.availability);
     call.warn([...warnings, ...(await this.joinWorker([made.advertiseAddress]))]);
     call.reply(200, made.nodeId);
@@ -49,7 +50,7 @@ export class MembershipController {
     const { value: request, warnings } = parseSwarmJoin(await call.json());
     if ((await localNode.getLocalStatus({}, call.context)).nodeId !== '') throw alreadyMember();
     if (parseJoinToken(request.token) === undefined) throw new DockerError(400, 'invalid join token');
-    const { role } = await localNode.join({ ...request, ...withAddresses(request) }, call.context);
+    const { role } = await localNode.join({ ...request, ...withAddresses(this.backend, request) }, call.context);
     // The CLI asks for /info next, which needs this manager's copy of the store.
     if (role === 'manager') await this.backend.api.Control.getCluster({}, call.context).catch(() => undefined);
     call.warn([...warnings, ...(role === 'manager' ? await this.joinWorker(request.managerAddresses) : [])]);
@@ -145,8 +146,11 @@ function refuseBadSettings(change: ClusterChange): void {
 type Addresses = Pick<InitRequest, 'listenAddress' | 'advertiseAddress'>;
 
 /** Docker also takes the name of an interface for an address. */
-function withAddresses({ listenAddress, advertiseAddress }: Addresses): Addresses {
+function withAddresses({ process }: Backend, { listenAddress, advertiseAddress }: Addresses): Addresses {
   const resolve = (given: string): string =>
-    given.replace(/^[^:]+/, (host) => systemAddresses().find((one) => one.interfaceName === host)?.address ?? host);
+    given.replace(
+      /^[^:]+/,
+      (host) => process.localAddresses().find((one) => one.interfaceName === host)?.address ?? host,
+    );
   return { listenAddress: resolve(listenAddress), advertiseAddress: resolve(advertiseAddress) };
 }

@@ -3,7 +3,6 @@ import { autolockNotImplemented, formatCluster, parseClusterUpdate, parseVersion
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about } from './errors.ts';
-import { raftSettings } from './raft-settings.ts';
 
 /** The cluster's settings and join tokens. */
 @Controller('swarm')
@@ -16,7 +15,7 @@ export class SwarmController {
     const { cluster } = await Control.getCluster({}, call.context);
     const { tokens } = await Control.getJoinTokens({}, call.context);
     const JoinTokens = { Worker: tokens.worker, Manager: tokens.manager };
-    call.reply(200, { ...formatCluster(cluster, raftSettings(this.backend)), JoinTokens });
+    call.reply(200, { ...formatCluster(cluster, this.backend.process.raft), JoinTokens });
   }
 
   @Post('update')
@@ -24,7 +23,7 @@ export class SwarmController {
     const { Control } = this.backend.api;
     const versionIndex = parseVersion('swarm', call.query.get('version'));
     if (call.flag('rotateManagerUnlockKey')) throw autolockNotImplemented();
-    const { value: change, warnings } = parseClusterUpdate(await call.json(), raftSettings(this.backend));
+    const { value: change, warnings } = parseClusterUpdate(await call.json(), this.backend.process.raft);
     const { cluster } = await Control.getCluster({}, call.context);
     await about('swarm', cluster.id, Control.updateCluster({ versionIndex, spec: change(cluster.spec) }, call.context));
     if (call.flag('rotateWorkerToken')) await Control.rotateJoinToken({ role: 'worker' }, call.context);

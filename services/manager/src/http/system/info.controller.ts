@@ -14,7 +14,6 @@ import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { hasCode } from '../swarm/errors.ts';
 import { listNodes } from '../swarm/lists.ts';
-import { raftSettings } from '../swarm/raft-settings.ts';
 
 /** Most commands begin with one of these requests, so a silent node must not delay them for long. */
 const ENGINE_DEADLINE_MS = 3_000;
@@ -90,7 +89,7 @@ export class InfoController {
     if (found === undefined) return undefined;
     const nodes = await listNodes(this.backend, call, { stale: true });
     const error = leaderRaftId === '' ? NO_LEADER : '';
-    return formatManagerInfo({ nodeId, nodes, cluster: found.cluster, raft: raftSettings(this.backend), error });
+    return formatManagerInfo({ nodeId, nodes, cluster: found.cluster, raft: this.backend.process.raft, error });
   }
 
   private async engineVersion(call: DockerCall): Promise<EngineVersion | undefined> {
