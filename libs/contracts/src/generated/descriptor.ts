@@ -9574,6 +9574,11 @@ export const descriptor = {
          "oneof": [
           "details"
          ]
+        },
+        "_skipUnstarted": {
+         "oneof": [
+          "skipUnstarted"
+         ]
         }
        },
        "fields": {
@@ -9608,6 +9613,13 @@ export const descriptor = {
         "details": {
          "type": "bool",
          "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "skipUnstarted": {
+         "type": "bool",
+         "id": 7,
          "options": {
           "proto3_optional": true
          }

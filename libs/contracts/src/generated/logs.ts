@@ -56,6 +56,8 @@ export interface SubscribeLogsRequest {
   readonly sinceAtMs?: number;
   /** Fill in the details of each line. Default: false. */
   readonly details?: boolean;
+  /** Send no warning for a task that has not started yet. Default: false. */
+  readonly skipUnstarted?: boolean;
 }
 
 export interface LogLine {

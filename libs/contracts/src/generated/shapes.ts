@@ -456,7 +456,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   FetchImageResponse: {"fields":[]},
   CheckRequest: {"fields":[]},
   CheckResponse: {"fields":[{"field":"status","holder":"one","enum":"ServingStatus","required":true}]},
-  SubscribeLogsRequest: {"fields":[{"field":"tail","holder":"one","optional":true},{"field":"sinceAtMs","holder":"one","optional":true},{"field":"details","holder":"one","optional":true}]},
+  SubscribeLogsRequest: {"fields":[{"field":"tail","holder":"one","optional":true},{"field":"sinceAtMs","holder":"one","optional":true},{"field":"details","holder":"one","optional":true},{"field":"skipUnstarted","holder":"one","optional":true}]},
   LogLine: {"fields":[{"field":"stream","holder":"one","enum":"LogStream","required":true},{"field":"details","holder":"one","optional":true}]},
   SubscribeLogsResponse: {"fields":[{"field":"lines","holder":"list","message":"LogLine","required":false}]},
   ListenSubscriptionsRequest: {"fields":[]},

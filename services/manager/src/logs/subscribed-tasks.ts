@@ -2,13 +2,6 @@ import type { LogTask, PublishedLine, SubscribeLogsRequest } from '@skep/contrac
 import type { StoreView } from '@skep/store';
 import { hasLog, isMissing, isSilent, type LogSelection, selectedTasks, taskName } from './log-selection.ts';
 
-const NOT_STARTED = ' has not started yet: it is ';
-
-/** Whether a subscription's warning is about a task that has no log yet, rather than a log that cannot be read. */
-export function isNotStartedWarning(warning: string): boolean {
-  return warning.startsWith('task ') && warning.includes(NOT_STARTED);
-}
-
 /** A task whose log is read for a subscription. */
 interface WantedTask {
   readonly taskId: string;
@@ -48,8 +41,8 @@ export class SubscribedTasks {
     if (this.isFirstLook || this.request.follow) {
       for (const task of selectedTasks(this.view, this.selection)) {
         if (hasLog(task)) this.want(task.id, task.serviceId, task.nodeId);
-        else if (!this.request.follow && isMissing(task)) {
-          missing.push(`task ${taskName(task)} (${task.id})${NOT_STARTED}${task.status.state}`);
+        else if (!this.request.follow && this.request.skipUnstarted !== true && isMissing(task)) {
+          missing.push(`task ${taskName(task)} (${task.id}) has not started yet: it is ${task.status.state}`);
         }
       }
     }

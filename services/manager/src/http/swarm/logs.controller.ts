@@ -2,7 +2,6 @@ import { Controller, Get, Param } from '@nestjs/common';
 import type { SubscribeLogsRequest, TaskSpec } from '@skep/contracts';
 import { formatLogFailure, formatLogLines, parseLogOptions } from '@skep/docker-api';
 import { RpcError } from '@skep/ports';
-import { isNotStartedWarning } from '../../logs/subscribed-tasks.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about } from './errors.ts';
@@ -36,14 +35,14 @@ export class LogsController {
   ): Promise<void> {
     const options = parseLogOptions(call.query, this.backend.process.clock.wallTimeMs());
     const { Logs } = this.backend.api;
+    // Swarm leaves a service's tasks out until they run. A warning would make the client fail.
+    const skipUnstarted = selection.services.length > 0;
     const reasons = new Set<string>();
     call.startStream(`application/vnd.docker.${tty || call.apiMinor < 42 ? 'raw' : 'multiplexed'}-stream`);
     try {
-      await Logs.subscribeLogs({ ...selection, ...options.request }, call.context, {
+      await Logs.subscribeLogs({ ...selection, ...options.request, skipUnstarted }, call.context, {
         write: async ({ lines, warning }) => {
-          // Swarm leaves a service's tasks out until they run. A reason would make the client fail.
-          const isSkipped = selection.services.length > 0 && isNotStartedWarning(warning);
-          if (warning !== '' && !isSkipped && reasons.size < REASONS_MAX) reasons.add(warning);
+          if (warning !== '' && reasons.size < REASONS_MAX) reasons.add(warning);
           const bytes = formatLogLines(lines, options, tty);
           if (bytes.length > 0) await call.write(bytes);
         },
