@@ -148,6 +148,22 @@ describe("two machines with Debian's newest suite and the .deb", { retry: 0 }, (
     expect(await unit(two, 'skep-manager')).toBe('inactive disabled');
   });
 
+  it('serve the Docker API, with an image that needs no registry', async () => {
+    const inPool = (script: string) => one.run(`export DOCKER_HOST=unix:///run/skep/docker-api.sock; ${script}`);
+    const mount = 'type=bind,source=/var/run/docker.sock,target=/docker.sock';
+    await inPool(importImage.replace(IMAGE, 'pooled:1'));
+    await inPool(`docker service create -q --no-resolve-image --name pooled --mode global --mount ${mount} pooled:1`);
+
+    expect(await inPool(`docker exec ${await task(two, 'pooled')} echo from two`)).toContain('from two');
+    const pid = (await one.run(`docker inspect -f {{.State.Pid}} ${await task(one, 'pooled')}`)).trim();
+    expect(await one.run(`docker -H unix:///proc/${pid}/root/docker.sock node ls`)).toMatch(WORKER);
+
+    await inPool('docker service rm pooled');
+    await soon('no task is left', async () => {
+      for (const machine of machines) expect(await containers(machine, 'pooled')).toEqual([]);
+    });
+  });
+
   it('run three replicas on both', async () => {
     for (const machine of machines) await machine.run(importImage);
     // Two machines and another test share the processors, so a worker's restart can outlast the default of 4 s.
