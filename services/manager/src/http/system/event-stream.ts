@@ -16,8 +16,9 @@ import {
 import { watchOf } from '@skep/objects';
 import type { CallContext, Clock } from '@skep/ports';
 import type { NodeEngine } from '../../pool/node-engine.ts';
-import type { ActiveCluster } from '../backend.ts';
+import type { ActiveCluster, Backend } from '../backend.ts';
 import type { DockerCall } from '../docker-call.ts';
+import { listNetworks, listNodes, listServices } from '../swarm/lists.ts';
 
 /** How often nodes that have joined or come back are looked for. */
 const NODE_CHECK_MS = 1_000;
@@ -36,6 +37,7 @@ export interface EventQuery {
 /** One client's stream of the cluster's and all engines' events. */
 export class EventStream {
   private readonly call: DockerCall;
+  private readonly backend: Backend;
   private readonly cluster: ActiveCluster;
   private readonly clock: Clock;
   private readonly query: EventQuery;
@@ -49,10 +51,11 @@ export class EventStream {
   /** Holds the events until the response has begun. */
   private backlog: EventLine[] | undefined = [];
 
-  constructor(call: DockerCall, cluster: ActiveCluster, clock: Clock, query: EventQuery) {
+  constructor(call: DockerCall, backend: Backend, query: EventQuery) {
     this.call = call;
-    this.cluster = cluster;
-    this.clock = clock;
+    this.backend = backend;
+    this.cluster = backend.cluster;
+    this.clock = backend.process.clock;
     this.query = query;
     this.context = { ...call.context, signal: AbortSignal.any([call.signal, this.ended.signal]) };
     this.startedAt = this.now();
@@ -109,28 +112,14 @@ export class EventStream {
 
   /** The networks for the engines' events, and the state that the first updates are compared with. */
   private async readObjects(events: ClusterEvents | undefined): Promise<void> {
-    const { Control } = this.cluster.api;
-    const pages = async (read: (page: Page) => Promise<{ readonly nextPageToken: string }>): Promise<void> => {
-      let pageToken = '';
-      do pageToken = (await read({ pageSize: 0, pageToken, stale: true })).nextPageToken;
-      while (pageToken !== '');
-    };
-    await pages(async (page) => {
-      const listed = await Control.listNetworks(page, this.context);
-      for (const network of listed.networks) this.networks.set(engineNetworkName(network), network);
-      return listed;
-    });
+    const { backend, call } = this;
+    const how = { stale: true };
+    for (const network of await listNetworks(backend, call, how))
+      this.networks.set(engineNetworkName(network), network);
     if (events === undefined) return;
-    await pages(async (page) => {
-      const listed = await Control.listNodes(page, this.context);
-      for (const object of listed.nodes) events.remember({ kind: 'node', object });
-      return listed;
-    });
-    await pages(async (page) => {
-      const listed = await Control.listServices({ ...page, references: [], labels: {} }, this.context);
-      for (const object of listed.services) events.remember({ kind: 'service', object });
-      return listed;
-    });
+    for (const object of await listNodes(backend, call, how)) events.remember({ kind: 'node', object });
+    for (const object of (await listServices(backend, call, how)).services)
+      events.remember({ kind: 'service', object });
   }
 
   /** Opens the streams that are not open. Returns a warning for each node that does not answer. */
@@ -206,10 +195,4 @@ export class EventStream {
   private now(): bigint {
     return BigInt(Math.floor(this.clock.wallTimeMs())) * NANOS_PER_MS;
   }
-}
-
-interface Page {
-  readonly pageSize: number;
-  readonly pageToken: string;
-  readonly stale: boolean;
 }

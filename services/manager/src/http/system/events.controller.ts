@@ -16,7 +16,6 @@ export class EventsController {
       const [from, to] = [call.query.get('since'), call.query.get('until')];
       throw new DockerError(400, `\`since\` time (${from}) cannot be after \`until\` time (${to})`);
     }
-    const { cluster, process } = this.backend;
-    await new EventStream(call, cluster, process.clock, { filters: call.filters(), since, until }).run();
+    await new EventStream(call, this.backend, { filters: call.filters(), since, until }).run();
   }
 }
