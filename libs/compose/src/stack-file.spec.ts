@@ -5,19 +5,15 @@ import { type ReadStack, readStackFile } from './stack-file.ts';
 const FILES: Readonly<Record<string, string>> = { '/srv/web.env': 'LEVEL=info\n# a remark\nMODE=file\n' };
 
 function read(content: string): ReadStack {
-  return readStackFile(
-    { name: 'compose.yml', content },
-    {
-      stack: 'shop',
-      environment: { TAG: '1.10', COPIES: '3' },
-      directory: '/srv',
-      readText: (path) => {
-        const text = FILES[path];
-        if (text === undefined) throw new Error(`there is no ${path}`);
-        return text;
-      },
+  return readStackFile([{ name: '/srv/compose.yml', bytes: Buffer.from(content) }], {
+    stack: 'shop',
+    environment: { TAG: '1.10', COPIES: '3' },
+    readBytes: (path) => {
+      const text = FILES[path];
+      if (text === undefined) throw new Error(`there is no ${path}`);
+      return Buffer.from(text);
     },
-  );
+  });
 }
 
 function mustRead(content: string): Extract<ReadStack, { kind: 'services' }> {
@@ -28,7 +24,7 @@ function mustRead(content: string): Extract<ReadStack, { kind: 'services' }> {
 
 function linesOf(content: string): readonly string[] {
   const stack = read(content);
-  return stack.kind === 'problems' ? stack.lines : [];
+  return stack.kind === 'problems' ? stack.lines.map((line) => line.replace('/srv/', '')) : [];
 }
 
 const SHOP = `

@@ -1,3 +1,5 @@
+import path from 'node:path';
+import type { StackBuild } from './stack/stack-build.ts';
 import type { NetworkSpec } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
 import type { DocumentPath } from './document-path.ts';
@@ -22,23 +24,47 @@ import { type FileContext, isMapping, type Mapping, prepareService } from './sta
 import type { Environment } from './values/container-value.ts';
 import { readYaml, type YamlDocument } from './yaml-source.ts';
 
-/** Inputs besides the Compose file's text. */
-export interface StackOptions extends FileContext {
-  /** The stack's name, with which the names of all that it has begin. */
+/** Inputs besides the Compose files. */
+export interface StackOptions {
+  /** The stack's name, which prefixes the names of its objects. */
   readonly stack: string;
   readonly environment: Environment;
+  /** Files of variables to read instead of `.env`. */
+  readonly envFiles?: readonly string[];
+  readonly profiles?: readonly string[];
+  /** Reads a file that a Compose file refers to. Throws if it cannot. */
+  readonly readBytes: (path: string) => Uint8Array;
 }
 
-/** The objects of a stack with warnings about ignored keys, or all problems of the file. */
+/** The objects of a stack, or all problems of its files. */
 export type ReadStack =
-  | (Extract<ReadServices, { kind: 'services' }> & { readonly warnings: readonly string[] })
+  | (Extract<ReadServices, { kind: 'services' }> & {
+      readonly warnings: readonly string[];
+      /** Information that needs no action, such as which `.env` file was read. */
+      readonly notes: readonly string[];
+      /** The merged and normalised model, as a Compose file that gives the same stack. */
+      readonly config: Mapping;
+      readonly builds: readonly StackBuild[];
+    })
   | Extract<ReadServices, { kind: 'problems' }>;
 
 const SECTIONS = ['services', 'networks', 'volumes', 'secrets', 'configs'] as const;
 type Section = (typeof SECTIONS)[number];
 
 /** Reads a Compose file as `docker stack deploy` does. Returns objects only if the whole file is valid. */
-export function readStackFile(file: SourceFile, options: StackOptions): ReadStack {
+export function readStackFile(
+  files: readonly { readonly name: string; readonly bytes: Uint8Array }[],
+  given: StackOptions,
+): ReadStack {
+  const [first] = files;
+  if (first === undefined || files.length > 1) return { kind: 'problems', lines: ['Specify one Compose file.'] };
+  const decoder = new TextDecoder();
+  const file = { name: first.name, content: decoder.decode(first.bytes) };
+  const options = {
+    ...given,
+    directory: path.resolve(path.dirname(file.name)),
+    readText: (beside: string) => decoder.decode(given.readBytes(beside)),
+  };
   const { documents, problems } = readYaml(file.content);
   const [yaml] = documents;
   if (problems.length > 0) return { kind: 'problems', lines: problemLines(file, problems) };
@@ -54,11 +80,11 @@ export function readStackFile(file: SourceFile, options: StackOptions): ReadStac
 class StackReading {
   private readonly file: SourceFile;
   private readonly yaml: YamlDocument;
-  private readonly options: StackOptions;
+  private readonly options: StackOptions & FileContext;
   private readonly problems: Problem[] = [];
   private readonly warnings: string[] = [];
 
-  constructor(file: SourceFile, yaml: YamlDocument, options: StackOptions) {
+  constructor(file: SourceFile, yaml: YamlDocument, options: StackOptions & FileContext) {
     this.file = file;
     this.yaml = yaml;
     this.options = options;
@@ -81,7 +107,17 @@ class StackReading {
     if (this.problems.length > 0) return this.refusal();
     const specs = services.map(({ spec }) => spec);
     this.warnings.push(...ignoredStackKeys(isMapping(root) ? root : {}, names, specs));
-    return { kind: 'services', services, networks, volumes: [], files, warnings: this.warnings };
+    return {
+      kind: 'services',
+      services,
+      networks,
+      volumes: [],
+      files,
+      warnings: this.warnings,
+      notes: [],
+      config: isMapping(root) ? root : {},
+      builds: [],
+    };
   }
 
   private refusal(): ReadStack {

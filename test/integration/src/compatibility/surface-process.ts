@@ -152,10 +152,14 @@ const STACK_SERVICE_KEYS = `annotations attach build cgroup cgroup_parent contai
 async function stackKeys(): Promise<string[]> {
   type Compose = { readStackFile(file: object, options: object): { readonly kind: string } };
   const compose = await load<Compose>('libs/compose/dist/index.js');
-  const options = { stack: 'stack', environment: {}, directory: '/', readText: () => '' };
+  const readBytes = (): Uint8Array => new Uint8Array();
+  const options = { stack: 'stack', environment: {}, directory: '/', readText: () => '', readBytes };
   const accepts = (top: object, service: object): boolean => {
     const content = JSON.stringify({ ...top, services: { web: { image: 'web', ...service } } });
-    return compose.readStackFile({ name: 'stack.yaml', content }, options).kind !== 'problems';
+    // The first release takes one file as text. Later ones take a list of files as bytes.
+    const name = 'stack.yaml';
+    const files = Object.assign([{ name, bytes: Buffer.from(content) }], { name, content });
+    return compose.readStackFile(files, options).kind !== 'problems';
   };
   return [
     ...STACK_KEYS.filter((key) => accepts({ [key]: {} }, {})).map((key) => `yaml stack.${key}`),

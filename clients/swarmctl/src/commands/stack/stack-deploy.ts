@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs';
-import path from 'node:path';
 import { type Command, Option } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
@@ -72,11 +71,10 @@ function onlyFile(given: readonly string[]): string {
 async function readStack(stack: string, file: string, terminal: Terminal): Promise<DesiredState> {
   const source = await readSource(file, terminal, 'deploy');
   const { readStackFile } = await import('@skep/compose');
-  const read = readStackFile(source, {
+  const read = readStackFile([{ name: source.name, bytes: Buffer.from(source.content) }], {
     stack,
     environment: terminal.environment,
-    directory: path.resolve(file === '-' ? '.' : path.dirname(file)),
-    readText: (beside) => readFileSync(beside, 'utf8'),
+    readBytes: (beside) => readFileSync(beside),
   });
   if (read.kind === 'services') for (const warning of read.warnings) printLine(terminal.err, `warning: ${warning}`);
   return toDesiredState(read, 'deploy');
