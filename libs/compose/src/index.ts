@@ -8,3 +8,4 @@ export { fileSchema } from './file-document.ts';
 export { networkSchema } from './network-document.ts';
 export { serviceSchema } from './service-schema.ts';
 export { volumeSchema } from './volume-document.ts';
+export { loadProject } from './load/load-project.ts';

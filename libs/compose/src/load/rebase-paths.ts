@@ -1,0 +1,43 @@
+import path from 'node:path';
+import type { MappingNode, SourceNode } from '../source/source-node.ts';
+import { mapAt, mappingNode, stringNode, textAt } from '../source/tree.ts';
+
+/** Absolute, in the home directory, or a URL such as that of a Git build context. */
+const NOT_RELATIVE = /^(\/|~|[a-z][\w+.-]*:\/\/|git@)/i;
+const SERVICE_PATHS = 'build build.context env_file env_file.* env_file.*.path label_file label_file.*'.split(' ');
+
+/** Makes the relative paths of a service absolute, for a service that was written in another directory. */
+export function rebaseService(service: SourceNode, directory: string): SourceNode {
+  const rebase = (node: SourceNode): SourceNode => rebasePath(node, directory);
+  const rebased = SERVICE_PATHS.reduce((node, at) => mapAt(node, at.split('.'), rebase), service);
+  return mapAt(rebased, ['volumes', '*'], (mount) => {
+    if (mount.kind !== 'scalar') return textAt(mount, 'type') === 'bind' ? mapAt(mount, ['source'], rebase) : mount;
+    const colon = mount.text.indexOf(':');
+    if (colon < 0 || !mount.text.startsWith('.')) return mount;
+    return { ...mount, text: path.resolve(directory, mount.text.slice(0, colon)) + mount.text.slice(colon) };
+  });
+}
+
+/** The same for an included project, whose builds also default to its own directory. */
+export function rebaseProject(root: MappingNode, directory: string): MappingNode {
+  const rebase = (node: SourceNode): SourceNode => rebasePath(node, directory);
+  const services = mapAt(root, ['services', '*'], (service) =>
+    rebaseService(mapAt(service, ['build'], withContext), directory),
+  );
+  const files = mapAt(mapAt(services, ['secrets', '*', 'file'], rebase), ['configs', '*', 'file'], rebase);
+  return mapAt(files, ['volumes', '*', 'driver_opts'], (options) =>
+    textAt(options, 'o') === 'bind' ? mapAt(options, ['device'], rebase) : options,
+  );
+}
+
+function withContext(build: SourceNode): SourceNode {
+  if (build.kind !== 'mapping' || build.entries.has('context')) return build;
+  const { place } = build;
+  return mappingNode([...build.entries, ['context', { keyPlace: place, value: stringNode('.', place) }]], place);
+}
+
+function rebasePath(node: SourceNode, directory: string): SourceNode {
+  const text = textAt(node);
+  if (text === undefined || NOT_RELATIVE.test(text)) return node;
+  return { ...node, ...stringNode(path.resolve(directory, text), node.place) };
+}

@@ -1,0 +1,80 @@
+import { type Budget, checkDepth } from './limits.ts';
+import { refuse } from './refusal.ts';
+import type { Finding, Place } from './source-node.ts';
+
+/** The value of a variable, or undefined if it is not set. */
+export type Lookup = (name: string) => string | undefined;
+
+/** Looks only at an object's own keys: `$constructor` is not set. */
+export function lookupIn(environment: Readonly<Record<string, string | undefined>>): Lookup {
+  return (name) => (Object.hasOwn(environment, name) ? environment[name] : undefined);
+}
+
+/** `$$`, `$NAME`, or the start of `${NAME}` or `${NAME:-word}` and its like. Any other dollar sign is text. */
+const REFERENCE = /\$(?:\$|([a-z_]\w*)|\{(?:([a-z_]\w*)(\}|:?[-+?]))?)/gi;
+
+/** Expands variables as Compose does. */
+export class Interpolator {
+  /** One for each variable that is not set and has no default. */
+  readonly warnings = new Map<string, Finding>();
+  private readonly lookup: Lookup;
+  private readonly budget: Budget;
+
+  constructor(lookup: Lookup, budget: Budget) {
+    this.lookup = lookup;
+    this.budget = budget;
+  }
+
+  /** Throws a Refusal for invalid syntax or a missing required variable. */
+  expand(text: string, place: Place, depth = 0): string {
+    if (!text.includes('$')) return text;
+    checkDepth(depth, place);
+    const references = new RegExp(REFERENCE);
+    let [result, end] = ['', 0];
+    for (let found = references.exec(text); found !== null; found = references.exec(text)) {
+      const [whole, plain, braced, operator = '}'] = found;
+      const name = plain ?? braced;
+      const start = references.lastIndex;
+      result += text.slice(end, found.index);
+      end = operator === '}' ? start : closingBrace(text, start) + 1;
+      if (whole === '${' || end === 0) {
+        const given = /^[^\s}]{0,40}\}?/.exec(text.slice(found.index))?.[0] ?? whole;
+        refuse(place, `invalid variable "${given}". Expected \${NAME}, \${NAME:-default}, or $$ for a dollar sign.`);
+      }
+      const word = (): string => this.expand(text.slice(start, end - 1), place, depth + 1);
+      result += name === undefined ? '$' : this.substitute(name, operator, word, place);
+      references.lastIndex = end;
+    }
+    return result + text.slice(end);
+  }
+
+  private substitute(name: string, operator: string, word: () => string, place: Place): string {
+    const given = this.lookup(name);
+    const isSet = given !== undefined && !(given === '' && operator.startsWith(':'));
+    if (operator.endsWith('+')) return isSet ? word() : '';
+    if (isSet) {
+      this.budget.spend('characters', given.length, place);
+      return given;
+    }
+    if (operator.endsWith('-')) return word();
+    if (operator.endsWith('?')) {
+      const reason = word();
+      const state = `${given === undefined ? 'not set' : 'empty'}${reason === '' ? '' : ` (${reason})`}`;
+      refuse(place, `required variable ${name} is ${state}. Set it in the environment or in an env file.`);
+    }
+    if (!this.warnings.has(name)) {
+      this.warnings.set(name, { place, text: `variable ${name} is not set, so an empty string is used.` });
+    }
+    return '';
+  }
+}
+
+/** The brace that closes a reference, or -1. If the braces in its word are not balanced, the last one. */
+function closingBrace(text: string, start: number): number {
+  let [open, last] = [1, -1];
+  for (let at = start; at < text.length && open > 0; at++) {
+    if (text[at] === '{') open++;
+    else if (text[at] === '}') [open, last] = [open - 1, at];
+  }
+  return last;
+}
