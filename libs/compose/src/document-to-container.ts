@@ -25,7 +25,7 @@ export function toContainerSpec(
   const dns = toDns(document);
   return {
     ...emptyContainerSpec(document.image),
-    command: toWords(document.entrypoint, ['entrypoint'], trace),
+    command: toEntrypoint(document, trace),
     args: toWords(document.command, ['command'], trace),
     env: toEnv(document.environment, trace, environment),
     labels: toMap(document.labels, ['labels'], trace),
@@ -55,7 +55,7 @@ export function toContainerSpec(
 
 /** A duration where there is one. */
 export function toDurationMs(given: string | undefined, path: DocumentPath, trace: DocumentTrace): number | undefined {
-  return given === undefined ? undefined : trace.accept(path, given, parseDuration(given), 0);
+  return given === undefined ? undefined : trace.accept(path, given, parseDuration(given.trim()), 0);
 }
 
 /** Labels and the like, from a mapping or a list of NAME=VALUE. */
@@ -83,6 +83,12 @@ function toWords(
 ): readonly string[] {
   if (given === undefined) return [];
   return typeof given === 'string' ? trace.accept(path, given, parseShellWords(given), []) : given;
+}
+
+/** An empty entrypoint clears the image's. The engine takes one empty word for that. */
+function toEntrypoint({ entrypoint }: ServiceDocument, trace: DocumentTrace): readonly string[] {
+  const words = toWords(entrypoint, ['entrypoint'], trace);
+  return entrypoint !== undefined && words.length === 0 ? [''] : words;
 }
 
 function toEnv(pairs: Pairs | undefined, trace: DocumentTrace, environment: Environment): readonly string[] {

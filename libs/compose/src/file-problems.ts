@@ -1,6 +1,7 @@
 import { formatPath, type PathProblem } from './document-path.ts';
 import type { ShapeProblem } from './schema-check.ts';
-import type { Position, YamlDocument } from './yaml-source.ts';
+import type { Finding, Place, SourceNode } from './source/source-node.ts';
+import { placeOf } from './source/tree.ts';
 
 /** A user's YAML file. */
 export interface SourceFile {
@@ -9,28 +10,25 @@ export interface SourceFile {
   readonly content: string;
 }
 
-/** A problem at a position in a file. */
-export interface Problem {
-  readonly position: Position;
-  readonly text: string;
+export function shapeProblems(yaml: SourceNode, problems: readonly ShapeProblem[]): Finding[] {
+  return problems.map(({ path, part, text }) => ({ place: placeOf(yaml, path, part), text }));
 }
 
-export function shapeProblems(yaml: YamlDocument, problems: readonly ShapeProblem[]): Problem[] {
-  return problems.map(({ path, part, text }) => ({ position: yaml.positionOf(path, part), text }));
-}
-
-export function valueProblems(yaml: YamlDocument, problems: readonly PathProblem[]): Problem[] {
-  return problems.map(({ path, text }) => ({ position: yaml.positionOf(path), text: `${formatPath(path)}: ${text}` }));
+export function valueProblems(yaml: SourceNode, problems: readonly PathProblem[]): Finding[] {
+  return problems.map(({ path, text }) => ({ place: placeOf(yaml, path), text: `${formatPath(path)}: ${text}` }));
 }
 
 /** file:line:column */
-export function locationIn(file: SourceFile, { line, column }: Position): string {
-  return `${file.name}:${line}:${column}`;
+export function formatPlace({ file, line, column }: Place): string {
+  return `${file}:${line}:${column}`;
 }
 
-/** A line for each problem, in the order of the file. */
-export function problemLines(file: SourceFile, problems: readonly Problem[]): readonly string[] {
-  return problems
-    .toSorted((a, b) => a.position.line - b.position.line || a.position.column - b.position.column)
-    .map(({ position, text }) => `${locationIn(file, position)}: ${text}`);
+/** A line for each distinct finding, in the order of each file. */
+export function findingLines(findings: readonly Finding[]): readonly string[] {
+  const files = [...new Set(findings.map(({ place }) => place.file))];
+  const sorted = findings.toSorted(
+    ({ place: a }, { place: b }) =>
+      files.indexOf(a.file) - files.indexOf(b.file) || a.line - b.line || a.column - b.column,
+  );
+  return [...new Set(sorted.map(({ place, text }) => `${formatPlace(place)}: ${text}`))];
 }

@@ -30,10 +30,7 @@ const addresses = mapping({
 });
 
 const ipam = mapping({
-  config: [
-    'Subnets of the network',
-    { ...list('a list with one IPv4 entry, one IPv6 entry, or both', addresses), minItems: 1, maxItems: 2 },
-  ],
+  config: ['Subnets of the network', list('a list with one IPv4 entry, one IPv6 entry, or both', addresses)],
 });
 
 /** JSON schema of a NetworkDocument. */
@@ -91,6 +88,9 @@ export function toNetworkSpec(document: NetworkDocument): {
   };
   if (subnets.kind === 'problem')
     return { desired: spec, problems: [toProblemOfAddresses(given.join(', '), subnets.expected)] };
+  if (entries.filter(isForIpv4).length > 1) {
+    return { desired: spec, problems: [toProblemOfAddresses(`${entries.length} entries`, 'at most one IPv4 entry')] };
+  }
   const more = entries.find((entry) => !isForIpv4(entry) && (entry.gateway ?? entry.ip_range) !== undefined);
   if (more !== undefined) {
     return {

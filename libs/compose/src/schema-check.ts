@@ -1,11 +1,14 @@
-import { type DocumentPath, formatPath } from './document-path.ts';
+import { type DocumentPath, formatPath, type PathProblem } from './document-path.ts';
 import { type FileDocument, fileSchema } from './file-document.ts';
 import { type NetworkDocument, networkSchema } from './network-document.ts';
 import { nearestWord } from './nearest-word.ts';
+import type { Schema } from './schema.ts';
+import { coerce, type Dialect } from './schema-coercion.ts';
+import type { SourceNode } from './source/source-node.ts';
 import { serviceSchema } from './service-schema.ts';
 import type { ServiceDocument } from './service-document.ts';
 import { type VolumeDocument, volumeSchema } from './volume-document.ts';
-import { Ajv, type ErrorObject } from 'ajv';
+import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 
 /** A schema violation. `part` is `key` if the key at the path is wrong rather than its value. */
 export interface ShapeProblem {
@@ -24,23 +27,33 @@ const ajv = new Ajv({
   verbose: true,
   allowUnionTypes: true,
   strictRequired: false,
-  keywords: ['expected'],
+  keywords: ['expected', 'support', 'isFileMode', 'hasExtensions'],
 });
 
-/** The document itself, or everything that is wrong with its shape. */
-export type CheckedShape<T> = { readonly document: T } | { readonly problems: readonly ShapeProblem[] };
+/** The document with the types of its schema, or everything that is wrong with its shape. */
+export type CheckedShape<T> =
+  | { readonly document: T; readonly warnings: readonly PathProblem[] }
+  | { readonly problems: readonly ShapeProblem[] };
 
-export const checkServiceShape = shapeCheck<ServiceDocument>(serviceSchema);
-export const checkNetworkShape = shapeCheck<NetworkDocument>(networkSchema);
-export const checkVolumeShape = shapeCheck<VolumeDocument>(volumeSchema);
+export const checkServiceShape = shapeCheck<ServiceDocument>(serviceSchema, 'apply');
+export const checkNetworkShape = shapeCheck<NetworkDocument>(networkSchema, 'apply');
+export const checkVolumeShape = shapeCheck<VolumeDocument>(volumeSchema, 'apply');
 /** Of a secret or config. */
-export const checkFileShape = shapeCheck<FileDocument>(fileSchema);
+export const checkFileShape = shapeCheck<FileDocument>(fileSchema, 'apply');
 
-function shapeCheck<T>(schema: object): (document: unknown) => CheckedShape<T> {
-  const validate = ajv.compile<T>(schema);
-  return (document) => {
-    if (validate(document)) return { document };
-    return { problems: (validate.errors ?? []).map((error) => describe(error, document)) };
+/** A function that converts YAML to the types of the schema and validates the result. */
+export function shapeCheck<T>(schema: Schema, dialect: Dialect): (node: SourceNode) => CheckedShape<T> {
+  let validate: ValidateFunction<T> | undefined;
+  return (node) => {
+    validate ??= ajv.compile<T>(schema);
+    const { value, warnings, refusals } = coerce(node, schema, dialect);
+    if (validate(value) && refusals.length === 0) return { document: value, warnings };
+    return {
+      problems: [
+        ...refusals.map(({ path, text }): ShapeProblem => ({ path, part: 'key', text: `${formatPath(path)} ${text}` })),
+        ...(validate.errors ?? []).map((error) => describe(error, value)),
+      ],
+    };
   };
 }
 

@@ -28,3 +28,39 @@ export function mapping(keys: Keys, required: readonly string[] = []): Schema {
   );
   return { type: 'object', expected: 'a mapping', additionalProperties: false, properties, required };
 }
+
+/** Permission bits. `values/file-mode.ts` decides whether the digits are octal or decimal. */
+export const fileMode = (expected: string): Schema => ({ type: ['string', 'integer'], expected, isFileMode: true });
+
+/** A Compose key that has no effect. Any value gives a warning with the reason. */
+export const ignored = (reason: string): Keys[string] => [reason, { support: 'ignored' }];
+
+/** A Compose key that would be unsafe to ignore. Any value gives an error with the reason. */
+export const refused = (reason: string): Keys[string] => [reason, { support: 'refused' }];
+
+/**
+ * A copy of a schema with keys added or replaced. Each path leads to a mapping: `` is the schema itself, and in
+ * `ports.[]` and `networks.*`, `[]` is a list item and `*` a value under any name.
+ */
+export function extend(schema: Schema, additions: Readonly<Record<string, Keys>>): Schema {
+  return Object.entries(additions).reduce(
+    (extended, [path, keys]) => addKeys(extended, path === '' ? [] : path.split('.'), keys),
+    schema,
+  );
+}
+
+function addKeys(schema: Schema, [step, ...rest]: readonly string[], keys: Keys): Schema {
+  const properties = propertiesOf(schema);
+  if (step === undefined) return { ...schema, properties: { ...properties, ...propertiesOf(mapping(keys)) } };
+  if (step === '[]' || step === '*') {
+    const keyword = step === '[]' ? 'items' : 'additionalProperties';
+    return { ...schema, [keyword]: addKeys(schema[keyword] as Schema, rest, keys) };
+  }
+  const child = properties[step];
+  if (child === undefined) throw new Error(`The schema has no key "${step}" to extend.`);
+  return { ...schema, properties: { ...properties, [step]: addKeys(child, rest, keys) } };
+}
+
+export function propertiesOf(schema: Schema): Readonly<Record<string, Schema>> {
+  return (schema['properties'] ?? {}) as Readonly<Record<string, Schema>>;
+}

@@ -357,7 +357,7 @@ deploy:
     ],
     [
       'name: web\nimage: nginx\nstop_grace_period: 10\n',
-      ['web.yaml:3:20: stop_grace_period: invalid value "10". Expected a duration such as 10s or 1m30s.'],
+      ['web.yaml:3:20: stop_grace_period: invalid value "10". Expected a duration such as 500ms, 10s, 1m30s or 2h.'],
     ],
     [
       'name: web\nimage: nginx\nstop_grace_period: 10 minutes\n',

@@ -2,14 +2,7 @@ import type { Environment } from './values/container-value.ts';
 import type { PathProblem } from './document-path.ts';
 import { toServiceSpec } from './document-to-spec.ts';
 import { toDesiredFile, type DesiredFile } from './file-document.ts';
-import {
-  locationIn,
-  type Problem,
-  problemLines,
-  shapeProblems,
-  type SourceFile,
-  valueProblems,
-} from './file-problems.ts';
+import { findingLines, formatPlace, shapeProblems, type SourceFile, valueProblems } from './file-problems.ts';
 import { toNetworkSpec } from './network-document.ts';
 import {
   type CheckedShape,
@@ -18,9 +11,12 @@ import {
   checkServiceShape,
   checkVolumeShape,
 } from './schema-check.ts';
-import { TEXTUAL_PATHS } from './service-schema.ts';
+import { Budget } from './source/limits.ts';
+import { parseYaml } from './source/parse-yaml.ts';
+import { orRefused } from './source/refusal.ts';
+import type { Finding, SourceNode } from './source/source-node.ts';
+import { nodeAt, placeOf, textAt } from './source/tree.ts';
 import { toVolumeSpec } from './volume-document.ts';
-import { type YamlDocument, readYaml } from './yaml-source.ts';
 import type { Annotations, NetworkSpec, ServiceSpec, VolumeSpec } from '@skep/contracts';
 
 /** A service that a document defines. */
@@ -76,6 +72,7 @@ class Reading {
   readonly files: DesiredFile[] = [];
   readonly lines: string[] = [];
   private readonly environment: Environment;
+  private readonly budget = new Budget();
   /** By kind and name. Names are unique without regard to case, as in the cluster. */
   private readonly placeOfName = new Map<string, string>();
 
@@ -83,87 +80,78 @@ class Reading {
     this.environment = environment;
   }
 
-  readFile(file: SourceFile): void {
-    const { documents, problems } = readYaml(file.content);
-    const found: Problem[] = [...problems];
-    if (!problems.some(({ isFatal }) => isFatal)) {
-      found.push(...documents.flatMap((document) => this.readDocument(file, document)));
-    }
-    this.lines.push(...problemLines(file, found));
+  readFile({ name, content }: SourceFile): void {
+    const parsed = orRefused(() => parseYaml({ name, bytes: Buffer.from(content) }, this.budget));
+    const documents = 'documents' in parsed ? parsed.documents : [];
+    this.lines.push(...findingLines([...parsed.problems, ...documents.flatMap((yaml) => this.readDocument(yaml))]));
   }
 
-  private readDocument(file: SourceFile, yaml: YamlDocument): Problem[] {
-    const { value } = yaml;
-    switch (kindOf(value)) {
+  private readDocument(yaml: SourceNode): Finding[] {
+    const kind = textAt(yaml, 'kind')?.trim();
+    switch (kind) {
       case 'Network':
-        return this.readObject(file, yaml, {
+        return this.readObject(yaml, {
           what: 'network',
-          shape: checkNetworkShape(value),
+          shape: checkNetworkShape(yaml),
           convert: toNetworkSpec,
           into: this.networks,
         });
       case 'Volume':
-        return this.readObject(file, yaml, {
+        return this.readObject(yaml, {
           what: 'volume',
-          shape: checkVolumeShape(value),
+          shape: checkVolumeShape(yaml),
           convert: toVolumeSpec,
           into: this.volumes,
         });
       case 'Secret':
       case 'Config':
-        return this.readObject(file, yaml, {
-          what: kindOf(value) === 'Secret' ? 'secret' : 'config',
-          shape: checkFileShape(value),
-          convert: (document) => toDesiredFile(document, this.environment, file.name),
+        return this.readObject(yaml, {
+          what: kind === 'Secret' ? 'secret' : 'config',
+          shape: checkFileShape(yaml),
+          convert: (document) => toDesiredFile(document, this.environment, yaml.place.file),
           into: this.files,
         });
       default:
-        return this.readService(file, yaml);
+        return this.readService(yaml);
     }
   }
 
-  private readService(file: SourceFile, yaml: YamlDocument): Problem[] {
-    if (isComposeFile(yaml.value)) {
+  private readService(yaml: SourceNode): Finding[] {
+    if (isComposeFile(yaml)) {
       const text = 'this is a Compose file. Deploy it with "swarmctl stack deploy", or write one object per document.';
-      return [{ position: yaml.positionOf(['services'], 'key'), text }];
+      return [{ place: placeOf(yaml, ['services'], 'key'), text }];
     }
-    yaml.keepTextAt(TEXTUAL_PATHS);
-    const shape = checkServiceShape(yaml.value);
+    const shape = checkServiceShape(yaml);
     if ('problems' in shape) return shapeProblems(yaml, shape.problems);
     const { spec, problems } = toServiceSpec(shape.document, this.environment);
-    const found = [...valueProblems(yaml, problems), ...this.takeName(file, yaml, 'service', spec.annotations.name)];
-    const modePlace = locationIn(file, yaml.positionOf(['deploy', 'mode']));
+    const found = [...valueProblems(yaml, problems), ...this.takeName(yaml, 'service', spec.annotations.name)];
+    const modePlace = formatPlace(placeOf(yaml, ['deploy', 'mode']));
     if (found.length === 0) this.services.push({ spec, modePlace });
     return found;
   }
 
   private readObject<Document, Desired extends { readonly annotations: Annotations }>(
-    file: SourceFile,
-    yaml: YamlDocument,
+    yaml: SourceNode,
     { what, shape, convert, into }: Reader<Document, Desired>,
-  ): Problem[] {
+  ): Finding[] {
     if ('problems' in shape) return shapeProblems(yaml, shape.problems);
     const { desired, problems } = convert(shape.document);
-    const found = [...valueProblems(yaml, problems), ...this.takeName(file, yaml, what, desired.annotations.name)];
+    const found = [...valueProblems(yaml, problems), ...this.takeName(yaml, what, desired.annotations.name)];
     if (found.length === 0) into.push(desired);
     return found;
   }
 
   /** A problem when another document has the name already. */
-  private takeName(file: SourceFile, yaml: YamlDocument, what: Kind, name: string): Problem[] {
-    const position = yaml.positionOf(['name']);
+  private takeName(yaml: SourceNode, what: Kind, name: string): Finding[] {
+    const place = placeOf(yaml, ['name']);
     const key = `${what} ${name.toLowerCase()}`;
     const earlier = this.placeOfName.get(key);
-    this.placeOfName.set(key, locationIn(file, position));
+    this.placeOfName.set(key, formatPlace(place));
     if (earlier === undefined) return [];
-    return [{ position, text: `name: "${name}" is already used by the ${what} at ${earlier}. Choose another name.` }];
+    return [{ place, text: `name: "${name}" is already used by the ${what} at ${earlier}. Choose another name.` }];
   }
 }
 
-function isComposeFile(document: unknown): boolean {
-  return typeof document === 'object' && document !== null && 'services' in document && !('image' in document);
-}
-
-function kindOf(document: unknown): unknown {
-  return typeof document === 'object' && document !== null && 'kind' in document ? document.kind : undefined;
+function isComposeFile(yaml: SourceNode): boolean {
+  return nodeAt(yaml, ['services']) !== undefined && nodeAt(yaml, ['image']) === undefined;
 }

@@ -2,13 +2,14 @@ import { PREDEFINED_NETWORKS } from '@skep/objects';
 import { MOUNT_PROPAGATIONS } from './values/mount.ts';
 import { REBALANCE_MODES } from './values/rebalance.ts';
 import { CONDITION_WORDS } from './values/dependency.ts';
-import { choice, flag, integer, type Keys, list, mapping, scalars, type Schema, text } from './schema.ts';
+import { choice, fileMode, flag, integer, type Keys, list, mapping, scalars, type Schema, text } from './schema.ts';
 
 const duration = text('a duration such as 10s or 1m30s');
-const size: Schema = { type: ['string', 'integer'], expected: 'a size such as 64k, 512m or 2g' };
-const oneOrMore = (expected: string): Schema => ({ type: ['string', 'array'], expected, items: text() });
+export const cores: Schema = { type: ['string', 'number'], expected: 'a number of cores such as 0.5' };
+export const size: Schema = { type: ['string', 'integer'], expected: 'a size such as 64k, 512m or 2g' };
+export const oneOrMore = (expected: string): Schema => ({ type: ['string', 'array'], expected, items: text() });
 /** A list of NAME=VALUE strings, or a mapping. */
-const pairs = (expected = 'a mapping, or a list of NAME=VALUE'): Schema => ({
+export const pairs = (expected = 'a mapping, or a list of NAME=VALUE'): Schema => ({
   type: ['object', 'array'],
   expected,
   additionalProperties: { type: ['string', 'null'], expected: 'a string' },
@@ -31,7 +32,7 @@ const changeConfig = (actions: readonly string[], more: Keys = {}): Schema =>
   });
 
 const amounts: Keys = {
-  cpus: ['Number of CPU cores', { type: ['string', 'number'], expected: 'a number of cores such as 0.5' }],
+  cpus: ['Number of CPU cores', cores],
   memory: ['Amount of memory', size],
 };
 
@@ -215,7 +216,7 @@ const port: Schema = {
 
 const tmpfsOptions = mapping({
   size: ['Maximum size', size],
-  mode: ['File mode of the mount', { type: ['string', 'integer'], expected: 'permission bits such as "1770"' }],
+  mode: ['File mode of the mount', fileMode('permission bits such as 01770')],
   options: ['Mount options', list('a list of options such as exec')],
 });
 
@@ -258,7 +259,7 @@ const fileReference = (kind: string, defaultTarget: string): Schema => ({
       target: [`Path of the file (default ${defaultTarget})`, text('a path in the container')],
       uid: ['User that owns the file', { type: ['string', 'integer'], expected: 'a numeric user ID' }],
       gid: ['Group that owns the file', { type: ['string', 'integer'], expected: 'a numeric group ID' }],
-      mode: ['File mode (default 0444)', { type: ['string', 'integer'], expected: 'permission bits such as 0440' }],
+      mode: ['File mode (default 0444)', fileMode('permission bits such as 0440')],
     },
     ['source'],
   ),
@@ -381,16 +382,3 @@ export const serviceSchema: Schema = mapping(
   },
   ['name', 'image'],
 );
-
-/** Paths where numbers and booleans keep their source text: `LEVEL: 1.10` is not 1.1. */
-export const TEXTUAL_PATHS: readonly (readonly string[])[] = [
-  ['environment'],
-  ['labels'],
-  ['sysctls'],
-  ['command'],
-  ['entrypoint'],
-  ['group_add'],
-  ['user'],
-  ['healthcheck', 'test'],
-  ['deploy', 'labels'],
-];

@@ -128,11 +128,11 @@ export function pathIn(directory: string, given: string): string {
   return path.isAbsolute(given) ? given : path.join(directory, given);
 }
 
-function codeOf(error: unknown): unknown {
+export function codeOf(error: unknown): unknown {
   return error instanceof Error && 'code' in error ? error.code : undefined;
 }
 
-function refuseUnreadable({ name, place }: FileReference, error: unknown): never {
+export function refuseUnreadable({ name, place }: FileReference, error: unknown): never {
   const reason = REASONS.get(codeOf(error)) ?? (error instanceof Error ? error.message : String(error));
   refuse(place, `cannot read ${name}: ${reason.replace(/\.$/, '')}. Check the path.`);
 }

@@ -125,6 +125,7 @@ export {
 export {
   DEFAULT_NODE_ADDRESSES,
   MTU_BOUNDS,
+  NETWORK_OPTION_NAMES,
   NODE_ADDRESSES_BOUNDS,
   resolveNetworkOptions,
   validateNetworkSpec,

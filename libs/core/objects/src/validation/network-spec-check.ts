@@ -18,7 +18,7 @@ const SUBNET_PREFIX_BOUNDS = { low: 8, high: 29 } as const;
 /** The engine's own networks; one of ours beside them could not be told apart on its command line. */
 const ENGINE_NETWORK_NAMES: readonly string[] = [...PREDEFINED_NETWORKS, 'default', 'container', 'skep_gw'];
 
-const OPTION_NAMES = ['mtu', 'node-addresses', 'encrypted'] as const;
+export const NETWORK_OPTION_NAMES = ['mtu', 'node-addresses', 'encrypted'] as const;
 
 /** `--opt encrypted` alone is how Docker's users ask for it. */
 const ENCRYPTED_VALUES = ['', 'true', 'false'];
@@ -84,8 +84,8 @@ function checkAddresses(list: ProblemList, spec: NetworkSpec): void {
 
 function checkDriverOptions(list: ProblemList, spec: NetworkSpec): void {
   for (const name of Object.keys(spec.driverOptions)) {
-    const isKnown = OPTION_NAMES.some((known) => known === name);
-    list.check(isKnown, 'driverOptions', name, `one of ${OPTION_NAMES.join(', ')}`);
+    const isKnown = NETWORK_OPTION_NAMES.some((known) => known === name);
+    list.check(isKnown, 'driverOptions', name, `one of ${NETWORK_OPTION_NAMES.join(', ')}`);
   }
   const { mtuBytes, nodeAddresses } = resolveNetworkOptions(spec);
   if (spec.driverOptions['mtu'] !== undefined) list.integer('driverOptions.mtu', mtuBytes, MTU_BOUNDS);

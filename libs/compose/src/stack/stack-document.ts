@@ -1,0 +1,121 @@
+// The definitions of a Compose file, once they have passed their schemas. They also hold the keys that are ignored.
+import type { NetworkDocument } from '../network-document.ts';
+import type {
+  FileReferenceDocument,
+  Pairs,
+  PortDocument,
+  ServiceDocument,
+  VolumeDocument,
+} from '../service-document.ts';
+
+export type Texts = Readonly<Record<string, string>>;
+export type Hosts = readonly string[] | Readonly<Record<string, string | readonly string[]>>;
+
+export interface BuildDocument {
+  readonly context?: string;
+  readonly dockerfile?: string;
+  readonly dockerfile_inline?: string;
+  readonly args?: Pairs;
+  readonly target?: string;
+  readonly labels?: Pairs;
+  readonly network?: string;
+  readonly no_cache?: boolean;
+  readonly pull?: boolean;
+  readonly tags?: readonly string[];
+  readonly extra_hosts?: Hosts;
+  readonly shm_size?: string | number;
+  readonly cache_from?: readonly string[];
+  readonly platforms?: readonly string[];
+}
+
+export interface EnvFileDocument {
+  readonly path: string;
+  readonly required?: boolean;
+  readonly format?: 'raw';
+}
+
+export interface DependencyDocument {
+  readonly condition?: string;
+  readonly required?: boolean;
+}
+
+export interface MountDocument extends VolumeDocument {
+  readonly consistency?: string;
+  readonly bind?: VolumeDocument['bind'] & { readonly selinux?: string };
+}
+
+type Replace<Base, Changes> = Omit<Base, keyof Changes> & Changes;
+
+/** A service as it is written. */
+export type ComposeService = Replace<
+  Omit<ServiceDocument, 'kind' | 'name'>,
+  {
+    readonly image?: string;
+    readonly build?: string | BuildDocument;
+    readonly env_file?: string | readonly (string | EnvFileDocument)[];
+    readonly label_file?: string | readonly string[];
+    readonly extra_hosts?: Hosts;
+    readonly depends_on?: readonly string[] | Readonly<Record<string, DependencyDocument | null>>;
+    readonly profiles?: unknown;
+    readonly links?: string | readonly string[];
+    readonly network_mode?: string;
+    readonly restart?: string;
+    readonly scale?: number;
+    readonly cpus?: string | number;
+    readonly mem_limit?: string | number;
+    readonly mem_reservation?: string | number;
+    readonly pids_limit?: number;
+  }
+>;
+
+export type NormalBuild = Replace<
+  BuildDocument,
+  { readonly context: string; readonly args?: Texts; readonly labels?: Texts; readonly extra_hosts?: readonly string[] }
+>;
+
+/** A service in long forms, with absolute paths, and with its files of variables and labels read. */
+export type NormalService = Replace<
+  Omit<ComposeService, 'env_file' | 'label_file' | 'profiles'>,
+  {
+    readonly build?: NormalBuild;
+    /** A variable that is not set anywhere is null. */
+    readonly environment?: Readonly<Record<string, string | null>>;
+    readonly extra_hosts?: readonly string[];
+    readonly depends_on?: Readonly<Record<string, DependencyDocument>>;
+    readonly links?: readonly string[];
+    readonly networks?: Readonly<Record<string, { readonly aliases?: readonly string[] } | null>>;
+    readonly ports?: readonly PortDocument[];
+    readonly volumes?: readonly MountDocument[];
+    readonly secrets?: readonly FileReferenceDocument[];
+    readonly configs?: readonly FileReferenceDocument[];
+  }
+>;
+
+/** A network, volume, secret or config. Its schema decides which of the keys it can have. */
+export interface ComposeResource extends Pick<NetworkDocument, 'internal' | 'attachable' | 'enable_ipv6'> {
+  readonly name?: string;
+  readonly external?: boolean | { readonly name?: string };
+  readonly labels?: Pairs;
+  readonly driver?: string;
+  readonly driver_opts?: Texts;
+  readonly enable_ipv4?: boolean;
+  readonly ipam?: NetworkDocument['ipam'] & { readonly driver?: string };
+  readonly file?: string;
+  readonly environment?: string;
+  readonly content?: string;
+  readonly template_driver?: string;
+}
+
+/** A resource with its name in the cluster. */
+export type NormalResource = Replace<
+  ComposeResource,
+  { readonly name: string; readonly external?: true; readonly labels?: Texts }
+>;
+
+export function isList<T>(given: readonly T[] | object | string | undefined): given is readonly T[] {
+  return Array.isArray(given);
+}
+
+export function toList<T>(given: string | readonly T[] | undefined): readonly (T | string)[] {
+  return typeof given === 'string' ? [given] : (given ?? []);
+}

@@ -1,0 +1,241 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { NetworkSpec } from '@skep/contracts';
+import { isPredefinedNetwork } from '@skep/objects';
+import type { DesiredFile } from '../file-document.ts';
+import { findingLines, formatPlace } from '../file-problems.ts';
+import { type LoadOptions, loadProject } from '../load/load-project.ts';
+import type { SourceBytes } from '../source/decode.ts';
+import { shapeCheck } from '../schema-check.ts';
+import type { DesiredService, ReadServices } from '../service-files.ts';
+import type { MappingNode, SourceNode } from '../source/source-node.ts';
+import { isNull, mappingNode } from '../source/tree.ts';
+import { normaliseService } from './normalise-service.ts';
+import { StackInputs } from './stack-inputs.ts';
+import { linkAliases, type ServiceEntry } from './service-networks.ts';
+import { type StackBuild, toStackBuild } from './stack-build.ts';
+import { type ComposeModel, escapeModel } from './stack-config.ts';
+import type { ComposeResource, ComposeService, NormalResource } from './stack-document.ts';
+import { STACK_DEFAULT_NETWORK, type StackNames, withoutDots } from './stack-names.ts';
+import { type Findings, Report } from './stack-report.ts';
+import { normaliseResource, toStackFile, toStackNetwork } from './stack-resources.ts';
+import { SECTION_SCHEMAS, type Section, stackSchema } from './stack-schema.ts';
+import { toStackService } from './stack-service.ts';
+
+/** Inputs besides the Compose files. */
+export interface StackOptions extends LoadOptions {
+  /** The stack's name, which prefixes the names of its objects. */
+  readonly stack: string;
+}
+
+type StackObjects = Extract<ReadServices, { kind: 'services' }> & {
+  /** The merged and normalised model, as a Compose file that gives the same stack. */
+  readonly config: ComposeModel;
+  readonly builds: readonly StackBuild[];
+};
+
+/** The objects of a stack, or all problems of its files. */
+export type ReadStack =
+  | (StackObjects & {
+      readonly warnings: readonly string[];
+      /** Information that needs no action, such as which `.env` file was read. */
+      readonly notes: readonly string[];
+    })
+  | Extract<ReadServices, { kind: 'problems' }>;
+
+type ResourceSection = Exclude<Section, 'services'>;
+
+interface ResourceEntry {
+  readonly resource: NormalResource;
+  readonly report: Report;
+}
+
+const checkTopLevel = shapeCheck<object>(stackSchema, 'compose');
+const checkService = shapeCheck<ComposeService>(SECTION_SCHEMAS.services, 'compose');
+const RESOURCE_CHECKS = {
+  networks: shapeCheck<ComposeResource>(SECTION_SCHEMAS.networks, 'compose'),
+  volumes: shapeCheck<ComposeResource>(SECTION_SCHEMAS.volumes, 'compose'),
+  secrets: shapeCheck<ComposeResource>(SECTION_SCHEMAS.secrets, 'compose'),
+  configs: shapeCheck<ComposeResource>(SECTION_SCHEMAS.configs, 'compose'),
+};
+
+/** Reads Compose files as one stack. Returns objects only if all of it is valid. */
+export function readStackFile(files: readonly SourceBytes[], options: StackOptions): ReadStack {
+  const project = loadProject(files, options);
+  if ('problems' in project) return { kind: 'problems', lines: findingLines(project.problems) };
+  const reading = new StackReading(project.root, options.stack, new StackInputs(project, options.readBytes));
+  const objects = reading.read();
+  const { problems, warnings } = reading.findings;
+  if (problems.length > 0) return { kind: 'problems', lines: findingLines(problems) };
+  return { ...objects, warnings: findingLines([...project.warnings, ...warnings]), notes: project.notes };
+}
+
+class StackReading {
+  readonly findings: Findings = { problems: [], warnings: [] };
+  private readonly root: MappingNode;
+  private readonly stack: string;
+  private readonly inputs: StackInputs;
+
+  constructor(root: MappingNode, stack: string, inputs: StackInputs) {
+    this.root = root;
+    this.stack = stack;
+    this.inputs = inputs;
+  }
+
+  /** The result is valid only if there are no problems. */
+  read(): StackObjects {
+    const { stack, inputs } = this;
+    this.checkTopLevel();
+    const networks = this.readResources('networks');
+    const volumes = this.readResources('volumes');
+    const secrets = this.readResources('secrets');
+    const configs = this.readResources('configs');
+    const entries = this.readServices();
+    const names: StackNames = {
+      stack,
+      services: this.nameServices(),
+      networks: resourcesOf(networks),
+      volumes: resourcesOf(volumes),
+      secrets: resourcesOf(secrets),
+      configs: resourcesOf(configs),
+    };
+    const context = { names, links: linkAliases(entries), inputs };
+    const builds: StackBuild[] = [];
+    const services = [...entries].map(([key, entry]): DesiredService => {
+      const { service, report } = entry;
+      const spec = toStackService(key, entry, context);
+      if (service.build)
+        builds.push(toStackBuild(service.build, spec.annotations.name, spec.task.container.image, report));
+      return { spec, modePlace: formatPlace(report.place(['deploy', 'mode'])) };
+    });
+    const joined = new Set(services.flatMap(({ spec }) => spec.task.networks.map(({ target }) => target)));
+    const mounted = new Set(services.flatMap(({ spec }) => spec.task.container.mounts.map(({ source }) => source)));
+    warnOfUnused(networks, joined);
+    warnOfUnused(volumes, mounted);
+    const model = {
+      services: [...entries].map(([key, { service }]) => [key, service] as const),
+      networks: [...names.networks].filter(([key, { name }]) => key !== STACK_DEFAULT_NETWORK || joined.has(name)),
+      volumes: [...names.volumes],
+      secrets: [...names.secrets],
+      configs: [...names.configs],
+    };
+    const sections = Object.entries<readonly (readonly [string, object])[]>(model)
+      .filter(([, definitions]) => definitions.length > 0)
+      .map(([section, definitions]) => [section, Object.fromEntries(definitions)] as const);
+    return {
+      kind: 'services',
+      services,
+      networks: this.toNetworks(networks, joined),
+      volumes: [],
+      files: [...this.toFiles('Secret', secrets), ...this.toFiles('Config', configs)],
+      config: escapeModel({ name: stack, ...Object.fromEntries(sections) }),
+      builds,
+    };
+  }
+
+  private report(...base: readonly string[]): Report {
+    return new Report(this.root, base, this.findings);
+  }
+
+  private checkTopLevel(): void {
+    const report = this.report();
+    report.acceptShape(checkTopLevel(this.root));
+    const name = this.root.entries.get('name')?.value;
+    if (name !== undefined && (name.kind !== 'scalar' || name.text !== this.stack)) {
+      report.ignore(['name'], `The command line names the stack ${this.stack}`);
+    }
+    if (this.definitions('services').length > 0) return;
+    this.findings.problems.push({
+      place: report.place(['services'], 'key'),
+      text: 'no services are defined. Expected a Compose file with "services: { NAME: { image: … } }".',
+    });
+  }
+
+  /** A name without a value is an empty definition. */
+  private definitions(section: Section): (readonly [string, SourceNode])[] {
+    const node = this.root.entries.get(section)?.value;
+    if (node?.kind !== 'mapping') return [];
+    return [...node.entries].map(([key, { value }]) => [key, isNull(value) ? mappingNode([], value.place) : value]);
+  }
+
+  private readResources(section: ResourceSection): ReadonlyMap<string, ResourceEntry> {
+    const read = (key: string, node?: SourceNode): readonly [string, ResourceEntry] => {
+      const report = this.report(section, key);
+      const shape = node === undefined ? {} : report.acceptShape(RESOURCE_CHECKS[section](node));
+      // An invalid definition counts as external, so that it causes no further problems.
+      const given = shape ?? { external: true, name: `${this.stack}_${key}` };
+      return [
+        key,
+        { report, resource: normaliseResource(given, { stack: this.stack, section, key }, this.inputs, report) },
+      ];
+    };
+    return new Map([
+      ...(section === 'networks' ? [read(STACK_DEFAULT_NETWORK)] : []),
+      ...this.definitions(section).map(([key, node]) => read(key, node)),
+    ]);
+  }
+
+  /** Those that have a valid shape. */
+  private readServices(): ReadonlyMap<string, ServiceEntry> {
+    return new Map(
+      this.definitions('services').flatMap(([key, node]) => {
+        const report = this.report('services', key);
+        const given = report.acceptShape(checkService(node));
+        return given === undefined ? [] : [[key, { report, service: normaliseService(given, this.inputs, report) }]];
+      }),
+    );
+  }
+
+  private nameServices(): StackNames['services'] {
+    const keys = new Map<string, string>();
+    return new Map(
+      this.definitions('services').map(([key]) => {
+        const report = this.report('services', key);
+        const name = withoutDots(`${this.stack}_${key}`, report);
+        const earlier = keys.get(name.toLowerCase());
+        if (earlier !== undefined) report.problem([], sameName(earlier, name));
+        keys.set(name.toLowerCase(), key);
+        return [key, { name }];
+      }),
+    );
+  }
+
+  /** As in Docker, only the networks that services join are created. */
+  private toNetworks(entries: ReadonlyMap<string, ResourceEntry>, joined: ReadonlySet<string>): NetworkSpec[] {
+    return createdOf(entries)
+      .filter(({ resource }) => joined.has(resource.name) && !isPredefinedNetwork(resource.name))
+      .map(({ resource, report }) => toStackNetwork(resource, this.stack, report));
+  }
+
+  private toFiles(kind: 'Secret' | 'Config', entries: ReadonlyMap<string, ResourceEntry>): DesiredFile[] {
+    const where = { stack: this.stack, kind };
+    return createdOf(entries).map(({ resource, report }) => toStackFile(resource, where, this.inputs, report));
+  }
+}
+
+function resourcesOf(entries: ReadonlyMap<string, ResourceEntry>): ReadonlyMap<string, NormalResource> {
+  return new Map([...entries].map(([key, { resource }]) => [key, resource]));
+}
+
+/** The definitions that are not external, once for each name. Two with one name must be equal. */
+function createdOf(entries: ReadonlyMap<string, ResourceEntry>): readonly ResourceEntry[] {
+  const first = new Map<string, readonly [string, ResourceEntry]>();
+  for (const [key, entry] of entries) {
+    const { resource, report } = entry;
+    if (resource.external) continue;
+    const earlier = first.get(resource.name.toLowerCase());
+    if (earlier === undefined) first.set(resource.name.toLowerCase(), [key, entry]);
+    else if (!isDeepStrictEqual(earlier[1].resource, resource)) report.problem([], sameName(earlier[0], resource.name));
+  }
+  return [...first.values()].map(([, entry]) => entry);
+}
+
+function sameName(earlier: string, name: string): string {
+  return `its name in the cluster, ${name}, is already used by "${earlier}". Choose another name.`;
+}
+
+function warnOfUnused(entries: ReadonlyMap<string, ResourceEntry>, used: ReadonlySet<string>): void {
+  for (const { resource, report } of entries.values()) {
+    const hasOptions = !resource.external && Object.keys(resource).length > 1;
+    if (hasOptions && !used.has(resource.name)) report.warn([], 'is not created. No service uses it.');
+  }
+}

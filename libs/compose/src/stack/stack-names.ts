@@ -1,0 +1,21 @@
+import { STACK_LABEL } from '@skep/objects';
+import type { NormalResource, Texts } from './stack-document.ts';
+import type { Report } from './stack-report.ts';
+import type { Section } from './stack-schema.ts';
+
+/** The network of services that name none. */
+export const STACK_DEFAULT_NETWORK = 'default';
+
+/** The definitions of a file, by the names that its services use. Each has its name in the cluster. */
+export type StackNames = { readonly stack: string } & Readonly<Record<Section, ReadonlyMap<string, NormalResource>>>;
+
+/** The name of a service or network is one DNS label, so it cannot have dots. */
+export function withoutDots(name: string, report: Report): string {
+  const label = name.replaceAll('.', '-');
+  if (label !== name) report.warn([], `is named ${label} in the cluster, where such a name cannot contain dots.`);
+  return label;
+}
+
+export function withStackLabel(labels: Texts | undefined, stack: string): Texts {
+  return { ...labels, [STACK_LABEL]: stack };
+}

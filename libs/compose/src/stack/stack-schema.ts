@@ -1,0 +1,244 @@
+// Every key of the Compose specification. A key is supported unless it is marked as ignored or refused. Validation,
+// warnings and the reference page all come from these tables.
+import {
+  choice,
+  extend,
+  flag,
+  ignored,
+  integer,
+  type Keys,
+  list,
+  mapping,
+  propertiesOf,
+  refused,
+  scalars,
+  type Schema,
+  text,
+} from '../schema.ts';
+import { cores, oneOrMore, pairs, serviceSchema, size } from '../service-schema.ts';
+import { fileSchema } from '../file-document.ts';
+import { networkSchema } from '../network-document.ts';
+
+const WINDOWS = 'It is only for Windows containers, which Skep does not run';
+const CPU_TUNING = ignored('Tasks have no CPU scheduler settings. Use cpus to set a limit');
+const NAMESPACE = ignored("Tasks use the engine's default namespaces and cgroups");
+const ADDRESS = ignored('The cluster assigns the addresses of tasks. Connect by service name');
+const INTERFACE = ignored("The cluster configures a task's interfaces and routes");
+const HOOK = refused('Tasks have no lifecycle hooks. Run the command in the entrypoint or as a job');
+const MODELS = refused('Skep has no model runner. Run the model as a service');
+const BUILDKIT = ignored('Stack builds have no BuildKit features');
+
+const hosts: Schema = {
+  ...pairs('a mapping, or a list of HOST:IP'),
+  additionalProperties: oneOrMore('an IP address or a list of them'),
+};
+
+const build: Schema = {
+  ...mapping({
+    context: ["Directory to build (default: the Compose file's)", text('a path')],
+    dockerfile: ['Dockerfile, relative to the context', text('a path')],
+    dockerfile_inline: ['Content of the Dockerfile', text()],
+    args: ['Build arguments', pairs()],
+    target: ['Stage to build', text('a stage name')],
+    labels: ['Image labels', pairs()],
+    network: ['Network for RUN instructions', text('a network name')],
+    no_cache: ['Do not use the build cache', flag],
+    pull: ['Always pull base images', flag],
+    tags: ['Additional names for the image', list('a list of image references')],
+    extra_hosts: ['Additional /etc/hosts entries during the build', hosts],
+    shm_size: ['Size of /dev/shm during the build', size],
+    cache_from: ['Images to use as cache sources', list('a list of image references')],
+    platforms: ['Platforms to build for', list('a list of platforms such as linux/amd64')],
+    additional_contexts: BUILDKIT,
+    cache_to: BUILDKIT,
+    entitlements: BUILDKIT,
+    no_cache_filter: BUILDKIT,
+    privileged: BUILDKIT,
+    provenance: BUILDKIT,
+    sbom: BUILDKIT,
+    secrets: BUILDKIT,
+    ssh: BUILDKIT,
+    isolation: ignored(WINDOWS),
+    ulimits: ignored("Builds use the engine's default limits"),
+  }),
+  type: ['object', 'string'],
+  expected: 'a path, or a mapping with context',
+};
+
+const envFile: Schema = {
+  ...mapping(
+    {
+      path: ['File to read', text('a path')],
+      required: ['Fail if the file is missing (default true)', flag],
+      format: ['Take values as they are, with quotes and dollar signs', choice('raw')],
+    },
+    ['path'],
+  ),
+  type: ['object', 'string'],
+  expected: 'a path, or a mapping with path',
+  hasExtensions: false,
+};
+
+const serviceKeys: Keys = {
+  build: ['How "stack deploy --build" builds the image', build],
+  env_file: ['Files of environment variables', { ...oneOrMore('a path or a list of files'), items: envFile }],
+  label_file: ['Files of container labels', oneOrMore('a path or a list of paths')],
+  extra_hosts: ['Additional /etc/hosts entries', hosts],
+  extends: ['Service to inherit from, in this file or another', { expected: 'a service, or service and file' }],
+  profiles: ['Deploy the service only if one of these profiles is active', { expected: 'a list of profiles' }],
+  links: ['Aliases for other services, on the networks that both join', oneOrMore('a list of SERVICE[:ALIAS]')],
+  network_mode: [
+    "Predefined network to use instead of networks. Another container's network is refused",
+    text('host, bridge or none'),
+  ],
+  restart: ['Default for deploy.restart_policy', text('no, always, unless-stopped or on-failure[:ATTEMPTS]')],
+  scale: ['Default for deploy.replicas', integer()],
+  cpus: ['Default for deploy.resources.limits.cpus', cores],
+  mem_limit: ['Default for deploy.resources.limits.memory', size],
+  mem_reservation: ['Default for deploy.resources.reservations.memory', size],
+  pids_limit: ['Default for deploy.resources.limits.pids', integer()],
+  annotations: ignored('Tasks have no OCI annotations. Use labels'),
+  attach: ignored('A deploy does not show logs. Use "swarmctl service logs"'),
+  blkio_config: ignored('Tasks have no block I/O limits'),
+  cgroup: NAMESPACE,
+  cgroup_parent: NAMESPACE,
+  container_name: ignored('Containers are named after their tasks. Connect by service name or network alias'),
+  cpu_count: CPU_TUNING,
+  cpu_percent: CPU_TUNING,
+  cpu_period: CPU_TUNING,
+  cpu_quota: CPU_TUNING,
+  cpu_rt_period: CPU_TUNING,
+  cpu_rt_runtime: CPU_TUNING,
+  cpu_shares: CPU_TUNING,
+  cpuset: CPU_TUNING,
+  credential_spec: ignored(WINDOWS),
+  develop: ignored('It is only for "docker compose watch"'),
+  domainname: ignored('Tasks have no NIS domain name. Use hostname or dns_search'),
+  expose: ignored('Services on the same network can reach all ports of each other'),
+  external_links: ignored('Join an external network to reach services outside the stack'),
+  ipc: NAMESPACE,
+  isolation: ignored(WINDOWS),
+  mac_address: ADDRESS,
+  oom_kill_disable: ignored('The OOM killer cannot be disabled for a task. Use oom_score_adj'),
+  pid: NAMESPACE,
+  platform: ignored('Each node runs the image for its own platform. Use a constraint on node.platform.arch'),
+  pull_policy: ignored('A deploy resolves the image, and nodes pull it when they need it'),
+  pull_refresh_after: ignored('A deploy resolves the image, and nodes pull it when they need it'),
+  runtime: ignored("Tasks use the engine's default runtime"),
+  storage_opt: ignored("Tasks use the engine's default storage options"),
+  userns_mode: NAMESPACE,
+  uts: NAMESPACE,
+  models: MODELS,
+  post_start: HOOK,
+  pre_start: HOOK,
+  pre_stop: HOOK,
+  provider: refused('Skep runs only containers. Create the resource separately'),
+  use_api_socket: refused("Tasks do not get your credentials. Mount the engine's socket and a secret instead"),
+  volumes_from: refused('Tasks can run on different nodes. Mount a named volume in both services'),
+};
+
+/** An `apply` document without the keys that only it has. None of the others is required. */
+function withoutHeader(schema: Schema): Schema {
+  const kept = Object.entries(propertiesOf(schema)).filter(([key]) => key !== 'kind' && key !== 'name');
+  return { ...schema, properties: Object.fromEntries(kept), required: [] };
+}
+
+const stackServiceSchema: Schema = extend(withoutHeader(serviceSchema), {
+  '': serviceKeys,
+  'depends_on.*': {
+    required: ['With false, the dependency may be absent from the stack (default true)', flag],
+    restart: ignored('Updating a service does not restart the services that depend on it'),
+  },
+  'deploy.restart_policy': {
+    condition: [
+      'When to restart (default any; on-failure for jobs)',
+      choice('none', 'on-failure', 'any', 'no', 'always', 'unless-stopped'),
+    ],
+  },
+  'deploy.resources.reservations.devices.[]': { options: ['Driver options', pairs()] },
+  'gpus.[]': { options: ['Driver options', pairs()] },
+  'networks.*': {
+    ipv4_address: ADDRESS,
+    ipv6_address: ADDRESS,
+    link_local_ips: ADDRESS,
+    mac_address: ADDRESS,
+    driver_opts: INTERFACE,
+    gw_priority: INTERFACE,
+    interface_name: INTERFACE,
+    priority: INTERFACE,
+  },
+  'ports.[]': { app_protocol: ignored('Ports are balanced by connection, whatever the application protocol') },
+  'volumes.[]': {
+    consistency: ignored('It is only for Docker Desktop'),
+    image: refused('Tasks cannot mount images. Copy the files into the image or a volume'),
+  },
+  'volumes.[].bind': { selinux: ignored('Nodes do not relabel files. Set the SELinux label on each node') },
+});
+
+function resourceKeys(kind: string, hasExtensions: boolean): Keys {
+  const external = mapping({ name: ['Older form of name', text()] });
+  return {
+    name: [`Name of the ${kind} in the cluster (default STACK_NAME)`, text()],
+    external: [
+      `Use an existing ${kind} instead of creating one`,
+      { ...external, type: ['boolean', 'object'], expected: 'true or false', hasExtensions },
+    ],
+    labels: [`Labels of the ${kind}`, pairs()],
+  };
+}
+
+const stackNetworkSchema: Schema = extend(withoutHeader(networkSchema), {
+  '': {
+    ...resourceKeys('network', true),
+    driver: ['Any driver gives an overlay network; others than overlay give a warning', text('a network driver')],
+    driver_opts: ['encrypted, mtu and node-addresses; other options give a warning', scalars('a mapping of options')],
+    enable_ipv4: ['Networks always have IPv4, so false gives a warning', flag],
+  },
+  ipam: {
+    driver: ['The cluster assigns addresses, so others than default give a warning', text('an IPAM driver')],
+    options: ignored('The cluster assigns addresses without an IPAM driver'),
+  },
+  'ipam.config.[]': { aux_addresses: ignored('Use ip_range to keep addresses free') },
+});
+
+const stackVolumeSchema: Schema = mapping({
+  ...resourceKeys('volume', true),
+  driver: ['Driver that creates the volume on each node', text('a volume driver')],
+  driver_opts: ['Options for the volume driver', scalars('a mapping of options')],
+});
+
+const stackConfigSchema: Schema = extend(withoutHeader(fileSchema), { '': resourceKeys('config', false) });
+
+const stackSecretSchema: Schema = extend(withoutHeader(fileSchema), {
+  '': {
+    ...resourceKeys('secret', false),
+    driver: refused('Skep has no secret drivers. Use file or environment'),
+    driver_opts: ignored('Skep has no secret drivers'),
+  },
+});
+
+/** The schema of each definition in a section. */
+export const SECTION_SCHEMAS = {
+  services: stackServiceSchema,
+  networks: stackNetworkSchema,
+  volumes: stackVolumeSchema,
+  secrets: stackSecretSchema,
+  configs: stackConfigSchema,
+} as const;
+
+export type Section = keyof typeof SECTION_SCHEMAS;
+
+const section: Schema = { type: 'object', expected: 'a mapping from names to definitions' };
+
+/** The top level. Definitions are checked one by one, so that an invalid one does not hide problems in the others. */
+export const stackSchema: Schema = mapping({
+  version: ['Accepted for older files; every version is read the same way', { expected: 'any value' }],
+  name: ['The command line names the stack, so another name gives a warning', { expected: 'a name' }],
+  include: ['Other Compose files whose definitions are added', { expected: 'a list of files' }],
+  services: ['Services of the stack', section],
+  networks: ['Networks that the services join', section],
+  volumes: ['Named volumes that the services mount', section],
+  secrets: ['Secrets that the services mount', section],
+  configs: ['Configs that the services mount', section],
+  models: MODELS,
+});

@@ -1,0 +1,154 @@
+import type { ServiceSpec } from '@skep/contracts';
+import type { DocumentPath } from '../document-path.ts';
+import { toServiceSpec } from '../document-to-spec.ts';
+import type { FileReferenceDocument, ServiceDocument } from '../service-document.ts';
+import { present } from '../values/parsed.ts';
+import { toTexts } from './normalise-pairs.ts';
+import type { StackInputs } from './stack-inputs.ts';
+import { toDeploy } from './service-deploy.ts';
+import { type LinkAliases, notDefined, type ServiceEntry, toNetworking } from './service-networks.ts';
+import { type MountDocument, type NormalService, toList } from './stack-document.ts';
+import { type StackNames, withStackLabel } from './stack-names.ts';
+import type { Report } from './stack-report.ts';
+
+/** What a service needs to know about the rest of its stack. */
+export interface StackContext {
+  readonly names: StackNames;
+  readonly links: LinkAliases;
+  readonly inputs: StackInputs;
+}
+
+/** Converts a service to an `apply` document with the names that the cluster uses, and that to a spec. */
+export function toStackService(key: string, entry: ServiceEntry, { names, links, inputs }: StackContext): ServiceSpec {
+  const { service, report } = entry;
+  const { network_mode: _, environment = {}, volumes, secrets, configs, healthcheck, security_opt, ...rest } = service;
+  const { stack } = names;
+  const deploy = toDeploy(service, report);
+  const { placement } = deploy;
+  // An affinity can also name a service of another stack, by its full name.
+  const affinities = placement?.affinities?.map((affinity) => ({
+    ...affinity,
+    ...present('service', names.services.get(affinity.service ?? '')?.name),
+  }));
+  const document: ServiceDocument = {
+    ...rest,
+    name: names.services.get(key)?.name ?? key,
+    image: toImage(service, `${stack}-${key}`.toLowerCase(), report),
+    environment: Object.fromEntries(Object.entries(environment).filter(([, text]) => text !== null)),
+    labels: withStackLabel(toTexts(service.labels, ['labels'], report), stack),
+    deploy: {
+      ...deploy,
+      labels: withStackLabel(toTexts(deploy.labels, ['deploy', 'labels'], report), stack),
+      ...present('placement', affinities && { ...placement, affinities }),
+    },
+    depends_on: toDependencies(service, names, report),
+    ...toNetworking(key, entry, names, links),
+    ...present(
+      'volumes',
+      volumes?.map((mount, index) => toMount(mount, ['volumes', index], names, report)),
+    ),
+    ...present('secrets', secrets && toReferences('secrets', secrets, names, report)),
+    ...present('configs', configs && toReferences('configs', configs, names, report)),
+    ...present('healthcheck', healthcheck && { ...healthcheck, test: toHealthTest(toList(healthcheck.test), report) }),
+    ...present('security_opt', security_opt && toSecurityOptions(security_opt, inputs, report)),
+  };
+  const { spec, problems } = toServiceSpec(document, {});
+  report.addProblems(problems);
+  return spec;
+}
+
+function toImage({ image, build }: NormalService, builtImage: string, report: Report): string {
+  const given = image?.trim();
+  if (!given && build === undefined) report.problem(['image'], 'missing value. Set image or build.');
+  return given || builtImage;
+}
+
+function toDependencies(
+  { depends_on: given = {} }: NormalService,
+  names: StackNames,
+  report: Report,
+): NonNullable<ServiceDocument['depends_on']> {
+  return Object.fromEntries(
+    Object.entries(given).flatMap(([key, how]) => {
+      const path = ['depends_on', key];
+      const name = names.services.get(key)?.name;
+      if (name === undefined) {
+        report.ignore(path, `The stack has no service "${key}"`);
+        return [];
+      }
+      if (how.required === false)
+        report.ignore([...path, 'required'], `The service waits for "${key}" even if it fails`);
+      report.move(path, ['depends_on', name]);
+      return [[name, how] as const];
+    }),
+  );
+}
+
+function toMount(given: MountDocument, path: DocumentPath, names: StackNames, report: Report): MountDocument {
+  const { bind, volume, tmpfs, ...common } = given;
+  for (const key of ['bind', 'volume', 'tmpfs'] as const) {
+    if (key !== given.type && given[key] !== undefined) report.ignore([...path, key], `The type is ${given.type}`);
+  }
+  if (given.type === 'bind') return { ...common, ...present('bind', bind) };
+  if (given.type === 'tmpfs') return { ...common, ...present('tmpfs', tmpfs) };
+  if (given.type !== 'volume') return common;
+  const mount = { ...common, ...present('volume', volume) };
+  if (!given.source) return mount;
+  const defined = names.volumes.get(given.source);
+  if (defined === undefined) {
+    report.problem(path, notDefined('volumes', given.source));
+    return { ...common, source: '' };
+  }
+  if (defined.external) return { ...mount, source: defined.name };
+  const own = (key: 'labels' | 'driver_opts') => toTexts(volume?.[key], [...path, 'volume', key], report);
+  const options = {
+    ...volume,
+    driver: volume?.driver || (defined.driver ?? ''),
+    driver_opts: { ...defined.driver_opts, ...own('driver_opts') },
+    labels: withStackLabel({ ...defined.labels, ...own('labels') }, names.stack),
+  };
+  return { ...mount, source: defined.name, volume: options };
+}
+
+/** In the container, a file keeps the name that the Compose file has for it. */
+function toReferences(
+  section: 'secrets' | 'configs',
+  references: readonly FileReferenceDocument[],
+  names: StackNames,
+  report: Report,
+): readonly FileReferenceDocument[] {
+  return references.map((reference, index) => {
+    const { source, target } = reference;
+    const name = names[section].get(source)?.name;
+    if (name === undefined) report.problem([section, index], notDefined(section, source));
+    return { ...reference, source: name ?? source, target: target || source };
+  });
+}
+
+/** Docker deploys malformed tests. These are the checks that its engine then runs. */
+function toHealthTest(test: readonly string[], report: Report): readonly string[] {
+  const [kind, ...words] = test;
+  const path = ['healthcheck', 'test'];
+  if (kind === 'CMD-SHELL' && words.length > 1) {
+    report.warn(path, `runs only "${words[0]}", because CMD-SHELL takes one string. Join the words, or use CMD.`);
+    return ['CMD', '/bin/sh', '-c', ...words];
+  }
+  if (kind === undefined || ['CMD', 'CMD-SHELL', 'NONE'].includes(kind)) return test;
+  report.ignore(path, 'A list must start with CMD, CMD-SHELL or NONE, so the service has no health check');
+  return ['NONE'];
+}
+
+function toSecurityOptions(options: readonly string[], inputs: StackInputs, report: Report): readonly string[] {
+  return report.flatMap(['security_opt'], options, (option, path) => {
+    // These only loosen confinement, so it is safe to run without them.
+    if (/^(systempaths|writable-cgroups)\b/.test(option)) {
+      report.ignore(path, "Tasks keep the engine's default for it");
+      return [];
+    }
+    if (!option.startsWith('seccomp=/')) return [option];
+    const profile = inputs.readText(option.slice('seccomp='.length), path, report)?.trimStart();
+    if (profile?.startsWith('{') === true) return [`seccomp=${profile}`];
+    if (profile !== undefined) report.problem(path, 'the file is not a seccomp profile. Expected a JSON object.');
+    return [];
+  });
+}
