@@ -10,3 +10,4 @@ export { networkSchema } from './network-document.ts';
 export { serviceSchema } from './service-schema.ts';
 export { volumeSchema } from './volume-document.ts';
 export { loadProject } from './load/load-project.ts';
+export { readText, type SourceBytes } from './source/decode.ts';

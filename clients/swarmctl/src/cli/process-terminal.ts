@@ -15,9 +15,15 @@ export function processTerminal(): Terminal {
       const { text } = await import('node:stream/consumers');
       return text(process.stdin);
     },
-    async readInputBytes() {
-      const { buffer } = await import('node:stream/consumers');
-      return buffer(process.stdin);
+    async readInputBytes(bytesMax = Infinity) {
+      const chunks: Buffer[] = [];
+      let total = 0;
+      for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
+        chunks.push(chunk);
+        total += chunk.length;
+        if (total > bytesMax) break;
+      }
+      return Buffer.concat(chunks);
     },
     ask,
     raw: () => ({ input: process.stdin, out: process.stdout, err: process.stderr }),

@@ -29,8 +29,8 @@ export interface Terminal {
   now(): number;
   /** All of the standard input. */
   readInput(): Promise<string>;
-  /** The same as it came, for what need not be text. */
-  readInputBytes(): Promise<Uint8Array>;
+  /** Standard input as bytes. Reading stops once there are more than `bytesMax`. */
+  readInputBytes(bytesMax?: number): Promise<Uint8Array>;
   /**
    * One line from the user, not shown while it is typed when `hidden`; undefined when there is no terminal to ask on.
    */

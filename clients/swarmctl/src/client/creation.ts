@@ -1,9 +1,9 @@
 import { envFileLines } from '@skep/compose/values';
-import { readFile } from 'node:fs/promises';
 import type { CreateServiceRequest, Service } from '@skep/contracts';
 import { CliError, failedWith } from '../cli/cli-error.ts';
 import type { Connection } from './connection.ts';
 import { READ } from './listing.ts';
+import { readBytes } from './source-files.ts';
 import { generateServiceName } from '../spec/generated-name.ts';
 
 /** A generated name may be taken already; another one is then tried. */
@@ -26,18 +26,27 @@ export async function createService(
   }
 }
 
-/** The lines of all the files that --env-file names. */
+/** The lines of all the files that --env-file names. They are literal, as for `docker run`. */
 export async function readEnvFiles(paths: readonly string[]): Promise<readonly string[]> {
-  const lines: string[] = [];
-  for (const path of paths) {
-    try {
-      lines.push(...envFileLines(await readFile(path, 'utf8')));
-    } catch (error) {
-      throw new CliError(
-        'usage',
-        `Cannot read --env-file "${path}": ${(error as Error).message}. Specify a readable file.`,
-      );
-    }
+  if (paths.length === 0) return [];
+  const { readText } = await import('@skep/compose');
+  return paths.flatMap((name) => {
+    const read = readText({ name, bytes: readEnvFile(name) });
+    if ('text' in read) return envFileLines(read.text);
+    const lines = read.problems.map(
+      ({ place, text }) => `Cannot read --env-file "${name}", line ${place.line}: ${text}`,
+    );
+    throw new CliError('usage', lines.join('\n'));
+  });
+}
+
+function readEnvFile(path: string): Uint8Array {
+  try {
+    return readBytes(path);
+  } catch (error) {
+    throw new CliError(
+      'usage',
+      `Cannot read --env-file "${path}": ${(error as Error).message}. Specify a readable file.`,
+    );
   }
-  return lines;
 }

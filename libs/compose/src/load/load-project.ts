@@ -71,7 +71,7 @@ function loadFiles(
       const inner = [...chain, path.resolve(source.name)];
       const included = includesOf(document).map((entry) => loadIncluded(files, entry, scope, inner));
       const own = mapAt(document, ['include'], () => undefined);
-      const whole = resolver.apply(importResources(own, included));
+      const whole = resolver.apply(importResources(own, included, files));
       // Each merge walks the result so far.
       files.budget.spend('values', extentOf(merged).values, document.place);
       merged = applyTags(mergeMappings(merged, whole, []));

@@ -1,7 +1,7 @@
 import { refuse } from '../source/refusal.ts';
 import type { MappingEntry, MappingNode, Place, SourceNode } from '../source/source-node.ts';
 import { isNull, itemsOf, mapChildren, mappingNode, stringNode, textAt } from '../source/tree.ts';
-import { IDENTITIES, uniqueItems } from './unique-items.ts';
+import { IDENTITIES, uniqueItems, wholeValue } from './unique-items.ts';
 
 type Path = readonly string[];
 type Rule = (base: SourceNode, over: SourceNode, path: Path) => SourceNode;
@@ -45,19 +45,14 @@ const asLogging: Rule = (base, over, path) => {
   return earlier !== undefined && later !== undefined && earlier !== later ? over : mergeByKind(base, over, path);
 };
 
+/** The later file says which subnets there are. Each keeps the earlier file's other settings. */
 const asSubnets: Rule = (base, over, path) => {
-  const pools = new Map<string | SourceNode, SourceNode>();
-  for (const pool of [...itemsOf(base), ...itemsOf(over)]) {
-    const key = textAt(pool, 'subnet') ?? pool;
-    pools.set(key, merge(pools.get(key), pool, [...path, '*']));
-  }
-  return { kind: 'sequence', items: [...pools.values()], place: base.place };
+  const earlier = new Map(itemsOf(base).map((pool) => [textAt(pool, 'subnet'), pool]));
+  return mapChildren(over, (pool) => merge(earlier.get(textAt(pool, 'subnet')), pool, [...path, '*']));
 };
 
 const asDependencies: Rule = (base, over, path) => {
-  if (base.kind === 'sequence' && over.kind === 'sequence') {
-    return uniqueItems({ ...base, items: [...base.items, ...over.items] }, (item) => textAt(item));
-  }
+  if (base.kind === 'sequence' && over.kind === 'sequence') return mergeByKind(base, over, path);
   const started = (name: string, place: Place): Named => [
     name,
     single('condition', stringNode('service_started', place)),
@@ -110,9 +105,8 @@ export function mergeMappings(base: MappingNode, over: MappingNode, path: Path):
 function mergeByKind(base: SourceNode, over: SourceNode, path: Path): SourceNode {
   if (base.kind === 'mapping' && over.kind === 'mapping') return mergeMappings(base, over, path);
   if (base.kind === 'sequence' && over.kind === 'sequence') {
-    const list = { ...base, items: [...base.items, ...over.items] };
     const identity = path[0] === 'services' ? IDENTITIES.get(path.slice(2).join('.')) : undefined;
-    return identity === undefined ? list : uniqueItems(list, identity);
+    return uniqueItems({ ...base, items: [...base.items, ...over.items] }, identity ?? wholeValue);
   }
   if (base.kind === 'scalar' || path.at(-1) === 'external') return over;
   const earlier = `the ${base.kind === 'mapping' ? 'mapping' : 'list'} at ${base.place.file}:${base.place.line}`;

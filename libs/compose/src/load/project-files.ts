@@ -25,6 +25,9 @@ export interface Scope {
   readonly environment: Environment;
 }
 
+/** Interpolation stops after this many problems in a file. */
+const PROBLEMS_MAX = 100;
+
 const REASONS: ReadonlyMap<unknown, string> = new Map([
   ['ENOENT', 'it does not exist'],
   ['EISDIR', 'it is a directory'],
@@ -35,7 +38,7 @@ const REASONS: ReadonlyMap<unknown, string> = new Map([
 export class ProjectFiles {
   readonly budget = new Budget();
   readonly notes: string[] = [];
-  /** By text, so that a file that is read twice warns once. */
+  /** Keyed so that a variable, or a file that is read twice, warns once. */
   readonly warnings = new Map<string, Finding>();
   private readonly readBytes: ReadBytes;
 
@@ -78,7 +81,7 @@ export class ProjectFiles {
     return documents.map((root) => withoutRepeats(root, (warning) => this.warn(warning)));
   }
 
-  private warn(warning: Finding, key = JSON.stringify(warning)): void {
+  warn(warning: Finding, key = JSON.stringify(warning)): void {
     if (!this.warnings.has(key)) this.warnings.set(key, warning);
   }
 
@@ -119,9 +122,6 @@ export class ProjectFiles {
     return mapChildren(root, visit);
   }
 }
-
-/** Interpolation stops after this many problems in a file. */
-const PROBLEMS_MAX = 100;
 
 /** A path that a file gives, as seen from the working directory. */
 export function pathIn(directory: string, given: string): string {

@@ -1,11 +1,11 @@
 import path from 'node:path';
 import type { Finding, MappingNode, SequenceNode, SourceNode } from '../source/source-node.ts';
-import { mapAt, mapChildren, textAt } from '../source/tree.ts';
+import { mapAt, mapChildren, textAt, toPlain } from '../source/tree.ts';
 
 /** What makes an item of a list unique. Undefined for a malformed item, which the schema reports. */
 type Identity = (item: SourceNode) => string | undefined;
 
-const itself: Identity = (item) => textAt(item);
+export const wholeValue: Identity = (item) => textAt(item) ?? JSON.stringify(toPlain(item));
 
 /** The target of SOURCE:TARGET[:OPTIONS], of a lone TARGET, or of the long form. */
 const target: Identity = (item) => {
@@ -42,9 +42,9 @@ export const IDENTITIES: ReadonlyMap<string, Identity> = new Map([
   ['secrets', fileIn('/run/secrets')],
   ['configs', fileIn('/')],
   ['env_file', (item) => textAt(item) ?? textAt(item, 'path')],
-  ...'cap_add cap_drop dns dns_opt dns_search expose links profiles tmpfs networks.*.aliases build.tags'
+  ...'cap_add cap_drop dns dns_opt dns_search expose links profiles tmpfs'
     .split(' ')
-    .map((key) => [key, itself] as const),
+    .map((key) => [key, wholeValue] as const),
 ]);
 
 /** A later item takes the position of an earlier one with the same identity. */

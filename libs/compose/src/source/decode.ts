@@ -1,5 +1,5 @@
 import { FILE_BYTES_MAX } from './limits.ts';
-import { refuse, startOf } from './refusal.ts';
+import { orRefused, type Refused, refuse, startOf } from './refusal.ts';
 import type { Place } from './source-node.ts';
 
 /** A user's file, not yet decoded. */
@@ -33,6 +33,11 @@ export function decodeText({ name, bytes }: SourceBytes): string {
   const nul = text.indexOf('\0');
   if (nul >= 0) refuse(endOf(text.slice(0, nul), name), `found a NUL byte, so this is not a text file. ${REMEDY}`);
   return text;
+}
+
+/** `decodeText` for callers outside the library. */
+export function readText(file: SourceBytes): { readonly text: string } | Refused {
+  return orRefused(() => ({ text: decodeText(file) }));
 }
 
 function decodeStrictly(bytes: Uint8Array, encoding: string, isPrefix: boolean): string | undefined {

@@ -8,21 +8,28 @@ export const FILE_BYTES_MAX = 4 * MIB;
 /** Of mappings and lists, of variables in defaults, and of chains of `extends` or `include`. */
 export const DEPTH_MAX = 100;
 
-/** Totals over a project. The parser's time and memory follow the tokens, whatever the size in bytes. */
-export const TOTALS_MAX = { files: 1000, tokens: 400_000, values: 1_000_000, characters: 32 * MIB } as const;
+/** Totals over a project. The parser's time and memory follow the tokens and nodes, whatever the size in bytes. */
+export const TOTALS_MAX = {
+  files: 1000,
+  tokens: 400_000,
+  nodes: 100_000,
+  values: 1_000_000,
+  characters: 32 * MIB,
+} as const;
 
 type Total = keyof typeof TOTALS_MAX;
 
 const UNITS: Readonly<Record<Total, string>> = {
   files: 'files',
-  tokens: 'YAML tokens',
+  tokens: 'tokens',
+  nodes: 'written keys, values and list entries',
   values: 'values once aliases and "extends" are expanded',
   characters: 'characters once aliases and variables are expanded',
 };
 
 /** Counts what has been read, and refuses the input at the place where it passes a limit. */
 export class Budget {
-  readonly spent: Record<Total, number> = { files: 0, tokens: 0, values: 0, characters: 0 };
+  readonly spent: Record<Total, number> = { files: 0, tokens: 0, nodes: 0, values: 0, characters: 0 };
 
   get isExceeded(): boolean {
     return Object.entries(TOTALS_MAX).some(([total, max]) => this.spent[total as Total] > max);

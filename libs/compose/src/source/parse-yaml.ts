@@ -1,6 +1,7 @@
-import { Composer, type CST, type Document, Lexer, LineCounter, Parser } from 'yaml';
-import { decodeText, endOf, type SourceBytes } from './decode.ts';
-import { type Budget, checkDepth, DEPTH_MAX, TOTALS_MAX } from './limits.ts';
+import { Composer, type CST, type Document, LineCounter, Parser } from 'yaml';
+import { decodeText, type SourceBytes } from './decode.ts';
+import { lex, openQuoteBefore, spendOnTokens } from './lexer.ts';
+import { type Budget, checkDepth, DEPTH_MAX } from './limits.ts';
 import { refuse, startOf } from './refusal.ts';
 import type { Finding, Place, SourceNode } from './source-node.ts';
 import { TreeBuilder } from './tree-builder.ts';
@@ -13,14 +14,11 @@ export interface ParsedYaml {
 
 type Locate = (offset: number) => Place;
 
-/** The lexer's markers, which take no room in the text. */
-const MARKERS = new Set(['\x02', '\x18', '\x1f']);
-
 /** Decodes and parses a file. Throws a Refusal if it is not YAML or passes a limit. */
 export function parseYaml(file: SourceBytes, budget: Budget): ParsedYaml {
   budget.spend('files', 1, startOf(file.name));
   const text = decodeText(file);
-  const lexemes = lex(text, file.name, budget);
+  spendOnTokens(text, file.name, budget);
   const lines = new LineCounter();
   const locate: Locate = (offset) => {
     const { line, col } = lines.linePos(offset);
@@ -28,34 +26,19 @@ export function parseYaml(file: SourceBytes, budget: Budget): ParsedYaml {
   };
   const problems: Finding[] = [];
   const documents: SourceNode[] = [];
-  for (const { contents } of compose(parse(lexemes, lines, locate), locate)) {
+  for (const { contents } of compose(text, lines, locate)) {
     const root = new TreeBuilder(locate, budget, problems).build(contents);
     if (root.kind !== 'scalar' || root.written !== 'null' || root.text !== '') documents.push(root);
   }
   return { documents, problems };
 }
 
-/** Lexing is cheap, so a file with too many tokens is refused before the parser allocates anything for it. */
-function lex(text: string, file: string, budget: Budget): readonly string[] {
-  const lexemes: string[] = [];
-  const available = TOTALS_MAX.tokens - budget.spent.tokens;
-  let [count, offset] = [0, 0];
-  for (const lexeme of new Lexer().lex(text)) {
-    lexemes.push(lexeme);
-    if (MARKERS.has(lexeme)) continue;
-    if (++count > available) break;
-    offset += lexeme.length;
-  }
-  budget.spend('tokens', count, endOf(text.slice(0, offset), file));
-  return lexemes;
-}
-
-function* parse(lexemes: readonly string[], lines: LineCounter, locate: Locate): Generator<CST.Token> {
+function* parse(text: string, lines: LineCounter, locate: Locate): Generator<CST.Token> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
-  for (const lexeme of lexemes) {
+  for (const lexeme of lex(text)) {
     for (const token of parser.next(lexeme)) {
-      if (token.type === 'error') refuseSyntax(locate(token.offset), token.message);
+      if (token.type === 'error') refuseSyntax(text, locate, token.offset, token.message);
       yield token;
     }
     // Besides the open collections, the stack holds the document and the current scalar.
@@ -64,24 +47,30 @@ function* parse(lexemes: readonly string[], lines: LineCounter, locate: Locate):
   yield* parser.end();
 }
 
-function* compose(tokens: Iterable<CST.Token>, locate: Locate): Generator<Document.Parsed> {
+function* compose(text: string, lines: LineCounter, locate: Locate): Generator<Document.Parsed> {
   // TreeBuilder types the scalars, whatever a %YAML directive says, and finds duplicate keys in linear time.
   const composer = new Composer({ schema: 'failsafe', resolveKnownTags: false, merge: false, uniqueKeys: false });
   let first: { readonly offset: number; readonly message: string } | undefined;
   // The composer's own handler builds an Error for every problem, which takes seconds on a file full of them.
   const onError = (at: number | readonly number[] | CST.Token, code: string, message: string): void => {
     if (code === 'TAG_RESOLVE_FAILED' || code === 'BAD_COLLECTION_TYPE') return;
+    // Docker accepts a comment directly after a closing quote or bracket.
+    if (message.startsWith('Comments must be separated')) return;
     first ??= { offset: typeof at === 'number' ? at : 'offset' in at ? at.offset : (at[0] ?? 0), message };
   };
-  for (const document of Object.assign<Composer, object>(composer, { onError }).compose(tokens)) {
+  for (const document of Object.assign<Composer, object>(composer, { onError }).compose(parse(text, lines, locate))) {
     const [error] = document.errors;
     if (error !== undefined) first ??= { offset: error.pos[0], message: error.message };
     if (first !== undefined) break;
     yield document;
   }
-  if (first !== undefined) refuseSyntax(locate(first.offset), first.message);
+  if (first !== undefined) refuseSyntax(text, locate, first.offset, first.message);
 }
 
-function refuseSyntax(place: Place, message: string): never {
-  refuse(place, `invalid YAML: ${(message.split('\n', 1)[0] ?? '').slice(0, 200).replace(/\.$/, '')}.`);
+function refuseSyntax(text: string, locate: Locate, offset: number, message: string): never {
+  const quote = openQuoteBefore(text, offset);
+  if (quote !== undefined) {
+    refuse(locate(quote), `invalid YAML: this quoted value runs on to line ${locate(offset).line}. Close the quote.`);
+  }
+  refuse(locate(offset), `invalid YAML: ${(message.split('\n', 1)[0] ?? '').slice(0, 200).replace(/\.$/, '')}.`);
 }

@@ -38,3 +38,4 @@ export {
 } from './security-option.ts';
 export { parseShellWords } from './shell-words.ts';
 export { formatBytes, formatCpus, parseBytes, parseCpus } from './size.ts';
+export { FILE_BYTES_MAX } from '../source/limits.ts';
