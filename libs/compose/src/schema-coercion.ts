@@ -103,7 +103,7 @@ class Coercion {
     if (mode === undefined) return text;
     const octal = formatFileMode(mode.bits);
     if (mode.isOtherBase) {
-      const docker = `Docker Compose reads ${text} as ${base === 8 ? 'octal' : 'decimal'}, which gives unusable permissions`;
+      const docker = `Compose reads ${text} as ${base === 8 ? 'octal' : 'decimal'}, giving unusable permissions`;
       this.warnings.push({ path, text: `is read as ${octal}. ${docker}. Write ${octal}.` });
     }
     return octal;

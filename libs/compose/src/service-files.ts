@@ -87,7 +87,7 @@ class Reading {
   }
 
   private readDocument(yaml: SourceNode): Finding[] {
-    const kind = textAt(yaml, 'kind')?.trim();
+    const kind = textAt(yaml, 'kind')?.trim() ?? 'Service';
     switch (kind) {
       case 'Network':
         return this.readObject(yaml, {

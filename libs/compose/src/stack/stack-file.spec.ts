@@ -193,7 +193,8 @@ describe('the type of a value', () => {
 
   it('stays text where the schema asks for text', () => {
     const { container, task } = web(
-      'hostname: "${H:-123}", volumes: ["data:/d"], logging: { options: { a: "${TAG}", b: 1.10 } }, environment: { N: 4 }',
+      'hostname: "${H:-123}", volumes: ["data:/d"], logging: { options: { a: "${TAG}", b: 1.10 } }, ' +
+        'environment: { N: 4 }',
       'volumes: { data: { name: "${YEAR:-2024}", driver_opts: { vers: "${V:-4.0}" }, labels: [backup=daily] } }',
     );
     expect(task.logDriver?.options).toEqual({ a: '1.10', b: '1.10' });

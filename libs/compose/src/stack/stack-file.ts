@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { NetworkSpec } from '@skep/contracts';
-import { isPredefinedNetwork } from '@skep/objects';
 import type { DesiredFile } from '../file-document.ts';
 import { findingLines, formatPlace } from '../file-problems.ts';
 import { type LoadOptions, loadProject } from '../load/load-project.ts';
@@ -202,7 +201,7 @@ class StackReading {
   /** As in Docker, only the networks that services join are created. */
   private toNetworks(entries: ReadonlyMap<string, ResourceEntry>, joined: ReadonlySet<string>): NetworkSpec[] {
     return createdOf(entries)
-      .filter(({ resource }) => joined.has(resource.name) && !isPredefinedNetwork(resource.name))
+      .filter(({ resource }) => joined.has(resource.name))
       .map(({ resource, report }) => toStackNetwork(resource, this.stack, report));
   }
 

@@ -38,7 +38,7 @@ export class StackInputs {
     return accepted(decoded, report)?.text;
   }
 
-  /** A later file overrides an earlier one. Its values can refer to the project's variables, `own` and earlier files. */
+  /** A later file overrides an earlier one. Values can refer to project variables, `own` and earlier files. */
   readVariables(
     key: 'env_file' | 'label_file',
     given: ComposeService['env_file'],

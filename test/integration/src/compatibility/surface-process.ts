@@ -163,7 +163,9 @@ async function stackKeys(): Promise<string[]> {
   };
   return [
     ...STACK_KEYS.filter((key) => accepts({ [key]: {} }, {})).map((key) => `yaml stack.${key}`),
-    ...STACK_SERVICE_KEYS.filter((key) => accepts({}, { [key]: 'x' })).map((key) => `yaml stack.services.*.${key}`),
+    ...STACK_SERVICE_KEYS.filter((key) => accepts({}, { [key]: key === 'profiles' ? [] : 'x' })).map(
+      (key) => `yaml stack.services.*.${key}`,
+    ),
   ];
 }
 
