@@ -68,6 +68,7 @@ export default tseslint.config(
             { sourceTag: 'type:contracts', onlyDependOnLibsWithTags: [] },
             { sourceTag: 'type:format', onlyDependOnLibsWithTags: ['type:core', 'type:contracts'] },
             { sourceTag: 'type:port', onlyDependOnLibsWithTags: ['type:core', 'type:contracts'] },
+            { sourceTag: 'type:use-case', onlyDependOnLibsWithTags: ['type:core', 'type:port', 'type:contracts'] },
             {
               sourceTag: 'type:adapter',
               onlyDependOnLibsWithTags: ['type:port', 'type:core', 'type:contracts', 'type:testing'],
@@ -92,6 +93,7 @@ export default tseslint.config(
                 'type:port',
                 'type:adapter',
                 'type:format',
+                'type:use-case',
                 'type:contracts',
                 'type:testing',
               ],
@@ -114,6 +116,7 @@ export default tseslint.config(
                 'type:port',
                 'type:adapter',
                 'type:format',
+                'type:use-case',
                 'type:contracts',
                 'type:testing',
                 'type:app',

@@ -225,6 +225,7 @@ export class FakeManager {
       removeService: async ({ reference }) => {
         const { id } = byReference(reference);
         this.services.delete(id);
+        this.tasks = this.tasks.filter(({ serviceId }) => serviceId !== id);
         return { serviceId: id };
       },
       runJob: (request, context) => this.operations.runJob?.(request, context) ?? unused(),

@@ -1,3 +1,5 @@
+export { failedWith, isFailedCall } from '@skep/deploy/control';
+
 /** Exit codes by outcome, as listed in `--help`. */
 export const EXIT_CODES = {
   done: 0,
@@ -29,23 +31,4 @@ export class ContainerExited extends Error {
     super(`The container exited with code ${exitCode}.`);
     this.exitCode = exitCode;
   }
-}
-
-/**
- * What a failed call looks like. The class itself stands in @skep/adapter-grpc, which is loaded only by commands that
- * talk to a manager.
- */
-interface FailedCall extends Error {
-  readonly name: 'RpcError';
-  readonly code: string;
-  readonly isUnanswered: boolean;
-}
-
-export function isFailedCall(error: unknown): error is FailedCall {
-  return error instanceof Error && error.name === 'RpcError' && 'code' in error && typeof error.code === 'string';
-}
-
-/** True when a call failed with this code, such as "not-found". */
-export function failedWith(error: unknown, code: string): boolean {
-  return isFailedCall(error) && error.code === code;
 }

@@ -17,8 +17,7 @@ import { withStaleReads } from './stale-reads.ts';
 export const MANAGER_SOCKET = '/run/skep/manager.sock';
 export const WORKER_SOCKET = '/run/skep/worker.sock';
 
-/** Deadline for requests that need at most one Raft round. A manager without a leader fails sooner. */
-export const REQUEST_DEADLINE_MS = 20_000;
+export { REQUEST_DEADLINE_MS } from '@skep/deploy/control';
 
 /** Asking for the node's role only improves an error message, so it must not hold that up. */
 const ROLE_DEADLINE_MS = 2_000;

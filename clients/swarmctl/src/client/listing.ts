@@ -1,92 +1,15 @@
-import type { Network, Node, Service, ServiceStatus, Task, TaskState, Volume } from '@skep/contracts';
-import { failedWith } from '../cli/cli-error.ts';
-import { type Connection, REQUEST_DEADLINE_MS } from './connection.ts';
+import type { Node } from '@skep/contracts';
 
-/** Call options for pages and single reads. */
-export const READ = { deadlineMs: REQUEST_DEADLINE_MS } as const;
-
-type Control = Connection['control'];
-
-/** How often a listing is begun anew because so much changed meanwhile that its version can no longer be seen. */
-const LISTING_ATTEMPTS_MAX = 5;
-
-/** Reads all pages of a listing, which are of one version. */
-export async function readPages<Page extends { readonly nextPageToken: string }>(
-  read: (pageToken: string) => Promise<Page>,
-): Promise<readonly Page[]> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await readOnce(read);
-    } catch (error) {
-      if (attempt === LISTING_ATTEMPTS_MAX || !failedWith(error, 'out-of-range')) throw error;
-    }
-  }
-}
-
-async function readOnce<Page extends { readonly nextPageToken: string }>(
-  read: (pageToken: string) => Promise<Page>,
-): Promise<readonly Page[]> {
-  const pages: Page[] = [];
-  let pageToken = '';
-  do {
-    const page = await read(pageToken);
-    pages.push(page);
-    pageToken = page.nextPageToken;
-  } while (pageToken !== '');
-  return pages;
-}
-
-export interface ListedService {
-  readonly service: Service;
-  readonly status: ServiceStatus;
-}
-
-export async function listServices(control: Control): Promise<readonly ListedService[]> {
-  const pages = await readPages((pageToken) =>
-    control.listServices({ references: [], labels: {}, pageSize: 0, pageToken }, READ),
-  );
-  return pages.flatMap((page) =>
-    page.services.map((service, index) => ({
-      service,
-      status: page.statuses[index] ?? { serviceId: service.id, runningTasks: 0, desiredTasks: 0 },
-    })),
-  );
-}
-
-export interface TaskSelection {
-  readonly services?: readonly string[];
-  readonly nodes?: readonly string[];
-  readonly desiredStates?: readonly TaskState[];
-}
-
-export async function listTasks(control: Control, selection: TaskSelection): Promise<readonly Task[]> {
-  const { services = [], nodes = [], desiredStates = [] } = selection;
-  const pages = await readPages((pageToken) =>
-    control.listTasks({ services, nodes, desiredStates, pageSize: 0, pageToken }, READ),
-  );
-  return pages.flatMap((page) => page.tasks);
-}
-
-export async function listNetworks(control: Control): Promise<readonly Network[]> {
-  const pages = await readPages((pageToken) => control.listNetworks({ pageSize: 0, pageToken }, READ));
-  return pages.flatMap((page) => page.networks);
-}
-
-export async function listVolumes(control: Control): Promise<readonly Volume[]> {
-  const pages = await readPages((pageToken) => control.listVolumes({ pageSize: 0, pageToken }, READ));
-  return pages.flatMap((page) => page.volumes);
-}
-
-export interface ListedNodes {
-  readonly nodes: readonly Node[];
-  /** The node of the manager that answered. */
-  readonly selfNodeId: string;
-}
-
-export async function listNodes(control: Control): Promise<ListedNodes> {
-  const pages = await readPages((pageToken) => control.listNodes({ pageSize: 0, pageToken }, READ));
-  return { nodes: pages.flatMap((page) => page.nodes), selfNodeId: pages[0]?.selfNodeId ?? '' };
-}
+export {
+  type ListedService,
+  listNetworks,
+  listNodes,
+  listServices,
+  listTasks,
+  listVolumes,
+  READ,
+  readPages,
+} from '@skep/deploy/control';
 
 /** A node's hostname, or its ID if it has not reported one. */
 export function nodeName(node: Node): string {

@@ -29,12 +29,15 @@ export class SshRelay {
     pipe: string,
     sshArguments: readonly string[],
     address: string,
-    timeoutMs: number,
+    { timeoutMs, probe }: { readonly timeoutMs: number; readonly probe: string },
   ): Promise<SshRelay> {
     const relay = new SshRelay(sshArguments);
     try {
-      relay.spare = relay.startSsh();
-      await untilFirstByte(relay.spare, timeoutMs);
+      const first = relay.startSsh();
+      first.child.stdin.write(probe);
+      await untilFirstByte(first, timeoutMs);
+      // The answer to a probe must not reach a client.
+      if (probe === '') relay.spare = first;
       await once(relay.server.listen(pipe), 'listening');
       return relay;
     } catch (cause) {

@@ -30,12 +30,14 @@ function parseSshAddress(address: string, defaultSocketPath: string): SshAddress
 
 /**
  * Runs `use` with a local socket that is forwarded to a remote one by the user's `ssh`, with its settings, keys and
- * prompts. Throws CliError: `usage` for an invalid address, `unreachable` if it cannot connect.
+ * prompts. `probe` is a request for a server that does not speak first.
+ * Throws CliError: `usage` for an invalid address, `unreachable` if it cannot connect.
  */
 export async function throughSsh<T>(
   address: string,
   defaultSocketPath: string,
   use: (socketPath: string) => Promise<T>,
+  probe = '',
 ): Promise<T> {
   const there = parseSshAddress(address, defaultSocketPath);
   if (there === undefined) {
@@ -46,7 +48,10 @@ export async function throughSsh<T>(
   if (process.platform === 'win32') {
     // Neither ssh nor Node.js has unix sockets there, and a forwarded TCP port would be open to every local user.
     const pipe = `//./pipe/swarmctl-${randomUUID()}`;
-    const relay = await SshRelay.open(pipe, ['-W', there.socketPath, ...target], address, OPEN_TIMEOUT_MS);
+    const relay = await SshRelay.open(pipe, ['-W', there.socketPath, ...target], address, {
+      timeoutMs: OPEN_TIMEOUT_MS,
+      probe,
+    });
     return await use(pipe).finally(() => relay.close());
   }
   const directory = await mkdtemp(path.join(tmpdir(), 'swarmctl-'));
@@ -54,7 +59,7 @@ export async function throughSsh<T>(
   const options = ['-o', 'ExitOnForwardFailure=yes', '-L', `${socketPath}:${there.socketPath}`];
   const ssh = spawn('ssh', ['-N', ...options, ...target], { stdio: ['ignore', 'ignore', 'inherit'] });
   try {
-    await untilAnswered(ssh, socketPath, address);
+    await untilAnswered(ssh, socketPath, address, probe);
     return await use(socketPath);
   } finally {
     ssh.kill();
@@ -62,7 +67,7 @@ export async function throughSsh<T>(
   }
 }
 
-async function untilAnswered(ssh: ChildProcess, socketPath: string, address: string): Promise<void> {
+async function untilAnswered(ssh: ChildProcess, socketPath: string, address: string, probe: string): Promise<void> {
   let end = '';
   ssh.once('error', (error) => {
     end = `ssh did not start (${error.message})`;
@@ -72,7 +77,7 @@ async function untilAnswered(ssh: ChildProcess, socketPath: string, address: str
   });
   const triedUntil = performance.now() + OPEN_TIMEOUT_MS;
   while (end === '') {
-    const answer = await firstAnswer(socketPath);
+    const answer = await firstAnswer(socketPath, probe);
     if (answer === 'answered') return;
     if (answer === 'closed') {
       end =
@@ -88,13 +93,14 @@ async function untilAnswered(ssh: ChildProcess, socketPath: string, address: str
  * ssh takes connections to its end of the tunnel whatever is at the other. A manager speaks first, as HTTP/2 has it: so
  * the first byte says that it is there.
  */
-function firstAnswer(socketPath: string): Promise<'answered' | 'closed' | 'not-open'> {
+function firstAnswer(socketPath: string, probe: string): Promise<'answered' | 'closed' | 'not-open'> {
   return new Promise((resolve) => {
     const socket = connect(socketPath);
     let isOpen = false;
     socket.setTimeout(OPEN_TIMEOUT_MS, () => socket.destroy());
     socket.once('connect', () => {
       isOpen = true;
+      socket.write(probe);
     });
     socket.once('data', () => {
       resolve('answered');

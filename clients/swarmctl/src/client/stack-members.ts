@@ -1,13 +1,7 @@
-import type { Annotations } from '@skep/contracts';
-import { STACK_LABEL } from '@skep/objects';
+import { stackOf } from '@skep/deploy';
 import { CliError } from '../cli/cli-error.ts';
 import type { Connection } from './connection.ts';
 import { type ListedService, listServices } from './listing.ts';
-
-/** The stack that an object belongs to; undefined when it is in none. */
-export function stackOf({ spec }: { readonly spec: { readonly annotations: Annotations } }): string | undefined {
-  return spec.annotations.labels[STACK_LABEL];
-}
 
 /** The services of a stack, of which there must be one. Throws CliError `failed`. */
 export async function servicesOfStack({ control }: Connection, stack: string): Promise<readonly ListedService[]> {

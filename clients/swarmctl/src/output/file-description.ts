@@ -1,4 +1,4 @@
-import type { FileObject } from '../client/file-objects.ts';
+import type { FileObject } from '@skep/deploy/control';
 import { describeAge } from './age.ts';
 import { renderPairs } from './table.ts';
 

@@ -31,7 +31,11 @@ export function verdictOf(plan: PlanChangesResponse): 'nothing' | 'changes' | 'u
  * A plan as a tree: networks, volumes, secrets, configs, nodes and services, what changes in them, and the tasks; the
  * last line sums it up. Empty when nothing can be said.
  */
-export function describePlan(plan: PlanChangesResponse, nameOf: (nodeId: string) => string): string {
+export function describePlan(
+  plan: PlanChangesResponse,
+  nameOf: (nodeId: string) => string,
+  showsRestarts = false,
+): string {
   if (verdictOf(plan) === 'unknown') return '';
   const trees = [
     ...plan.networks.map((network) => describeObject('network', network)),
@@ -39,7 +43,7 @@ export function describePlan(plan: PlanChangesResponse, nameOf: (nodeId: string)
     ...plan.secrets.map((secret) => describeObject('secret', secret)),
     ...plan.configs.map((config) => describeObject('config', config)),
     ...plan.nodes.map((node) => describeObject('node', node)),
-    ...plan.services.map((service) => describeService(service, nameOf)),
+    ...plan.services.map((service) => describeService(service, nameOf, showsRestarts)),
   ];
   return [...trees, `${summary(plan)}\n`].join('\n');
 }
@@ -53,7 +57,14 @@ function describeFields(fields: readonly PlannedField[]): readonly string[] {
   return fields.map(({ path, before, after }) => `    ${escapeLine(path)}: ${quote(before)} → ${quote(after)}\n`);
 }
 
-function describeService(service: PlannedService, nameOf: (nodeId: string) => string): string {
+function describeRestarts({ deed, restartCount, tasks }: PlannedService): string {
+  if (deed !== 'update') return '';
+  // Older managers send no count.
+  const count = restartCount ?? tasks.filter((task) => task.deed === 'update' || task.deed === 'move').length;
+  return count === 0 ? ', restarts nothing' : `, restarts ${count} ${count === 1 ? 'task' : 'tasks'}`;
+}
+
+function describeService(service: PlannedService, nameOf: (nodeId: string) => string, showsRestarts: boolean): string {
   const [mark, word] = ACTIONS[service.deed];
   const rows = service.tasks.map((task) => {
     const [taskMark, taskWord] = ACTIONS[task.deed];
@@ -62,7 +73,7 @@ function describeService(service: PlannedService, nameOf: (nodeId: string) => st
   const left = service.taskCount - service.tasks.length;
   const more = left === 0 ? '' : `    and ${left} more\n`;
   return [
-    `${mark} service ${service.name}: ${word}\n`,
+    `${mark} service ${service.name}: ${word}${showsRestarts ? describeRestarts(service) : ''}\n`,
     ...describeFields(service.fields),
     renderColumns(rows),
     more,

@@ -523,6 +523,13 @@ export interface PlanChangesRequest {
   readonly changes: readonly HypotheticalChange[];
   /** The request fails with ABORTED if the store has changed since this index. */
   readonly checkIndex?: number;
+  /**
+   * Skips the changes that would be refused and lists them in `refusals`, instead of failing at the first. The request
+   * may then have 10,000 changes.
+   */
+  readonly listRefusals?: boolean;
+  /** Validates the changes without simulating their effect on tasks. */
+  readonly validateOnly?: boolean;
 }
 
 /** A planned action. */
@@ -573,6 +580,8 @@ export interface PlannedService {
   /** Ordered by slot, then node. At most 1,000; `task_count` is the total. */
   readonly tasks: readonly PlannedTask[];
   readonly taskCount: number;
+  /** The number of tasks that would be replaced, on the same node or another. Unset if there are none. */
+  readonly restartCount?: number;
 }
 
 /** A network, node, secret or config that would be created or updated. */
@@ -603,6 +612,19 @@ export interface PlanChangesResponse {
   readonly secrets: readonly PlannedObject[];
   readonly configs: readonly PlannedObject[];
   readonly volumes: readonly PlannedObject[];
+  /** Set if the request had `list_refusals`. */
+  readonly refusals?: PlanRefusals;
+}
+
+export interface PlanRefusals {
+  readonly items: readonly PlanRefusal[];
+}
+
+/** A change that the API would refuse. */
+export interface PlanRefusal {
+  /** The position of the change in the request, from 0. */
+  readonly changeIndex: number;
+  readonly message: string;
 }
 
 export interface GetNetworkRequest {

@@ -3589,6 +3589,16 @@ export const descriptor = {
          "oneof": [
           "checkIndex"
          ]
+        },
+        "_listRefusals": {
+         "oneof": [
+          "listRefusals"
+         ]
+        },
+        "_validateOnly": {
+         "oneof": [
+          "validateOnly"
+         ]
         }
        },
        "fields": {
@@ -3600,6 +3610,20 @@ export const descriptor = {
         "checkIndex": {
          "type": "uint64",
          "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "listRefusals": {
+         "type": "bool",
+         "id": 160,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "validateOnly": {
+         "type": "bool",
+         "id": 161,
          "options": {
           "proto3_optional": true
          }
@@ -3663,6 +3687,13 @@ export const descriptor = {
        }
       },
       "PlannedService": {
+       "oneofs": {
+        "_restartCount": {
+         "oneof": [
+          "restartCount"
+         ]
+        }
+       },
        "fields": {
         "serviceId": {
          "type": "string",
@@ -3689,6 +3720,13 @@ export const descriptor = {
         "taskCount": {
          "type": "uint32",
          "id": 6
+        },
+        "restartCount": {
+         "type": "uint32",
+         "id": 160,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -3756,6 +3794,31 @@ export const descriptor = {
          "rule": "repeated",
          "type": "PlannedObject",
          "id": 42
+        },
+        "refusals": {
+         "type": "PlanRefusals",
+         "id": 160
+        }
+       }
+      },
+      "PlanRefusals": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "PlanRefusal",
+         "id": 1
+        }
+       }
+      },
+      "PlanRefusal": {
+       "fields": {
+        "changeIndex": {
+         "type": "uint32",
+         "id": 1
+        },
+        "message": {
+         "type": "string",
+         "id": 2
         }
        }
       },

@@ -126,6 +126,8 @@ export type {
   PathDiagnosis,
   PlanChangesRequest,
   PlanChangesResponse,
+  PlanRefusal,
+  PlanRefusals,
   PlannedDeed,
   PlannedField,
   PlannedObject,

@@ -1,31 +1,27 @@
-import type { ReadServices, SourceFile, DesiredFile, DesiredService } from '@skep/compose';
+import type { ReadServices, SourceFile, DesiredFile } from '@skep/compose';
 import { readFile } from 'node:fs/promises';
-import type { NetworkSpec, RegistryCredentials, Service, VolumeSpec } from '@skep/contracts';
+import { applyDesiredState, type DesiredState } from '@skep/deploy';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
-import { withFreshRead } from '../../client/conflict.ts';
-import { type Connection, withConnection } from '../../client/connection.ts';
-import { STABLE_MS } from '../../wait/converge.ts';
+import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { listServices, READ } from '../../client/listing.ts';
-import { addImageFlags, type ImageFlags, readImageCredentials, resolveSpecImage } from '../../registry/image-flags.ts';
-import { withKeptReplicas } from '../../spec/kept-replicas.ts';
+import { addImageFlags, type ImageFlags } from '../../registry/image-flags.ts';
 import { addProgressFlags, repeatable } from '../../spec/service-flags.ts';
-import { printLine, type Terminal } from '../../cli/terminal.ts';
-import { type ProgressFlags, readProgressFlags, waitForAll, type WaitOptions } from '../../wait/wait.ts';
-import { applyFiles, type ReadFile, readFiles } from './apply-files.ts';
-import { applyObjects, networkMethods, volumeMethods } from './apply-objects.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+import { type ProgressFlags, readProgressFlags } from '../../wait/wait.ts';
+import { readFiles } from './apply-files.ts';
+import {
+  imageResolver,
+  nothingChanged,
+  printStep,
+  rethrowProblems,
+  type Verb,
+  waitForApplied,
+} from './deploy-shell.ts';
 
 interface ApplyFlags extends ProgressFlags, ImageFlags {
   readonly file: readonly string[];
   readonly checkIndex?: string;
-}
-
-type Deed = 'created' | 'updated' | 'unchanged';
-
-interface Applied {
-  readonly service: Service;
-  readonly deed: Deed;
 }
 
 /** `swarmctl apply` */
@@ -43,44 +39,20 @@ export function addApply(program: Command, terminal: Terminal): void {
     const waiting = readProgressFlags(flags);
     const checkIndex = readCheckIndex(flags);
     const desired = await readDesiredState(flags.file, terminal, 'apply');
-    const files = await readFiles(desired.files, terminal);
-    await withConnection(addressFor(command, terminal), (connection) =>
-      applyDesiredState(connection, { desired, files, checkIndex, waiting, flags }, terminal),
-    );
+    const { files, problems } = await readFiles(desired.files, terminal);
+    if (problems.length > 0) throw new CliError('usage', problems.map(({ message }) => message).join('\n'));
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const options = {
+        checkIndex,
+        onStep: printStep(terminal),
+        resolveImage: imageResolver(connection, flags, terminal),
+      };
+      const applied = await applyDesiredState(connection.control, { ...desired, files }, options).catch(
+        rethrowProblems('apply'),
+      );
+      await waitForApplied(connection, applied, waiting, terminal);
+    });
   });
-}
-
-/** All that is to be so, and how. */
-interface Order {
-  readonly desired: DesiredState;
-  /** Those of `wanted`, with what they hold. */
-  readonly files: readonly ReadFile[];
-  readonly checkIndex?: number | undefined;
-  readonly waiting: WaitOptions;
-  readonly flags: ImageFlags;
-  /** Removes services. It runs after the checks and before any other change, to free their ports and names. */
-  readonly prune?: () => Promise<void>;
-}
-
-/** Applies the desired state and waits for it to converge. */
-export async function applyDesiredState(connection: Connection, order: Order, terminal: Terminal): Promise<void> {
-  const { desired, files, checkIndex, waiting, flags } = order;
-  const { control } = connection;
-  if (desired.services.length > 0) refuseModeChanges(desired.services, await servicesByName(connection));
-  await order.prune?.();
-  // First what services may name. It moves the store, so it is what the index is checked before.
-  const isMoved = desired.networks.length + desired.volumes.length + files.length > 0;
-  if (checkIndex !== undefined && isMoved) await control.planChanges({ changes: [], checkIndex }, READ);
-  await applyObjects('network', desired.networks, networkMethods(control), terminal);
-  await applyFiles(connection, files, terminal);
-  // They may name secrets.
-  await applyObjects('volume', desired.volumes, volumeMethods(control), terminal);
-  if (isMoved && desired.services.length === 0) return;
-  const applied = await applyAll(connection, { desired: desired.services, checkIndex, isMoved, flags }, terminal);
-  const awaited = applied.map(({ service, deed }) => {
-    return { service, stableMs: deed === 'unchanged' ? 0 : STABLE_MS, needsRollout: true };
-  });
-  await waitForAll(connection, awaited, waiting, terminal);
 }
 
 const EXAMPLES = `
@@ -128,21 +100,15 @@ Examples:
   swarmctl plan -f web.yaml; swarmctl apply -f web.yaml --check-index 4711
   generate-services | swarmctl apply -f -`;
 
-/** The objects that a set of files defines. */
-export interface DesiredState {
-  readonly networks: readonly NetworkSpec[];
-  readonly volumes: readonly VolumeSpec[];
-  readonly files: readonly DesiredFile[];
-  /** Each after those that it needs. */
-  readonly services: readonly DesiredService[];
-}
+/** The objects that a set of files defines, before the content of secrets and configs is read. */
+export type DefinedState = Omit<DesiredState, 'files'> & { readonly files: readonly DesiredFile[] };
 
 /** Reads the desired state from files. `verb` names the action in error messages. */
 export async function readDesiredState(
   paths: readonly string[],
   terminal: Terminal,
   verb: Verb,
-): Promise<DesiredState> {
+): Promise<DefinedState> {
   const files: SourceFile[] = [];
   for (const path of paths) files.push(await readSource(path, terminal, verb));
   // What reads documents takes a while to load, and other commands do without.
@@ -150,10 +116,8 @@ export async function readDesiredState(
   return toDesiredState(readServiceFiles(files, terminal.environment), verb);
 }
 
-type Verb = 'apply' | 'deploy' | 'plan';
-
 /** Sorts the services by dependency. Throws CliError `usage` listing every problem. */
-export async function toDesiredState(read: ReadServices, verb: Verb): Promise<DesiredState> {
+export async function toDesiredState(read: ReadServices, verb: Verb): Promise<DefinedState> {
   if (read.kind === 'problems')
     throw new CliError('usage', [...read.lines, nothingChanged(read.lines.length, verb)].join('\n'));
   const { orderByDependencies } = await import('@skep/compose');
@@ -175,102 +139,11 @@ export function readCheckIndex({ checkIndex }: { readonly checkIndex?: string })
   );
 }
 
-function nothingChanged(problemCount: number, verb: Verb): string {
-  return `Cannot ${verb}: found ${problemCount === 1 ? '1 problem' : `${problemCount} problems`}. Nothing was changed.`;
-}
-
-export async function readSource(path: string, terminal: Terminal, verb: Verb): Promise<SourceFile> {
+async function readSource(path: string, terminal: Terminal, verb: Verb): Promise<SourceFile> {
   if (path === '-') return { name: 'stdin', content: await terminal.readInput() };
   try {
     return { name: path, content: await readFile(path, 'utf8') };
   } catch (error) {
     throw new CliError('usage', `Cannot ${verb} "${path}": ${(error as Error).message}. Specify a readable file.`);
   }
-}
-
-async function applyAll(
-  connection: Connection,
-  order: {
-    readonly desired: readonly DesiredService[];
-    readonly checkIndex: number | undefined;
-    /** By what was applied before the services. */
-    readonly isMoved: boolean;
-    readonly flags: ImageFlags;
-  },
-  terminal: Terminal,
-): Promise<readonly Applied[]> {
-  const { desired, checkIndex, flags } = order;
-  const present = await servicesByName(connection);
-  const counts: Record<Deed, number> = { created: 0, updated: 0, unchanged: 0 };
-  const applied: Applied[] = [];
-  try {
-    for (const { spec } of desired) {
-      const { name } = spec.annotations;
-      // The first change moves the store itself; what follows rests on the versions that were listed.
-      const isFirst = !order.isMoved && counts.created + counts.updated === 0;
-      const check = checkIndex === undefined ? {} : { single: true, ...(isFirst ? { checkIndex } : {}) };
-      const listed = present.get(name.toLowerCase());
-      const pinned = await resolveSpecImage(spec, flags, { terminal, connection }, listed?.spec);
-      const registryCredentials = await readImageCredentials(spec.task.container.image, flags, terminal);
-      const done = await applyOne(connection, { spec: pinned, registryCredentials }, listed, check);
-      printLine(terminal.out, `${name}: ${done.deed}`);
-      counts[done.deed] += 1;
-      applied.push(done);
-    }
-  } finally {
-    printLine(terminal.out, `${counts.created} created, ${counts.updated} updated, ${counts.unchanged} unchanged`);
-  }
-  return applied;
-}
-
-async function servicesByName({ control }: Connection): Promise<ReadonlyMap<string, Service>> {
-  const listed = await listServices(control);
-  return new Map(listed.map(({ service }) => [service.spec.annotations.name.toLowerCase(), service]));
-}
-
-/** What the managers would refuse later, when other services have been changed already. */
-function refuseModeChanges(desired: readonly DesiredService[], present: ReadonlyMap<string, Service>): void {
-  const lines = desired.flatMap(({ spec, modePlace }) => {
-    const before = present.get(spec.annotations.name.toLowerCase())?.spec.mode.kind;
-    if (before === undefined || before === spec.mode.kind) return [];
-    return [
-      `${modePlace}: deploy.mode: cannot change the mode from ${before} to ${spec.mode.kind}. ` +
-        'Keep the mode, or remove the service first.',
-    ];
-  });
-  if (lines.length > 0) throw new CliError('usage', [...lines, nothingChanged(lines.length, 'apply')].join('\n'));
-}
-
-async function applyOne(
-  { control }: Connection,
-  desired: { readonly spec: DesiredService['spec']; readonly registryCredentials: RegistryCredentials | undefined },
-  listed: Service | undefined,
-  check: { readonly checkIndex?: number; readonly single?: boolean },
-): Promise<Applied> {
-  const { spec } = desired;
-  const credentials =
-    desired.registryCredentials === undefined ? {} : { registryCredentials: desired.registryCredentials };
-  const ifUnchanged = check.checkIndex === undefined ? {} : { checkIndex: check.checkIndex };
-  if (listed === undefined) {
-    const created = await control.createService({ spec, ...credentials, ...ifUnchanged }, READ);
-    return { service: created.service, deed: 'created' };
-  }
-  let read: Service | undefined = listed;
-  const update = async (): Promise<Applied> => {
-    const before = read ?? (await control.getService({ reference: listed.id }, READ)).service;
-    read = undefined;
-    // Not the file's to say: it counts the times that tasks were replaced by force.
-    const { forceUpdate } = before.spec.task;
-    const whole = {
-      ...withKeptReplicas(spec, before.spec),
-      annotations: { ...spec.annotations, name: before.spec.annotations.name },
-      task: { ...spec.task, forceUpdate },
-    };
-    const versionIndex = before.meta.versionIndex;
-    const request = { serviceId: before.id, versionIndex, spec: whole, ...credentials, ...ifUnchanged };
-    const { service } = await control.updateService(request, READ);
-    return { service, deed: service.meta.versionIndex === versionIndex ? 'unchanged' : 'updated' };
-  };
-  // Who has seen a plan does not want it made on anything else.
-  return check.single === true ? update() : withFreshRead(update);
 }

@@ -1,13 +1,14 @@
 import type { HypotheticalChange, PlanChangesResponse } from '@skep/contracts';
+import { withKeptReplicas } from '@skep/deploy';
+import { PLAN_DEADLINE_MS } from '@skep/deploy/control';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
-import { type Connection, REQUEST_DEADLINE_MS, withConnection } from '../../client/connection.ts';
+import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listNodes, listServices, nodeNamer } from '../../client/listing.ts';
 import { checkFormat, printJson } from '../../output/format.ts';
 import { describePlan, verdictOf } from '../../output/plan-description.ts';
 import { type ImageFlags, resolveSpecImage } from '../../registry/image-flags.ts';
-import { withKeptReplicas } from '../../spec/kept-replicas.ts';
 import { parseScaling } from '../../spec/scaling.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 import type { Terminal } from '../../cli/terminal.ts';
@@ -25,9 +26,6 @@ interface PlanFlags extends ImageFlags {
   readonly checkIndex?: string;
   readonly format?: string;
 }
-
-/** A dry run on a large cluster takes longer than an ordinary read. */
-export const PLAN_DEADLINE_MS = 2 * REQUEST_DEADLINE_MS;
 
 /** `swarmctl plan` */
 export function addPlan(program: Command, terminal: Terminal): void {
@@ -86,7 +84,7 @@ Examples:
   swarmctl plan -f web.yaml; swarmctl apply -f web.yaml --check-index 4711`;
 
 /** Every failure is exit code 2 here: 1 says that something would change. */
-async function inPlan<T>(work: () => Promise<T>): Promise<T> {
+export async function inPlan<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
@@ -146,9 +144,14 @@ async function pinned(
 }
 
 /** Prints a plan in human-readable form. */
-export async function printPlan({ control }: Connection, plan: PlanChangesResponse, terminal: Terminal): Promise<void> {
+export async function printPlan(
+  { control }: Connection,
+  plan: PlanChangesResponse,
+  terminal: Terminal,
+  { showsRestarts = false } = {},
+): Promise<void> {
   const { nodes } = await listNodes(control);
-  terminal.out.write(describePlan(plan, nodeNamer(nodes)));
+  terminal.out.write(describePlan(plan, nodeNamer(nodes), showsRestarts));
 }
 
 /** Throws if the plan timed out before finding any change, because its result is then unknown. */

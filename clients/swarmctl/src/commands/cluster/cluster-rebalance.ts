@@ -1,4 +1,5 @@
 import type { PlanChangesResponse } from '@skep/contracts';
+import { PLAN_DEADLINE_MS } from '@skep/deploy/control';
 import type { Command } from 'commander';
 import { confirm } from '../../cli/confirm.ts';
 import { withConnection } from '../../client/connection.ts';
@@ -6,7 +7,7 @@ import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { checkFormat, printJson } from '../../output/format.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
-import { PLAN_DEADLINE_MS, printPlan, rejectIncompletePlan } from '../apply/plan.ts';
+import { printPlan, rejectIncompletePlan } from '../apply/plan.ts';
 
 interface RebalanceFlags {
   readonly yes?: boolean;

@@ -9,7 +9,7 @@ import type {
 } from '@skep/contracts';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
-import { withFreshRead } from '../../client/conflict.ts';
+import { withFreshRead } from '@skep/deploy/control';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
-import { withFreshRead } from '../../client/conflict.ts';
+import { withFreshRead } from '@skep/deploy/control';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { requireJob } from './require-job.ts';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { withFreshRead } from '../../client/conflict.ts';
+import { withFreshRead } from '@skep/deploy/control';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';

@@ -2,7 +2,7 @@ import { parsePair, present } from '@skep/compose/values';
 import type { Node, NodeAvailability } from '@skep/contracts';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
-import { withFreshRead } from '../../client/conflict.ts';
+import { withFreshRead } from '@skep/deploy/control';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';

@@ -2,7 +2,7 @@ import { parseShellWords, present } from '@skep/compose/values';
 import type { ServiceSpec } from '@skep/contracts';
 import { isPredefinedNetwork } from '@skep/objects';
 import { type Command, Option } from 'commander';
-import { withFreshRead } from '../../client/conflict.ts';
+import { withFreshRead } from '@skep/deploy/control';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';

@@ -1,29 +1,24 @@
-import { readFileSync } from 'node:fs';
-import { type Command, Option } from 'commander';
-import { CliError } from '../../cli/cli-error.ts';
-import { type Connection, withConnection } from '../../client/connection.ts';
+import { deployStack } from '@skep/deploy';
+import type { Command } from 'commander';
+import type { Terminal } from '../../cli/terminal.ts';
+import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { listServices, READ } from '../../client/listing.ts';
-import { addImageFlags, type ImageFlags } from '../../registry/image-flags.ts';
+import { addImageFlags } from '../../registry/image-flags.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
-import { stackOf } from '../../client/stack-members.ts';
-import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type ProgressFlags, readProgressFlags } from '../../wait/wait.ts';
-import { applyDesiredState, readSource, toDesiredState, type DesiredState } from '../apply/apply.ts';
-import { readFiles } from '../apply/apply-files.ts';
-
-interface DeployFlags extends ProgressFlags, ImageFlags {
-  readonly composeFile: readonly string[];
-  readonly prune?: boolean;
-}
+import { printStep, rethrowProblems, waitForApplied } from '../apply/deploy-shell.ts';
+import { addComposeFlags, type ComposeFlags, readStack } from './stack-input.ts';
+import { type RequestFlags, toStackRequest } from './stack-request.ts';
 
 const EXAMPLES = `
 Services are named STACK_NAME and reach each other by NAME. Networks, volumes, secrets and configs get the same prefix
-unless they are external or set their own name. Variables such as \${TAG:-latest} come from the current environment.
+unless they are external or set their own name. Variables such as \${TAG:-latest} come from the environment and .env.
 Redeploying changes only what differs. A service without deploy.replicas keeps its current number of replicas.
+A secret or config whose content has changed gets a new version, and its services are updated.
 
 Examples:
   swarmctl stack deploy -c compose.yml shop
+  swarmctl stack deploy -c compose.yml -c production.yml --build shop
   TAG=1.8 swarmctl stack deploy -c compose.yml --prune --with-registry-auth shop`;
 
 /** `swarmctl stack deploy` */
@@ -31,66 +26,23 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('deploy')
     .alias('up')
-    .description('Deploy or update a stack from a Compose file and wait for it to converge')
-    .argument('<stack>', 'Stack name')
-    .addOption(
-      new Option('-c, --compose-file <file>', 'Compose file to read, or - for stdin')
-        .argParser((file: string, before: readonly string[] | undefined) => [...(before ?? []), file])
-        .makeOptionMandatory(),
-    )
+    .description('Deploy or update a stack from Compose files and wait for it to converge')
+    .argument('<stack>', 'Stack name');
+  addComposeFlags(command)
+    .option('--build', 'Build the images of services that have "build" in the cluster')
     .option('--prune', 'Remove services that are no longer in the file');
   addProgressFlags(command);
   addImageFlags(command);
   addHostFlag(command);
   command.addHelpText('after', EXAMPLES);
-  command.action(async (stack: string, flags: DeployFlags) => {
+  command.action(async (stack: string, flags: ComposeFlags & RequestFlags & ProgressFlags) => {
     const waiting = readProgressFlags(flags);
-    if (!/^[a-z0-9][\w-]*$/i.test(stack)) {
-      throw new CliError('usage', `Invalid stack name "${stack}". Use only letters, digits, "-" and "_".`);
-    }
-    const desired = await readStack(stack, onlyFile(flags.composeFile), terminal);
-    const files = await readFiles(desired.files, terminal);
+    const input = await readStack(stack, flags, terminal, 'deploy');
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const pruning = flags.prune === true ? { prune: () => prune(connection, stack, desired, terminal) } : {};
-      await applyDesiredState(connection, { desired, files, waiting, flags, ...pruning }, terminal);
+      await deployStack(connection.control, await toStackRequest(connection, input, flags, terminal), {
+        onStep: printStep(terminal),
+        wait: (applied) => waitForApplied(connection, applied, waiting, terminal),
+      }).catch(rethrowProblems('deploy'));
     });
   });
-}
-
-function onlyFile(given: readonly string[]): string {
-  const [file = '', ...others] = new Set(given);
-  if (others.length === 0) return file;
-  const flags = [file, ...others].map((name) => `-c ${name}`).join(' ');
-  throw new CliError(
-    'usage',
-    `Cannot deploy multiple Compose files (${flags}). Nothing was changed. ` +
-      'Merge them with "docker compose config", and specify -c (--compose-file) once.',
-  );
-}
-
-async function readStack(stack: string, file: string, terminal: Terminal): Promise<DesiredState> {
-  const source = await readSource(file, terminal, 'deploy');
-  const { readStackFile } = await import('@skep/compose');
-  const read = readStackFile([{ name: source.name, bytes: Buffer.from(source.content) }], {
-    stack,
-    environment: terminal.environment,
-    readBytes: (beside) => readFileSync(beside),
-  });
-  if (read.kind === 'services') for (const warning of read.warnings) printLine(terminal.err, `warning: ${warning}`);
-  return toDesiredState(read, 'deploy');
-}
-
-async function prune(
-  { control }: Connection,
-  stack: string,
-  { services }: DesiredState,
-  terminal: Terminal,
-): Promise<void> {
-  const kept = new Set(services.map(({ spec }) => spec.annotations.name.toLowerCase()));
-  for (const { service } of await listServices(control)) {
-    const { name } = service.spec.annotations;
-    if (stackOf(service) !== stack || kept.has(name.toLowerCase())) continue;
-    await control.removeService({ reference: service.id }, READ);
-    printLine(terminal.out, `${name}: removed`);
-  }
 }

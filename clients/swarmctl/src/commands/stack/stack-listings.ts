@@ -1,3 +1,4 @@
+import { stackOf } from '@skep/deploy';
 import type { Command } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
@@ -10,7 +11,7 @@ import {
   printServices,
   type ServiceListFlags,
 } from '../../output/service-listing.ts';
-import { servicesOfStack, stackOf } from '../../client/stack-members.ts';
+import { servicesOfStack } from '../../client/stack-members.ts';
 import { addTaskListFlags, checkTaskListFlags, printTasks, type TaskListFlags } from '../../output/task-listing.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 

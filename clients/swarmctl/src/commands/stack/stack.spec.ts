@@ -8,6 +8,18 @@ import { FakeManager } from '../../../testing/fake-manager.ts';
 const COMPOSE =
   'services:\n  web: { image: "nginx:1", depends_on: [db] }\n  db: { image: "db:1", deploy: { replicas: 2 } }\n';
 
+const EMPTY_PLAN = {
+  versionIndex: 1,
+  waitingTasks: 0,
+  incomplete: false,
+  services: [],
+  networks: [],
+  nodes: [],
+  secrets: [],
+  configs: [],
+  volumes: [],
+};
+
 let manager: FakeManager;
 let networks: ReturnType<typeof aNetwork>[];
 const deploy = (input: string, ...flags: readonly string[]) =>
@@ -19,6 +31,10 @@ beforeEach(async () => {
   networks = [];
   manager.operations = {
     listNetworks: async () => ({ networks, nextPageToken: '' }),
+    listSecrets: async () => ({ secrets: [], nextPageToken: '' }),
+    listConfigs: async () => ({ configs: [], nextPageToken: '' }),
+    listVolumes: async () => ({ volumes: [], nextPageToken: '' }),
+    planChanges: async () => EMPTY_PLAN,
     createNetwork: async ({ spec }) => {
       const network = aNetwork({ id: anId('network'), spec });
       networks.push(network);
@@ -64,11 +80,11 @@ describe('stack deploy', () => {
     expect(manager.service('shop_db').spec.mode).toMatchObject({ replicas: 2 });
   });
 
-  it('prunes nothing when it refuses a second file, or a change of mode', async () => {
+  it('prunes nothing when a second file is unreadable, or a mode would change', async () => {
     await deploy(COMPOSE, '-d');
     const second = await deploy(COMPOSE, '--prune', '-c', 'more.yml');
     expect(second.code).toBe(2);
-    expect(second.err).toContain('Cannot deploy multiple Compose files (-c - -c more.yml)');
+    expect(second.err).toContain('Cannot deploy "more.yml"');
     expect((await deploy('services: { db: { image: "db:1", deploy: { mode: global } } }', '--prune')).code).toBe(2);
     expect(manager.services.size).toBe(2);
   });
@@ -83,6 +99,16 @@ describe('stack deploy', () => {
     const { code, err } = await runCommandLine(['--host', manager.address, 'apply', '-f', '-'], { input: COMPOSE });
     expect(code).toBe(2);
     expect(err).toMatch(/^stdin:1:1: this is a Compose file\. Deploy it with "swarmctl stack deploy"/);
+  });
+});
+
+describe('stack config', () => {
+  it('prints a file that reads the same, without a cluster', async () => {
+    const config = (input: string) =>
+      runCommandLine(['--host', 'unix:///nonexistent', 'stack', 'config', '-c', '-'], { input });
+    const printed = await config(COMPOSE.replace('db:1', () => 'db:${TAG:-7}'));
+    expect(printed).toMatchObject({ code: 0, out: expect.stringContaining('image: db:7\n') as unknown });
+    expect(await config(printed.out)).toEqual(printed);
   });
 });
 
@@ -105,8 +131,6 @@ describe('a stack', () => {
     let refusals = 1;
     manager.operations = {
       ...manager.operations,
-      listSecrets: async () => ({ secrets: [], nextPageToken: '' }),
-      listConfigs: async () => ({ configs: [], nextPageToken: '' }),
       removeNetwork: async ({ reference }) => {
         if (refusals > 0) {
           refusals -= 1;

@@ -5,6 +5,8 @@ import type { Terminal } from '../../cli/terminal.ts';
 /** In the order of the help. */
 const COMMANDS: CommandTable = [
   ['deploy', async () => (await import('./stack-deploy.ts')).addStackDeploy],
+  ['plan', async () => (await import('./stack-plan.ts')).addStackPlan],
+  ['config', async () => (await import('./stack-config.ts')).addStackConfig],
   ['ls', async () => (await import('./stack-listings.ts')).addStackLs],
   ['services', async () => (await import('./stack-listings.ts')).addStackServices],
   ['ps', async () => (await import('./stack-listings.ts')).addStackPs],

@@ -1,6 +1,7 @@
 import { compareText } from '@skep/base';
 import type {
   Config,
+  FileReference,
   Network,
   Node,
   PlannedDeed,
@@ -9,6 +10,7 @@ import type {
   PlannedTask,
   Secret,
   Service,
+  ServiceSpec,
   Task,
   Volume,
 } from '@skep/contracts';
@@ -69,15 +71,30 @@ export function plannedServices(
   // Tasks whose service was gone before have nothing to do with the plan.
   const planned = [...ids].flatMap((id) => {
     const places = plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons);
-    return plannedService(before.get('service', id), after.get('service', id), places) ?? [];
+    const named = (spec: ServiceSpec): ServiceSpec => withNames(spec, after);
+    return plannedService(before.get('service', id), after.get('service', id), places, named) ?? [];
   });
   return inOrder(planned);
+}
+
+/** The spec with names in place of IDs, because the ID of an object that a dry run created means nothing. */
+function withNames(spec: ServiceSpec, view: StoreView): ServiceSpec {
+  const { container } = spec.task;
+  const networks = spec.task.networks.map((attachment) => ({
+    ...attachment,
+    target: view.get('network', attachment.target)?.spec.annotations.name ?? attachment.target,
+  }));
+  const byName = (reference: FileReference): FileReference => ({ ...reference, source: reference.name, name: '' });
+  const { secrets = [], configs = [] } = container.files ?? {};
+  const files = { secrets: secrets.map(byName), configs: configs.map(byName) };
+  return { ...spec, task: { ...spec.task, networks, container: { ...container, files } } };
 }
 
 function plannedService(
   before: Service | undefined,
   after: Service | undefined,
   places: readonly PlannedTask[],
+  named: (spec: ServiceSpec) => ServiceSpec,
 ): PlannedService | undefined {
   const service = after ?? before;
   if (service === undefined) return undefined;
@@ -85,13 +102,15 @@ function plannedService(
   const deed: PlannedDeed =
     before === undefined ? 'create' : after === undefined ? 'remove' : isChanged ? 'update' : 'affect';
   if (deed === 'affect' && places.length === 0) return undefined;
+  const restartCount = places.filter((place) => place.deed === 'update' || place.deed === 'move').length;
   return {
     serviceId: before?.id ?? '',
     name: service.spec.annotations.name,
     deed,
-    fields: isChanged ? changedFields(before.spec, after.spec) : [],
+    fields: isChanged ? changedFields(named(before.spec), named(after.spec)) : [],
     tasks: places.slice(0, TASKS_LISTED_MAX),
     taskCount: places.length,
+    ...(restartCount === 0 ? {} : { restartCount }),
   };
 }
 

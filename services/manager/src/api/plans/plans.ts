@@ -1,9 +1,10 @@
-import { assertNever } from '@skep/base';
+import { assertNever, type Steps } from '@skep/base';
 import type {
   Annotations,
   ControlMethods,
   HypotheticalChange,
   NetworkSpec,
+  PlanRefusal,
   ServiceMode,
   ServiceSpec,
   VolumeSpec,
@@ -28,6 +29,8 @@ import { newVolume, planUpdate as planVolumeUpdate } from '../volumes/volumes.ts
 
 /** Changes in one plan. */
 const CHANGES_MAX = 1_000;
+/** Changes in a plan that lists its refusals, which must cover a whole stack. */
+const CHECKED_CHANGES_MAX = 10_000;
 /** Steps of one rehearsal: an update of a thousand replicas, one by one, takes about three for each. */
 const STEPS_MAX = 10_000;
 /** A plan that has taken this long is given as far as it has come. */
@@ -49,11 +52,12 @@ export function planHandlers(
     },
 
     planChanges: async (request, context) => {
-      const { changes, checkIndex } = request;
-      if (changes.length > CHANGES_MAX) {
+      const { changes, checkIndex, listRefusals = false, validateOnly = false } = request;
+      const changesMax = listRefusals ? CHECKED_CHANGES_MAX : CHANGES_MAX;
+      if (changes.length > changesMax) {
         throw new RpcError(
           'invalid-argument',
-          `changes: ${changes.length} is too many. Plan at most ${CHANGES_MAX} at once.`,
+          `changes: ${changes.length} is too many. Plan at most ${changesMax} at once.`,
         );
       }
       const view = await access.read(context);
@@ -66,8 +70,12 @@ export function planHandlers(
       const store = await timeSliced(copies[1], limit);
       if (before === undefined || store === undefined) throw tooBusy();
       const rehearsal = new DryRun(store, clock.wallTimeMs());
-      for (const change of changes) perform(rehearsal, change, { selfNodeId, nowMs: clock.wallTimeMs() });
-      const incomplete = (await timeSliced(rehearsal.run(STEPS_MAX), limit)) !== true;
+      const circumstances = { selfNodeId, nowMs: clock.wallTimeMs(), listRefusals };
+      const items = await timeSliced(performAll(rehearsal, changes, circumstances), limit);
+      if (items === undefined) throw tooBusy();
+      const refusals = listRefusals ? { refusals: { items } } : {};
+      const incomplete =
+        !validateOnly && items.length === 0 && (await timeSliced(rehearsal.run(STEPS_MAX), limit)) !== true;
       const after = rehearsal.store;
       const services = plannedServices(before, after, rehearsal.reasons);
       const waiting = services.flatMap(({ tasks }) => tasks.filter(({ deed }) => deed === 'wait'));
@@ -75,7 +83,7 @@ export function planHandlers(
       const nodes = plannedNodes(before, after);
       const [secrets, configs] = [plannedFiles(before, after, 'secret'), plannedFiles(before, after, 'config')];
       const objects = { networks, nodes, secrets, configs, volumes: plannedVolumes(before, after) };
-      return { versionIndex, services, waitingTasks: waiting.length, incomplete, ...objects };
+      return { versionIndex, services, waitingTasks: waiting.length, incomplete, ...objects, ...refusals };
     },
   };
 }
@@ -87,6 +95,25 @@ function tooBusy(): RpcError {
 interface Circumstances {
   readonly selfNodeId: string;
   readonly nowMs: number;
+  readonly listRefusals: boolean;
+}
+
+function* performAll(
+  dryRun: DryRun,
+  changes: readonly HypotheticalChange[],
+  circumstances: Circumstances,
+): Steps<readonly PlanRefusal[]> {
+  const refusals: PlanRefusal[] = [];
+  for (const [changeIndex, change] of changes.entries()) {
+    try {
+      perform(dryRun, change, circumstances);
+    } catch (error) {
+      if (!circumstances.listRefusals || !(error instanceof RpcError)) throw error;
+      refusals.push({ changeIndex, message: error.message });
+    }
+    yield;
+  }
+  return refusals;
 }
 
 /** Makes the change on the rehearsal's store as the API would on the real one; refuses what the API would refuse. */

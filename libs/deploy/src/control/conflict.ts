@@ -1,4 +1,4 @@
-import { failedWith } from '../cli/cli-error.ts';
+import { failedWith } from './failed-call.ts';
 
 /** How often a read and the write that follows are tried. Each lost race means that somebody else's write was made. */
 const ATTEMPTS_MAX = 3;

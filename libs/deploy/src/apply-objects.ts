@@ -1,7 +1,7 @@
 import type { Annotations, NetworkSpec, VolumeSpec } from '@skep/contracts';
-import type { Connection } from '../../client/connection.ts';
-import { listNetworks, listVolumes, READ } from '../../client/listing.ts';
-import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { type Control, READ } from './control/control.ts';
+import { listNetworks, listVolumes } from './control/listing.ts';
+import type { Action, OnStep } from './steps.ts';
 
 interface Spec {
   readonly annotations: Annotations;
@@ -24,26 +24,26 @@ export async function applyObjects<S extends Spec>(
   kind: 'network' | 'volume' | 'secret' | 'config',
   desired: readonly S[],
   methods: Methods<S>,
-  terminal: Terminal,
+  onStep: OnStep,
 ): Promise<void> {
   if (desired.length === 0) return;
   const present = new Map((await methods.list()).map((object) => [object.spec.annotations.name.toLowerCase(), object]));
   for (const spec of desired) {
     const { name } = spec.annotations;
     const before = present.get(name.toLowerCase());
-    let deed = 'created';
+    let action: Action = 'created';
     if (before === undefined) await methods.create(spec);
     else {
       const annotations = { ...spec.annotations, name: before.spec.annotations.name };
       const { versionIndex } = before.meta;
       const { meta } = await methods.update(before.id, versionIndex, { ...spec, annotations });
-      deed = meta.versionIndex === versionIndex ? 'unchanged' : 'updated';
+      action = meta.versionIndex === versionIndex ? 'unchanged' : 'updated';
     }
-    printLine(terminal.out, `${kind} ${name}: ${deed}`);
+    onStep({ kind, name, action });
   }
 }
 
-export function networkMethods(control: Connection['control']): Methods<NetworkSpec> {
+export function networkMethods(control: Control): Methods<NetworkSpec> {
   return {
     list: () => listNetworks(control),
     create: (spec) => control.createNetwork({ spec }, READ),
@@ -52,7 +52,7 @@ export function networkMethods(control: Connection['control']): Methods<NetworkS
   };
 }
 
-export function volumeMethods(control: Connection['control']): Methods<VolumeSpec> {
+export function volumeMethods(control: Control): Methods<VolumeSpec> {
   return {
     list: () => listVolumes(control),
     create: (spec) => control.createVolume({ spec }, READ),

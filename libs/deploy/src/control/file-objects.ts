@@ -1,9 +1,7 @@
 import type { Config, ConfigSpec, Secret, SecretSpec } from '@skep/contracts';
 import type { FileKind } from '@skep/objects';
-import type { Connection } from './connection.ts';
-import { READ, readPages } from './listing.ts';
-
-type Control = Connection['control'];
+import { type Control, READ } from './control.ts';
+import { readPages } from './listing.ts';
 
 /** A secret or config. The two have the same shape and the same methods. */
 export type FileObject = Secret | Config;

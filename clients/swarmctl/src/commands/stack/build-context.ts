@@ -1,0 +1,79 @@
+import { lstat, readdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { Readable } from 'node:stream';
+import dockerignore from '@balena/dockerignore';
+import type { StackBuild } from '@skep/compose';
+import { create, Header } from 'tar';
+
+/** The Dockerfile's name in the archive, if it is inline or outside the context. */
+const ADDED_DOCKERFILE = '.skep.Dockerfile';
+const BLOCK_BYTES = 512;
+
+export interface BuildContext {
+  readonly archive: Readable;
+  /** The Dockerfile's path in the archive. */
+  readonly dockerfile: string;
+}
+
+/** A tar archive of a local context, without what .dockerignore excludes. Throws if a file cannot be read. */
+export async function packContext(
+  build: Pick<StackBuild, 'context' | 'dockerfile' | 'dockerfileInline'>,
+): Promise<BuildContext> {
+  const { context, dockerfileInline } = build;
+  const dockerfilePath = path.resolve(context, build.dockerfile ?? 'Dockerfile');
+  const relative = path.relative(context, dockerfilePath).split(path.sep).join('/');
+  const text = dockerfileInline ?? (await readFile(dockerfilePath, 'utf8'));
+  const isAdded = dockerfileInline !== undefined || relative.startsWith('../') || path.isAbsolute(relative);
+  const rules =
+    (await readOptional(`${dockerfilePath}.dockerignore`)) ??
+    (await readOptional(path.join(context, '.dockerignore'))) ??
+    '';
+  const entries = new Set(await listEntries(context, rules));
+  // The engine needs the Dockerfile even if it is excluded. It drops an excluded one before any COPY.
+  const added = new Map([
+    ['.dockerignore', isAdded ? `${rules}\n${ADDED_DOCKERFILE}\n${rules === '' ? '.dockerignore\n' : ''}` : rules],
+  ]);
+  if (added.get('.dockerignore') === '') added.clear();
+  if (isAdded) added.set(ADDED_DOCKERFILE, text);
+  else entries.add(relative);
+  async function* blocks(): AsyncGenerator<Uint8Array> {
+    for (const [name, content] of added) yield* tarEntry(name, Buffer.from(content));
+    // "./" keeps tar from reading a name that starts with "@" as an archive.
+    const paths = [...entries].filter((entry) => !added.has(entry)).map((entry) => `./${entry}`);
+    if (paths.length === 0) yield Buffer.alloc(2 * BLOCK_BYTES);
+    else yield* create({ cwd: context, noDirRecurse: true, portable: true, strict: true }, paths);
+  }
+  return { archive: Readable.from(blocks(), { objectMode: false }), dockerfile: isAdded ? ADDED_DOCKERFILE : relative };
+}
+
+async function listEntries(context: string, rules: string): Promise<readonly string[]> {
+  const matcher = dockerignore.default({ ignorecase: false }).add(rules);
+  const exceptions = rules.split('\n').flatMap((line) => /^\s*!\s*(?:\.?\/)*([^*?[\\\r]*)/.exec(line)?.[1] ?? []);
+  const entries: string[] = [];
+  const visit = async (directory: string): Promise<void> => {
+    for (const name of (await readdir(path.join(context, directory))).sort()) {
+      const entry = directory + name;
+      const isIgnored = matcher.ignores(entry);
+      // An excluded directory is entered only if an exception may match below it.
+      if (isIgnored && !exceptions.some((start) => start.startsWith(`${entry}/`) || entry.startsWith(start))) continue;
+      const stats = await lstat(path.join(context, entry));
+      if (!isIgnored && (stats.isFile() || stats.isDirectory() || stats.isSymbolicLink())) entries.push(entry);
+      if (stats.isDirectory()) await visit(`${entry}/`);
+    }
+  };
+  await visit('');
+  return entries;
+}
+
+function tarEntry(name: string, content: Buffer): readonly Buffer[] {
+  const header = Buffer.alloc(BLOCK_BYTES);
+  new Header({ path: name, type: 'File', mode: 0o644, size: content.length, mtime: new Date(0) }).encode(header);
+  return [header, content, Buffer.alloc((BLOCK_BYTES - (content.length % BLOCK_BYTES)) % BLOCK_BYTES)];
+}
+
+function readOptional(file: string): Promise<string | undefined> {
+  return readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
+    return undefined;
+  });
+}

@@ -1,0 +1,22 @@
+import type { Command } from 'commander';
+import type { Terminal } from '../../cli/terminal.ts';
+import { addComposeFlags, type ComposeFlags, readStack } from './stack-input.ts';
+
+const EXAMPLES = `
+Example:
+  swarmctl stack config -c compose.yml -c production.yml --env-file production.env`;
+
+/** `swarmctl stack config` */
+export function addStackConfig(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('config')
+    .description('Print Compose files after merging and interpolation; needs no cluster')
+    .argument('[stack]', 'Stack name, for the names that derive from it', 'stack');
+  addComposeFlags(command).addHelpText('after', EXAMPLES);
+  command.action(async (stack: string, flags: ComposeFlags) => {
+    const { config } = await readStack(stack, flags, terminal, 'read');
+    const { stringify } = await import('yaml');
+    // Quotes what a YAML 1.1 reader would take for another type, such as "no" and "22:22".
+    terminal.out.write(stringify(config, { aliasDuplicateObjects: false, lineWidth: 0, compat: 'yaml-1.1' }));
+  });
+}

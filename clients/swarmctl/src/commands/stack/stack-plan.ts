@@ -1,0 +1,55 @@
+import { planStack } from '@skep/deploy';
+import type { Command } from 'commander';
+import { CliError } from '../../cli/cli-error.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { checkFormat, printJson } from '../../output/format.ts';
+import { verdictOf } from '../../output/plan-description.ts';
+import { addImageFlags } from '../../registry/image-flags.ts';
+import { rethrowProblems } from '../apply/deploy-shell.ts';
+import { inPlan, printPlan, rejectIncompletePlan } from '../apply/plan.ts';
+import { addComposeFlags, type ComposeFlags, readStack } from './stack-input.ts';
+import { type RequestFlags, toStackRequest } from './stack-request.ts';
+
+const HELP = `
+Symbols: + created, ~ updated, > moved, - removed, ! unschedulable. The content of secrets is never shown. Nothing is
+built: a service with "build" is planned with the image that was built last.
+
+Exit codes:
+  0  Nothing would change
+  1  Something would change
+  2  The plan failed, or the deploy would
+
+Examples:
+  swarmctl stack plan -c compose.yml shop
+  swarmctl stack plan -c compose.yml --prune --format json shop`;
+
+/** `swarmctl stack plan` */
+export function addStackPlan(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('plan')
+    .description('Show what a deploy would create, restart and remove, without changing anything')
+    .argument('<stack>', 'Stack name');
+  addComposeFlags(command)
+    .option('--prune', 'Include the removal of services that are no longer in the file')
+    .option('--format <format>', 'Output format: table or json');
+  addImageFlags(command);
+  addHostFlag(command);
+  command.addHelpText('after', HELP);
+  command.action(async (stack: string, flags: ComposeFlags & RequestFlags & { readonly format?: string }) => {
+    const verdict = await inPlan(async () => {
+      checkFormat(flags);
+      const input = await readStack(stack, flags, terminal, 'plan');
+      return withConnection(addressFor(command, terminal), async (connection) => {
+        const request = await toStackRequest(connection, input, flags, terminal);
+        const plan = await planStack(connection.control, request).catch(rethrowProblems('plan'));
+        if (flags.format === 'json') printJson(terminal.out, plan);
+        else await printPlan(connection, plan, terminal, { showsRestarts: true });
+        rejectIncompletePlan(plan);
+        return verdictOf(plan);
+      });
+    });
+    if (verdict === 'changes') throw new CliError('failed', '');
+  });
+}

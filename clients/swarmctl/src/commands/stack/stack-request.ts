@@ -1,0 +1,44 @@
+import type { StackRequest } from '@skep/deploy';
+import type { Terminal } from '../../cli/terminal.ts';
+import type { Connection } from '../../client/connection.ts';
+import type { ImageFlags } from '../../registry/image-flags.ts';
+import { readFiles } from '../apply/apply-files.ts';
+import { imageResolver } from '../apply/deploy-shell.ts';
+import { findMissingVolumes } from './external-volumes.ts';
+import { buildImages, findBuiltImages } from './stack-images.ts';
+import type { StackInput } from './stack-input.ts';
+
+export interface RequestFlags extends ImageFlags {
+  readonly prune?: boolean;
+  readonly build?: boolean;
+  readonly quiet?: boolean;
+}
+
+/** Does the work that needs the disk or the Docker API. Its problems go into the request, to be reported with the rest. */
+export async function toStackRequest(
+  connection: Connection,
+  input: StackInput,
+  flags: RequestFlags,
+  terminal: Terminal,
+): Promise<StackRequest> {
+  const { stack, defined } = input;
+  const { files, problems } = await readFiles(defined.files, terminal);
+  const missingVolumes = await findMissingVolumes(connection, defined.services, terminal);
+  const built =
+    flags.build === true
+      ? await buildImages(connection, input, terminal, flags.quiet === true)
+      : await findBuiltImages(connection, input, terminal);
+  const resolveInRegistry = imageResolver(connection, flags, terminal);
+  return {
+    stack,
+    desired: { ...defined, files },
+    prune: flags.prune === true,
+    problems: [...problems, ...missingVolumes, ...built.problems],
+    resolveImage: async (service, current) => {
+      const { spec } = service;
+      const image = built.images.get(spec.annotations.name);
+      if (image === undefined) return resolveInRegistry(service, current);
+      return { ...service, spec: { ...spec, task: { ...spec.task, container: { ...spec.task.container, image } } } };
+    },
+  };
+}

@@ -1,0 +1,95 @@
+import type { Service } from '@skep/contracts';
+import { applyObjects, networkMethods, volumeMethods } from './apply-objects.ts';
+import { findModeChanges } from './checks.ts';
+import { withFreshRead } from './control/conflict.ts';
+import { type Control, READ } from './control/control.ts';
+import { fileMethods } from './control/file-objects.ts';
+import type { DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
+import { withKeptReplicas } from './kept-replicas.ts';
+import { keyOf, nameOf, servicesByKey } from './members.ts';
+import { DeployError } from './problems.ts';
+import type { Action, OnStep } from './steps.ts';
+
+export interface AppliedService {
+  readonly service: Service;
+  readonly action: Action;
+}
+
+export interface ApplyOptions {
+  readonly onStep: OnStep;
+  readonly resolveImage?: ImageResolver;
+  /** Applies only if the store is unchanged since this index. */
+  readonly checkIndex?: number | undefined;
+}
+
+/** Creates or updates each object, and does not wait for tasks. Throws DeployError if a service's mode would change. */
+export async function applyDesiredState(
+  control: Control,
+  desired: DesiredState,
+  options: ApplyOptions,
+): Promise<readonly AppliedService[]> {
+  const { onStep, checkIndex } = options;
+  const current = await servicesByKey(control);
+  const modeChanges = findModeChanges(desired.services, current);
+  if (modeChanges.length > 0) throw new DeployError(modeChanges);
+  // These requests take no index, so it is checked before them.
+  const hasResources = desired.networks.length + desired.volumes.length + desired.files.length > 0;
+  if (checkIndex !== undefined && hasResources) await control.planChanges({ changes: [], checkIndex }, READ);
+  await applyObjects('network', desired.networks, networkMethods(control), onStep);
+  for (const kind of ['secret', 'config'] as const) {
+    const specs = desired.files.filter((file) => file.kind === kind).map(({ spec }) => spec);
+    await applyObjects(kind, specs, fileMethods(control, kind), onStep);
+  }
+  // Volumes may refer to secrets.
+  await applyObjects('volume', desired.volumes, volumeMethods(control), onStep);
+  if (hasResources && desired.services.length === 0) return [];
+
+  const counts: Record<Action, number> = { created: 0, updated: 0, unchanged: 0 };
+  const applied: AppliedService[] = [];
+  try {
+    for (const service of desired.services) {
+      const listed = current.get(keyOf(service));
+      const resolved = (await options.resolveImage?.(service, listed?.spec)) ?? service;
+      // The first write advances the index. Later writes rely on the listed versions.
+      const isFirst = !hasResources && counts.created + counts.updated === 0;
+      const guard = checkIndex !== undefined && isFirst ? { checkIndex } : {};
+      const done = await applyService(control, resolved, listed, { guard, retries: checkIndex === undefined });
+      onStep({ kind: 'service', name: nameOf(service), action: done.action });
+      counts[done.action] += 1;
+      applied.push(done);
+    }
+  } finally {
+    onStep({ kind: 'summary', counts });
+  }
+  return applied;
+}
+
+async function applyService(
+  control: Control,
+  { spec, registryCredentials }: DesiredService,
+  listed: Service | undefined,
+  { guard, retries }: { readonly guard: { readonly checkIndex?: number }; readonly retries: boolean },
+): Promise<AppliedService> {
+  const extras = { ...guard, ...(registryCredentials === undefined ? {} : { registryCredentials }) };
+  if (listed === undefined) {
+    return { service: (await control.createService({ spec, ...extras }, READ)).service, action: 'created' };
+  }
+  let read: Service | undefined = listed;
+  const update = async (): Promise<AppliedService> => {
+    const before = read ?? (await control.getService({ reference: listed.id }, READ)).service;
+    read = undefined;
+    const whole = {
+      ...withKeptReplicas(spec, before.spec),
+      annotations: { ...spec.annotations, name: nameOf(before) },
+      // A file cannot set the counter of forced updates.
+      task: { ...spec.task, forceUpdate: before.spec.task.forceUpdate },
+    };
+    const { versionIndex } = before.meta;
+    const { service } = await control.updateService(
+      { serviceId: before.id, versionIndex, spec: whole, ...extras },
+      READ,
+    );
+    return { service, action: service.meta.versionIndex === versionIndex ? 'unchanged' : 'updated' };
+  };
+  return retries ? withFreshRead(update) : update();
+}

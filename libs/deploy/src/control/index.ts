@@ -1,0 +1,13 @@
+export { withFreshRead } from './conflict.ts';
+export { type Control, PLAN_DEADLINE_MS, READ, REQUEST_DEADLINE_MS } from './control.ts';
+export { failedWith, isFailedCall } from './failed-call.ts';
+export { type FileMethods, fileMethods, type FileObject } from './file-objects.ts';
+export {
+  type ListedService,
+  listNetworks,
+  listNodes,
+  listServices,
+  listTasks,
+  listVolumes,
+  readPages,
+} from './listing.ts';

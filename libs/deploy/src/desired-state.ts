@@ -1,0 +1,27 @@
+import type { NetworkSpec, RegistryCredentials, SecretSpec, ServiceSpec, VolumeSpec } from '@skep/contracts';
+import type { FileKind } from '@skep/objects';
+
+export interface DesiredService {
+  readonly spec: ServiceSpec;
+  /** Where a message about its mode points: file:line:column. */
+  readonly modePlace: string;
+  readonly registryCredentials?: RegistryCredentials;
+}
+
+/** A secret or config with its content. */
+export interface DesiredFile {
+  readonly kind: FileKind;
+  readonly spec: SecretSpec;
+}
+
+/** The objects that a set of files defines. */
+export interface DesiredState {
+  readonly networks: readonly NetworkSpec[];
+  readonly volumes: readonly VolumeSpec[];
+  readonly files: readonly DesiredFile[];
+  /** Each comes after its dependencies. */
+  readonly services: readonly DesiredService[];
+}
+
+/** Pins a service's image and adds its credentials. `current` is the spec in the cluster. */
+export type ImageResolver = (service: DesiredService, current: ServiceSpec | undefined) => Promise<DesiredService>;

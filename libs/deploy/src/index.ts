@@ -1,0 +1,8 @@
+export { type AppliedService, applyDesiredState } from './apply.ts';
+export type { DesiredFile, DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
+export { withKeptReplicas } from './kept-replicas.ts';
+export { stackOf } from './members.ts';
+export { DeployError, type Problem } from './problems.ts';
+export { deployStack, planStack, type StackRequest } from './stack-deploy.ts';
+export { removeStack } from './stack-removal.ts';
+export type { Step } from './steps.ts';

@@ -1,0 +1,121 @@
+import type { HypotheticalChange, PlanChangesResponse, Service } from '@skep/contracts';
+import { emptyNetworkSpec, resolveDependencies } from '@skep/objects';
+import {
+  findForeignObjects,
+  findMissingObjects,
+  findModeChanges,
+  findTemplateProblems,
+  type MissingObject,
+} from './checks.ts';
+import { type Control, PLAN_DEADLINE_MS } from './control/control.ts';
+import { failedWith, isFailedCall } from './control/failed-call.ts';
+import type { DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
+import { chooseVersions, type VersionedState } from './file-versions.ts';
+import { type Inventory, readInventory } from './inventory.ts';
+import { withKeptReplicas } from './kept-replicas.ts';
+import { keyOf, nameOf, stackOf } from './members.ts';
+import { DeployError, type Problem, refused } from './problems.ts';
+
+export interface StackRequest {
+  readonly stack: string;
+  readonly desired: DesiredState;
+  /** Removes the stack's services that are not desired. */
+  readonly prune?: boolean;
+  readonly resolveImage?: ImageResolver;
+  /** Problems that the caller has found, to be reported with the others. */
+  readonly problems?: readonly Problem[];
+}
+
+export interface CheckedStack extends VersionedState {
+  readonly inventory: Inventory;
+  readonly pruned: readonly Service[];
+  readonly dryRun: PlanChangesResponse;
+}
+
+/** Resolves images and versions, and has a manager try every change. Throws DeployError with all problems. */
+export async function checkStack(
+  control: Control,
+  request: StackRequest,
+  validateOnly: boolean,
+): Promise<CheckedStack> {
+  const { stack } = request;
+  const inventory = await readInventory(control);
+  const missing = findMissingObjects(request.desired, inventory);
+  const problems = [
+    ...(request.problems ?? []),
+    ...findModeChanges(request.desired.services, inventory.services),
+    ...findForeignObjects(stack, request.desired, inventory),
+    ...missing.map(({ problem }) => problem),
+    ...findTemplateProblems(request.desired.files),
+  ];
+  const services: DesiredService[] = [];
+  for (const service of request.desired.services) {
+    const resolved = await request
+      .resolveImage?.(service, inventory.services.get(keyOf(service))?.spec)
+      .catch((error: unknown) => {
+        if (isFailedCall(error) && error.isUnanswered) throw error;
+        problems.push(refused(`service ${nameOf(service)}: ${(error as Error).message}`));
+      });
+    services.push(resolved ?? service);
+  }
+  const versioned = await chooseVersions(control, stack, { ...request.desired, services }, inventory);
+  const kept = new Set(services.map(keyOf));
+  const pruned = [...inventory.services.values()].filter(
+    (service) => request.prune === true && stackOf(service) === stack && !kept.has(keyOf(service)),
+  );
+  const changes: readonly HypotheticalChange[] = [
+    ...pruned.map(({ id }) => ({ kind: 'service-removal', reference: id }) as const),
+    ...missing.flatMap(standInFor),
+    ...toChanges(versioned.desired, inventory),
+  ];
+  const dryRun = await control
+    .planChanges({ changes, listRefusals: true, validateOnly }, { deadlineMs: PLAN_DEADLINE_MS })
+    .catch((error: unknown) => {
+      // An older manager stops at the first refusal.
+      if (!['invalid-argument', 'failed-precondition', 'not-found'].some((code) => failedWith(error, code)))
+        throw error;
+      throw new DeployError([...problems, refused((error as Error).message)]);
+    });
+  problems.push(...refusalsOf(dryRun, changes));
+  if (problems.length > 0) throw new DeployError(problems);
+  return { ...versioned, inventory, pruned, dryRun };
+}
+
+/** In the order in which they are applied. The content of secrets and configs is not sent. */
+function toChanges(desired: DesiredState, { services }: Inventory): readonly HypotheticalChange[] {
+  return [
+    ...desired.networks.map((spec) => ({ kind: 'network', spec }) as const),
+    ...desired.files.map(({ kind, spec }) => ({ kind, spec: { annotations: spec.annotations, data: '' } })),
+    ...desired.volumes.map((spec) => ({ kind: 'volume', spec }) as const),
+    ...desired.services.flatMap((service): HypotheticalChange[] => {
+      const current = services.get(keyOf(service))?.spec;
+      const change = { kind: 'service', spec: withKeptReplicas(service.spec, current) } as const;
+      if (current === undefined || current.mode.kind === service.spec.mode.kind) return [change];
+      // The mode change is already reported. Replacing the service lets the manager check the rest of it.
+      return [{ kind: 'service-removal', reference: current.annotations.name }, change];
+    }),
+  ];
+}
+
+/** Lets the manager check the rest of a service that refers to a missing object. */
+function standInFor({ kind, name }: MissingObject): readonly HypotheticalChange[] {
+  const annotations = { name, labels: {} };
+  if (kind === 'volume') return [];
+  if (kind === 'network') return [{ kind, spec: { ...emptyNetworkSpec(name), annotations } }];
+  return [{ kind, spec: { annotations, data: '' } }];
+}
+
+function refusalsOf({ refusals }: PlanChangesResponse, changes: readonly HypotheticalChange[]): readonly Problem[] {
+  const refusedServices = new Set<string>();
+  return (refusals?.items ?? []).flatMap(({ changeIndex, message }) => {
+    const change = changes[changeIndex];
+    if (change === undefined || !('spec' in change)) return [refused(message)];
+    if (change.kind === 'service') {
+      const needsRefused = resolveDependencies(change.spec).some(({ service }) => refusedServices.has(service));
+      refusedServices.add(nameOf(change));
+      // Its dependency is missing only because that was refused.
+      if (needsRefused && message.startsWith('dependsOn.')) return [];
+    }
+    return [refused(`${change.kind} ${nameOf(change)}: ${message}`)];
+  });
+}

@@ -1,0 +1,124 @@
+import type { Task } from '@skep/contracts';
+import { STACK_LABEL } from '@skep/objects';
+import { type Control, READ } from './control/control.ts';
+import { failedWith } from './control/failed-call.ts';
+import { fileMethods } from './control/file-objects.ts';
+import { listNodes, listTasks } from './control/listing.ts';
+import { FILE_KINDS, type Inventory, readInventory } from './inventory.ts';
+import { type Named, nameOf, stackOf } from './members.ts';
+import { DeployError, type Problem, refused } from './problems.ts';
+import type { OnStep } from './steps.ts';
+
+/** How long a task may take to go, on top of its stop grace period. */
+const REMOVAL_TIMEOUT_MS = 60_000;
+const POLL_PERIOD_MS = 200;
+
+export interface RemovalOptions {
+  readonly onStep: OnStep;
+  /** Does not wait for tasks, and leaves the networks that they still use. */
+  readonly detach?: boolean;
+  readonly clock: { monotonicMs(): number; sleep(durationMs: number): Promise<void> };
+  /** Asks a node's engine. A worker removes a container shortly after its task is gone. */
+  readonly hasContainer?: (nodeId: string, containerId: string) => Promise<boolean>;
+}
+
+/** Removes a stack's services, secrets, configs and networks. Throws DeployError with whatever remains. */
+export async function removeStack(control: Control, stack: string, options: RemovalOptions): Promise<void> {
+  const { onStep, detach = false } = options;
+  const inventory = await readInventory(control);
+  const own = <T extends Named>(objects: Iterable<T>): readonly T[] =>
+    [...objects].filter((one) => stackOf(one) === stack);
+  const services = own(inventory.services.values());
+  const resources = [...FILE_KINDS, 'network' as const].flatMap((kind) =>
+    own<Named & { readonly id: string }>(inventory[kind]).map((object) => ({
+      kind,
+      id: object.id,
+      name: nameOf(object),
+    })),
+  );
+  if (services.length + resources.length === 0) {
+    throw new DeployError([refused(`Stack "${stack}" was not found. List stacks with "swarmctl stack ls".`)]);
+  }
+  // Listed first, because a task that has already stopped is deleted at once, before its container is.
+  const tasksBefore = detach ? [] : await listStackTasks(control, stack, inventory);
+  for (const service of services) {
+    await control.removeService({ reference: service.id }, READ);
+    onStep({ kind: 'service', name: nameOf(service), action: 'removed' });
+  }
+  const problems: Problem[] = [];
+  if (!detach) {
+    const tasks = [...tasksBefore, ...(await listStackTasks(control, stack, inventory))];
+    problems.push(...(await waitForTasks(control, new Map(tasks.map((task) => [task.id, task])).values(), options)));
+  }
+  const endsAtMs = options.clock.monotonicMs() + (detach || problems.length > 0 ? 0 : REMOVAL_TIMEOUT_MS);
+  for (const { kind, id, name } of resources) {
+    let refusal = '';
+    const tryRemove = async (): Promise<boolean> => {
+      try {
+        await (kind === 'network'
+          ? control.removeNetwork({ reference: id }, READ)
+          : fileMethods(control, kind).remove(id));
+        return true;
+      } catch (error) {
+        if (!failedWith(error, 'failed-precondition')) throw error;
+        refusal = (error as Error).message;
+        return false;
+      }
+    };
+    if (await poll(tryRemove, endsAtMs, options)) onStep({ kind, name, action: 'removed' });
+    else if (detach && kind === 'network') {
+      onStep({ kind: 'warning', message: `network ${name} is still in use. Remove the stack again to remove it.` });
+    } else problems.push(refused(refusal));
+  }
+  if (problems.length > 0) throw new DeployError(problems);
+}
+
+/** Includes the tasks of services that were removed earlier. */
+async function listStackTasks(control: Control, stack: string, { services }: Inventory): Promise<readonly Task[]> {
+  const owners = new Map([...services.values()].map((service) => [service.id, stackOf(service)]));
+  return (await listTasks(control, {})).filter(
+    ({ serviceId, spec }) =>
+      (owners.has(serviceId) ? owners.get(serviceId) : spec.container.labels[STACK_LABEL]) === stack,
+  );
+}
+
+async function waitForTasks(
+  control: Control,
+  tasks: Iterable<Task>,
+  options: RemovalOptions,
+): Promise<readonly Problem[]> {
+  const startMs = options.clock.monotonicMs();
+  const { nodes } = await listNodes(control);
+  const down = new Set(nodes.filter(({ status }) => status.state === 'down').map(({ id }) => id));
+  const problems: Problem[] = [];
+  for (let task of tasks) {
+    const name = `task ${task.id} of service ${task.serviceName}`;
+    if (down.has(task.nodeId)) {
+      options.onStep({ kind: 'warning', message: `${name} is on a node that is down, and stops when that returns.` });
+      continue;
+    }
+    const isGone = async (): Promise<boolean> => {
+      try {
+        ({ task } = await control.getTask({ reference: task.id }, READ));
+        return false;
+      } catch (error) {
+        if (!failedWith(error, 'not-found')) throw error;
+      }
+      const containerId = task.status.container?.containerId ?? '';
+      return containerId === '' || (await options.hasContainer?.(task.nodeId, containerId)) !== true;
+    };
+    const endsAtMs = startMs + REMOVAL_TIMEOUT_MS + (task.spec.container.stopGracePeriodMs ?? 0);
+    if (await poll(isGone, endsAtMs, options)) continue;
+    problems.push(refused(`The ${name} was not removed in time. Check its node with "swarmctl node ls".`));
+  }
+  return problems;
+}
+
+/** Tries at least once. False if the time ran out. */
+async function poll(isDone: () => Promise<boolean>, endsAtMs: number, { clock }: RemovalOptions): Promise<boolean> {
+  while (!(await isDone())) {
+    if (clock.monotonicMs() >= endsAtMs) return false;
+    await clock.sleep(POLL_PERIOD_MS);
+  }
+  return true;
+}
