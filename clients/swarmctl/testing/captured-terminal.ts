@@ -46,7 +46,6 @@ export async function runCommandLine(args: readonly string[], options: CommandOp
     err: sink('err'),
     environment: options.environment ?? {},
     now: () => 61_000,
-    readInput: async () => options.input ?? '',
     readInputBytes: async () => Buffer.from(options.input ?? ''),
     raw: () => ({ input: Readable.from([options.input ?? '']), out: streamOf('out'), err: streamOf('err') }),
     ask: async () => answers.shift(),

@@ -2,7 +2,7 @@ import { readServiceFiles } from './service-files.ts';
 import { describe, expect, it } from 'vitest';
 
 function read(content: string, environment: Readonly<Record<string, string>> = {}) {
-  return readServiceFiles([{ name: 'web.yaml', content }], environment);
+  return readServiceFiles([{ name: 'web.yaml', bytes: Buffer.from(content) }], environment);
 }
 
 describe('a file', () => {

@@ -3,13 +3,6 @@ import type { ShapeProblem } from './schema-check.ts';
 import type { Finding, Place, SourceNode } from './source/source-node.ts';
 import { placeOf } from './source/tree.ts';
 
-/** A user's YAML file. */
-export interface SourceFile {
-  /** As messages call it. */
-  readonly name: string;
-  readonly content: string;
-}
-
 export function shapeProblems(yaml: SourceNode, problems: readonly ShapeProblem[]): Finding[] {
   return problems.map(({ path, part, text }) => ({ place: placeOf(yaml, path, part), text }));
 }

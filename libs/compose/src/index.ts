@@ -1,5 +1,4 @@
 export type { DesiredFile } from './file-document.ts';
-export type { SourceFile } from './file-problems.ts';
 export { type ReadServices, readServiceFiles, type DesiredService } from './service-files.ts';
 export type { StackBuild } from './stack/stack-build.ts';
 export { type ReadStack, readStackFile, type StackOptions } from './stack/stack-file.ts';
@@ -9,5 +8,4 @@ export { fileSchema } from './file-document.ts';
 export { networkSchema } from './network-document.ts';
 export { serviceSchema } from './service-schema.ts';
 export { volumeSchema } from './volume-document.ts';
-export { loadProject } from './load/load-project.ts';
 export { readText, type SourceBytes } from './source/decode.ts';

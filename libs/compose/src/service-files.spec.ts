@@ -3,7 +3,7 @@ import { emptyServiceSpec } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 
 function read(content: string, environment: Readonly<Record<string, string>> = {}) {
-  return readServiceFiles([{ name: 'web.yaml', content }], environment);
+  return readServiceFiles([{ name: 'web.yaml', bytes: Buffer.from(content) }], environment);
 }
 
 function problemsOf(content: string): readonly string[] {
@@ -12,6 +12,26 @@ function problemsOf(content: string): readonly string[] {
 }
 
 describe('a good file', () => {
+  it('keeps values as written, also behind an anchor, and expands no variable', () => {
+    const content = 'name: web\nimage: bb\nlabels: &shared {A: True, B: 1.10, C: $HOME}\nenvironment: {<<: *shared}\n';
+    expect(read(content, { HOME: '/root' })).toMatchObject({
+      services: [{ spec: { task: { container: { env: ['A=True', 'B=1.10', 'C=$HOME'] } } } }],
+    });
+  });
+
+  it('means the same when it is saved on Windows with quoted numbers', () => {
+    const bytes = Buffer.from('\ufeffname: web \r\nimage: bb\r\ndeploy:\r\n  replicas: "2"\r\n', 'utf16le');
+    const clean = read('name: web\nimage: bb\ndeploy:\n  replicas: 2\n');
+    expect(clean.kind).toBe('services');
+    expect(readServiceFiles([{ name: 'web.yaml', bytes }], {})).toEqual(clean);
+  });
+
+  it('has no merge tags', () => {
+    expect(problemsOf('name: web\nimage: bb\nports: !reset []\n')).toEqual([
+      'web.yaml:3:15: !reset is only for merging Compose files. Remove the tag.',
+    ]);
+  });
+
   it('needs no more than name and image', () => {
     const result = read('name: web\nimage: nginx\n');
     expect(result).toEqual({

@@ -2,7 +2,7 @@ import type { Environment } from './values/container-value.ts';
 import type { PathProblem } from './document-path.ts';
 import { toServiceSpec } from './document-to-spec.ts';
 import { toDesiredFile, type DesiredFile } from './file-document.ts';
-import { findingLines, formatPlace, shapeProblems, type SourceFile, valueProblems } from './file-problems.ts';
+import { findingLines, formatPlace, shapeProblems, valueProblems } from './file-problems.ts';
 import { toNetworkSpec } from './network-document.ts';
 import {
   type CheckedShape,
@@ -11,11 +11,12 @@ import {
   checkServiceShape,
   checkVolumeShape,
 } from './schema-check.ts';
+import type { SourceBytes } from './source/decode.ts';
 import { Budget } from './source/limits.ts';
 import { parseYaml } from './source/parse-yaml.ts';
 import { orRefused } from './source/refusal.ts';
 import type { Finding, SourceNode } from './source/source-node.ts';
-import { nodeAt, placeOf, textAt } from './source/tree.ts';
+import { isNull, mapAt, mapChildren, nodeAt, placeOf, textAt } from './source/tree.ts';
 import { toVolumeSpec } from './volume-document.ts';
 import type { Annotations, NetworkSpec, ServiceSpec, VolumeSpec } from '@skep/contracts';
 
@@ -38,7 +39,7 @@ export type ReadServices =
   | { readonly kind: 'problems'; readonly lines: readonly string[] };
 
 /** Reads all documents of all files. Returns objects only if every document is valid. */
-export function readServiceFiles(files: readonly SourceFile[], environment: Environment): ReadServices {
+export function readServiceFiles(files: readonly SourceBytes[], environment: Environment): ReadServices {
   const reading = new Reading(environment);
   for (const file of files) reading.readFile(file);
   if (reading.lines.length > 0) return { kind: 'problems', lines: reading.lines };
@@ -53,6 +54,18 @@ export function readServiceFiles(files: readonly SourceFile[], environment: Envi
     ],
   };
 }
+
+/** Where a service's values are text, whatever they look like. */
+const TEXTUAL_PATHS = [
+  ['environment'],
+  ['labels'],
+  ['sysctls'],
+  ['command'],
+  ['entrypoint'],
+  ['group_add'],
+  ['healthcheck', 'test'],
+  ['deploy', 'labels'],
+];
 
 type Kind = 'service' | 'network' | 'volume' | 'secret' | 'config';
 
@@ -80,13 +93,20 @@ class Reading {
     this.environment = environment;
   }
 
-  readFile({ name, content }: SourceFile): void {
-    const parsed = orRefused(() => parseYaml({ name, bytes: Buffer.from(content) }, this.budget));
-    const documents = 'documents' in parsed ? parsed.documents : [];
-    this.lines.push(...findingLines([...parsed.problems, ...documents.flatMap((yaml) => this.readDocument(yaml))]));
+  readFile(file: SourceBytes): void {
+    if (this.budget.isExceeded) return;
+    const { problems } = orRefused(() => {
+      const parsed = parseYaml(file, this.budget);
+      return { problems: [...parsed.problems, ...parsed.documents.flatMap((yaml) => this.readDocument(yaml))] };
+    });
+    for (const line of findingLines(problems)) this.lines.push(line);
   }
 
   private readDocument(yaml: SourceNode): Finding[] {
+    const tagged = findTagged(yaml);
+    if (tagged !== undefined) {
+      return [{ place: tagged.place, text: `!${tagged.tag ?? ''} is only for merging Compose files. Remove the tag.` }];
+    }
     const kind = textAt(yaml, 'kind')?.trim() ?? 'Service';
     switch (kind) {
       case 'Network':
@@ -121,7 +141,7 @@ class Reading {
       const text = 'this is a Compose file. Deploy it with "swarmctl stack deploy", or write one object per document.';
       return [{ place: placeOf(yaml, ['services'], 'key'), text }];
     }
-    const shape = checkServiceShape(yaml);
+    const shape = checkServiceShape(TEXTUAL_PATHS.reduce((node, path) => mapAt(node, path, asText), yaml));
     if ('problems' in shape) return shapeProblems(yaml, shape.problems);
     const { spec, problems } = toServiceSpec(shape.document, this.environment);
     const found = [...valueProblems(yaml, problems), ...this.takeName(yaml, 'service', spec.annotations.name)];
@@ -154,4 +174,19 @@ class Reading {
 
 function isComposeFile(yaml: SourceNode): boolean {
   return nodeAt(yaml, ['services']) !== undefined && nodeAt(yaml, ['image']) === undefined;
+}
+
+/** Keeps numbers and booleans exactly as written: `True` in an environment is not `true`. */
+function asText(node: SourceNode): SourceNode {
+  if (node.kind !== 'scalar') return mapChildren(node, asText);
+  return isNull(node) ? node : { ...node, written: 'string' };
+}
+
+function findTagged(node: SourceNode): SourceNode | undefined {
+  let found = node.tag === undefined ? undefined : node;
+  mapChildren(node, (child) => {
+    found ??= findTagged(child);
+    return child;
+  });
+  return found;
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { readServiceFiles } from './service-files.ts';
 
 function read(...lines: readonly string[]) {
-  return readServiceFiles([{ name: 'data.yaml', content: ['kind: Volume', ...lines, ''].join('\n') }], {});
+  return readServiceFiles([{ name: 'data.yaml', bytes: Buffer.from(['kind: Volume', ...lines, ''].join('\n')) }], {});
 }
 
 describe('a document of a volume', () => {

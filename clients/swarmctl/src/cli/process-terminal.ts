@@ -11,10 +11,6 @@ export function processTerminal(): Terminal {
     err: sinkOf(process.stderr),
     environment: process.env,
     now: () => Date.now(),
-    async readInput() {
-      const { text } = await import('node:stream/consumers');
-      return text(process.stdin);
-    },
     async readInputBytes(bytesMax = Infinity) {
       const chunks: Buffer[] = [];
       let total = 0;

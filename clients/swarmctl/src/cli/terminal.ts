@@ -27,8 +27,6 @@ export interface Terminal {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Milliseconds since the epoch. */
   now(): number;
-  /** All of the standard input. */
-  readInput(): Promise<string>;
   /** Standard input as bytes. Reading stops once there are more than `bytesMax`. */
   readInputBytes(bytesMax?: number): Promise<Uint8Array>;
   /**

@@ -29,7 +29,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   $: '$$',
 };
 
-/** Reads an `env_file` as Compose does. Messages never contain a value. */
+/** Reads an `env_file` as Compose does. Warnings never contain a value. */
 export function parseEnvFile(bytes: Uint8Array, name: string, { format, lookup }: EnvFileOptions): EnvFile | Refused {
   return orRefused(() => {
     const reader = new EnvFileReader(lookup, new Budget());

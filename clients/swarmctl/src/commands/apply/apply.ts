@@ -1,10 +1,10 @@
-import type { ReadServices, SourceFile, DesiredFile } from '@skep/compose';
-import { readFile } from 'node:fs/promises';
+import type { ReadServices, SourceBytes, DesiredFile } from '@skep/compose';
 import { applyDesiredState, type DesiredState } from '@skep/deploy';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { readSource } from '../../client/source-files.ts';
 import { addImageFlags, type ImageFlags } from '../../registry/image-flags.ts';
 import { addProgressFlags, repeatable } from '../../spec/service-flags.ts';
 import type { Terminal } from '../../cli/terminal.ts';
@@ -109,7 +109,7 @@ export async function readDesiredState(
   terminal: Terminal,
   verb: Verb,
 ): Promise<DefinedState> {
-  const files: SourceFile[] = [];
+  const files: SourceBytes[] = [];
   for (const path of paths) files.push(await readSource(path, terminal, verb));
   // What reads documents takes a while to load, and other commands do without.
   const { readServiceFiles } = await import('@skep/compose');
@@ -137,13 +137,4 @@ export function readCheckIndex({ checkIndex }: { readonly checkIndex?: string })
     'usage',
     `Invalid value "${checkIndex}" for --check-index. Expected the index printed by "swarmctl plan".`,
   );
-}
-
-async function readSource(path: string, terminal: Terminal, verb: Verb): Promise<SourceFile> {
-  if (path === '-') return { name: 'stdin', content: await terminal.readInput() };
-  try {
-    return { name: path, content: await readFile(path, 'utf8') };
-  } catch (error) {
-    throw new CliError('usage', `Cannot ${verb} "${path}": ${(error as Error).message}. Specify a readable file.`);
-  }
 }
