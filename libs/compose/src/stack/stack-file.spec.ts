@@ -187,7 +187,8 @@ describe('the type of a value', () => {
   });
 
   it.each(['1023', '01777', '1777'])('reads tmpfs mode %s as 01777', (written) => {
-    const { container } = web(`volumes: [{ type: tmpfs, target: /a, tmpfs: { mode: ${written} } }]`);
+    const { container, config } = web(`volumes: [{ type: tmpfs, target: /a, tmpfs: { mode: ${written} } }]`);
+    expect(config).toMatchObject({ services: { web: { volumes: [{ tmpfs: { mode: 1023 } }] } } });
     expect(container.mounts[0]?.tmpfsMode).toBe(0o1777);
   });
 

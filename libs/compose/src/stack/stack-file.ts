@@ -12,7 +12,7 @@ import { normaliseService } from './normalise-service.ts';
 import { StackInputs } from './stack-inputs.ts';
 import { linkAliases, type ServiceEntry } from './service-networks.ts';
 import { type StackBuild, toStackBuild } from './stack-build.ts';
-import { type ComposeModel, escapeModel } from './stack-config.ts';
+import { type ComposeModel, escapeModel, toModelService } from './stack-config.ts';
 import type { ComposeResource, ComposeService, NormalResource } from './stack-document.ts';
 import { STACK_DEFAULT_NETWORK, type StackNames, withoutDots } from './stack-names.ts';
 import { type Findings, Report } from './stack-report.ts';
@@ -111,7 +111,7 @@ class StackReading {
     warnOfUnused(networks, joined);
     warnOfUnused(volumes, mounted);
     const model = {
-      services: [...entries].map(([key, { service }]) => [key, service] as const),
+      services: [...entries].map(([key, { service }]) => [key, toModelService(service)] as const),
       networks: [...names.networks].filter(([key, { name }]) => key !== STACK_DEFAULT_NETWORK || joined.has(name)),
       volumes: [...names.volumes],
       secrets: [...names.secrets],
