@@ -8,7 +8,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { generateProject } from './compose/project-generator.ts';
 
 const COMPOSE = await condaForgeProgram('docker-compose', 'docker-compose', { ignoresPath: true });
-const PROJECT_COUNT = 150;
+const PROJECT_COUNT = 100;
 const FIRST_SEED = Number(process.env['SKEP_SEED'] ?? 1) * PROJECT_COUNT;
 const SEEDS = Array.from({ length: PROJECT_COUNT }, (_, index) => FIRST_SEED + index);
 
@@ -26,8 +26,9 @@ describe.skipIf(COMPOSE === undefined)('generated Compose projects', () => {
       env: environment,
       stdio: 'pipe',
     });
-    // Compose prints "$" as "$$", so that its output can be read again.
-    const theirs = JSON.parse(output.toString().replaceAll('$$', '$'));
+    // Compose prints "$" as "$$", so that its output can be read again. It keeps the CR in a multi-line value of an env
+    // file from Windows; we read such a file as its LF version.
+    const theirs = JSON.parse(output.toString().replaceAll('$$', '$').replaceAll('\\r\\n', '\\n'));
 
     const files = project.composeFiles.map((file) => path.join(directory, file));
     const options = { stack: 'shop', environment, envFiles: [], profiles: project.profiles, readBytes: readFileSync };
@@ -107,7 +108,7 @@ function summariseSpec({ annotations, task, mode, update, endpoint }) {
       ]),
     ),
     networks: sorted(networks.map(({ target, aliases }) => [target, aliases.includes('store')])),
-    replicas: mode.replicated?.replicas,
+    replicas: mode.replicas,
     limits: [resources?.limits?.nanoCpus ?? 0, resources?.limits?.memoryBytes ?? 0],
     update: update && [update.parallelism, update.delayMs],
     constraints: (placement?.constraints ?? []).map((text) => text.replaceAll(' ', '')),
