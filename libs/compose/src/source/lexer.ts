@@ -8,8 +8,8 @@ type LexerInternals = { indentNext: number } & Record<Rule, () => Generator<stri
 
 /** The lexer's markers, which take no room in the text. */
 const MARKERS: ReadonlySet<string> = new Set([CST.DOCUMENT, CST.FLOW_END, CST.SCALAR]);
-/** The start of a token for which the parser builds a node, besides the marker of an unquoted scalar. */
-const NODE_START = /^["'*[{?-]/;
+/** The start of a token for which the parser builds a node or an entry, besides the marker of an unquoted scalar. */
+const NODE_START = /^["'*[{?,-]/;
 
 /** Splits YAML into tokens. As in Docker, the later lines of a quoted value, `[…]` or `{…}` need no indentation. */
 export function lex(text: string): Iterable<string> {

@@ -51,6 +51,8 @@ describe('YAML', () => {
     ['a:\n\tb: 1', 'f:2:1: invalid YAML: Tabs'],
     ['a: "x\nb: 1\nc: "y"\n', 'f:1:4: invalid YAML: this quoted value runs on to line 3'],
     ['a: 1\nb: "x\nc: 1\n', 'f:2:4: invalid YAML: this quoted value runs on'],
+    ['```yaml\na: 1\n```\n', 'f:1:1: invalid YAML: this is a Markdown code fence'],
+    ['a:\n  b:\u00a01\n  c: 2\n', 'f:2:5: invalid YAML: this is a non-breaking space'],
     [']', 'f:1:1: invalid YAML'],
   ])('refuses %j', (text, problem) => {
     expect(problemsOf(text)).toContain(problem);

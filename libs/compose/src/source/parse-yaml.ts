@@ -68,6 +68,11 @@ function* compose(text: string, lines: LineCounter, locate: Locate): Generator<D
 }
 
 function refuseSyntax(text: string, locate: Locate, offset: number, message: string): never {
+  const start = offset === 0 ? 0 : text.lastIndexOf('\n', offset - 1) + 1;
+  const [line = ''] = text.slice(start).split('\n', 1);
+  if (line.startsWith('```')) refuse(locate(start), 'invalid YAML: this is a Markdown code fence. Remove the line.');
+  const space = line.search(/^ *\u00a0|[:-]\u00a0/) < 0 ? -1 : line.indexOf('\u00a0');
+  if (space >= 0) refuse(locate(start + space), 'invalid YAML: this is a non-breaking space. Use an ordinary space.');
   const quote = openQuoteBefore(text, offset);
   if (quote !== undefined) {
     refuse(locate(quote), `invalid YAML: this quoted value runs on to line ${locate(offset).line}. Close the quote.`);
