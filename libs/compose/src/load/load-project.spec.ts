@@ -15,7 +15,7 @@ function load(files: Readonly<Record<string, string>>, options: Partial<LoadOpti
   const sources = names.map((name) => ({ name: `/p/${name}`, bytes: readBytes(`/p/${name}`) }));
   const project = loadProject(sources, { environment: {}, readBytes, ...options });
   if ('problems' in project) return { problems: findingLines(project.problems) };
-  const services = toPlain(nodeAt(project.root, ['services'])!) as Record<string, unknown>;
+  const services = toPlain(nodeAt(project.root, ['services']) ?? project.root) as Record<string, unknown>;
   return { ...project, services, plain: toPlain(project.root), warnings: findingLines(project.warnings) };
 }
 

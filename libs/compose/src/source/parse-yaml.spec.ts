@@ -33,7 +33,7 @@ describe('YAML', () => {
   it('keeps the text and the place of a scalar behind an alias', () => {
     const [root] = parse('x: &x\n  v: 1.10\ny:\n  <<: *x\n').documents;
     expect(nodeAt(root, ['y', 'v'])).toMatchObject({ text: '1.10', written: 'number' });
-    expect(placeOf(root!, ['y', 'v', 'missing'])).toEqual({ file: 'f', line: 2, column: 6 });
+    expect(root && placeOf(root, ['y', 'v', 'missing'])).toEqual({ file: 'f', line: 2, column: 6 });
   });
 
   it('treats __proto__ as an ordinary key', () => {
