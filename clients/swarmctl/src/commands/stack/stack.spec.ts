@@ -1,7 +1,10 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { STACK_LABEL } from '@skep/objects';
 import { aNetwork, anId } from '@skep/objects/testing';
 import { RpcError } from '@skep/ports';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { runCommandLine } from '../../../testing/captured-terminal.ts';
 import { FakeManager } from '../../../testing/fake-manager.ts';
 
@@ -103,6 +106,25 @@ describe('stack deploy', () => {
 });
 
 describe('stack config', () => {
+  it('merges files, with several env files and a profile', async () => {
+    const directory = mkdtempSync(path.join(tmpdir(), 'skep-stack-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const flag = (name: string, file: string, text: string) => {
+      writeFileSync(path.join(directory, file), text);
+      return [name, path.join(directory, file)];
+    };
+    const flags = [
+      ...flag('-c', 'a.yml', 'services: { web: { image: old }, debug: { image: shell, profiles: [tools] } }'),
+      ...flag('-c', 'b.yml', 'services: { web: { image: "${NAME}:${TAG}" } }'),
+      ...flag('--env-file', 'a.env', 'NAME=new\nTAG=1\n'),
+      ...flag('--env-file', 'b.env', 'TAG=2\n'),
+    ];
+    const images = async (...more: string[]) =>
+      (await stack('config', ...flags, ...more)).out.match(/image: .*/g)?.sort();
+    expect(await images()).toEqual(['image: new:2']);
+    expect(await images('--profile', 'tools')).toEqual(['image: new:2', 'image: shell']);
+  });
+
   it('prints a file that reads the same, without a cluster', async () => {
     const config = (input: string) =>
       runCommandLine(['--host', 'unix:///nonexistent', 'stack', 'config', '-c', '-'], { input });

@@ -1,9 +1,10 @@
 import { deployStack, planStack, removeStack } from '@skep/deploy';
 import { type Control, READ } from '@skep/deploy/control';
 import { emptyNetworkSpec, emptyServiceSpec, STACK_LABEL } from '@skep/objects';
-import { aTask } from '@skep/objects/testing';
+import { aCluster, aTask } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { describe, expect, it } from 'vitest';
+import { resolveService } from '../base/references.ts';
 import { createControlHandlers } from '../control-handlers.ts';
 import { aCall, controlFixture } from '../../../testing/control-fixture.ts';
 
@@ -15,7 +16,7 @@ function cluster() {
   let made = 0;
   const objectId = () => String((made += 1)).padStart(25, 'x');
   const handlers = createControlHandlers({ ...dependencies, random: { ...dependencies.random, objectId } });
-  const object = { ...store.view.cluster()!, featureLevel: FEATURE_LEVEL_SUPPORTED };
+  const object = { ...aCluster(), ...store.view.cluster(), featureLevel: FEATURE_LEVEL_SUPPORTED };
   store.seed({ action: 'update', kind: 'cluster', object });
   const control = Object.fromEntries(
     Object.entries(handlers).map(([name, handler]) => [
@@ -35,7 +36,7 @@ function cluster() {
       .list(kind)
       .map(({ spec }) => spec.annotations.name)
       .sort();
-  const web = () => store.view.byName('service', 'shop_web')!;
+  const web = () => resolveService(store.view, 'shop_web');
   return { control, store, deploy, names, web };
 }
 
