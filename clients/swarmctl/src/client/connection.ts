@@ -17,8 +17,6 @@ import { withStaleReads } from './stale-reads.ts';
 export const MANAGER_SOCKET = '/run/skep/manager.sock';
 export const WORKER_SOCKET = '/run/skep/worker.sock';
 
-export { REQUEST_DEADLINE_MS } from '@skep/deploy/control';
-
 /** Asking for the node's role only improves an error message, so it must not hold that up. */
 const ROLE_DEADLINE_MS = 2_000;
 /** How a worker process, or the idle manager process beside it, refuses a call that needs a manager. */

@@ -8,7 +8,6 @@ export {
   listTasks,
   listVolumes,
   READ,
-  readPages,
 } from '@skep/deploy/control';
 
 /** A node's hostname, or its ID if it has not reported one. */

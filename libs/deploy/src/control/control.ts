@@ -11,7 +11,7 @@ export type Control = Pick<
 >;
 
 /** Deadline for requests that need at most one Raft round. A manager without a leader fails sooner. */
-export const REQUEST_DEADLINE_MS = 20_000;
+const REQUEST_DEADLINE_MS = 20_000;
 
 /** A dry run on a large cluster takes longer than an ordinary read. */
 export const PLAN_DEADLINE_MS = 2 * REQUEST_DEADLINE_MS;

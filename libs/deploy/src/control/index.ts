@@ -1,5 +1,5 @@
 export { withFreshRead } from './conflict.ts';
-export { type Control, PLAN_DEADLINE_MS, READ, REQUEST_DEADLINE_MS } from './control.ts';
+export { type Control, PLAN_DEADLINE_MS, READ } from './control.ts';
 export { failedWith, isFailedCall } from './failed-call.ts';
 export { type FileMethods, fileMethods, type FileObject } from './file-objects.ts';
 export {
@@ -9,5 +9,4 @@ export {
   listServices,
   listTasks,
   listVolumes,
-  readPages,
 } from './listing.ts';

@@ -42,7 +42,7 @@ export function waitForApplied(
   return waitForAll(connection, awaited, waiting, terminal);
 }
 
-/** Turns a DeployError into a CliError with one line for each problem. With a verb, it adds that nothing was changed. */
+/** Turns a DeployError into a CliError with a line for each problem. With a verb, it adds that nothing was changed. */
 export function rethrowProblems(verb?: Verb): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof DeployError)) throw error;

@@ -92,7 +92,7 @@ export async function findBuiltImages(
   return { images, problems };
 }
 
-/** Services run a tag that names the image's ID. A new image therefore rolls them, and a rollback restores the old one. */
+/** The tag contains the image's ID, so a new image rolls a service and a rollback restores the old one. */
 function pinnedName(image: string, imageId: string): { readonly repo: string; readonly tag: string } {
   return { repo: image.replace(/:[^/]*$/, ''), tag: `build-${imageId.replace(/^sha256:/, '').slice(0, 12)}` };
 }

@@ -14,7 +14,7 @@ export interface RequestFlags extends ImageFlags {
   readonly quiet?: boolean;
 }
 
-/** Does the work that needs the disk or the Docker API. Its problems go into the request, to be reported with the rest. */
+/** Does the work that needs the disk or the Docker API. Its problems go into the request. */
 export async function toStackRequest(
   connection: Connection,
   input: StackInput,
