@@ -68,7 +68,7 @@ describe('flags of autoscaling', () => {
 describe('autoscaling in YAML', () => {
   const read = (deploy: string): unknown => {
     const content = `name: web\nimage: nginx\ndeploy: ${deploy}\n`;
-    const result = readServiceFiles([{ name: 'web.yaml', content }], {});
+    const result = readServiceFiles([{ name: 'web.yaml', bytes: Buffer.from(content) }], {});
     return result.kind === 'services' ? result.services[0]?.spec.autoscale : result.lines;
   };
 

@@ -53,7 +53,7 @@ deploy: { resources: { limits: { memory: 64m } } }
 
 describe('what a container may use of its node', () => {
   it('is the same by flags and by file', () => {
-    const read = readServiceFiles([{ name: 'web.yaml', content: YAML }], {});
+    const read = readServiceFiles([{ name: 'web.yaml', bytes: Buffer.from(YAML) }], {});
     if (read.kind !== 'services') throw new Error(read.lines.join('\n'));
     const byFlags = created(ALL).task;
     expect(read.services[0]?.spec.task).toEqual(byFlags);

@@ -14,9 +14,9 @@ function load(files: Readonly<Record<string, string>>, options: Partial<LoadOpti
   const names = Object.keys(files).filter((name) => /^\d/.test(name));
   const sources = names.map((name) => ({ name: `/p/${name}`, bytes: readBytes(`/p/${name}`) }));
   const project = loadProject(sources, { environment: {}, readBytes, ...options });
-  if ('problems' in project) return { problems: findingLines(project.problems) };
+  if ('problems' in project) return { problems: findingLines(project.problems), notes: [] };
   const services = toPlain(nodeAt(project.root, ['services']) ?? project.root) as Record<string, unknown>;
-  return { ...project, services, plain: toPlain(project.root), warnings: findingLines(project.warnings) };
+  return { notes: project.notes, services, plain: toPlain(project.root), warnings: findingLines(project.warnings) };
 }
 
 const web = (body: string) => `services:\n  web: {${body}}\n`;
