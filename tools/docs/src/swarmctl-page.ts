@@ -68,7 +68,6 @@ function unusedTerminal(): Terminal {
     err: sink,
     environment: {},
     now: refuse,
-    readInput: refuse,
     readInputBytes: refuse,
     ask: refuse,
     raw: refuse,

@@ -28,13 +28,13 @@ export interface BuildDocument {
   readonly platforms?: readonly string[];
 }
 
-export interface EnvFileDocument {
+interface EnvFileDocument {
   readonly path: string;
   readonly required?: boolean;
   readonly format?: 'raw';
 }
 
-export interface DependencyDocument {
+interface DependencyDocument {
   readonly condition?: string;
   readonly required?: boolean;
 }
