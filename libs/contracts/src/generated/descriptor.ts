@@ -6083,6 +6083,18 @@ export const descriptor = {
        }
       },
       "RootCa": {
+       "oneofs": {
+        "_rotationCount": {
+         "oneof": [
+          "rotationCount"
+         ]
+        },
+        "_bundleCertificate": {
+         "oneof": [
+          "bundleCertificate"
+         ]
+        }
+       },
        "fields": {
         "certificate": {
          "type": "string",
@@ -6096,6 +6108,87 @@ export const descriptor = {
          "type": "JoinTokens",
          "id": 3,
          "options": {}
+        },
+        "rotation": {
+         "type": "RootRotation",
+         "id": 200
+        },
+        "retired": {
+         "type": "RetiredRoots",
+         "id": 201
+        },
+        "rotationCount": {
+         "type": "uint32",
+         "id": 202,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "bundleCertificate": {
+         "type": "string",
+         "id": 203,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "RootRotation": {
+       "fields": {
+        "certificate": {
+         "type": "string",
+         "id": 1
+        },
+        "privateKey": {
+         "type": "string",
+         "id": 2
+        },
+        "crossSignedCertificate": {
+         "type": "string",
+         "id": 3
+        },
+        "digest": {
+         "type": "string",
+         "id": 4
+        },
+        "startedAtMs": {
+         "type": "int64",
+         "id": 5
+        },
+        "switchedManagerIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 6
+        },
+        "renewsWorkers": {
+         "type": "bool",
+         "id": 7
+        },
+        "renewingNodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 8
+        }
+       }
+      },
+      "RetiredRoots": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "RetiredRoot",
+         "id": 1
+        }
+       }
+      },
+      "RetiredRoot": {
+       "fields": {
+        "certificate": {
+         "type": "string",
+         "id": 1
+        },
+        "crossSignedCertificate": {
+         "type": "string",
+         "id": 2
         }
        }
       },

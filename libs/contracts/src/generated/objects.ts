@@ -305,6 +305,49 @@ export interface RootCa {
   /** PEM. Redacted in every response. */
   readonly privateKey: string;
   readonly joinTokens: JoinTokens;
+  /** Set while the root is being replaced. */
+  readonly rotation?: RootRotation;
+  /** Unset until a rotation has finished. */
+  readonly retired?: RetiredRoots;
+  /** The number of rotations that were started. Unset if there were none. */
+  readonly rotationCount?: number;
+  /**
+   * PEM. The root's name and key without a limit on the path length, for users' bundles. Set only if `certificate` has
+   * such a limit, which a chain of cross-signed certificates would exceed.
+   */
+  readonly bundleCertificate?: string;
+}
+
+/** The replacement of the root. Managers switch to the new root first, then workers, and then the old root is retired. */
+export interface RootRotation {
+  /** PEM. The new root, which signs every certificate from the start of the rotation. */
+  readonly certificate: string;
+  /** PEM. Redacted in every response. */
+  readonly privateKey: string;
+  /** PEM. The new root's name and key, signed by the old root. */
+  readonly crossSignedCertificate: string;
+  /** The digest of `certificate`, as in a join token. */
+  readonly digest: string;
+  readonly startedAtMs: number;
+  /** The managers that serve a certificate of the new root. */
+  readonly switchedManagerIds: readonly string[];
+  /** Set once all managers have switched. From then on, a node that renews its certificate trusts only the new root. */
+  readonly renewsWorkers: boolean;
+  /** The nodes whose workers are asked to renew now. At most 50. */
+  readonly renewingNodeIds: readonly string[];
+}
+
+export interface RetiredRoots {
+  /** Newest first. At most 10. */
+  readonly items: readonly RetiredRoot[];
+}
+
+/** A former root, without its key. Only users' certificates are still accepted under it. */
+export interface RetiredRoot {
+  /** PEM. */
+  readonly certificate: string;
+  /** PEM. Its successor's name and key, signed by this root. */
+  readonly crossSignedCertificate: string;
 }
 
 /** The cluster itself. There is exactly one. */
