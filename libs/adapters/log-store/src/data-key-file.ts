@@ -9,7 +9,7 @@ import { DATA_KEY_BYTES } from './sealing.ts';
  *
  *   {"format":"skep-data-keys","version":1,"sealedWith":"nothing","keys":["<hex>", ...]}     newest first
  *
- * `sealedWith` is what the keys themselves are sealed with: an unlock key will be named there.
+ * With autolock, a KeyFileLock encrypts the file as a whole.
  */
 export const DATA_KEY_FILE = 'data.key';
 
@@ -26,14 +26,22 @@ interface WrittenKeys {
   readonly keys?: unknown;
 }
 
+/** Encrypts and decrypts the file of the data keys. Without autolock, both return their input. */
+export interface KeyFileLock {
+  seal(plain: Uint8Array): Promise<Uint8Array>;
+  open(bytes: Uint8Array, path: string): Promise<Uint8Array>;
+}
+
 /** The data keys of a raft directory, newest first; undefined when there are none yet. Rejects with LogStoreError. */
 export async function readDataKeys(
   fileSystem: FileSystem,
   raftDirectory: string,
+  lock?: KeyFileLock,
 ): Promise<readonly [Uint8Array, ...Uint8Array[]] | undefined> {
   const path = join(raftDirectory, DATA_KEY_FILE);
-  const bytes = await unlessMissing(() => readWholeFile(fileSystem, path));
-  if (bytes === undefined) return undefined;
+  const stored = await unlessMissing(() => readWholeFile(fileSystem, path));
+  if (stored === undefined) return undefined;
+  const bytes = (await lock?.open(stored, path)) ?? stored;
   if (bytes.length === DATA_KEY_BYTES) return [Uint8Array.from(bytes)];
   return parseKeys(Buffer.from(bytes).toString(), path);
 }
@@ -43,6 +51,7 @@ export async function writeDataKeys(
   fileSystem: FileSystem,
   raftDirectory: string,
   dataKeys: readonly Uint8Array[],
+  lock?: KeyFileLock,
 ): Promise<void> {
   if (dataKeys.length > DATA_KEYS_MAX) {
     const problem = `${dataKeys.length} are needed to open its files, at most ${DATA_KEYS_MAX} are kept`;
@@ -50,7 +59,8 @@ export async function writeDataKeys(
   }
   const keys = dataKeys.map((key) => Buffer.from(key).toString('hex'));
   const text = JSON.stringify({ format: FORMAT, version: VERSION, sealedWith: PLAIN, keys });
-  await replaceFile(fileSystem, join(raftDirectory, DATA_KEY_FILE), `${text}\n`);
+  const plain = Buffer.from(`${text}\n`);
+  await replaceFile(fileSystem, join(raftDirectory, DATA_KEY_FILE), (await lock?.seal(plain)) ?? plain);
 }
 
 function parseKeys(text: string, path: string): readonly [Uint8Array, ...Uint8Array[]] {

@@ -59,7 +59,7 @@ export async function unlessMissing<T>(read: () => Promise<T>): Promise<T | unde
 }
 
 /** Puts a file of this text in the place of whatever has its name; durable when it resolves. */
-export async function replaceFile(fileSystem: FileSystem, path: string, text: string): Promise<void> {
+export async function replaceFile(fileSystem: FileSystem, path: string, text: string | Uint8Array): Promise<void> {
   const unfinished = `${path}${UNFINISHED_ENDING}`;
   // An earlier try may have been cut short.
   await fileSystem.remove(unfinished);

@@ -2,7 +2,7 @@ export type { LogDirectory, OnDamage, SegmentFile } from './directory-reader.ts'
 export { readLogDirectory } from './directory-reader.ts';
 export type { FileSystem, OpenFile, Unlock } from './file-system.ts';
 export { NodeFileSystem } from './node-file-system.ts';
-export { DATA_KEY_FILE, readDataKeys, writeDataKeys } from './data-key-file.ts';
+export { DATA_KEY_FILE, type KeyFileLock, readDataKeys, writeDataKeys } from './data-key-file.ts';
 export { KeyRing } from './key-ring.ts';
 export { hasMemberFile, isReplacementDue, MEMBER_FILE } from './member-file.ts';
 export { type OpenedJson, readSealedJson, writeSealedJson } from './sealed-json.ts';

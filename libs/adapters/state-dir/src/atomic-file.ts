@@ -5,8 +5,11 @@ import path from 'node:path';
 /** Damage in the state directory, or one that can't be used. `code` is for programs, the message for the operator. */
 export class StateError extends Error {
   override readonly name = 'StateError';
-  /** corrupt: a file does not hold what it should. unusable: the directory can't be made or is not what it must be. */
-  readonly code: 'corrupt' | 'unusable';
+  /**
+   * corrupt: a file does not hold what it should. unusable: the directory can't be made or is not what it must be.
+   * locked: the unlock key is needed. wrong-key: the given one does not fit.
+   */
+  readonly code: 'corrupt' | 'unusable' | 'locked' | 'wrong-key';
 
   constructor(code: StateError['code'], message: string, options?: ErrorOptions) {
     super(message, options);
@@ -14,16 +17,26 @@ export class StateError extends Error {
   }
 }
 
+export function isLockedError(error: unknown): error is StateError {
+  return error instanceof StateError && error.code === 'locked';
+}
+
 /**
  * Writes a file so that after a crash it is there as it was or as it will be, never in between: beside it, synced,
  * renamed into place, and the directory synced so that the rename lasts. It has its `mode` from the first byte on.
+ * `mayReplace` is asked just before the rename.
  */
-export async function writeFileAtomic(file: string, data: string | Uint8Array, mode: number): Promise<void> {
+export async function writeFileAtomic(
+  file: string,
+  data: string | Uint8Array,
+  mode: number,
+  mayReplace?: () => Promise<boolean>,
+): Promise<void> {
   // A name of its own for each write: two processes share the directory.
   const temporary = path.join(path.dirname(file), `.${path.basename(file)}.${randomBytes(4).toString('hex')}`);
   try {
     await writeFileSynced(temporary, data, mode);
-    await rename(temporary, file);
+    await ((await mayReplace?.()) === false ? rm(temporary) : rename(temporary, file));
   } catch (error) {
     await rm(temporary, { force: true });
     throw error;

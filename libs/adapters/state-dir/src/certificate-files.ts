@@ -1,7 +1,15 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { rename, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { readIfPresent, StateError, syncDirectory, writeFileAtomic, writeFileSynced } from './atomic-file.ts';
+import {
+  isLockedError,
+  readIfPresent,
+  StateError,
+  syncDirectory,
+  writeFileAtomic,
+  writeFileSynced,
+} from './atomic-file.ts';
+import type { DiskLock } from './disk-lock.ts';
 
 /** A node's certificate, its key, and the root they hang on; all PEM. */
 export interface NodeCertificates {
@@ -28,8 +36,12 @@ export class CertificateFiles {
   readonly keyFile: string;
   private readonly directory: string;
   private readonly waitingFile: string;
+  private readonly lock: DiskLock;
+  /** Asks the process that has the unlock key for the node's key; undefined if that fails. */
+  borrowKey: (() => Promise<string | undefined>) | undefined;
 
-  constructor(directory: string) {
+  constructor(directory: string, lock: DiskLock) {
+    this.lock = lock;
     this.directory = directory;
     this.rootFile = path.join(directory, 'root.crt');
     this.certificateFile = path.join(directory, 'node.crt');
@@ -42,16 +54,22 @@ export class CertificateFiles {
     await rm(this.waitingFile, { force: true });
     await writeFileSynced(this.waitingFile, certificates.certificatePem, PUBLIC_MODE);
     await syncDirectory(this.directory);
-    await writeFileAtomic(this.keyFile, certificates.privateKeyPem, SECRET_MODE);
+    const key = Buffer.from(certificates.privateKeyPem);
+    // A worker's key is never encrypted: after a demotion no process could open it.
+    const isManager = isOfManager(certificates.certificatePem);
+    await writeFileAtomic(this.keyFile, isManager ? await this.lock.seal(key) : key, SECRET_MODE);
     await this.completeRename();
+    // The directory may have been locked during the write.
+    if (isManager) await this.lock.rewrite(this.keyFile);
   }
 
-  /** Undefined when there are none. Rejects with StateError `corrupt` when they do not belong together. */
+  /** Undefined when there are none. Rejects with StateError `locked`, or `corrupt` if they do not match. */
   async load(): Promise<NodeCertificates | undefined> {
-    const [rootCertificatePem, privateKeyPem, certificatePem, waitingPem] = await Promise.all(
+    const [rootCertificatePem, storedKey, certificatePem, waitingPem] = await Promise.all(
       [this.rootFile, this.keyFile, this.certificateFile, this.waitingFile].map(readIfPresent),
     );
-    if (rootCertificatePem === undefined || privateKeyPem === undefined) return undefined;
+    if (rootCertificatePem === undefined || storedKey === undefined) return undefined;
+    const privateKeyPem = await this.openKey(storedKey);
     if (certificatePem !== undefined && fit(certificatePem, privateKeyPem)) {
       return { rootCertificatePem, certificatePem, privateKeyPem };
     }
@@ -66,9 +84,27 @@ export class CertificateFiles {
     );
   }
 
+  private async openKey(storedKey: string): Promise<string> {
+    try {
+      return Buffer.from(await this.lock.open(Buffer.from(storedKey), this.keyFile)).toString();
+    } catch (error) {
+      const borrowed = isLockedError(error) ? await this.borrowKey?.() : undefined;
+      if (borrowed === undefined) throw error;
+      return borrowed;
+    }
+  }
+
   private async completeRename(): Promise<void> {
     await rename(this.waitingFile, this.certificateFile);
     await syncDirectory(this.directory);
+  }
+}
+
+function isOfManager(certificatePem: string): boolean {
+  try {
+    return /^OU=swarm-manager$/m.test(new X509Certificate(certificatePem).subject);
+  } catch {
+    return false;
   }
 }
 

@@ -1,3 +1,13 @@
-export { readIfPresent, readJson, StateError, syncDirectory, writeFileAtomic, writeJson } from './atomic-file.ts';
+export {
+  isLockedError,
+  readIfPresent,
+  readJson,
+  StateError,
+  syncDirectory,
+  writeFileAtomic,
+  writeJson,
+} from './atomic-file.ts';
 export type { NodeCertificates } from './certificate-files.ts';
 export { type FormerNode, type NodeSettings, type NodeState, StateDirectory } from './state-directory.ts';
+export { DiskLock, LOCKED_MESSAGE, type LockChange } from './disk-lock.ts';
+export { formatUnlockKey, UNLOCK_KEY_BYTES } from './unlock-key.ts';

@@ -3,6 +3,8 @@ import { chmod, link, mkdir, readdir, rename, rm, statfs } from 'node:fs/promise
 import path from 'node:path';
 import { readIfPresent, readJson, StateError, syncDirectory, writeFileSynced, writeJson } from './atomic-file.ts';
 import { CertificateFiles, type NodeCertificates } from './certificate-files.ts';
+import { DiskLock } from './disk-lock.ts';
+import { isEnvelope } from './key-envelope.ts';
 
 const DIRECTORY_MODE = 0o700;
 const SECRET_MODE = 0o600;
@@ -43,7 +45,7 @@ const FORMER_NODE_FILE = 'former-node.json';
  * machine. Only root can read it: directories 0700, secrets 0600. Each file is replaced as a whole; when both processes
  * change node.json in the same instant, the later one wins.
  *
- *   certificates/{root.crt, node.crt, node.key}   node.json   raft/   worker/
+ *   certificates/{root.crt, node.crt, node.key}   node.json   lock.json   raft/   worker/
  */
 export class StateDirectory {
   readonly path: string;
@@ -53,6 +55,7 @@ export class StateDirectory {
   readonly newRaftPath: string;
   /** Of the worker: what it knows of its tasks. */
   readonly workerPath: string;
+  readonly lock: DiskLock;
   private readonly certificateFiles: CertificateFiles;
   private readonly settingsFile: string;
   private lastChange: Promise<unknown> = Promise.resolve();
@@ -63,7 +66,8 @@ export class StateDirectory {
     this.newRaftPath = `${this.raftPath}.new`;
     this.workerPath = path.join(directory, 'worker');
     this.settingsFile = path.join(directory, 'node.json');
-    this.certificateFiles = new CertificateFiles(path.join(directory, 'certificates'));
+    this.lock = new DiskLock(directory);
+    this.certificateFiles = new CertificateFiles(path.join(directory, 'certificates'), this.lock);
   }
 
   /** Makes the directory where it is missing, and takes others' rights to it away. */
@@ -82,7 +86,12 @@ export class StateDirectory {
     return state;
   }
 
-  /** The node's identity; undefined when it belongs to no cluster. Rejects with StateError `corrupt`. */
+  /** For a process without the unlock key: how to get the node's key from the one that has it. */
+  borrowKeyFrom(source: () => Promise<string | undefined>): void {
+    this.certificateFiles.borrowKey = source;
+  }
+
+  /** The node's identity; undefined when it belongs to no cluster. Rejects with StateError `corrupt` or `locked`. */
   async loadIdentity(): Promise<NodeState | undefined> {
     const settings = await this.loadSettings();
     // A join cut off before node.json leaves the certificates of a node that nobody misses; the next one replaces them.
@@ -142,6 +151,7 @@ export class StateDirectory {
     // node.json first: without it the rest counts for nothing.
     await rm(this.settingsFile, { force: true });
     await syncDirectory(this.path);
+    await this.lock.remove();
     await rm(this.newRaftPath, { recursive: true, force: true });
     for (const name of ['certificates', 'raft']) {
       await rm(path.join(this.path, name), { recursive: true, force: true });
@@ -199,19 +209,21 @@ export class StateDirectory {
     await mkdir(this.raftPath, { mode: DIRECTORY_MODE });
     await syncDirectory(this.path);
     await rm(removed, { recursive: true, force: true });
+    const nodeKey = await readIfPresent(this.certificateFiles.keyFile);
+    if (!isEnvelope(Buffer.from(nodeKey ?? ''))) await this.lock.remove();
   }
 
   /**
-   * Makes the key that seals the log and its snapshots, if there is none: 32 random bytes in raft/data.key. They lie
-   * there as they are: this guards a log that was copied away without its key. What becomes of the file later is the
-   * log store's affair.
+   * Makes the key that seals the log and its snapshots, if there is none: 32 random bytes in raft/data.key. Without
+   * autolock they are stored plain, which protects only a log that was copied without its key. Later changes of the
+   * file are the log store's.
    */
   async ensureDataKey(): Promise<void> {
     const file = path.join(this.raftPath, 'data.key');
     if ((await readIfPresent(file)) !== undefined) return;
     const temporary = `${file}.${randomBytes(4).toString('hex')}`;
     try {
-      await writeFileSynced(temporary, new Uint8Array(randomBytes(DATA_KEY_BYTES)), SECRET_MODE);
+      await writeFileSynced(temporary, await this.lock.seal(randomBytes(DATA_KEY_BYTES)), SECRET_MODE);
       // Unlike a rename, a link never replaces a key that another process made meanwhile.
       await link(temporary, file).catch((error: NodeJS.ErrnoException) => {
         if (error.code !== 'EEXIST') throw error;
