@@ -3,6 +3,9 @@ import type { Rpc, RpcShape } from '@skep/contracts';
 /**
  * The identity of a caller.
  * - certificate: a node of this cluster; its certificate was checked against the cluster's root.
+ * - user: a user's certificate under the cluster's root. The store has yet to confirm its fingerprint.
+ * - task: a task on its read-only API socket.
+ * - internal: a manager that acts for itself.
  * - local: someone on this machine who may open the unix socket, which is root alone.
  * - anonymous: anyone else, also with an expired or foreign certificate.
  */
@@ -13,6 +16,16 @@ export type Caller =
       readonly role: 'worker' | 'manager';
       readonly clusterId: string;
     }
+  | {
+      readonly kind: 'user';
+      readonly userId: string;
+      /** SHA-256 of the certificate, in lower-case hexadecimal. */
+      readonly fingerprint: string;
+      /** address:port of the user's end of the connection, which a forwarded call would otherwise lose. */
+      readonly address: string;
+    }
+  | { readonly kind: 'task'; readonly taskId: string }
+  | { readonly kind: 'internal' }
   | { readonly kind: 'local' }
   | { readonly kind: 'anonymous' };
 

@@ -23,6 +23,16 @@ export interface Signer {
     subject: CertificateSubject,
     validity: { readonly nowMs: number; readonly durationMs: number },
   ): Promise<string>;
+  /**
+   * A client certificate for a public key in PEM. It lasts as long as the root: a user's expiry is in the store. Rejects
+   * when the key is not an ECDSA P-256 key.
+   */
+  issueForUser(
+    root: KeyAndCertificate,
+    publicKeyPem: string,
+    subject: { readonly userId: string; readonly clusterId: string },
+    nowMs: number,
+  ): Promise<{ readonly certificatePem: string; readonly fingerprint: string }>;
   /** Subject and end of validity of a certificate that this root signed; undefined when it did not. */
   verify(
     rootCertificatePem: string,

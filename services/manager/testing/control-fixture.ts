@@ -1,11 +1,15 @@
+import { X509Signer } from '@skep/adapter-x509';
 import type { ControlMethods } from '@skep/contracts';
 import { aCluster, aNetwork, aNode, anId } from '@skep/objects/testing';
 import { type CallContext, type Clock, RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
+import { SimRandom } from '@skep/testing';
 import { AccessGuard } from '../src/api/access.ts';
+import { AuditLog, type AuditLogOptions } from '../src/api/audit/audit-log.ts';
 import type { ControlDependencies } from '../src/api/base/control-dependencies.ts';
 import { createControlHandlers } from '../src/api/control-handlers.ts';
 import { createOperatorApi, type OperatorApi, type OperatorApiDependencies } from '../src/api/operator-api.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';
+import { silentLogger } from './silent-logger.ts';
 
 /** A clock that stands still; whoever sleeps is woken by `pass` or by its signal. */
 class StoppedClock implements Clock {
@@ -127,22 +131,47 @@ export function controlFixture(): ControlFixture {
 }
 
 /** Admits every caller, for tests of routing alone. */
-export const OPEN_GUARD = { authorise: () => () => undefined, onRightsChanged: () => undefined };
+export const OPEN_GUARD = {
+  authorise: () => () => undefined,
+  principalOf: () => ({ name: 'local', role: 'admin', stacks: [] }) as const,
+  onRightsChanged: () => undefined,
+};
 
 /** The whole operator API, with authorisation and routing, over a fixture's dependencies. */
 export function operatorApiOf(
   dependencies: ControlDependencies,
   overrides: Partial<OperatorApiDependencies> = {},
 ): OperatorApi {
-  return createOperatorApi({
+  const audit = auditLogOf(dependencies, (records) =>
+    api.Audit.appendAuditRecords({ records }, aCall({ caller: { kind: 'internal' } })),
+  );
+  const api = createOperatorApi({
     ...dependencies,
-    guard: overrides.guard ?? new AccessGuard(dependencies),
+    audit,
+    signer: new X509Signer(),
+    guard: overrides.guard ?? new AccessGuard({ ...dependencies, audit }),
     leaderClient: () => undefined,
     subscribeLogs: async () => undefined,
     dialNode: async () => undefined,
     engines: { inspect: async () => ({ kind: 'silent' }) },
     isNetworkApplied: () => true,
     ...overrides,
+  });
+  return api;
+}
+
+/** An audit log that drops the records which are not part of a write, unless `append` is given. */
+export function auditLogOf(
+  { store, clock }: Pick<ControlDependencies, 'store' | 'clock'>,
+  append: AuditLogOptions['append'] = async () => undefined,
+): AuditLog {
+  return new AuditLog({
+    store,
+    clock,
+    append,
+    random: new SimRandom(1),
+    logger: silentLogger(),
+    selfNodeId: anId('self'),
   });
 }
 

@@ -5,6 +5,8 @@ import { type CallContext, type Caller, type CertificateSubject, RpcError } from
 /** The OU of a node's certificate, as Swarm has it. */
 export const ORGANISATIONAL_UNITS = { worker: 'swarm-worker', manager: 'swarm-manager' } as const;
 
+const USER_UNIT = 'skep-user';
+
 /** CN, OU and O of a certificate's subject; node:tls gives a list for a name that occurs more than once. */
 export interface SubjectNames {
   readonly CN?: string | readonly string[] | undefined;
@@ -20,6 +22,19 @@ export function parseSubject(subject: SubjectNames): CertificateSubject | undefi
   if (unit === ORGANISATIONAL_UNITS.manager) return { nodeId, clusterId, role: 'manager' };
   if (unit === ORGANISATIONAL_UNITS.worker) return { nodeId, clusterId, role: 'worker' };
   return undefined;
+}
+
+/** The user that a verified client certificate names; undefined when it is not a user's of this cluster. */
+export function userOfCertificate(
+  certificate: { readonly subject: SubjectNames; readonly fingerprint256: string },
+  clusterId: string | undefined,
+  address: string,
+): Caller | undefined {
+  const { CN: userId, OU: unit, O: organisation } = certificate.subject;
+  if (unit !== USER_UNIT || typeof userId !== 'string' || clusterId === undefined || organisation !== clusterId) {
+    return undefined;
+  }
+  return { kind: 'user', userId, fingerprint: certificate.fingerprint256.replaceAll(':', '').toLowerCase(), address };
 }
 
 const FORWARDED_CALLER = 'skep-forwarded-caller';
@@ -74,23 +89,42 @@ export function resolveForwardedCaller(direct: Caller, forwarded: string): Resol
 }
 
 function encodeCaller(caller: Caller): string {
+  return [caller.kind, ...fieldsOf(caller)].map(encodeURIComponent).join(' ');
+}
+
+function fieldsOf(caller: Caller): readonly string[] {
   switch (caller.kind) {
     case 'certificate':
-      return [caller.kind, caller.role, encodeURIComponent(caller.nodeId), encodeURIComponent(caller.clusterId)].join(
-        ' ',
-      );
+      return [caller.role, caller.nodeId, caller.clusterId];
+    case 'user':
+      return [caller.userId, caller.fingerprint, caller.address];
+    case 'task':
+      return [caller.taskId];
+    case 'internal':
     case 'local':
     case 'anonymous':
-      return caller.kind;
+      return [];
     default:
       return assertNever(caller, 'caller');
   }
 }
 
 function decodeCaller(text: string): Caller | undefined {
-  const [kind, role, nodeId, clusterId, ...rest] = text.split(' ');
-  if (kind === 'local' || kind === 'anonymous') return role === undefined ? { kind } : undefined;
-  if (kind !== 'certificate' || (role !== 'worker' && role !== 'manager') || rest.length > 0) return undefined;
-  if (!nodeId || !clusterId) return undefined;
-  return { kind, role, nodeId: decodeURIComponent(nodeId), clusterId: decodeURIComponent(clusterId) };
+  const [kind, ...fields] = decodeFields(text);
+  const [first = '', second = '', third = ''] = fields;
+  if (fields.includes('')) return undefined;
+  if (fields.length === 0 && (kind === 'local' || kind === 'anonymous' || kind === 'internal')) return { kind };
+  if (fields.length === 1 && kind === 'task') return { kind, taskId: first };
+  if (fields.length !== 3) return undefined;
+  if (kind === 'user') return { kind, userId: first, fingerprint: second, address: third };
+  if (kind !== 'certificate' || (first !== 'worker' && first !== 'manager')) return undefined;
+  return { kind, role: first, nodeId: second, clusterId: third };
+}
+
+function decodeFields(text: string): readonly string[] {
+  try {
+    return text.split(' ').map(decodeURIComponent);
+  } catch {
+    return [];
+  }
 }

@@ -35,6 +35,8 @@ export type ChannelState = 'idle' | 'connecting' | 'ready' | 'failed' | 'closed'
 export interface RpcChannelOptions {
   /** host:port, or unix:///path. */
   readonly address: string;
+  /** IP addresses of the same family with ports, tried in order whenever `address` cannot be reached. */
+  readonly fallbackAddresses?: readonly string[];
   /** Needed for host:port; none for a unix socket, where the file's mode decides. */
   readonly credentials?: ChannelCredentials;
   /** The largest message taken or sent, in bytes. Default 4 MiB; both ends must agree. */
@@ -220,7 +222,11 @@ class Link {
   private closed = false;
 
   constructor(address: string, options: RpcChannelOptions) {
-    this.client = new Client(targetOf(address), linkCredentials(options), linkOptions(options));
+    this.client = new Client(
+      [targetOf(address), ...(options.fallbackAddresses ?? [])].join(','),
+      linkCredentials(options),
+      linkOptions(options),
+    );
   }
 
   connect(): void {

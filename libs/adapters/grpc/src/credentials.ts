@@ -100,11 +100,13 @@ export class NodeCredentials {
  * How a channel proves who it is, and what it wants of the other end.
  * - NodeCredentials: own certificate shown; the server must be a manager of the same cluster.
  * - anonymous: none shown; the server must be a manager under this root. For a join.
+ * - user: a user's certificate shown; the server must be a manager of that cluster under these roots.
  * - unverified: none shown, nothing checked. Only to fetch the root certificate, which is then compared with the token.
  */
 export type ChannelCredentials =
   | NodeCredentials
   | { readonly kind: 'anonymous'; readonly rootCertificatePem: string }
+  | ({ readonly kind: 'user'; readonly clusterId: string } & NodeIdentity)
   | { readonly kind: 'unverified' };
 
 /** Credentials of a server that asks for a client certificate, does without, and believes none it can't verify. */
@@ -119,6 +121,15 @@ export function channelCredentials(credentials: ChannelCredentials): GrpcChannel
     return experimental.createCertificateProviderChannelCredentials(credentials, credentials, {
       checkServerIdentity: (_host, certificate) => checkManager(certificate, credentials.subject.clusterId),
     });
+  }
+  if (credentials.kind === 'user') {
+    const { rootCertificatePem, privateKeyPem, certificatePem, clusterId } = credentials;
+    return grpcCredentials.createSsl(
+      Buffer.from(rootCertificatePem),
+      Buffer.from(privateKeyPem),
+      Buffer.from(certificatePem),
+      { checkServerIdentity: (_host, certificate) => checkManager(certificate, clusterId) },
+    );
   }
   if (credentials.kind === 'anonymous') {
     return grpcCredentials.createSsl(Buffer.from(credentials.rootCertificatePem), null, null, {

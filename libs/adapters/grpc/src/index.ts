@@ -21,3 +21,4 @@ export {
 } from './limits.ts';
 export { type RpcListener, RpcServer, type RpcServerOptions } from './server.ts';
 export { prepareSocket, taskSocketBeside } from './unix-socket.ts';
+export { userOfCertificate } from './caller.ts';

@@ -9,7 +9,7 @@ import {
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
 import { type Authorise, type CallContext, type Caller, type Logger, RpcError, type StreamOutput } from '@skep/ports';
-import { parseSubject, resolveCaller } from './caller.ts';
+import { parseSubject, resolveCaller, userOfCertificate } from './caller.ts';
 import { decode, encode } from './codec.ts';
 import type { Method } from './contract.ts';
 import { ERROR_LENGTH_MAX } from './limits.ts';
@@ -188,10 +188,15 @@ export function remoteAddressOf(grpcCall: Pick<AnyCall, 'getPeer'>, environment:
 }
 
 /** Who is at the other end of the connection. */
-export function directCaller(grpcCall: Pick<AnyCall, 'getAuthContext'>, environment: CallEnvironment): Caller {
+export function directCaller(
+  grpcCall: Pick<AnyCall, 'getAuthContext' | 'getPeer'>,
+  environment: CallEnvironment,
+): Caller {
   if (environment.local) return { kind: 'local' };
   // Absent unless the certificate hangs on our root and is valid now.
   const certificate = grpcCall.getAuthContext().sslPeerCertificate;
+  const user = certificate && userOfCertificate(certificate, environment.clusterId(), grpcCall.getPeer());
+  if (user !== undefined) return user;
   const subject = certificate === undefined ? undefined : parseSubject(certificate.subject);
   if (subject === undefined || subject.clusterId !== environment.clusterId()) return { kind: 'anonymous' };
   return { kind: 'certificate', ...subject };

@@ -26,6 +26,7 @@ export const ROOT_VALIDITY_MS = 630_720_000_000;
 export const BACKDATE_MS = 60 * 60 * 1000;
 
 const UNITS = { worker: 'swarm-worker', manager: 'swarm-manager' } as const;
+const USER_UNIT = 'skep-user';
 /** An extra name of managers' certificates, which Swarm's certificates carry too. */
 const CA_NAME = 'swarm-ca';
 
@@ -95,6 +96,33 @@ export class X509Signer implements Signer {
     return pem(certificate.toString('pem'));
   }
 
+  async issueForUser(
+    root: KeyAndCertificate,
+    publicKeyPem: string,
+    subject: { readonly userId: string; readonly clusterId: string },
+    nowMs: number,
+  ): Promise<{ readonly certificatePem: string; readonly fingerprint: string }> {
+    const publicKey = await importPublicKey(publicKeyPem);
+    const issuer = new X509Certificate(root.certificatePem);
+    const certificate = await X509CertificateGenerator.create({
+      subject: [{ O: [subject.clusterId] }, { OU: [USER_UNIT] }, { CN: [subject.userId] }],
+      issuer: issuer.subjectName,
+      publicKey,
+      signingKey: await importKey(root.privateKeyPem),
+      signingAlgorithm: ALGORITHM,
+      notBefore: new Date(nowMs - BACKDATE_MS),
+      notAfter: issuer.notAfter,
+      extensions: [
+        new BasicConstraintsExtension(false, undefined, true),
+        new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
+        new ExtendedKeyUsageExtension([ExtendedKeyUsage.clientAuth]),
+        await AuthorityKeyIdentifierExtension.create(issuer.publicKey),
+      ],
+    });
+    const fingerprint = Buffer.from(await certificate.getThumbprint('SHA-256')).toString('hex');
+    return { certificatePem: pem(certificate.toString('pem')), fingerprint };
+  }
+
   async verify(
     rootCertificatePem: string,
     certificatePem: string,
@@ -126,6 +154,15 @@ async function publicKeyOf(requestPem: string): Promise<webcrypto.CryptoKey> {
     );
   }
   throw new CertificateError('invalid-request', 'The certificate request is not signed with its own key.');
+}
+
+async function importPublicKey(publicKeyPem: string): Promise<webcrypto.CryptoKey> {
+  try {
+    return await crypto.subtle.importKey('spki', PemConverter.decodeFirst(publicKeyPem), ALGORITHM, true, ['verify']);
+  } catch (cause) {
+    const problem = 'The public key is not readable: an ECDSA P-256 key in PEM is required.';
+    throw new CertificateError('invalid-request', problem, { cause });
+  }
 }
 
 async function exportKey(key: webcrypto.CryptoKey): Promise<string> {

@@ -7,2416 +7,87 @@ export const descriptor = {
    "nested": {
     "v1": {
      "nested": {
-      "Ca": {
+      "Audit": {
        "methods": {
-        "GetRootCertificate": {
-         "requestType": "GetRootCertificateRequest",
-         "responseType": "GetRootCertificateResponse"
+        "ListAuditRecords": {
+         "requestType": "ListAuditRecordsRequest",
+         "responseType": "ListAuditRecordsResponse"
         },
-        "IssueNodeCertificate": {
-         "requestType": "IssueNodeCertificateRequest",
-         "responseType": "IssueNodeCertificateResponse"
+        "AppendAuditRecords": {
+         "requestType": "AppendAuditRecordsRequest",
+         "responseType": "AppendAuditRecordsResponse"
         }
        }
       },
-      "GetRootCertificateRequest": {
-       "fields": {}
-      },
-      "GetRootCertificateResponse": {
-       "fields": {
-        "certificate": {
-         "type": "string",
-         "id": 1
-        }
+      "AuditOutcome": {
+       "values": {
+        "AUDIT_OUTCOME_UNSPECIFIED": 0,
+        "AUDIT_OUTCOME_SUCCEEDED": 1,
+        "AUDIT_OUTCOME_DENIED": 2,
+        "AUDIT_OUTCOME_FAILED": 3
        }
       },
-      "IssueNodeCertificateRequest": {
+      "AuditRecord": {
        "fields": {
-        "certificateRequest": {
+        "id": {
          "type": "string",
          "id": 1
         },
-        "token": {
-         "type": "string",
-         "id": 2
+        "meta": {
+         "type": "Meta",
+         "id": 2,
+         "options": {}
         },
-        "hostname": {
-         "type": "string",
+        "atMs": {
+         "type": "int64",
          "id": 3
-        }
-       }
-      },
-      "IssueNodeCertificateResponse": {
-       "fields": {
+        },
+        "user": {
+         "type": "string",
+         "id": 4
+        },
+        "source": {
+         "type": "string",
+         "id": 5
+        },
         "nodeId": {
          "type": "string",
-         "id": 1
-        },
-        "clusterId": {
-         "type": "string",
-         "id": 2
-        },
-        "role": {
-         "type": "NodeRole",
-         "id": 3
-        },
-        "certificate": {
-         "type": "string",
-         "id": 4
-        },
-        "rootCertificate": {
-         "type": "string",
-         "id": 5
-        },
-        "managerAddresses": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 6
-        }
-       }
-      },
-      "Meta": {
-       "fields": {
-        "versionIndex": {
-         "type": "uint64",
-         "id": 1
-        },
-        "createdAtMs": {
-         "type": "int64",
-         "id": 2
-        },
-        "updatedAtMs": {
-         "type": "int64",
-         "id": 3
-        }
-       }
-      },
-      "Annotations": {
-       "fields": {
-        "name": {
-         "type": "string",
-         "id": 1
-        },
-        "labels": {
-         "keyType": "string",
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "TaskState": {
-       "values": {
-        "TASK_STATE_UNSPECIFIED": 0,
-        "TASK_STATE_NEW": 32,
-        "TASK_STATE_PENDING": 64,
-        "TASK_STATE_ASSIGNED": 192,
-        "TASK_STATE_ACCEPTED": 256,
-        "TASK_STATE_PREPARING": 320,
-        "TASK_STATE_READY": 384,
-        "TASK_STATE_STARTING": 448,
-        "TASK_STATE_RUNNING": 512,
-        "TASK_STATE_COMPLETE": 576,
-        "TASK_STATE_SHUTDOWN": 640,
-        "TASK_STATE_FAILED": 704,
-        "TASK_STATE_REJECTED": 768,
-        "TASK_STATE_REMOVE": 800,
-        "TASK_STATE_ORPHANED": 832
-       }
-      },
-      "ContainerStatus": {
-       "oneofs": {
-        "_exitCode": {
-         "oneof": [
-          "exitCode"
-         ]
-        }
-       },
-       "fields": {
-        "containerId": {
-         "type": "string",
-         "id": 1
-        },
-        "pid": {
-         "type": "int32",
-         "id": 2
-        },
-        "exitCode": {
-         "type": "int32",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "PlacementReason": {
-       "fields": {
-        "code": {
-         "type": "string",
-         "id": 1
-        },
-        "nodeCount": {
-         "type": "uint32",
-         "id": 2
-        },
-        "text": {
-         "type": "string",
-         "id": 3
-        },
-        "nodeIds": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 4
-        }
-       }
-      },
-      "PlacementExplanation": {
-       "fields": {
-        "summary": {
-         "type": "string",
-         "id": 1
-        },
-        "nodeCount": {
-         "type": "uint32",
-         "id": 2
-        },
-        "reasons": {
-         "rule": "repeated",
-         "type": "PlacementReason",
-         "id": 3
-        }
-       }
-      },
-      "TaskStatus": {
-       "oneofs": {
-        "_appliedAtMs": {
-         "oneof": [
-          "appliedAtMs"
-         ]
-        },
-        "_runningSinceMs": {
-         "oneof": [
-          "runningSinceMs"
-         ]
-        },
-        "_pulledBytes": {
-         "oneof": [
-          "pulledBytes"
-         ]
-        },
-        "_warning": {
-         "oneof": [
-          "warning"
-         ]
-        }
-       },
-       "fields": {
-        "state": {
-         "type": "TaskState",
-         "id": 1
-        },
-        "timestampMs": {
-         "type": "int64",
-         "id": 2
-        },
-        "appliedAtMs": {
-         "type": "int64",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "message": {
-         "type": "string",
-         "id": 4
-        },
-        "error": {
-         "type": "string",
-         "id": 5
-        },
-        "container": {
-         "type": "ContainerStatus",
          "id": 6
         },
-        "hostPorts": {
-         "type": "HostPorts",
+        "action": {
+         "type": "string",
          "id": 7
         },
-        "runningSinceMs": {
-         "type": "int64",
-         "id": 8,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "explanation": {
-         "type": "PlacementExplanation",
-         "id": 9
-        },
-        "pulledBytes": {
-         "type": "uint64",
-         "id": 10,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "warning": {
+        "objectKind": {
          "type": "string",
-         "id": 11,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "HostPorts": {
-       "fields": {
-        "ports": {
-         "rule": "repeated",
-         "type": "PortConfig",
-         "id": 1
-        }
-       }
-      },
-      "NodeRole": {
-       "values": {
-        "NODE_ROLE_UNSPECIFIED": 0,
-        "NODE_ROLE_WORKER": 1,
-        "NODE_ROLE_MANAGER": 2
-       }
-      },
-      "NodeAvailability": {
-       "values": {
-        "NODE_AVAILABILITY_UNSPECIFIED": 0,
-        "NODE_AVAILABILITY_ACTIVE": 1,
-        "NODE_AVAILABILITY_PAUSE": 2,
-        "NODE_AVAILABILITY_DRAIN": 3
-       }
-      },
-      "NodeState": {
-       "values": {
-        "NODE_STATE_UNSPECIFIED": 0,
-        "NODE_STATE_UNKNOWN": 1,
-        "NODE_STATE_DOWN": 2,
-        "NODE_STATE_READY": 3,
-        "NODE_STATE_DISCONNECTED": 4
-       }
-      },
-      "NodeStatus": {
-       "oneofs": {
-        "_ipv6Address": {
-         "oneof": [
-          "ipv6Address"
-         ]
-        }
-       },
-       "fields": {
-        "state": {
-         "type": "NodeState",
-         "id": 1
-        },
-        "message": {
-         "type": "string",
-         "id": 2
-        },
-        "address": {
-         "type": "string",
-         "id": 3
-        },
-        "sinceAtMs": {
-         "type": "int64",
-         "id": 4
-        },
-        "ipv6Address": {
-         "type": "string",
-         "id": 5,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "Platform": {
-       "fields": {
-        "os": {
-         "type": "string",
-         "id": 1
-        },
-        "architecture": {
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "GenericResource": {
-       "fields": {
-        "kind": {
-         "type": "string",
-         "id": 1
-        },
-        "count": {
-         "type": "int64",
-         "id": 2
-        },
-        "values": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 3
-        }
-       }
-      },
-      "GenericResources": {
-       "fields": {
-        "items": {
-         "rule": "repeated",
-         "type": "GenericResource",
-         "id": 1
-        }
-       }
-      },
-      "Resources": {
-       "fields": {
-        "nanoCpus": {
-         "type": "int64",
-         "id": 1
-        },
-        "memoryBytes": {
-         "type": "int64",
-         "id": 2
-        },
-        "pids": {
-         "type": "int64",
-         "id": 3
-        },
-        "generic": {
-         "type": "GenericResources",
-         "id": 4
-        }
-       }
-      },
-      "ResourceRequirements": {
-       "oneofs": {
-        "_swapBytes": {
-         "oneof": [
-          "swapBytes"
-         ]
-        },
-        "_swappiness": {
-         "oneof": [
-          "swappiness"
-         ]
-        }
-       },
-       "fields": {
-        "limits": {
-         "type": "Resources",
-         "id": 1
-        },
-        "reservations": {
-         "type": "Resources",
-         "id": 2
-        },
-        "swapBytes": {
-         "type": "int64",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "swappiness": {
-         "type": "uint32",
-         "id": 4,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "EngineDescription": {
-       "oneofs": {
-        "_problem": {
-         "oneof": [
-          "problem"
-         ]
-        }
-       },
-       "fields": {
-        "version": {
-         "type": "string",
-         "id": 1
-        },
-        "apiVersion": {
-         "type": "string",
-         "id": 2
-        },
-        "labels": {
-         "keyType": "string",
-         "type": "string",
-         "id": 3
-        },
-        "problem": {
-         "type": "string",
-         "id": 5,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "plugins": {
-         "type": "EnginePlugins",
-         "id": 6
-        }
-       }
-      },
-      "ImageCollection": {
-       "oneofs": {
-        "_highPercent": {
-         "oneof": [
-          "highPercent"
-         ]
-        },
-        "_lowPercent": {
-         "oneof": [
-          "lowPercent"
-         ]
-        },
-        "_minimumAgeMs": {
-         "oneof": [
-          "minimumAgeMs"
-         ]
-        }
-       },
-       "fields": {
-        "highPercent": {
-         "type": "uint32",
-         "id": 1,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "lowPercent": {
-         "type": "uint32",
-         "id": 2,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "minimumAgeMs": {
-         "type": "int64",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "RegistryCredentials": {
-       "fields": {
-        "registryAuth": {
-         "type": "string",
-         "id": 1
-        },
-        "registry": {
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "EnginePlugins": {
-       "fields": {
-        "volume": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 1
-        },
-        "network": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 2
-        },
-        "log": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 3
-        }
-       }
-      },
-      "LocalVolumes": {
-       "fields": {
-        "names": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 1
-        }
-       }
-      },
-      "VolumeTopology": {
-       "fields": {
-        "segments": {
-         "keyType": "string",
-         "type": "string",
-         "id": 1
-        }
-       }
-      },
-      "VolumePlugin": {
-       "oneofs": {
-        "_volumesMax": {
-         "oneof": [
-          "volumesMax"
-         ]
-        }
-       },
-       "fields": {
-        "name": {
-         "type": "string",
-         "id": 1
-        },
-        "pluginNodeId": {
-         "type": "string",
-         "id": 2
-        },
-        "topology": {
-         "type": "VolumeTopology",
-         "id": 3
-        },
-        "isController": {
-         "type": "bool",
-         "id": 4
-        },
-        "volumesMax": {
-         "type": "int64",
-         "id": 5,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "VolumePlugins": {
-       "fields": {
-        "items": {
-         "rule": "repeated",
-         "type": "VolumePlugin",
-         "id": 1
-        }
-       }
-      },
-      "TaskVolume": {
-       "fields": {
-        "target": {
-         "type": "string",
-         "id": 1
-        },
-        "volumeId": {
-         "type": "string",
-         "id": 2
-        },
-        "readOnly": {
-         "type": "bool",
-         "id": 3
-        }
-       }
-      },
-      "TaskVolumes": {
-       "fields": {
-        "items": {
-         "rule": "repeated",
-         "type": "TaskVolume",
-         "id": 1
-        }
-       }
-      },
-      "NodeDescription": {
-       "oneofs": {
-        "_certificateExpiresAtMs": {
-         "oneof": [
-          "certificateExpiresAtMs"
-         ]
-        },
-        "_underlayMtuBytes": {
-         "oneof": [
-          "underlayMtuBytes"
-         ]
-        },
-        "_takesFiles": {
-         "oneof": [
-          "takesFiles"
-         ]
-        },
-        "_resolvesImages": {
-         "oneof": [
-          "resolvesImages"
-         ]
-        },
-        "_opensTunnels": {
-         "oneof": [
-          "opensTunnels"
-         ]
-        }
-       },
-       "fields": {
-        "hostname": {
-         "type": "string",
-         "id": 1
-        },
-        "platform": {
-         "type": "Platform",
-         "id": 2,
-         "options": {}
-        },
-        "resources": {
-         "type": "Resources",
-         "id": 3,
-         "options": {}
-        },
-        "engine": {
-         "type": "EngineDescription",
-         "id": 4,
-         "options": {}
-        },
-        "volumes": {
-         "type": "LocalVolumes",
-         "id": 6
-        },
-        "volumePlugins": {
-         "type": "VolumePlugins",
-         "id": 50
-        },
-        "publishFindings": {
-         "type": "PublishFindings",
-         "id": 16
-        },
-        "faults": {
-         "type": "NodeFaults",
-         "id": 70
-        },
-        "certificateExpiresAtMs": {
-         "type": "int64",
-         "id": 71,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "routes": {
-         "rule": "repeated",
-         "type": "NodeRoute",
-         "id": 5
-        },
-        "encryption": {
-         "type": "NodeEncryption",
-         "id": 17
-        },
-        "underlayMtuBytes": {
-         "type": "uint32",
-         "id": 18,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "takesFiles": {
-         "type": "bool",
-         "id": 40,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "resolvesImages": {
-         "type": "bool",
-         "id": 60,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "opensTunnels": {
-         "type": "bool",
-         "id": 61,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "NodeFaults": {
-       "fields": {
-        "items": {
-         "rule": "repeated",
-         "type": "NodeFault",
-         "id": 1
-        }
-       }
-      },
-      "NodeFault": {
-       "fields": {
-        "kind": {
-         "type": "string",
-         "id": 1
-        },
-        "message": {
-         "type": "string",
-         "id": 2
-        },
-        "blocksTasks": {
-         "type": "bool",
-         "id": 3
-        }
-       }
-      },
-      "NodeEncryption": {
-       "fields": {
-        "keys": {
-         "rule": "repeated",
-         "type": "TunnelKey",
-         "id": 1
-        },
-        "problem": {
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "TunnelKey": {
-       "fields": {
-        "slot": {
-         "type": "uint32",
-         "id": 1
-        },
-        "publicKey": {
-         "type": "string",
-         "id": 2
-        },
-        "listenPort": {
-         "type": "uint32",
-         "id": 3
-        }
-       }
-      },
-      "NodeRoute": {
-       "fields": {
-        "destination": {
-         "type": "string",
-         "id": 1
-        },
-        "device": {
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "PublishFindings": {
-       "fields": {
-        "findings": {
-         "rule": "repeated",
-         "type": "PublishFinding",
-         "id": 1
-        }
-       }
-      },
-      "PublishFinding": {
-       "fields": {
-        "serviceId": {
-         "type": "string",
-         "id": 1
-        },
-        "protocol": {
-         "type": "PortProtocol",
-         "id": 2
-        },
-        "publishedPort": {
-         "type": "uint32",
-         "id": 3
-        },
-        "code": {
-         "type": "string",
-         "id": 4
-        },
-        "message": {
-         "type": "string",
-         "id": 5
-        }
-       }
-      },
-      "Reachability": {
-       "values": {
-        "REACHABILITY_UNSPECIFIED": 0,
-        "REACHABILITY_UNKNOWN": 1,
-        "REACHABILITY_UNREACHABLE": 2,
-        "REACHABILITY_REACHABLE": 3
-       }
-      },
-      "ManagerStatus": {
-       "oneofs": {
-        "_reachability": {
-         "oneof": [
-          "reachability"
-         ]
-        }
-       },
-       "fields": {
-        "raftId": {
-         "type": "string",
-         "id": 1
-        },
-        "address": {
-         "type": "string",
-         "id": 2
-        },
-        "leader": {
-         "type": "bool",
-         "id": 3
-        },
-        "reachability": {
-         "type": "Reachability",
-         "id": 4,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "RestartCondition": {
-       "values": {
-        "RESTART_CONDITION_UNSPECIFIED": 0,
-        "RESTART_CONDITION_NONE": 1,
-        "RESTART_CONDITION_ON_FAILURE": 2,
-        "RESTART_CONDITION_ANY": 3
-       }
-      },
-      "RestartPolicy": {
-       "oneofs": {
-        "_condition": {
-         "oneof": [
-          "condition"
-         ]
-        },
-        "_delayMs": {
-         "oneof": [
-          "delayMs"
-         ]
-        }
-       },
-       "fields": {
-        "condition": {
-         "type": "RestartCondition",
-         "id": 1,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "delayMs": {
-         "type": "int64",
-         "id": 2,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "maxAttempts": {
-         "type": "uint32",
-         "id": 3
-        },
-        "windowMs": {
-         "type": "int64",
-         "id": 4
-        }
-       }
-      },
-      "FailureAction": {
-       "values": {
-        "FAILURE_ACTION_UNSPECIFIED": 0,
-        "FAILURE_ACTION_PAUSE": 1,
-        "FAILURE_ACTION_CONTINUE": 2,
-        "FAILURE_ACTION_ROLLBACK": 3
-       }
-      },
-      "UpdateOrder": {
-       "values": {
-        "UPDATE_ORDER_UNSPECIFIED": 0,
-        "UPDATE_ORDER_STOP_FIRST": 1,
-        "UPDATE_ORDER_START_FIRST": 2
-       }
-      },
-      "UpdateConfig": {
-       "oneofs": {
-        "_parallelism": {
-         "oneof": [
-          "parallelism"
-         ]
-        },
-        "_failureAction": {
-         "oneof": [
-          "failureAction"
-         ]
-        },
-        "_monitorMs": {
-         "oneof": [
-          "monitorMs"
-         ]
-        },
-        "_order": {
-         "oneof": [
-          "order"
-         ]
-        },
-        "_progressDeadlineMs": {
-         "oneof": [
-          "progressDeadlineMs"
-         ]
-        },
-        "_canary": {
-         "oneof": [
-          "canary"
-         ]
-        }
-       },
-       "fields": {
-        "parallelism": {
-         "type": "uint32",
-         "id": 1,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "delayMs": {
-         "type": "int64",
-         "id": 2
-        },
-        "failureAction": {
-         "type": "FailureAction",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "monitorMs": {
-         "type": "int64",
-         "id": 4,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "maxFailureRatio": {
-         "type": "double",
-         "id": 5
-        },
-        "order": {
-         "type": "UpdateOrder",
-         "id": 6,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "progressDeadlineMs": {
-         "type": "int64",
-         "id": 7,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "canary": {
-         "type": "uint32",
-         "id": 8,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "UpdateState": {
-       "values": {
-        "UPDATE_STATE_UNSPECIFIED": 0,
-        "UPDATE_STATE_UPDATING": 1,
-        "UPDATE_STATE_PAUSED": 2,
-        "UPDATE_STATE_COMPLETED": 3,
-        "UPDATE_STATE_ROLLBACK_STARTED": 4,
-        "UPDATE_STATE_ROLLBACK_PAUSED": 5,
-        "UPDATE_STATE_ROLLBACK_COMPLETED": 6,
-        "UPDATE_STATE_CANARY": 7
-       }
-      },
-      "UpdateStatus": {
-       "oneofs": {
-        "_completedAtMs": {
-         "oneof": [
-          "completedAtMs"
-         ]
-        },
-        "_resumedAtMs": {
-         "oneof": [
-          "resumedAtMs"
-         ]
-        },
-        "_promoted": {
-         "oneof": [
-          "promoted"
-         ]
-        }
-       },
-       "fields": {
-        "state": {
-         "type": "UpdateState",
-         "id": 1
-        },
-        "startedAtMs": {
-         "type": "int64",
-         "id": 2
-        },
-        "completedAtMs": {
-         "type": "int64",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "message": {
-         "type": "string",
-         "id": 4
-        },
-        "resumedAtMs": {
-         "type": "int64",
-         "id": 5,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "promoted": {
-         "type": "bool",
-         "id": 6,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "PlacementPreference": {
-       "fields": {
-        "spreadDescriptor": {
-         "type": "string",
-         "id": 1
-        }
-       }
-      },
-      "Affinity": {
-       "fields": {
-        "weight": {
-         "type": "int32",
-         "id": 1
-        },
-        "node": {
-         "type": "string",
-         "id": 2
-        },
-        "service": {
-         "type": "string",
-         "id": 3
-        },
-        "domain": {
-         "type": "string",
-         "id": 4
-        }
-       }
-      },
-      "PlacementStrategy": {
-       "values": {
-        "PLACEMENT_STRATEGY_UNSPECIFIED": 0,
-        "PLACEMENT_STRATEGY_SPREAD": 1,
-        "PLACEMENT_STRATEGY_BINPACK": 2
-       }
-      },
-      "Placement": {
-       "oneofs": {
-        "_strategy": {
-         "oneof": [
-          "strategy"
-         ]
-        },
-        "_priority": {
-         "oneof": [
-          "priority"
-         ]
-        }
-       },
-       "fields": {
-        "constraints": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 1
-        },
-        "preferences": {
-         "rule": "repeated",
-         "type": "PlacementPreference",
-         "id": 2
-        },
-        "maxReplicasPerNode": {
-         "type": "uint32",
-         "id": 3
-        },
-        "platforms": {
-         "rule": "repeated",
-         "type": "Platform",
-         "id": 4
-        },
-        "affinities": {
-         "rule": "repeated",
-         "type": "Affinity",
-         "id": 5
-        },
-        "strategy": {
-         "type": "PlacementStrategy",
-         "id": 6,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "priority": {
-         "type": "int32",
-         "id": 7,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "PortProtocol": {
-       "values": {
-        "PORT_PROTOCOL_UNSPECIFIED": 0,
-        "PORT_PROTOCOL_TCP": 1,
-        "PORT_PROTOCOL_UDP": 2,
-        "PORT_PROTOCOL_SCTP": 3
-       }
-      },
-      "PublishMode": {
-       "values": {
-        "PUBLISH_MODE_UNSPECIFIED": 0,
-        "PUBLISH_MODE_INGRESS": 1,
-        "PUBLISH_MODE_HOST": 2
-       }
-      },
-      "PortConfig": {
-       "oneofs": {
-        "_protocol": {
-         "oneof": [
-          "protocol"
-         ]
-        },
-        "_publishMode": {
-         "oneof": [
-          "publishMode"
-         ]
-        },
-        "_hostAddress": {
-         "oneof": [
-          "hostAddress"
-         ]
-        },
-        "_hostInterface": {
-         "oneof": [
-          "hostInterface"
-         ]
-        },
-        "_proxyProtocol": {
-         "oneof": [
-          "proxyProtocol"
-         ]
-        }
-       },
-       "fields": {
-        "name": {
-         "type": "string",
-         "id": 1
-        },
-        "protocol": {
-         "type": "PortProtocol",
-         "id": 2,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "targetPort": {
-         "type": "uint32",
-         "id": 3
-        },
-        "publishedPort": {
-         "type": "uint32",
-         "id": 4
-        },
-        "publishMode": {
-         "type": "PublishMode",
-         "id": 5,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "hostAddress": {
-         "type": "string",
-         "id": 6,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "hostInterface": {
-         "type": "string",
-         "id": 7,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "proxyProtocol": {
-         "type": "ProxyProtocol",
-         "id": 8,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "ProxyProtocol": {
-       "values": {
-        "PROXY_PROTOCOL_UNSPECIFIED": 0,
-        "PROXY_PROTOCOL_V1": 1,
-        "PROXY_PROTOCOL_V2": 2
-       }
-      },
-      "SessionAffinity": {
-       "values": {
-        "SESSION_AFFINITY_UNSPECIFIED": 0,
-        "SESSION_AFFINITY_NONE": 1,
-        "SESSION_AFFINITY_CLIENT_ADDRESS": 2
-       }
-      },
-      "EndpointMode": {
-       "values": {
-        "ENDPOINT_MODE_UNSPECIFIED": 0,
-        "ENDPOINT_MODE_VIP": 1,
-        "ENDPOINT_MODE_DNSRR": 2
-       }
-      },
-      "EndpointSpec": {
-       "oneofs": {
-        "_mode": {
-         "oneof": [
-          "mode"
-         ]
-        },
-        "_sessionAffinity": {
-         "oneof": [
-          "sessionAffinity"
-         ]
-        },
-        "_weightLabel": {
-         "oneof": [
-          "weightLabel"
-         ]
-        },
-        "_canaryPercent": {
-         "oneof": [
-          "canaryPercent"
-         ]
-        }
-       },
-       "fields": {
-        "mode": {
-         "type": "EndpointMode",
-         "id": 1,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "ports": {
-         "rule": "repeated",
-         "type": "PortConfig",
-         "id": 2
-        },
-        "sessionAffinity": {
-         "type": "SessionAffinity",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "weightLabel": {
-         "type": "string",
-         "id": 4,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "canaryPercent": {
-         "type": "uint32",
-         "id": 5,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "VirtualIp": {
-       "oneofs": {
-        "_ipv6Address": {
-         "oneof": [
-          "ipv6Address"
-         ]
-        }
-       },
-       "fields": {
-        "networkId": {
-         "type": "string",
-         "id": 1
-        },
-        "address": {
-         "type": "string",
-         "id": 2
-        },
-        "ipv6Address": {
-         "type": "string",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "Endpoint": {
-       "fields": {
-        "ports": {
-         "rule": "repeated",
-         "type": "PortConfig",
-         "id": 1
-        },
-        "virtualIps": {
-         "rule": "repeated",
-         "type": "VirtualIp",
-         "id": 2
-        }
-       }
-      },
-      "Ipv6Subnet": {
-       "fields": {
-        "subnet": {
-         "type": "string",
-         "id": 1
-        },
-        "gateway": {
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "NetworkAttachmentConfig": {
-       "fields": {
-        "target": {
-         "type": "string",
-         "id": 1
-        },
-        "aliases": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "AddressBlock": {
-       "fields": {
-        "nodeId": {
-         "type": "string",
-         "id": 1
-        },
-        "subnet": {
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "ContainerAttachment": {
-       "oneofs": {
-        "_ipv6Address": {
-         "oneof": [
-          "ipv6Address"
-         ]
-        }
-       },
-       "fields": {
-        "networkId": {
-         "type": "string",
-         "id": 1
-        },
-        "containerId": {
-         "type": "string",
-         "id": 2
-        },
-        "name": {
-         "type": "string",
-         "id": 3
-        },
-        "address": {
-         "type": "string",
-         "id": 4
-        },
-        "aliases": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 5
-        },
-        "ipv6Address": {
-         "type": "string",
-         "id": 6,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "FindingSeverity": {
-       "values": {
-        "FINDING_SEVERITY_UNSPECIFIED": 0,
-        "FINDING_SEVERITY_ERROR": 1,
-        "FINDING_SEVERITY_WARNING": 2
-       }
-      },
-      "NetworkFinding": {
-       "fields": {
-        "code": {
-         "type": "string",
-         "id": 1
-        },
-        "severity": {
-         "type": "FindingSeverity",
-         "id": 2
-        },
-        "nodeId": {
-         "type": "string",
-         "id": 3
-        },
-        "peerNodeId": {
-         "type": "string",
-         "id": 4
-        },
-        "message": {
-         "type": "string",
-         "id": 5
-        },
-        "remedy": {
-         "type": "string",
-         "id": 6
-        }
-       }
-      },
-      "SystemSummary": {
-       "fields": {
-        "engineVersion": {
-         "type": "string",
-         "id": 1
-        },
-        "nftVersion": {
-         "type": "string",
-         "id": 2
-        },
-        "kernelRelease": {
-         "type": "string",
-         "id": 3
-        },
-        "diskUsedPercent": {
-         "type": "uint32",
-         "id": 4
-        },
-        "certificateExpiresAtMs": {
-         "type": "int64",
-         "id": 5
-        }
-       }
-      },
-      "NetworkAttachment": {
-       "oneofs": {
-        "_ipv6Address": {
-         "oneof": [
-          "ipv6Address"
-         ]
-        }
-       },
-       "fields": {
-        "networkId": {
-         "type": "string",
-         "id": 1
-        },
-        "address": {
-         "type": "string",
-         "id": 2
-        },
-        "aliases": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 3
-        },
-        "ipv6Address": {
-         "type": "string",
-         "id": 4,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "MountType": {
-       "values": {
-        "MOUNT_TYPE_UNSPECIFIED": 0,
-        "MOUNT_TYPE_BIND": 1,
-        "MOUNT_TYPE_VOLUME": 2,
-        "MOUNT_TYPE_TMPFS": 3,
-        "MOUNT_TYPE_CLUSTER": 50
-       }
-      },
-      "Mount": {
-       "oneofs": {
-        "_tmpfsMode": {
-         "oneof": [
-          "tmpfsMode"
-         ]
-        },
-        "_propagation": {
-         "oneof": [
-          "propagation"
-         ]
-        },
-        "_nonRecursive": {
-         "oneof": [
-          "nonRecursive"
-         ]
-        },
-        "_createSource": {
-         "oneof": [
-          "createSource"
-         ]
-        },
-        "_existingVolume": {
-         "oneof": [
-          "existingVolume"
-         ]
-        },
-        "_tmpfsOptions": {
-         "oneof": [
-          "tmpfsOptions"
-         ]
-        }
-       },
-       "fields": {
-        "type": {
-         "type": "MountType",
-         "id": 1
-        },
-        "source": {
-         "type": "string",
-         "id": 2
-        },
-        "target": {
-         "type": "string",
-         "id": 3
-        },
-        "readOnly": {
-         "type": "bool",
-         "id": 4
-        },
-        "tmpfsSizeBytes": {
-         "type": "int64",
-         "id": 5
-        },
-        "tmpfsMode": {
-         "type": "uint32",
-         "id": 6,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "propagation": {
-         "type": "MountPropagation",
-         "id": 7,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "nonRecursive": {
-         "type": "bool",
-         "id": 8,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "createSource": {
-         "type": "bool",
-         "id": 9,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "volume": {
-         "type": "VolumeOptions",
-         "id": 10
-        },
-        "existingVolume": {
-         "type": "bool",
-         "id": 11,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "tmpfsOptions": {
-         "type": "string",
-         "id": 12,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "MountPropagation": {
-       "values": {
-        "MOUNT_PROPAGATION_UNSPECIFIED": 0,
-        "MOUNT_PROPAGATION_RPRIVATE": 1,
-        "MOUNT_PROPAGATION_PRIVATE": 2,
-        "MOUNT_PROPAGATION_RSHARED": 3,
-        "MOUNT_PROPAGATION_SHARED": 4,
-        "MOUNT_PROPAGATION_RSLAVE": 5,
-        "MOUNT_PROPAGATION_SLAVE": 6
-       }
-      },
-      "VolumeOptions": {
-       "fields": {
-        "noCopy": {
-         "type": "bool",
-         "id": 1
-        },
-        "labels": {
-         "keyType": "string",
-         "type": "string",
-         "id": 2
-        },
-        "driver": {
-         "type": "string",
-         "id": 3
-        },
-        "driverOptions": {
-         "keyType": "string",
-         "type": "string",
-         "id": 4
-        },
-        "subpath": {
-         "type": "string",
-         "id": 5
-        }
-       }
-      },
-      "DeviceMapping": {
-       "fields": {
-        "source": {
-         "type": "string",
-         "id": 1
-        },
-        "target": {
-         "type": "string",
-         "id": 2
-        },
-        "permissions": {
-         "type": "string",
-         "id": 3
-        }
-       }
-      },
-      "DeviceRequest": {
-       "fields": {
-        "driver": {
-         "type": "string",
-         "id": 1
-        },
-        "count": {
-         "type": "int32",
-         "id": 2
-        },
-        "deviceIds": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 3
-        },
-        "capabilities": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 4
-        },
-        "options": {
-         "keyType": "string",
-         "type": "string",
-         "id": 5
-        }
-       }
-      },
-      "FileReference": {
-       "oneofs": {
-        "_mode": {
-         "oneof": [
-          "mode"
-         ]
-        }
-       },
-       "fields": {
-        "source": {
-         "type": "string",
-         "id": 1
-        },
-        "name": {
-         "type": "string",
-         "id": 2
-        },
-        "target": {
-         "type": "string",
-         "id": 3
-        },
-        "uid": {
-         "type": "uint32",
-         "id": 4
-        },
-        "gid": {
-         "type": "uint32",
-         "id": 5
-        },
-        "mode": {
-         "type": "uint32",
-         "id": 6,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "ContainerFiles": {
-       "fields": {
-        "secrets": {
-         "rule": "repeated",
-         "type": "FileReference",
-         "id": 1
-        },
-        "configs": {
-         "rule": "repeated",
-         "type": "FileReference",
-         "id": 2
-        }
-       }
-      },
-      "DeviceConfig": {
-       "fields": {
-        "mappings": {
-         "rule": "repeated",
-         "type": "DeviceMapping",
-         "id": 1
-        },
-        "requests": {
-         "rule": "repeated",
-         "type": "DeviceRequest",
-         "id": 2
-        },
-        "cgroupRules": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 3
-        }
-       }
-      },
-      "ConfinementMode": {
-       "values": {
-        "CONFINEMENT_MODE_UNSPECIFIED": 0,
-        "CONFINEMENT_MODE_DEFAULT": 1,
-        "CONFINEMENT_MODE_UNCONFINED": 2,
-        "CONFINEMENT_MODE_CUSTOM": 3
-       }
-      },
-      "Confinement": {
-       "fields": {
-        "mode": {
-         "type": "ConfinementMode",
-         "id": 1
-        },
-        "profile": {
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "SecurityConfig": {
-       "fields": {
-        "noNewPrivileges": {
-         "type": "bool",
-         "id": 1
-        },
-        "seccomp": {
-         "type": "Confinement",
-         "id": 2
-        },
-        "appArmor": {
-         "type": "Confinement",
-         "id": 3
-        },
-        "labelOptions": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 4
-        }
-       }
-      },
-      "LogDriver": {
-       "fields": {
-        "name": {
-         "type": "string",
-         "id": 1
-        },
-        "options": {
-         "keyType": "string",
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "HealthConfig": {
-       "fields": {
-        "test": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 1
-        },
-        "intervalMs": {
-         "type": "int64",
-         "id": 2
-        },
-        "timeoutMs": {
-         "type": "int64",
-         "id": 3
-        },
-        "startPeriodMs": {
-         "type": "int64",
-         "id": 4
-        },
-        "retries": {
-         "type": "uint32",
-         "id": 5
-        },
-        "startIntervalMs": {
-         "type": "int64",
-         "id": 6
-        }
-       }
-      },
-      "DnsConfig": {
-       "fields": {
-        "nameservers": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 1
-        },
-        "search": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 2
-        },
-        "options": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 3
-        }
-       }
-      },
-      "Ulimit": {
-       "fields": {
-        "name": {
-         "type": "string",
-         "id": 1
-        },
-        "soft": {
-         "type": "int64",
-         "id": 2
-        },
-        "hard": {
-         "type": "int64",
-         "id": 3
-        }
-       }
-      },
-      "Calls": {
-       "methods": {
-        "Exchange": {
-         "requestType": "ExchangeRequest",
-         "requestStream": true,
-         "responseType": "ExchangeResponse",
-         "responseStream": true
-        }
-       }
-      },
-      "ExchangeRequest": {
-       "fields": {
-        "calls": {
-         "rule": "repeated",
-         "type": "Call",
-         "id": 1
-        },
-        "cancelled": {
-         "rule": "repeated",
-         "type": "uint64",
-         "id": 2
-        }
-       }
-      },
-      "Call": {
-       "oneofs": {
-        "_forwardedCaller": {
-         "oneof": [
-          "forwardedCaller"
-         ]
-        }
-       },
-       "fields": {
-        "id": {
-         "type": "uint64",
-         "id": 1
-        },
-        "path": {
-         "type": "string",
-         "id": 2
-        },
-        "request": {
-         "type": "bytes",
-         "id": 3
-        },
-        "deadlineMs": {
-         "type": "int64",
-         "id": 4
-        },
-        "forwardedCaller": {
-         "type": "string",
-         "id": 5,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "ExchangeResponse": {
-       "fields": {
-        "answers": {
-         "rule": "repeated",
-         "type": "Answer",
-         "id": 1
-        }
-       }
-      },
-      "Answer": {
-       "fields": {
-        "id": {
-         "type": "uint64",
-         "id": 1
-        },
-        "response": {
-         "type": "bytes",
-         "id": 2
-        },
-        "failure": {
-         "type": "CallFailure",
-         "id": 3
-        }
-       }
-      },
-      "CallFailure": {
-       "oneofs": {
-        "_notLeader": {
-         "oneof": [
-          "notLeader"
-         ]
-        },
-        "_unanswered": {
-         "oneof": [
-          "unanswered"
-         ]
-        }
-       },
-       "fields": {
-        "code": {
-         "type": "uint32",
-         "id": 1
-        },
-        "message": {
-         "type": "string",
-         "id": 2
-        },
-        "notLeader": {
-         "type": "bool",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "unanswered": {
-         "type": "bool",
-         "id": 4,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "Containers": {
-       "methods": {
-        "PlaceContainer": {
-         "requestType": "PlaceContainerRequest",
-         "responseType": "PlaceContainerResponse"
-        },
-        "LeaseContainer": {
-         "requestType": "LeaseContainerRequest",
-         "responseType": "LeaseContainerResponse"
-        },
-        "SettleContainer": {
-         "requestType": "SettleContainerRequest",
-         "responseType": "SettleContainerResponse"
-        },
-        "AbandonContainer": {
-         "requestType": "AbandonContainerRequest",
-         "responseType": "AbandonContainerResponse"
-        },
-        "ListContainers": {
-         "requestType": "ListContainersRequest",
-         "responseType": "ListContainersResponse"
-        },
-        "PinVolume": {
-         "requestType": "PinVolumeRequest",
-         "responseType": "PinVolumeResponse"
-        },
-        "UnpinVolumes": {
-         "requestType": "UnpinVolumesRequest",
-         "responseType": "UnpinVolumesResponse"
-        }
-       }
-      },
-      "StandaloneState": {
-       "values": {
-        "STANDALONE_STATE_UNSPECIFIED": 0,
-        "STANDALONE_STATE_CREATED": 1,
-        "STANDALONE_STATE_RUNNING": 2,
-        "STANDALONE_STATE_STOPPED": 3,
-        "STANDALONE_STATE_ABANDONED": 4
-       }
-      },
-      "StandaloneContainer": {
-       "fields": {
-        "id": {
-         "type": "string",
-         "id": 1
-        },
-        "meta": {
-         "type": "Meta",
-         "id": 2,
-         "options": {}
-        },
-        "nodeId": {
-         "type": "string",
-         "id": 3
-        },
-        "containerId": {
-         "type": "string",
-         "id": 4
-        },
-        "name": {
-         "type": "string",
-         "id": 5
-        },
-        "state": {
-         "type": "StandaloneState",
-         "id": 6
-        },
-        "spec": {
-         "type": "StandaloneSpec",
-         "id": 7,
-         "options": {}
-        },
-        "createdAtMs": {
-         "type": "int64",
          "id": 8
         },
-        "leasedUntilMs": {
-         "type": "int64",
+        "objectName": {
+         "type": "string",
          "id": 9
         },
-        "formerName": {
-         "type": "string",
+        "outcome": {
+         "type": "AuditOutcome",
          "id": 10
-        }
-       }
-      },
-      "StandaloneSpec": {
-       "fields": {
-        "image": {
-         "type": "string",
-         "id": 1
-        },
-        "labels": {
-         "keyType": "string",
-         "type": "string",
-         "id": 2
-        },
-        "ports": {
-         "rule": "repeated",
-         "type": "StandalonePort",
-         "id": 3
-        },
-        "volumes": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 4
-        },
-        "nanoCpus": {
-         "type": "int64",
-         "id": 5
-        },
-        "memoryBytes": {
-         "type": "int64",
-         "id": 6
-        }
-       }
-      },
-      "StandalonePort": {
-       "oneofs": {
-        "_hostPort": {
-         "oneof": [
-          "hostPort"
-         ]
-        }
-       },
-       "fields": {
-        "protocol": {
-         "type": "PortProtocol",
-         "id": 1
-        },
-        "targetPort": {
-         "type": "uint32",
-         "id": 2
-        },
-        "publishedPort": {
-         "type": "uint32",
-         "id": 3
-        },
-        "hostAddress": {
-         "type": "string",
-         "id": 4
-        },
-        "hostPort": {
-         "type": "string",
-         "id": 5,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "VolumePin": {
-       "fields": {
-        "id": {
-         "type": "string",
-         "id": 1
-        },
-        "meta": {
-         "type": "Meta",
-         "id": 2,
-         "options": {}
-        },
-        "nodeId": {
-         "type": "string",
-         "id": 3
-        },
-        "unused": {
-         "type": "bool",
-         "id": 4
-        }
-       }
-      },
-      "NodeRequirement": {
-       "fields": {
-        "nodeIds": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 1
         },
         "reason": {
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "FixedAddress": {
-       "fields": {
-        "networkId": {
-         "type": "string",
-         "id": 1
-        },
-        "address": {
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "PlaceContainerRequest": {
-       "fields": {
-        "name": {
-         "type": "string",
-         "id": 1
-        },
-        "spec": {
-         "type": "StandaloneSpec",
-         "id": 2,
-         "options": {}
-        },
-        "constraints": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 3
-        },
-        "requirements": {
-         "rule": "repeated",
-         "type": "NodeRequirement",
-         "id": 4
-        },
-        "networkIds": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 5
-        },
-        "addresses": {
-         "rule": "repeated",
-         "type": "FixedAddress",
-         "id": 6
-        },
-        "platforms": {
-         "rule": "repeated",
-         "type": "Platform",
-         "id": 7
-        },
-        "logDriver": {
-         "type": "string",
-         "id": 8
-        },
-        "volumeDrivers": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 9
-        },
-        "foundVolumes": {
-         "rule": "repeated",
-         "type": "FoundVolume",
-         "id": 10
-        },
-        "entryNodeId": {
          "type": "string",
          "id": 11
         }
        }
       },
-      "FoundVolume": {
-       "fields": {
-        "name": {
-         "type": "string",
-         "id": 1
-        },
-        "nodeIds": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 2
-        },
-        "empty": {
-         "type": "bool",
-         "id": 3
-        }
-       }
-      },
-      "PlaceContainerResponse": {
-       "fields": {
-        "container": {
-         "type": "StandaloneContainer",
-         "id": 1,
-         "options": {}
-        },
-        "movedVolumes": {
-         "rule": "repeated",
-         "type": "VolumePin",
-         "id": 2
-        }
-       }
-      },
-      "LeaseContainerRequest": {
+      "ListAuditRecordsRequest": {
        "oneofs": {
-        "_name": {
+        "_user": {
          "oneof": [
-          "name"
+          "user"
          ]
-        }
-       },
-       "fields": {
-        "id": {
-         "type": "string",
-         "id": 1
         },
-        "start": {
-         "type": "bool",
-         "id": 2
-        },
-        "name": {
-         "type": "string",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "addresses": {
-         "rule": "repeated",
-         "type": "FixedAddress",
-         "id": 4
-        }
-       }
-      },
-      "LeaseContainerResponse": {
-       "fields": {}
-      },
-      "SettleContainerRequest": {
-       "oneofs": {
-        "_containerId": {
+        "_sinceAtMs": {
          "oneof": [
-          "containerId"
+          "sinceAtMs"
          ]
-        }
-       },
-       "fields": {
-        "id": {
-         "type": "string",
-         "id": 1
         },
-        "containerId": {
-         "type": "string",
-         "id": 2,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "SettleContainerResponse": {
-       "fields": {
-        "container": {
-         "type": "StandaloneContainer",
-         "id": 1
-        }
-       }
-      },
-      "AbandonContainerRequest": {
-       "fields": {
-        "id": {
-         "type": "string",
-         "id": 1
-        }
-       }
-      },
-      "AbandonContainerResponse": {
-       "fields": {}
-      },
-      "ListContainersRequest": {
-       "oneofs": {
         "_stale": {
          "oneof": [
           "stale"
@@ -2424,61 +95,60 @@ export const descriptor = {
         }
        },
        "fields": {
+        "user": {
+         "type": "string",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "sinceAtMs": {
+         "type": "int64",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "pageToken": {
+         "type": "string",
+         "id": 3
+        },
         "stale": {
          "type": "bool",
-         "id": 1,
+         "id": 4,
          "options": {
           "proto3_optional": true
          }
         }
        }
       },
-      "ListContainersResponse": {
+      "ListAuditRecordsResponse": {
        "fields": {
-        "containers": {
+        "records": {
          "rule": "repeated",
-         "type": "StandaloneContainer",
+         "type": "AuditRecord",
          "id": 1
         },
-        "volumes": {
-         "rule": "repeated",
-         "type": "VolumePin",
-         "id": 2
-        }
-       }
-      },
-      "PinVolumeRequest": {
-       "fields": {
-        "name": {
+        "nextPageToken": {
          "type": "string",
-         "id": 1
+         "id": 2
         },
-        "nodeIds": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 2
+        "staleRead": {
+         "type": "StaleRead",
+         "id": 3
         }
        }
       },
-      "PinVolumeResponse": {
+      "AppendAuditRecordsRequest": {
        "fields": {
-        "volume": {
-         "type": "VolumePin",
-         "id": 1,
-         "options": {}
-        }
-       }
-      },
-      "UnpinVolumesRequest": {
-       "fields": {
-        "names": {
+        "records": {
          "rule": "repeated",
-         "type": "string",
+         "type": "AuditRecord",
          "id": 1
         }
        }
       },
-      "UnpinVolumesResponse": {
+      "AppendAuditRecordsResponse": {
        "fields": {}
       },
       "Control": {
@@ -7191,6 +4861,1865 @@ export const descriptor = {
         }
        }
       },
+      "Meta": {
+       "fields": {
+        "versionIndex": {
+         "type": "uint64",
+         "id": 1
+        },
+        "createdAtMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "updatedAtMs": {
+         "type": "int64",
+         "id": 3
+        }
+       }
+      },
+      "Annotations": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "labels": {
+         "keyType": "string",
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "TaskState": {
+       "values": {
+        "TASK_STATE_UNSPECIFIED": 0,
+        "TASK_STATE_NEW": 32,
+        "TASK_STATE_PENDING": 64,
+        "TASK_STATE_ASSIGNED": 192,
+        "TASK_STATE_ACCEPTED": 256,
+        "TASK_STATE_PREPARING": 320,
+        "TASK_STATE_READY": 384,
+        "TASK_STATE_STARTING": 448,
+        "TASK_STATE_RUNNING": 512,
+        "TASK_STATE_COMPLETE": 576,
+        "TASK_STATE_SHUTDOWN": 640,
+        "TASK_STATE_FAILED": 704,
+        "TASK_STATE_REJECTED": 768,
+        "TASK_STATE_REMOVE": 800,
+        "TASK_STATE_ORPHANED": 832
+       }
+      },
+      "ContainerStatus": {
+       "oneofs": {
+        "_exitCode": {
+         "oneof": [
+          "exitCode"
+         ]
+        }
+       },
+       "fields": {
+        "containerId": {
+         "type": "string",
+         "id": 1
+        },
+        "pid": {
+         "type": "int32",
+         "id": 2
+        },
+        "exitCode": {
+         "type": "int32",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "PlacementReason": {
+       "fields": {
+        "code": {
+         "type": "string",
+         "id": 1
+        },
+        "nodeCount": {
+         "type": "uint32",
+         "id": 2
+        },
+        "text": {
+         "type": "string",
+         "id": 3
+        },
+        "nodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 4
+        }
+       }
+      },
+      "PlacementExplanation": {
+       "fields": {
+        "summary": {
+         "type": "string",
+         "id": 1
+        },
+        "nodeCount": {
+         "type": "uint32",
+         "id": 2
+        },
+        "reasons": {
+         "rule": "repeated",
+         "type": "PlacementReason",
+         "id": 3
+        }
+       }
+      },
+      "TaskStatus": {
+       "oneofs": {
+        "_appliedAtMs": {
+         "oneof": [
+          "appliedAtMs"
+         ]
+        },
+        "_runningSinceMs": {
+         "oneof": [
+          "runningSinceMs"
+         ]
+        },
+        "_pulledBytes": {
+         "oneof": [
+          "pulledBytes"
+         ]
+        },
+        "_warning": {
+         "oneof": [
+          "warning"
+         ]
+        }
+       },
+       "fields": {
+        "state": {
+         "type": "TaskState",
+         "id": 1
+        },
+        "timestampMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "appliedAtMs": {
+         "type": "int64",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "message": {
+         "type": "string",
+         "id": 4
+        },
+        "error": {
+         "type": "string",
+         "id": 5
+        },
+        "container": {
+         "type": "ContainerStatus",
+         "id": 6
+        },
+        "hostPorts": {
+         "type": "HostPorts",
+         "id": 7
+        },
+        "runningSinceMs": {
+         "type": "int64",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "explanation": {
+         "type": "PlacementExplanation",
+         "id": 9
+        },
+        "pulledBytes": {
+         "type": "uint64",
+         "id": 10,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "warning": {
+         "type": "string",
+         "id": 11,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "HostPorts": {
+       "fields": {
+        "ports": {
+         "rule": "repeated",
+         "type": "PortConfig",
+         "id": 1
+        }
+       }
+      },
+      "NodeRole": {
+       "values": {
+        "NODE_ROLE_UNSPECIFIED": 0,
+        "NODE_ROLE_WORKER": 1,
+        "NODE_ROLE_MANAGER": 2
+       }
+      },
+      "NodeAvailability": {
+       "values": {
+        "NODE_AVAILABILITY_UNSPECIFIED": 0,
+        "NODE_AVAILABILITY_ACTIVE": 1,
+        "NODE_AVAILABILITY_PAUSE": 2,
+        "NODE_AVAILABILITY_DRAIN": 3
+       }
+      },
+      "NodeState": {
+       "values": {
+        "NODE_STATE_UNSPECIFIED": 0,
+        "NODE_STATE_UNKNOWN": 1,
+        "NODE_STATE_DOWN": 2,
+        "NODE_STATE_READY": 3,
+        "NODE_STATE_DISCONNECTED": 4
+       }
+      },
+      "NodeStatus": {
+       "oneofs": {
+        "_ipv6Address": {
+         "oneof": [
+          "ipv6Address"
+         ]
+        }
+       },
+       "fields": {
+        "state": {
+         "type": "NodeState",
+         "id": 1
+        },
+        "message": {
+         "type": "string",
+         "id": 2
+        },
+        "address": {
+         "type": "string",
+         "id": 3
+        },
+        "sinceAtMs": {
+         "type": "int64",
+         "id": 4
+        },
+        "ipv6Address": {
+         "type": "string",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "Platform": {
+       "fields": {
+        "os": {
+         "type": "string",
+         "id": 1
+        },
+        "architecture": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "GenericResource": {
+       "fields": {
+        "kind": {
+         "type": "string",
+         "id": 1
+        },
+        "count": {
+         "type": "int64",
+         "id": 2
+        },
+        "values": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "GenericResources": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "GenericResource",
+         "id": 1
+        }
+       }
+      },
+      "Resources": {
+       "fields": {
+        "nanoCpus": {
+         "type": "int64",
+         "id": 1
+        },
+        "memoryBytes": {
+         "type": "int64",
+         "id": 2
+        },
+        "pids": {
+         "type": "int64",
+         "id": 3
+        },
+        "generic": {
+         "type": "GenericResources",
+         "id": 4
+        }
+       }
+      },
+      "ResourceRequirements": {
+       "oneofs": {
+        "_swapBytes": {
+         "oneof": [
+          "swapBytes"
+         ]
+        },
+        "_swappiness": {
+         "oneof": [
+          "swappiness"
+         ]
+        }
+       },
+       "fields": {
+        "limits": {
+         "type": "Resources",
+         "id": 1
+        },
+        "reservations": {
+         "type": "Resources",
+         "id": 2
+        },
+        "swapBytes": {
+         "type": "int64",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "swappiness": {
+         "type": "uint32",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "EngineDescription": {
+       "oneofs": {
+        "_problem": {
+         "oneof": [
+          "problem"
+         ]
+        }
+       },
+       "fields": {
+        "version": {
+         "type": "string",
+         "id": 1
+        },
+        "apiVersion": {
+         "type": "string",
+         "id": 2
+        },
+        "labels": {
+         "keyType": "string",
+         "type": "string",
+         "id": 3
+        },
+        "problem": {
+         "type": "string",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "plugins": {
+         "type": "EnginePlugins",
+         "id": 6
+        }
+       }
+      },
+      "ImageCollection": {
+       "oneofs": {
+        "_highPercent": {
+         "oneof": [
+          "highPercent"
+         ]
+        },
+        "_lowPercent": {
+         "oneof": [
+          "lowPercent"
+         ]
+        },
+        "_minimumAgeMs": {
+         "oneof": [
+          "minimumAgeMs"
+         ]
+        }
+       },
+       "fields": {
+        "highPercent": {
+         "type": "uint32",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "lowPercent": {
+         "type": "uint32",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "minimumAgeMs": {
+         "type": "int64",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "RegistryCredentials": {
+       "fields": {
+        "registryAuth": {
+         "type": "string",
+         "id": 1
+        },
+        "registry": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "EnginePlugins": {
+       "fields": {
+        "volume": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "network": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "log": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "LocalVolumes": {
+       "fields": {
+        "names": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "VolumeTopology": {
+       "fields": {
+        "segments": {
+         "keyType": "string",
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "VolumePlugin": {
+       "oneofs": {
+        "_volumesMax": {
+         "oneof": [
+          "volumesMax"
+         ]
+        }
+       },
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "pluginNodeId": {
+         "type": "string",
+         "id": 2
+        },
+        "topology": {
+         "type": "VolumeTopology",
+         "id": 3
+        },
+        "isController": {
+         "type": "bool",
+         "id": 4
+        },
+        "volumesMax": {
+         "type": "int64",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "VolumePlugins": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "VolumePlugin",
+         "id": 1
+        }
+       }
+      },
+      "TaskVolume": {
+       "fields": {
+        "target": {
+         "type": "string",
+         "id": 1
+        },
+        "volumeId": {
+         "type": "string",
+         "id": 2
+        },
+        "readOnly": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "TaskVolumes": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "TaskVolume",
+         "id": 1
+        }
+       }
+      },
+      "NodeDescription": {
+       "oneofs": {
+        "_certificateExpiresAtMs": {
+         "oneof": [
+          "certificateExpiresAtMs"
+         ]
+        },
+        "_underlayMtuBytes": {
+         "oneof": [
+          "underlayMtuBytes"
+         ]
+        },
+        "_takesFiles": {
+         "oneof": [
+          "takesFiles"
+         ]
+        },
+        "_resolvesImages": {
+         "oneof": [
+          "resolvesImages"
+         ]
+        },
+        "_opensTunnels": {
+         "oneof": [
+          "opensTunnels"
+         ]
+        }
+       },
+       "fields": {
+        "hostname": {
+         "type": "string",
+         "id": 1
+        },
+        "platform": {
+         "type": "Platform",
+         "id": 2,
+         "options": {}
+        },
+        "resources": {
+         "type": "Resources",
+         "id": 3,
+         "options": {}
+        },
+        "engine": {
+         "type": "EngineDescription",
+         "id": 4,
+         "options": {}
+        },
+        "volumes": {
+         "type": "LocalVolumes",
+         "id": 6
+        },
+        "volumePlugins": {
+         "type": "VolumePlugins",
+         "id": 50
+        },
+        "publishFindings": {
+         "type": "PublishFindings",
+         "id": 16
+        },
+        "faults": {
+         "type": "NodeFaults",
+         "id": 70
+        },
+        "certificateExpiresAtMs": {
+         "type": "int64",
+         "id": 71,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "routes": {
+         "rule": "repeated",
+         "type": "NodeRoute",
+         "id": 5
+        },
+        "encryption": {
+         "type": "NodeEncryption",
+         "id": 17
+        },
+        "underlayMtuBytes": {
+         "type": "uint32",
+         "id": 18,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "takesFiles": {
+         "type": "bool",
+         "id": 40,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "resolvesImages": {
+         "type": "bool",
+         "id": 60,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "opensTunnels": {
+         "type": "bool",
+         "id": 61,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "NodeFaults": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "NodeFault",
+         "id": 1
+        }
+       }
+      },
+      "NodeFault": {
+       "fields": {
+        "kind": {
+         "type": "string",
+         "id": 1
+        },
+        "message": {
+         "type": "string",
+         "id": 2
+        },
+        "blocksTasks": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "NodeEncryption": {
+       "fields": {
+        "keys": {
+         "rule": "repeated",
+         "type": "TunnelKey",
+         "id": 1
+        },
+        "problem": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "TunnelKey": {
+       "fields": {
+        "slot": {
+         "type": "uint32",
+         "id": 1
+        },
+        "publicKey": {
+         "type": "string",
+         "id": 2
+        },
+        "listenPort": {
+         "type": "uint32",
+         "id": 3
+        }
+       }
+      },
+      "NodeRoute": {
+       "fields": {
+        "destination": {
+         "type": "string",
+         "id": 1
+        },
+        "device": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "PublishFindings": {
+       "fields": {
+        "findings": {
+         "rule": "repeated",
+         "type": "PublishFinding",
+         "id": 1
+        }
+       }
+      },
+      "PublishFinding": {
+       "fields": {
+        "serviceId": {
+         "type": "string",
+         "id": 1
+        },
+        "protocol": {
+         "type": "PortProtocol",
+         "id": 2
+        },
+        "publishedPort": {
+         "type": "uint32",
+         "id": 3
+        },
+        "code": {
+         "type": "string",
+         "id": 4
+        },
+        "message": {
+         "type": "string",
+         "id": 5
+        }
+       }
+      },
+      "Reachability": {
+       "values": {
+        "REACHABILITY_UNSPECIFIED": 0,
+        "REACHABILITY_UNKNOWN": 1,
+        "REACHABILITY_UNREACHABLE": 2,
+        "REACHABILITY_REACHABLE": 3
+       }
+      },
+      "ManagerStatus": {
+       "oneofs": {
+        "_reachability": {
+         "oneof": [
+          "reachability"
+         ]
+        }
+       },
+       "fields": {
+        "raftId": {
+         "type": "string",
+         "id": 1
+        },
+        "address": {
+         "type": "string",
+         "id": 2
+        },
+        "leader": {
+         "type": "bool",
+         "id": 3
+        },
+        "reachability": {
+         "type": "Reachability",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "RestartCondition": {
+       "values": {
+        "RESTART_CONDITION_UNSPECIFIED": 0,
+        "RESTART_CONDITION_NONE": 1,
+        "RESTART_CONDITION_ON_FAILURE": 2,
+        "RESTART_CONDITION_ANY": 3
+       }
+      },
+      "RestartPolicy": {
+       "oneofs": {
+        "_condition": {
+         "oneof": [
+          "condition"
+         ]
+        },
+        "_delayMs": {
+         "oneof": [
+          "delayMs"
+         ]
+        }
+       },
+       "fields": {
+        "condition": {
+         "type": "RestartCondition",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "delayMs": {
+         "type": "int64",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "maxAttempts": {
+         "type": "uint32",
+         "id": 3
+        },
+        "windowMs": {
+         "type": "int64",
+         "id": 4
+        }
+       }
+      },
+      "FailureAction": {
+       "values": {
+        "FAILURE_ACTION_UNSPECIFIED": 0,
+        "FAILURE_ACTION_PAUSE": 1,
+        "FAILURE_ACTION_CONTINUE": 2,
+        "FAILURE_ACTION_ROLLBACK": 3
+       }
+      },
+      "UpdateOrder": {
+       "values": {
+        "UPDATE_ORDER_UNSPECIFIED": 0,
+        "UPDATE_ORDER_STOP_FIRST": 1,
+        "UPDATE_ORDER_START_FIRST": 2
+       }
+      },
+      "UpdateConfig": {
+       "oneofs": {
+        "_parallelism": {
+         "oneof": [
+          "parallelism"
+         ]
+        },
+        "_failureAction": {
+         "oneof": [
+          "failureAction"
+         ]
+        },
+        "_monitorMs": {
+         "oneof": [
+          "monitorMs"
+         ]
+        },
+        "_order": {
+         "oneof": [
+          "order"
+         ]
+        },
+        "_progressDeadlineMs": {
+         "oneof": [
+          "progressDeadlineMs"
+         ]
+        },
+        "_canary": {
+         "oneof": [
+          "canary"
+         ]
+        }
+       },
+       "fields": {
+        "parallelism": {
+         "type": "uint32",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "delayMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "failureAction": {
+         "type": "FailureAction",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "monitorMs": {
+         "type": "int64",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "maxFailureRatio": {
+         "type": "double",
+         "id": 5
+        },
+        "order": {
+         "type": "UpdateOrder",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "progressDeadlineMs": {
+         "type": "int64",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "canary": {
+         "type": "uint32",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "UpdateState": {
+       "values": {
+        "UPDATE_STATE_UNSPECIFIED": 0,
+        "UPDATE_STATE_UPDATING": 1,
+        "UPDATE_STATE_PAUSED": 2,
+        "UPDATE_STATE_COMPLETED": 3,
+        "UPDATE_STATE_ROLLBACK_STARTED": 4,
+        "UPDATE_STATE_ROLLBACK_PAUSED": 5,
+        "UPDATE_STATE_ROLLBACK_COMPLETED": 6,
+        "UPDATE_STATE_CANARY": 7
+       }
+      },
+      "UpdateStatus": {
+       "oneofs": {
+        "_completedAtMs": {
+         "oneof": [
+          "completedAtMs"
+         ]
+        },
+        "_resumedAtMs": {
+         "oneof": [
+          "resumedAtMs"
+         ]
+        },
+        "_promoted": {
+         "oneof": [
+          "promoted"
+         ]
+        }
+       },
+       "fields": {
+        "state": {
+         "type": "UpdateState",
+         "id": 1
+        },
+        "startedAtMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "completedAtMs": {
+         "type": "int64",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "message": {
+         "type": "string",
+         "id": 4
+        },
+        "resumedAtMs": {
+         "type": "int64",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "promoted": {
+         "type": "bool",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "PlacementPreference": {
+       "fields": {
+        "spreadDescriptor": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "Affinity": {
+       "fields": {
+        "weight": {
+         "type": "int32",
+         "id": 1
+        },
+        "node": {
+         "type": "string",
+         "id": 2
+        },
+        "service": {
+         "type": "string",
+         "id": 3
+        },
+        "domain": {
+         "type": "string",
+         "id": 4
+        }
+       }
+      },
+      "PlacementStrategy": {
+       "values": {
+        "PLACEMENT_STRATEGY_UNSPECIFIED": 0,
+        "PLACEMENT_STRATEGY_SPREAD": 1,
+        "PLACEMENT_STRATEGY_BINPACK": 2
+       }
+      },
+      "Placement": {
+       "oneofs": {
+        "_strategy": {
+         "oneof": [
+          "strategy"
+         ]
+        },
+        "_priority": {
+         "oneof": [
+          "priority"
+         ]
+        }
+       },
+       "fields": {
+        "constraints": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "preferences": {
+         "rule": "repeated",
+         "type": "PlacementPreference",
+         "id": 2
+        },
+        "maxReplicasPerNode": {
+         "type": "uint32",
+         "id": 3
+        },
+        "platforms": {
+         "rule": "repeated",
+         "type": "Platform",
+         "id": 4
+        },
+        "affinities": {
+         "rule": "repeated",
+         "type": "Affinity",
+         "id": 5
+        },
+        "strategy": {
+         "type": "PlacementStrategy",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "priority": {
+         "type": "int32",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "PortProtocol": {
+       "values": {
+        "PORT_PROTOCOL_UNSPECIFIED": 0,
+        "PORT_PROTOCOL_TCP": 1,
+        "PORT_PROTOCOL_UDP": 2,
+        "PORT_PROTOCOL_SCTP": 3
+       }
+      },
+      "PublishMode": {
+       "values": {
+        "PUBLISH_MODE_UNSPECIFIED": 0,
+        "PUBLISH_MODE_INGRESS": 1,
+        "PUBLISH_MODE_HOST": 2
+       }
+      },
+      "PortConfig": {
+       "oneofs": {
+        "_protocol": {
+         "oneof": [
+          "protocol"
+         ]
+        },
+        "_publishMode": {
+         "oneof": [
+          "publishMode"
+         ]
+        },
+        "_hostAddress": {
+         "oneof": [
+          "hostAddress"
+         ]
+        },
+        "_hostInterface": {
+         "oneof": [
+          "hostInterface"
+         ]
+        },
+        "_proxyProtocol": {
+         "oneof": [
+          "proxyProtocol"
+         ]
+        }
+       },
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "protocol": {
+         "type": "PortProtocol",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "targetPort": {
+         "type": "uint32",
+         "id": 3
+        },
+        "publishedPort": {
+         "type": "uint32",
+         "id": 4
+        },
+        "publishMode": {
+         "type": "PublishMode",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "hostAddress": {
+         "type": "string",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "hostInterface": {
+         "type": "string",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "proxyProtocol": {
+         "type": "ProxyProtocol",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "ProxyProtocol": {
+       "values": {
+        "PROXY_PROTOCOL_UNSPECIFIED": 0,
+        "PROXY_PROTOCOL_V1": 1,
+        "PROXY_PROTOCOL_V2": 2
+       }
+      },
+      "SessionAffinity": {
+       "values": {
+        "SESSION_AFFINITY_UNSPECIFIED": 0,
+        "SESSION_AFFINITY_NONE": 1,
+        "SESSION_AFFINITY_CLIENT_ADDRESS": 2
+       }
+      },
+      "EndpointMode": {
+       "values": {
+        "ENDPOINT_MODE_UNSPECIFIED": 0,
+        "ENDPOINT_MODE_VIP": 1,
+        "ENDPOINT_MODE_DNSRR": 2
+       }
+      },
+      "EndpointSpec": {
+       "oneofs": {
+        "_mode": {
+         "oneof": [
+          "mode"
+         ]
+        },
+        "_sessionAffinity": {
+         "oneof": [
+          "sessionAffinity"
+         ]
+        },
+        "_weightLabel": {
+         "oneof": [
+          "weightLabel"
+         ]
+        },
+        "_canaryPercent": {
+         "oneof": [
+          "canaryPercent"
+         ]
+        }
+       },
+       "fields": {
+        "mode": {
+         "type": "EndpointMode",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "ports": {
+         "rule": "repeated",
+         "type": "PortConfig",
+         "id": 2
+        },
+        "sessionAffinity": {
+         "type": "SessionAffinity",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "weightLabel": {
+         "type": "string",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "canaryPercent": {
+         "type": "uint32",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "VirtualIp": {
+       "oneofs": {
+        "_ipv6Address": {
+         "oneof": [
+          "ipv6Address"
+         ]
+        }
+       },
+       "fields": {
+        "networkId": {
+         "type": "string",
+         "id": 1
+        },
+        "address": {
+         "type": "string",
+         "id": 2
+        },
+        "ipv6Address": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "Endpoint": {
+       "fields": {
+        "ports": {
+         "rule": "repeated",
+         "type": "PortConfig",
+         "id": 1
+        },
+        "virtualIps": {
+         "rule": "repeated",
+         "type": "VirtualIp",
+         "id": 2
+        }
+       }
+      },
+      "Ipv6Subnet": {
+       "fields": {
+        "subnet": {
+         "type": "string",
+         "id": 1
+        },
+        "gateway": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "NetworkAttachmentConfig": {
+       "fields": {
+        "target": {
+         "type": "string",
+         "id": 1
+        },
+        "aliases": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "AddressBlock": {
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        },
+        "subnet": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "ContainerAttachment": {
+       "oneofs": {
+        "_ipv6Address": {
+         "oneof": [
+          "ipv6Address"
+         ]
+        }
+       },
+       "fields": {
+        "networkId": {
+         "type": "string",
+         "id": 1
+        },
+        "containerId": {
+         "type": "string",
+         "id": 2
+        },
+        "name": {
+         "type": "string",
+         "id": 3
+        },
+        "address": {
+         "type": "string",
+         "id": 4
+        },
+        "aliases": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 5
+        },
+        "ipv6Address": {
+         "type": "string",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "FindingSeverity": {
+       "values": {
+        "FINDING_SEVERITY_UNSPECIFIED": 0,
+        "FINDING_SEVERITY_ERROR": 1,
+        "FINDING_SEVERITY_WARNING": 2
+       }
+      },
+      "NetworkFinding": {
+       "fields": {
+        "code": {
+         "type": "string",
+         "id": 1
+        },
+        "severity": {
+         "type": "FindingSeverity",
+         "id": 2
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 3
+        },
+        "peerNodeId": {
+         "type": "string",
+         "id": 4
+        },
+        "message": {
+         "type": "string",
+         "id": 5
+        },
+        "remedy": {
+         "type": "string",
+         "id": 6
+        }
+       }
+      },
+      "SystemSummary": {
+       "fields": {
+        "engineVersion": {
+         "type": "string",
+         "id": 1
+        },
+        "nftVersion": {
+         "type": "string",
+         "id": 2
+        },
+        "kernelRelease": {
+         "type": "string",
+         "id": 3
+        },
+        "diskUsedPercent": {
+         "type": "uint32",
+         "id": 4
+        },
+        "certificateExpiresAtMs": {
+         "type": "int64",
+         "id": 5
+        }
+       }
+      },
+      "NetworkAttachment": {
+       "oneofs": {
+        "_ipv6Address": {
+         "oneof": [
+          "ipv6Address"
+         ]
+        }
+       },
+       "fields": {
+        "networkId": {
+         "type": "string",
+         "id": 1
+        },
+        "address": {
+         "type": "string",
+         "id": 2
+        },
+        "aliases": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        },
+        "ipv6Address": {
+         "type": "string",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "MountType": {
+       "values": {
+        "MOUNT_TYPE_UNSPECIFIED": 0,
+        "MOUNT_TYPE_BIND": 1,
+        "MOUNT_TYPE_VOLUME": 2,
+        "MOUNT_TYPE_TMPFS": 3,
+        "MOUNT_TYPE_CLUSTER": 50
+       }
+      },
+      "Mount": {
+       "oneofs": {
+        "_tmpfsMode": {
+         "oneof": [
+          "tmpfsMode"
+         ]
+        },
+        "_propagation": {
+         "oneof": [
+          "propagation"
+         ]
+        },
+        "_nonRecursive": {
+         "oneof": [
+          "nonRecursive"
+         ]
+        },
+        "_createSource": {
+         "oneof": [
+          "createSource"
+         ]
+        },
+        "_existingVolume": {
+         "oneof": [
+          "existingVolume"
+         ]
+        },
+        "_tmpfsOptions": {
+         "oneof": [
+          "tmpfsOptions"
+         ]
+        }
+       },
+       "fields": {
+        "type": {
+         "type": "MountType",
+         "id": 1
+        },
+        "source": {
+         "type": "string",
+         "id": 2
+        },
+        "target": {
+         "type": "string",
+         "id": 3
+        },
+        "readOnly": {
+         "type": "bool",
+         "id": 4
+        },
+        "tmpfsSizeBytes": {
+         "type": "int64",
+         "id": 5
+        },
+        "tmpfsMode": {
+         "type": "uint32",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "propagation": {
+         "type": "MountPropagation",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "nonRecursive": {
+         "type": "bool",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "createSource": {
+         "type": "bool",
+         "id": 9,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "volume": {
+         "type": "VolumeOptions",
+         "id": 10
+        },
+        "existingVolume": {
+         "type": "bool",
+         "id": 11,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "tmpfsOptions": {
+         "type": "string",
+         "id": 12,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "MountPropagation": {
+       "values": {
+        "MOUNT_PROPAGATION_UNSPECIFIED": 0,
+        "MOUNT_PROPAGATION_RPRIVATE": 1,
+        "MOUNT_PROPAGATION_PRIVATE": 2,
+        "MOUNT_PROPAGATION_RSHARED": 3,
+        "MOUNT_PROPAGATION_SHARED": 4,
+        "MOUNT_PROPAGATION_RSLAVE": 5,
+        "MOUNT_PROPAGATION_SLAVE": 6
+       }
+      },
+      "VolumeOptions": {
+       "fields": {
+        "noCopy": {
+         "type": "bool",
+         "id": 1
+        },
+        "labels": {
+         "keyType": "string",
+         "type": "string",
+         "id": 2
+        },
+        "driver": {
+         "type": "string",
+         "id": 3
+        },
+        "driverOptions": {
+         "keyType": "string",
+         "type": "string",
+         "id": 4
+        },
+        "subpath": {
+         "type": "string",
+         "id": 5
+        }
+       }
+      },
+      "DeviceMapping": {
+       "fields": {
+        "source": {
+         "type": "string",
+         "id": 1
+        },
+        "target": {
+         "type": "string",
+         "id": 2
+        },
+        "permissions": {
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "DeviceRequest": {
+       "fields": {
+        "driver": {
+         "type": "string",
+         "id": 1
+        },
+        "count": {
+         "type": "int32",
+         "id": 2
+        },
+        "deviceIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        },
+        "capabilities": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 4
+        },
+        "options": {
+         "keyType": "string",
+         "type": "string",
+         "id": 5
+        }
+       }
+      },
+      "FileReference": {
+       "oneofs": {
+        "_mode": {
+         "oneof": [
+          "mode"
+         ]
+        }
+       },
+       "fields": {
+        "source": {
+         "type": "string",
+         "id": 1
+        },
+        "name": {
+         "type": "string",
+         "id": 2
+        },
+        "target": {
+         "type": "string",
+         "id": 3
+        },
+        "uid": {
+         "type": "uint32",
+         "id": 4
+        },
+        "gid": {
+         "type": "uint32",
+         "id": 5
+        },
+        "mode": {
+         "type": "uint32",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "ContainerFiles": {
+       "fields": {
+        "secrets": {
+         "rule": "repeated",
+         "type": "FileReference",
+         "id": 1
+        },
+        "configs": {
+         "rule": "repeated",
+         "type": "FileReference",
+         "id": 2
+        }
+       }
+      },
+      "DeviceConfig": {
+       "fields": {
+        "mappings": {
+         "rule": "repeated",
+         "type": "DeviceMapping",
+         "id": 1
+        },
+        "requests": {
+         "rule": "repeated",
+         "type": "DeviceRequest",
+         "id": 2
+        },
+        "cgroupRules": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "ConfinementMode": {
+       "values": {
+        "CONFINEMENT_MODE_UNSPECIFIED": 0,
+        "CONFINEMENT_MODE_DEFAULT": 1,
+        "CONFINEMENT_MODE_UNCONFINED": 2,
+        "CONFINEMENT_MODE_CUSTOM": 3
+       }
+      },
+      "Confinement": {
+       "fields": {
+        "mode": {
+         "type": "ConfinementMode",
+         "id": 1
+        },
+        "profile": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "SecurityConfig": {
+       "fields": {
+        "noNewPrivileges": {
+         "type": "bool",
+         "id": 1
+        },
+        "seccomp": {
+         "type": "Confinement",
+         "id": 2
+        },
+        "appArmor": {
+         "type": "Confinement",
+         "id": 3
+        },
+        "labelOptions": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 4
+        }
+       }
+      },
+      "LogDriver": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "options": {
+         "keyType": "string",
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "HealthConfig": {
+       "fields": {
+        "test": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "intervalMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "timeoutMs": {
+         "type": "int64",
+         "id": 3
+        },
+        "startPeriodMs": {
+         "type": "int64",
+         "id": 4
+        },
+        "retries": {
+         "type": "uint32",
+         "id": 5
+        },
+        "startIntervalMs": {
+         "type": "int64",
+         "id": 6
+        }
+       }
+      },
+      "DnsConfig": {
+       "fields": {
+        "nameservers": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "search": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "options": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "Ulimit": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "soft": {
+         "type": "int64",
+         "id": 2
+        },
+        "hard": {
+         "type": "int64",
+         "id": 3
+        }
+       }
+      },
       "VolumeScope": {
        "values": {
         "VOLUME_SCOPE_UNSPECIFIED": 0,
@@ -7473,6 +7002,621 @@ export const descriptor = {
          "id": 2
         }
        }
+      },
+      "Ca": {
+       "methods": {
+        "GetRootCertificate": {
+         "requestType": "GetRootCertificateRequest",
+         "responseType": "GetRootCertificateResponse"
+        },
+        "IssueNodeCertificate": {
+         "requestType": "IssueNodeCertificateRequest",
+         "responseType": "IssueNodeCertificateResponse"
+        }
+       }
+      },
+      "GetRootCertificateRequest": {
+       "fields": {}
+      },
+      "GetRootCertificateResponse": {
+       "fields": {
+        "certificate": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "IssueNodeCertificateRequest": {
+       "fields": {
+        "certificateRequest": {
+         "type": "string",
+         "id": 1
+        },
+        "token": {
+         "type": "string",
+         "id": 2
+        },
+        "hostname": {
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "IssueNodeCertificateResponse": {
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        },
+        "clusterId": {
+         "type": "string",
+         "id": 2
+        },
+        "role": {
+         "type": "NodeRole",
+         "id": 3
+        },
+        "certificate": {
+         "type": "string",
+         "id": 4
+        },
+        "rootCertificate": {
+         "type": "string",
+         "id": 5
+        },
+        "managerAddresses": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 6
+        }
+       }
+      },
+      "Calls": {
+       "methods": {
+        "Exchange": {
+         "requestType": "ExchangeRequest",
+         "requestStream": true,
+         "responseType": "ExchangeResponse",
+         "responseStream": true
+        }
+       }
+      },
+      "ExchangeRequest": {
+       "fields": {
+        "calls": {
+         "rule": "repeated",
+         "type": "Call",
+         "id": 1
+        },
+        "cancelled": {
+         "rule": "repeated",
+         "type": "uint64",
+         "id": 2
+        }
+       }
+      },
+      "Call": {
+       "oneofs": {
+        "_forwardedCaller": {
+         "oneof": [
+          "forwardedCaller"
+         ]
+        }
+       },
+       "fields": {
+        "id": {
+         "type": "uint64",
+         "id": 1
+        },
+        "path": {
+         "type": "string",
+         "id": 2
+        },
+        "request": {
+         "type": "bytes",
+         "id": 3
+        },
+        "deadlineMs": {
+         "type": "int64",
+         "id": 4
+        },
+        "forwardedCaller": {
+         "type": "string",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "ExchangeResponse": {
+       "fields": {
+        "answers": {
+         "rule": "repeated",
+         "type": "Answer",
+         "id": 1
+        }
+       }
+      },
+      "Answer": {
+       "fields": {
+        "id": {
+         "type": "uint64",
+         "id": 1
+        },
+        "response": {
+         "type": "bytes",
+         "id": 2
+        },
+        "failure": {
+         "type": "CallFailure",
+         "id": 3
+        }
+       }
+      },
+      "CallFailure": {
+       "oneofs": {
+        "_notLeader": {
+         "oneof": [
+          "notLeader"
+         ]
+        },
+        "_unanswered": {
+         "oneof": [
+          "unanswered"
+         ]
+        }
+       },
+       "fields": {
+        "code": {
+         "type": "uint32",
+         "id": 1
+        },
+        "message": {
+         "type": "string",
+         "id": 2
+        },
+        "notLeader": {
+         "type": "bool",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "unanswered": {
+         "type": "bool",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "Containers": {
+       "methods": {
+        "PlaceContainer": {
+         "requestType": "PlaceContainerRequest",
+         "responseType": "PlaceContainerResponse"
+        },
+        "LeaseContainer": {
+         "requestType": "LeaseContainerRequest",
+         "responseType": "LeaseContainerResponse"
+        },
+        "SettleContainer": {
+         "requestType": "SettleContainerRequest",
+         "responseType": "SettleContainerResponse"
+        },
+        "AbandonContainer": {
+         "requestType": "AbandonContainerRequest",
+         "responseType": "AbandonContainerResponse"
+        },
+        "ListContainers": {
+         "requestType": "ListContainersRequest",
+         "responseType": "ListContainersResponse"
+        },
+        "PinVolume": {
+         "requestType": "PinVolumeRequest",
+         "responseType": "PinVolumeResponse"
+        },
+        "UnpinVolumes": {
+         "requestType": "UnpinVolumesRequest",
+         "responseType": "UnpinVolumesResponse"
+        }
+       }
+      },
+      "StandaloneState": {
+       "values": {
+        "STANDALONE_STATE_UNSPECIFIED": 0,
+        "STANDALONE_STATE_CREATED": 1,
+        "STANDALONE_STATE_RUNNING": 2,
+        "STANDALONE_STATE_STOPPED": 3,
+        "STANDALONE_STATE_ABANDONED": 4
+       }
+      },
+      "StandaloneContainer": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "meta": {
+         "type": "Meta",
+         "id": 2,
+         "options": {}
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 3
+        },
+        "containerId": {
+         "type": "string",
+         "id": 4
+        },
+        "name": {
+         "type": "string",
+         "id": 5
+        },
+        "state": {
+         "type": "StandaloneState",
+         "id": 6
+        },
+        "spec": {
+         "type": "StandaloneSpec",
+         "id": 7,
+         "options": {}
+        },
+        "createdAtMs": {
+         "type": "int64",
+         "id": 8
+        },
+        "leasedUntilMs": {
+         "type": "int64",
+         "id": 9
+        },
+        "formerName": {
+         "type": "string",
+         "id": 10
+        }
+       }
+      },
+      "StandaloneSpec": {
+       "fields": {
+        "image": {
+         "type": "string",
+         "id": 1
+        },
+        "labels": {
+         "keyType": "string",
+         "type": "string",
+         "id": 2
+        },
+        "ports": {
+         "rule": "repeated",
+         "type": "StandalonePort",
+         "id": 3
+        },
+        "volumes": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 4
+        },
+        "nanoCpus": {
+         "type": "int64",
+         "id": 5
+        },
+        "memoryBytes": {
+         "type": "int64",
+         "id": 6
+        }
+       }
+      },
+      "StandalonePort": {
+       "oneofs": {
+        "_hostPort": {
+         "oneof": [
+          "hostPort"
+         ]
+        }
+       },
+       "fields": {
+        "protocol": {
+         "type": "PortProtocol",
+         "id": 1
+        },
+        "targetPort": {
+         "type": "uint32",
+         "id": 2
+        },
+        "publishedPort": {
+         "type": "uint32",
+         "id": 3
+        },
+        "hostAddress": {
+         "type": "string",
+         "id": 4
+        },
+        "hostPort": {
+         "type": "string",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "VolumePin": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "meta": {
+         "type": "Meta",
+         "id": 2,
+         "options": {}
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 3
+        },
+        "unused": {
+         "type": "bool",
+         "id": 4
+        }
+       }
+      },
+      "NodeRequirement": {
+       "fields": {
+        "nodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "reason": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "FixedAddress": {
+       "fields": {
+        "networkId": {
+         "type": "string",
+         "id": 1
+        },
+        "address": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "PlaceContainerRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "spec": {
+         "type": "StandaloneSpec",
+         "id": 2,
+         "options": {}
+        },
+        "constraints": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        },
+        "requirements": {
+         "rule": "repeated",
+         "type": "NodeRequirement",
+         "id": 4
+        },
+        "networkIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 5
+        },
+        "addresses": {
+         "rule": "repeated",
+         "type": "FixedAddress",
+         "id": 6
+        },
+        "platforms": {
+         "rule": "repeated",
+         "type": "Platform",
+         "id": 7
+        },
+        "logDriver": {
+         "type": "string",
+         "id": 8
+        },
+        "volumeDrivers": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 9
+        },
+        "foundVolumes": {
+         "rule": "repeated",
+         "type": "FoundVolume",
+         "id": 10
+        },
+        "entryNodeId": {
+         "type": "string",
+         "id": 11
+        }
+       }
+      },
+      "FoundVolume": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "nodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "empty": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "PlaceContainerResponse": {
+       "fields": {
+        "container": {
+         "type": "StandaloneContainer",
+         "id": 1,
+         "options": {}
+        },
+        "movedVolumes": {
+         "rule": "repeated",
+         "type": "VolumePin",
+         "id": 2
+        }
+       }
+      },
+      "LeaseContainerRequest": {
+       "oneofs": {
+        "_name": {
+         "oneof": [
+          "name"
+         ]
+        }
+       },
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "start": {
+         "type": "bool",
+         "id": 2
+        },
+        "name": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "addresses": {
+         "rule": "repeated",
+         "type": "FixedAddress",
+         "id": 4
+        }
+       }
+      },
+      "LeaseContainerResponse": {
+       "fields": {}
+      },
+      "SettleContainerRequest": {
+       "oneofs": {
+        "_containerId": {
+         "oneof": [
+          "containerId"
+         ]
+        }
+       },
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "containerId": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "SettleContainerResponse": {
+       "fields": {
+        "container": {
+         "type": "StandaloneContainer",
+         "id": 1
+        }
+       }
+      },
+      "AbandonContainerRequest": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "AbandonContainerResponse": {
+       "fields": {}
+      },
+      "ListContainersRequest": {
+       "oneofs": {
+        "_stale": {
+         "oneof": [
+          "stale"
+         ]
+        }
+       },
+       "fields": {
+        "stale": {
+         "type": "bool",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "ListContainersResponse": {
+       "fields": {
+        "containers": {
+         "rule": "repeated",
+         "type": "StandaloneContainer",
+         "id": 1
+        },
+        "volumes": {
+         "rule": "repeated",
+         "type": "VolumePin",
+         "id": 2
+        }
+       }
+      },
+      "PinVolumeRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "nodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "PinVolumeResponse": {
+       "fields": {
+        "volume": {
+         "type": "VolumePin",
+         "id": 1,
+         "options": {}
+        }
+       }
+      },
+      "UnpinVolumesRequest": {
+       "fields": {
+        "names": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "UnpinVolumesResponse": {
+       "fields": {}
       },
       "CsiIdentity": {
        "options": {},
@@ -10736,6 +10880,266 @@ export const descriptor = {
          "rule": "repeated",
          "type": "RaftMember",
          "id": 2
+        }
+       }
+      },
+      "Users": {
+       "methods": {
+        "CreateUser": {
+         "requestType": "CreateUserRequest",
+         "responseType": "CreateUserResponse"
+        },
+        "ListUsers": {
+         "requestType": "ListUsersRequest",
+         "responseType": "ListUsersResponse"
+        },
+        "UpdateUser": {
+         "requestType": "UpdateUserRequest",
+         "responseType": "UpdateUserResponse"
+        },
+        "RemoveUser": {
+         "requestType": "RemoveUserRequest",
+         "responseType": "RemoveUserResponse"
+        },
+        "GetCaller": {
+         "requestType": "GetCallerRequest",
+         "responseType": "GetCallerResponse"
+        }
+       }
+      },
+      "UserRole": {
+       "values": {
+        "USER_ROLE_UNSPECIFIED": 0,
+        "USER_ROLE_VIEWER": 1,
+        "USER_ROLE_OPERATOR": 2,
+        "USER_ROLE_ADMIN": 3
+       }
+      },
+      "UserSpec": {
+       "oneofs": {
+        "_expiresAtMs": {
+         "oneof": [
+          "expiresAtMs"
+         ]
+        }
+       },
+       "fields": {
+        "annotations": {
+         "type": "Annotations",
+         "id": 1,
+         "options": {}
+        },
+        "role": {
+         "type": "UserRole",
+         "id": 2
+        },
+        "stacks": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        },
+        "expiresAtMs": {
+         "type": "int64",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "User": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "meta": {
+         "type": "Meta",
+         "id": 2,
+         "options": {}
+        },
+        "spec": {
+         "type": "UserSpec",
+         "id": 3,
+         "options": {}
+        },
+        "certificateFingerprint": {
+         "type": "string",
+         "id": 4
+        }
+       }
+      },
+      "UserCredentials": {
+       "fields": {
+        "certificate": {
+         "type": "string",
+         "id": 1
+        },
+        "rootCertificate": {
+         "type": "string",
+         "id": 2
+        },
+        "clusterId": {
+         "type": "string",
+         "id": 3
+        },
+        "managerAddresses": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 4
+        }
+       }
+      },
+      "CreateUserRequest": {
+       "fields": {
+        "spec": {
+         "type": "UserSpec",
+         "id": 1,
+         "options": {}
+        },
+        "publicKey": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "CreateUserResponse": {
+       "fields": {
+        "user": {
+         "type": "User",
+         "id": 1,
+         "options": {}
+        },
+        "credentials": {
+         "type": "UserCredentials",
+         "id": 2,
+         "options": {}
+        }
+       }
+      },
+      "ListUsersRequest": {
+       "fields": {}
+      },
+      "ListUsersResponse": {
+       "fields": {
+        "users": {
+         "rule": "repeated",
+         "type": "User",
+         "id": 1
+        }
+       }
+      },
+      "UpdateUserRequest": {
+       "oneofs": {
+        "_publicKey": {
+         "oneof": [
+          "publicKey"
+         ]
+        }
+       },
+       "fields": {
+        "userId": {
+         "type": "string",
+         "id": 1
+        },
+        "versionIndex": {
+         "type": "uint64",
+         "id": 2
+        },
+        "spec": {
+         "type": "UserSpec",
+         "id": 3,
+         "options": {}
+        },
+        "publicKey": {
+         "type": "string",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "UpdateUserResponse": {
+       "fields": {
+        "user": {
+         "type": "User",
+         "id": 1,
+         "options": {}
+        },
+        "credentials": {
+         "type": "UserCredentials",
+         "id": 2
+        }
+       }
+      },
+      "RemoveUserRequest": {
+       "fields": {
+        "reference": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "RemoveUserResponse": {
+       "fields": {
+        "userId": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "GetCallerRequest": {
+       "oneofs": {
+        "_stale": {
+         "oneof": [
+          "stale"
+         ]
+        }
+       },
+       "fields": {
+        "stale": {
+         "type": "bool",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "GetCallerResponse": {
+       "oneofs": {
+        "_expiresAtMs": {
+         "oneof": [
+          "expiresAtMs"
+         ]
+        }
+       },
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "role": {
+         "type": "UserRole",
+         "id": 2
+        },
+        "stacks": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        },
+        "expiresAtMs": {
+         "type": "int64",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "managerAddresses": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 5
         }
        }
       }

@@ -1,6 +1,15 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 export type {
+  AppendAuditRecordsRequest,
+  AppendAuditRecordsResponse,
+  AuditMethods,
+  AuditOutcome,
+  AuditRecord,
+  ListAuditRecordsRequest,
+  ListAuditRecordsResponse,
+} from './audit.ts';
+export type {
   CaMethods,
   GetRootCertificateRequest,
   GetRootCertificateResponse,
@@ -534,6 +543,23 @@ export type {
   VolumePlugins,
   VolumeTopology,
 } from './types.ts';
+export type {
+  CreateUserRequest,
+  CreateUserResponse,
+  GetCallerRequest,
+  GetCallerResponse,
+  ListUsersRequest,
+  ListUsersResponse,
+  RemoveUserRequest,
+  RemoveUserResponse,
+  UpdateUserRequest,
+  UpdateUserResponse,
+  User,
+  UserCredentials,
+  UserRole,
+  UserSpec,
+  UsersMethods,
+} from './users.ts';
 export type {
   NodeVolume,
   NodeVolumes,

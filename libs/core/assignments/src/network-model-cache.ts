@@ -122,6 +122,8 @@ export class NetworkModelCache {
         this.followStandalone(event);
         return;
       case 'pin':
+      case 'user':
+      case 'audit':
       case 'secret':
       case 'config':
       case 'image':

@@ -34,6 +34,8 @@ export function emptyContents(): Contents {
       image: new ObjectTable(),
       container: new ObjectTable(),
       pin: new ObjectTable(),
+      user: new ObjectTable((user) => user.spec.annotations.name),
+      audit: new ObjectTable(),
     },
     tasksByService: new GroupedObjects<Task>((task) => task.serviceId),
     tasksByNode: new GroupedObjects<Task>((task) => (task.nodeId === '' ? undefined : task.nodeId)),

@@ -10,11 +10,13 @@ export {
   LEVEL_OF_IMAGE_NAMES,
   LEVEL_OF_COPIES,
   LEVEL_OF_PATCHES,
+  LEVEL_OF_USERS,
   LEVEL_OF_VOLUMES,
   mustSupportLevel,
 } from './feature-level.ts';
 export { StoreFormatError } from './format-error.ts';
 export { isObjectKind, OBJECT_KINDS } from './kinds.ts';
+export { labelsOf, nameOf } from './object-facts.ts';
 export { ObjectSizes } from './object-sizes.ts';
 export { PastView } from './past-view.ts';
 export { toTransaction } from './patches.ts';

@@ -15,6 +15,8 @@ export const OBJECT_KINDS: readonly ObjectKind[] = [
   'image',
   'container',
   'pin',
+  'user',
+  'audit',
 ];
 
 export function isObjectKind(value: unknown): value is ObjectKind {

@@ -33,6 +33,7 @@ export function nameOf({ kind, object }: StoredObject): string {
       return object.name;
     case 'image':
     case 'pin':
+    case 'audit':
       return object.id;
     case 'service':
     case 'network':
@@ -40,6 +41,7 @@ export function nameOf({ kind, object }: StoredObject): string {
     case 'cluster':
     case 'secret':
     case 'config':
+    case 'user':
       return object.spec.annotations.name;
   }
 }
@@ -55,6 +57,7 @@ export function labelsOf({ kind, object }: StoredObject): Readonly<Record<string
       return object.spec.labels;
     case 'image':
     case 'pin':
+    case 'audit':
       return {};
     case 'service':
     case 'network':
@@ -62,6 +65,7 @@ export function labelsOf({ kind, object }: StoredObject): Readonly<Record<string
     case 'cluster':
     case 'secret':
     case 'config':
+    case 'user':
       return object.spec.annotations.labels;
   }
 }

@@ -1,4 +1,5 @@
 import type {
+  AuditRecord,
   Cluster,
   Config,
   ImageName,
@@ -8,6 +9,7 @@ import type {
   Service,
   StandaloneContainer,
   Task,
+  User,
   Volume,
   VolumePin,
 } from '@skep/contracts';
@@ -26,12 +28,14 @@ export interface StoredObjects {
   readonly image: ImageName;
   readonly container: StandaloneContainer;
   readonly pin: VolumePin;
+  readonly user: User;
+  readonly audit: AuditRecord;
 }
 
 export type ObjectKind = keyof StoredObjects;
 
 /** Kinds whose names are unique without regard to case. */
-export type NamedKind = 'service' | 'network' | 'cluster' | 'secret' | 'config' | 'volume';
+export type NamedKind = 'service' | 'network' | 'cluster' | 'secret' | 'config' | 'volume' | 'user';
 
 /** An object, with its kind. */
 export type StoredObject = { [K in ObjectKind]: { readonly kind: K; readonly object: StoredObjects[K] } }[ObjectKind];

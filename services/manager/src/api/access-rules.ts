@@ -10,7 +10,8 @@ import { OPERATOR_METHODS } from './methods.ts';
  * names.
  * - anyone: also without a certificate. Where a token or a certificate matters, the handler checks it.
  * - local: whoever can open the manager's local socket.
- * - operator: the local socket, or a manager. A manager may forward the call.
+ * - operator: the local socket, a manager, a user or a task. A manager may forward the call. The pipeline then checks
+ *   the caller's role.
  * - manager: a manager. Another manager may forward the call.
  * - raft-peer: a manager, on its own connection.
  * - node: a node of any role, on its own connection.
@@ -87,9 +88,9 @@ function callerClaims(rule: AccessRule, rpc: string, { caller }: Identity): read
       if (caller.kind === 'local') return [];
       throw denied('is served only on the local socket');
     case 'operator':
-      if (caller.kind === 'local') return [];
       if (isManager) return [{ nodeId: caller.nodeId, role: 'manager' }];
-      throw denied("needs a manager's certificate or a manager's local socket");
+      if (caller.kind !== 'certificate' && caller.kind !== 'anonymous') return [];
+      throw denied("needs a user's bundle, a manager's certificate or a manager's local socket");
     case 'manager':
     case 'raft-peer':
       if (isManager) return [{ nodeId: caller.nodeId, role: 'manager' }];

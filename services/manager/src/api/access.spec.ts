@@ -11,7 +11,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createClusterObjects } from '../ca/bootstrap.ts';
 import { certify } from '../ca/certify.ts';
 import { ReplicationError } from '../replicated-store.ts';
-import { aCall } from '../../testing/control-fixture.ts';
+import { aCall, auditLogOf } from '../../testing/control-fixture.ts';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
 import { AccessGuard, authoriseWithoutStore } from './access.ts';
@@ -44,7 +44,7 @@ async function startManager({ hold = false } = {}) {
   const clock = new VirtualClock();
   const server = new RpcServer({ logger: silentLogger() });
   const local = new RpcServer({ logger: silentLogger() });
-  const guard = new AccessGuard({ store, clock });
+  const guard = new AccessGuard({ store, clock, audit: auditLogOf({ store, clock }) });
   guard.onRightsChanged((isAffected) => server.reauthorise(isAffected));
   const open = new Set<AbortSignal>();
   const handler = async (_input: unknown, { signal }: { signal: AbortSignal }) => {
@@ -139,7 +139,7 @@ function rpc(service: string, method: string): Rpc {
 
 const OPEN = ['Ca', 'Health'];
 const OF_NODES = ['Dispatcher', 'ImageCopies', 'LogBroker', 'Tunnels'];
-const OF_OPERATORS = ['Containers', 'Control', 'Engines', 'Images', 'Logs'];
+const OF_OPERATORS = ['Audit', 'Containers', 'Control', 'Engines', 'Images', 'Logs', 'Users'];
 
 describe('every RPC of the contract', () => {
   it('has an access rule, and every rule has an RPC', () => {

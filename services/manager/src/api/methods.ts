@@ -1,4 +1,13 @@
-import type { ContainersMethods, ControlMethods, EnginesMethods, ImagesMethods, LogsMethods } from '@skep/contracts';
+import type {
+  AuditMethods,
+  ContainersMethods,
+  ControlMethods,
+  EnginesMethods,
+  ImagesMethods,
+  LogsMethods,
+  UserRole,
+  UsersMethods,
+} from '@skep/contracts';
 import type { ObjectKind } from '@skep/store';
 
 /** The services of the operator API, by their names in the contract. */
@@ -8,6 +17,8 @@ export interface OperatorServices {
   readonly Images: ImagesMethods;
   readonly Engines: EnginesMethods;
   readonly Containers: ContainersMethods;
+  readonly Users: UsersMethods;
+  readonly Audit: AuditMethods;
 }
 
 /** What the pipeline knows about a method. */
@@ -17,6 +28,10 @@ export interface OperatorMethod {
   /** `here`: on the manager that took the call. `leader`: other managers forward it. */
   readonly runs: 'here' | 'leader';
   readonly object: ObjectKind;
+  /** The least role that may call it. `internal`: only a manager, for itself. */
+  readonly role: UserRole | 'internal';
+  /** Whether calls that are allowed go into the audit log. By default, writes do. */
+  readonly isAudited?: boolean;
 }
 
 type MethodTable = { readonly [S in keyof OperatorServices]: Record<keyof OperatorServices[S], OperatorMethod> };
@@ -24,78 +39,89 @@ type MethodTable = { readonly [S in keyof OperatorServices]: Record<keyof Operat
 /** One row per method. A method of the contract without a row does not compile. */
 export const OPERATOR_METHODS: MethodTable = {
   Control: {
-    createService: { effect: 'write', runs: 'leader', object: 'service' },
-    getService: { effect: 'read', runs: 'here', object: 'service' },
-    listServices: { effect: 'read', runs: 'here', object: 'service' },
-    updateService: { effect: 'write', runs: 'leader', object: 'service' },
-    rollBackService: { effect: 'write', runs: 'leader', object: 'service' },
-    steerUpdate: { effect: 'write', runs: 'leader', object: 'service' },
-    removeService: { effect: 'write', runs: 'leader', object: 'service' },
-    runJob: { effect: 'write', runs: 'leader', object: 'service' },
-    getNode: { effect: 'read', runs: 'here', object: 'node' },
-    listNodes: { effect: 'read', runs: 'here', object: 'node' },
-    updateNode: { effect: 'write', runs: 'leader', object: 'node' },
-    promoteNode: { effect: 'write', runs: 'leader', object: 'node' },
-    demoteNode: { effect: 'write', runs: 'leader', object: 'node' },
-    removeNode: { effect: 'write', runs: 'leader', object: 'node' },
-    getTask: { effect: 'read', runs: 'here', object: 'task' },
-    listTasks: { effect: 'read', runs: 'here', object: 'task' },
-    explainTask: { effect: 'read', runs: 'here', object: 'task' },
-    planChanges: { effect: 'read', runs: 'here', object: 'cluster' },
-    createNetwork: { effect: 'write', runs: 'leader', object: 'network' },
-    updateNetwork: { effect: 'write', runs: 'leader', object: 'network' },
-    removeNetwork: { effect: 'write', runs: 'leader', object: 'network' },
-    connectNetwork: { effect: 'write', runs: 'leader', object: 'network' },
-    disconnectNetwork: { effect: 'write', runs: 'leader', object: 'network' },
+    createService: { effect: 'write', runs: 'leader', object: 'service', role: 'operator' },
+    getService: { effect: 'read', runs: 'here', object: 'service', role: 'viewer' },
+    listServices: { effect: 'read', runs: 'here', object: 'service', role: 'viewer' },
+    updateService: { effect: 'write', runs: 'leader', object: 'service', role: 'operator' },
+    rollBackService: { effect: 'write', runs: 'leader', object: 'service', role: 'operator' },
+    steerUpdate: { effect: 'write', runs: 'leader', object: 'service', role: 'operator' },
+    removeService: { effect: 'write', runs: 'leader', object: 'service', role: 'operator' },
+    runJob: { effect: 'write', runs: 'leader', object: 'service', role: 'operator' },
+    getNode: { effect: 'read', runs: 'here', object: 'node', role: 'viewer' },
+    listNodes: { effect: 'read', runs: 'here', object: 'node', role: 'viewer' },
+    updateNode: { effect: 'write', runs: 'leader', object: 'node', role: 'admin' },
+    promoteNode: { effect: 'write', runs: 'leader', object: 'node', role: 'admin' },
+    demoteNode: { effect: 'write', runs: 'leader', object: 'node', role: 'admin' },
+    removeNode: { effect: 'write', runs: 'leader', object: 'node', role: 'admin' },
+    getTask: { effect: 'read', runs: 'here', object: 'task', role: 'viewer' },
+    listTasks: { effect: 'read', runs: 'here', object: 'task', role: 'viewer' },
+    explainTask: { effect: 'read', runs: 'here', object: 'task', role: 'viewer' },
+    planChanges: { effect: 'read', runs: 'here', object: 'cluster', role: 'operator' },
+    createNetwork: { effect: 'write', runs: 'leader', object: 'network', role: 'operator' },
+    updateNetwork: { effect: 'write', runs: 'leader', object: 'network', role: 'operator' },
+    removeNetwork: { effect: 'write', runs: 'leader', object: 'network', role: 'operator' },
+    connectNetwork: { effect: 'write', runs: 'leader', object: 'network', role: 'operator' },
+    disconnectNetwork: { effect: 'write', runs: 'leader', object: 'network', role: 'operator' },
     // Only the leader has sessions with the nodes.
-    diagnoseNetwork: { effect: 'read', runs: 'leader', object: 'network' },
-    rotateNetworkKeys: { effect: 'write', runs: 'leader', object: 'network' },
-    getNetwork: { effect: 'read', runs: 'here', object: 'network' },
-    listNetworks: { effect: 'read', runs: 'here', object: 'network' },
-    createSecret: { effect: 'write', runs: 'leader', object: 'secret' },
-    getSecret: { effect: 'read', runs: 'here', object: 'secret' },
-    listSecrets: { effect: 'read', runs: 'here', object: 'secret' },
-    updateSecret: { effect: 'write', runs: 'leader', object: 'secret' },
-    removeSecret: { effect: 'write', runs: 'leader', object: 'secret' },
-    createConfig: { effect: 'write', runs: 'leader', object: 'config' },
-    getConfig: { effect: 'read', runs: 'here', object: 'config' },
-    listConfigs: { effect: 'read', runs: 'here', object: 'config' },
-    updateConfig: { effect: 'write', runs: 'leader', object: 'config' },
-    removeConfig: { effect: 'write', runs: 'leader', object: 'config' },
-    createVolume: { effect: 'write', runs: 'leader', object: 'volume' },
-    getVolume: { effect: 'read', runs: 'here', object: 'volume' },
-    listVolumes: { effect: 'read', runs: 'here', object: 'volume' },
-    updateVolume: { effect: 'write', runs: 'leader', object: 'volume' },
-    removeVolume: { effect: 'write', runs: 'leader', object: 'volume' },
-    getCluster: { effect: 'read', runs: 'here', object: 'cluster' },
-    updateCluster: { effect: 'write', runs: 'leader', object: 'cluster' },
-    getJoinTokens: { effect: 'read', runs: 'here', object: 'cluster' },
-    rebalanceCluster: { effect: 'write', runs: 'leader', object: 'cluster' },
-    rotateJoinToken: { effect: 'write', runs: 'leader', object: 'cluster' },
-    watch: { effect: 'read', runs: 'here', object: 'cluster' },
-    getManagerStatus: { effect: 'read', runs: 'here', object: 'cluster' },
-    backUpCluster: { effect: 'read', runs: 'here', object: 'cluster' },
+    diagnoseNetwork: { effect: 'read', runs: 'leader', object: 'network', role: 'operator' },
+    rotateNetworkKeys: { effect: 'write', runs: 'leader', object: 'network', role: 'admin' },
+    getNetwork: { effect: 'read', runs: 'here', object: 'network', role: 'viewer' },
+    listNetworks: { effect: 'read', runs: 'here', object: 'network', role: 'viewer' },
+    createSecret: { effect: 'write', runs: 'leader', object: 'secret', role: 'operator' },
+    getSecret: { effect: 'read', runs: 'here', object: 'secret', role: 'viewer' },
+    listSecrets: { effect: 'read', runs: 'here', object: 'secret', role: 'viewer' },
+    updateSecret: { effect: 'write', runs: 'leader', object: 'secret', role: 'operator' },
+    removeSecret: { effect: 'write', runs: 'leader', object: 'secret', role: 'operator' },
+    createConfig: { effect: 'write', runs: 'leader', object: 'config', role: 'operator' },
+    getConfig: { effect: 'read', runs: 'here', object: 'config', role: 'viewer' },
+    listConfigs: { effect: 'read', runs: 'here', object: 'config', role: 'viewer' },
+    updateConfig: { effect: 'write', runs: 'leader', object: 'config', role: 'operator' },
+    removeConfig: { effect: 'write', runs: 'leader', object: 'config', role: 'operator' },
+    createVolume: { effect: 'write', runs: 'leader', object: 'volume', role: 'operator' },
+    getVolume: { effect: 'read', runs: 'here', object: 'volume', role: 'viewer' },
+    listVolumes: { effect: 'read', runs: 'here', object: 'volume', role: 'viewer' },
+    updateVolume: { effect: 'write', runs: 'leader', object: 'volume', role: 'operator' },
+    removeVolume: { effect: 'write', runs: 'leader', object: 'volume', role: 'operator' },
+    getCluster: { effect: 'read', runs: 'here', object: 'cluster', role: 'viewer' },
+    updateCluster: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
+    getJoinTokens: { effect: 'read', runs: 'here', object: 'cluster', role: 'admin', isAudited: true },
+    rebalanceCluster: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
+    rotateJoinToken: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
+    watch: { effect: 'read', runs: 'here', object: 'cluster', role: 'viewer' },
+    getManagerStatus: { effect: 'read', runs: 'here', object: 'cluster', role: 'viewer' },
+    backUpCluster: { effect: 'read', runs: 'here', object: 'cluster', role: 'admin', isAudited: true },
   },
   Logs: {
-    subscribeLogs: { effect: 'read', runs: 'leader', object: 'task' },
+    subscribeLogs: { effect: 'read', runs: 'leader', object: 'task', role: 'viewer' },
   },
   Containers: {
-    placeContainer: { effect: 'write', runs: 'leader', object: 'container' },
-    leaseContainer: { effect: 'write', runs: 'leader', object: 'container' },
-    settleContainer: { effect: 'write', runs: 'leader', object: 'container' },
-    abandonContainer: { effect: 'write', runs: 'leader', object: 'container' },
-    listContainers: { effect: 'read', runs: 'here', object: 'container' },
-    pinVolume: { effect: 'write', runs: 'leader', object: 'pin' },
-    unpinVolumes: { effect: 'write', runs: 'leader', object: 'pin' },
+    placeContainer: { effect: 'write', runs: 'leader', object: 'container', role: 'admin' },
+    leaseContainer: { effect: 'write', runs: 'leader', object: 'container', role: 'admin' },
+    settleContainer: { effect: 'write', runs: 'leader', object: 'container', role: 'admin' },
+    abandonContainer: { effect: 'write', runs: 'leader', object: 'container', role: 'admin' },
+    listContainers: { effect: 'read', runs: 'here', object: 'container', role: 'viewer' },
+    pinVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'admin' },
+    unpinVolumes: { effect: 'write', runs: 'leader', object: 'pin', role: 'admin' },
   },
   Engines: {
-    dialNode: { effect: 'write', runs: 'here', object: 'node' },
-    requestTunnel: { effect: 'read', runs: 'leader', object: 'node' },
+    dialNode: { effect: 'write', runs: 'here', object: 'node', role: 'admin' },
+    requestTunnel: { effect: 'read', runs: 'leader', object: 'node', role: 'admin' },
   },
   Images: {
-    resolveImage: { effect: 'read', runs: 'leader', object: 'node' },
-    setImageName: { effect: 'write', runs: 'leader', object: 'image' },
-    removeImageName: { effect: 'write', runs: 'leader', object: 'image' },
-    listImageNames: { effect: 'read', runs: 'here', object: 'image' },
+    resolveImage: { effect: 'read', runs: 'leader', object: 'node', role: 'operator' },
+    setImageName: { effect: 'write', runs: 'leader', object: 'image', role: 'admin' },
+    removeImageName: { effect: 'write', runs: 'leader', object: 'image', role: 'admin' },
+    listImageNames: { effect: 'read', runs: 'here', object: 'image', role: 'viewer' },
+  },
+  Users: {
+    createUser: { effect: 'write', runs: 'leader', object: 'user', role: 'admin' },
+    listUsers: { effect: 'read', runs: 'here', object: 'user', role: 'admin' },
+    updateUser: { effect: 'write', runs: 'leader', object: 'user', role: 'admin' },
+    removeUser: { effect: 'write', runs: 'leader', object: 'user', role: 'admin' },
+    getCaller: { effect: 'read', runs: 'here', object: 'user', role: 'viewer' },
+  },
+  Audit: {
+    listAuditRecords: { effect: 'read', runs: 'here', object: 'audit', role: 'admin' },
+    appendAuditRecords: { effect: 'write', runs: 'leader', object: 'audit', role: 'internal' },
   },
 };

@@ -1,21 +1,27 @@
 import { mustExist } from '@skep/base';
-import { services } from '@skep/contracts';
-import type { Authorise, CallContext, RpcHandlers } from '@skep/ports';
-import type { AccessGuard } from './access.ts';
+import type { RpcHandlers } from '@skep/ports';
+import { auditHandlers } from './audit/audit-handlers.ts';
+import type { AuditLog } from './audit/audit-log.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
-import { toRpcError } from './base/errors.ts';
+import { StoreAccess } from './base/store-access.ts';
 import { tunnelRequester } from './cluster/tunnels.ts';
 import { type ContainerDependencies, createContainerHandlers } from './containers/container-handlers.ts';
 import { createControlHandlers } from './control-handlers.ts';
-import { type AnyHandler, type ForwardingOptions, LeaderRouter, type NamedMethod } from './forwarding.ts';
+import type { AnyHandler } from './forwarding.ts';
 import { createImageHandlers } from './images/image-handlers.ts';
 import { OPERATOR_METHODS, type OperatorMethod, type OperatorServices } from './methods.ts';
+import { Pipeline, type PipelineDependencies } from './pipeline/pipeline.ts';
+import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
 
 /** Everything that an operator can ask of a cluster, independent of the transport. */
 export type OperatorApi = { readonly [S in keyof OperatorServices]: RpcHandlers<OperatorServices[S]> };
 
-export interface OperatorApiDependencies extends ControlDependencies, ContainerDependencies, ForwardingOptions {
-  readonly guard: Pick<AccessGuard, 'authorise' | 'onRightsChanged'>;
+export interface OperatorApiDependencies
+  extends ControlDependencies,
+    ContainerDependencies,
+    UserDependencies,
+    PipelineDependencies {
+  readonly audit: AuditLog;
   /** Serves a log subscription on the leader. */
   readonly subscribeLogs: OperatorApi['Logs']['subscribeLogs'];
   /** Relays a byte stream to a node. */
@@ -23,13 +29,16 @@ export interface OperatorApiDependencies extends ControlDependencies, ContainerD
 }
 
 /**
- * The only entry to the use cases. Every call is authorised, routed to the manager where it runs, and run. An edge
- * (gRPC, HTTP) only establishes the caller's identity and translates messages and errors.
+ * The only entry to the use cases. Every call passes through the Pipeline. An edge (gRPC, HTTP)
+ * only establishes the caller's identity and translates messages and errors.
  */
 export function createOperatorApi(dependencies: OperatorApiDependencies): OperatorApi {
+  const access = new StoreAccess(dependencies.store, dependencies.clock, dependencies.selfNodeId);
   const useCases: OperatorApi = {
     Control: createControlHandlers(dependencies),
     Containers: createContainerHandlers(dependencies),
+    Users: userHandlers(access, dependencies),
+    Audit: auditHandlers(access, dependencies.audit),
     Logs: { subscribeLogs: dependencies.subscribeLogs },
     Images: createImageHandlers(dependencies),
     Engines: { dialNode: dependencies.dialNode, requestTunnel: tunnelRequester(dependencies) },
@@ -46,72 +55,10 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
   return {
     Control: wrapService('Control'),
     Containers: wrapService('Containers'),
+    Users: wrapService('Users'),
+    Audit: wrapService('Audit'),
     Logs: wrapService('Logs'),
     Images: wrapService('Images'),
     Engines: wrapService('Engines'),
   };
-}
-
-interface OpenStream {
-  readonly context: CallContext;
-  readonly reauthorise: () => Promise<void>;
-}
-
-class Pipeline {
-  private readonly guard: OperatorApiDependencies['guard'];
-  private readonly router: LeaderRouter;
-  private readonly streams = new Set<OpenStream>();
-
-  constructor(dependencies: OperatorApiDependencies) {
-    this.guard = dependencies.guard;
-    this.router = new LeaderRouter(dependencies);
-    this.guard.onRightsChanged(async (isAffected) => {
-      const affected = [...this.streams].filter(({ context }) => isAffected(context));
-      await Promise.all(affected.map(({ reauthorise }) => reauthorise()));
-    });
-  }
-
-  wrap(method: NamedMethod, run: AnyHandler): AnyHandler {
-    const authorise = this.guard.authorise(method.service);
-    const isStream = services[method.service]?.[method.name]?.responseStream === true;
-    const routed = method.runs === 'here' ? run : this.router[isStream ? 'stream' : 'unary'](method, run);
-    const authorised: AnyHandler = async (request, context, out) => {
-      try {
-        const decision = authorise(context.caller, method.name, context);
-        if (decision !== undefined) {
-          await decision;
-          // Handlers listen for the abort event, and would miss one that came during the wait.
-          context.signal.throwIfAborted();
-        }
-        return await routed(request, context, out);
-      } catch (error) {
-        throw toRpcError(error) ?? error;
-      }
-    };
-    return isStream ? this.revocable(method, authorise, authorised) : authorised;
-  }
-
-  /** Ends a stream with the refusal as soon as its caller loses the right to it. */
-  private revocable({ name }: NamedMethod, authorise: Authorise, run: AnyHandler): AnyHandler {
-    return async (request, context, out) => {
-      const revoked = new AbortController();
-      const refusal = Promise.withResolvers<never>();
-      const reauthorise = async (): Promise<void> => {
-        try {
-          await authorise(context.caller, name, context);
-        } catch (error) {
-          refusal.reject(error);
-          revoked.abort(error);
-        }
-      };
-      const stream = { context, reauthorise };
-      this.streams.add(stream);
-      try {
-        const signal = AbortSignal.any([context.signal, revoked.signal]);
-        return await Promise.race([refusal.promise, run(request, { ...context, signal }, out)]);
-      } finally {
-        this.streams.delete(stream);
-      }
-    };
-  }
 }

@@ -10,6 +10,7 @@ import { deepEqual } from '@skep/objects';
 import type { Clock, Logger, Random, Runnable } from '@skep/ports';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
+import { auditReaper } from './audit-reaper.ts';
 import { Dependents } from './dependents.ts';
 import { computeLevelRaise } from './feature-level.ts';
 import { GlobalServices } from './global-services.ts';
@@ -32,7 +33,12 @@ const MANAGER_ROLES_PERIOD_MS = 500;
 /** Every loop that decides something on the leader, in the order in which a new service passes through them. */
 export function createControllers(dependencies: ControllerDependencies): readonly Runnable[] {
   const { store, random } = dependencies;
-  const decisions = [...createDecisions(() => random.objectId()), managerRoles(store), featureLevel(store)];
+  const decisions = [
+    ...createDecisions(() => random.objectId()),
+    managerRoles(store),
+    featureLevel(store),
+    auditReaper(),
+  ];
   return decisions.map((decision) => new KeyedController({ ...dependencies, decision }));
 }
 
@@ -98,6 +104,8 @@ function servicesConcerned(event: ChangeEvent, view: StoreView, globals: GlobalS
     case 'image':
     case 'container':
     case 'pin':
+    case 'user':
+    case 'audit':
       return [];
     case 'volume':
       return [...servicesLosingVolume(view, event)];

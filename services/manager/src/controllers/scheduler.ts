@@ -92,6 +92,8 @@ function concernsRunningTasks(event: ChangeEvent): boolean {
     case 'volume':
     case 'container':
     case 'pin':
+    case 'user':
+    case 'audit':
       return false;
   }
 }
@@ -110,6 +112,8 @@ function concernsWaitingTasks(event: ChangeEvent): boolean {
     case 'container':
       return event.action !== 'updated' || containerChanged(event);
     case 'pin':
+    case 'user':
+    case 'audit':
     case 'cluster':
     case 'network':
     case 'secret':

@@ -69,6 +69,8 @@ export function affectsSelection(event: ChangeEvent, selection: LogSelection): b
     case 'volume':
     case 'container':
     case 'pin':
+    case 'user':
+    case 'audit':
     case 'cluster':
     case 'secret':
     case 'config':

@@ -27,6 +27,8 @@ import {
 } from '@skep/ports';
 import { type Change, FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { AccessGuard } from '../api/access.ts';
+import { AuditLog } from '../api/audit/audit-log.ts';
+import { withAuditedJoins } from '../api/audit/audited-joins.ts';
 import { createOperatorApi, type OperatorApi } from '../api/operator-api.ts';
 import { Autoscaler } from '../controllers/autoscaling/autoscaler.ts';
 import { queryPrometheus } from '../controllers/autoscaling/prometheus-query.ts';
@@ -96,9 +98,10 @@ export class ClusterRuntime implements Runnable {
   readonly pool: EnginePool;
   readonly images: ImageSupply;
   readonly nodeId: string;
+  readonly guard: AccessGuard;
+  readonly audit: AuditLog;
   private readonly options: ClusterRuntimeOptions;
   private readonly server: RpcServer;
-  private readonly guard: AccessGuard;
   private readonly leaderLink: LeaderLink;
   private dispatcher: Dispatcher | undefined;
   private logBroker: LogBroker | undefined;
@@ -114,8 +117,14 @@ export class ClusterRuntime implements Runnable {
       return this.dispatcher.ask(nodeId, inquiry, deadlineMs, signal);
     };
     const logBroker = (): LogBroker | undefined => this.logBroker;
-    this.guard = new AccessGuard({ store, clock });
     this.nodeId = options.state.settings.nodeId;
+    this.audit = new AuditLog({
+      ...options,
+      store,
+      selfNodeId: this.nodeId,
+      append: (records, signal) => this.api.Audit.appendAuditRecords({ records }, ownCall(signal)),
+    });
+    this.guard = new AccessGuard({ store, clock, audit: this.audit });
     // A tunnel is this manager's own; whoever uses it was authorised before.
     const tunnels = new TunnelBroker({
       random,
@@ -128,6 +137,8 @@ export class ClusterRuntime implements Runnable {
     });
     this.api = createOperatorApi({
       guard: this.guard,
+      audit: this.audit,
+      signer,
       leaderClient: (service) => this.leaderLink.client(service),
       subscribeLogs: logSubscriber(logBroker),
       dialNode: tunnels.dialNode,
@@ -169,7 +180,7 @@ export class ClusterRuntime implements Runnable {
     for (const [service, handlers] of Object.entries(this.api)) this.serve<unknown>(service, handlers);
     this.serve<TunnelsMethods>('Tunnels', tunnels.handlers);
     this.images = this.serveImages();
-    this.serve<CaMethods>('Ca', ca);
+    this.serve<CaMethods>('Ca', withAuditedJoins(ca, this.audit));
     const dispatcher = createDispatcherHandlers(store, () => this.dispatcher);
     this.serve<DispatcherMethods>('Dispatcher', dispatcher);
     this.serve<LogBrokerMethods>('LogBroker', createLogBrokerHandlers(logBroker));
@@ -278,6 +289,7 @@ export class ClusterRuntime implements Runnable {
       unwatch();
       reportHealth(false);
       this.guard.stop();
+      this.audit.stop();
       this.pool.close();
       forget();
       await this.server.stop(STOP_GRACE_MS);
@@ -376,7 +388,7 @@ export class ClusterRuntime implements Runnable {
 
 /** The context of a call that this manager makes for itself. */
 function ownCall(signal: AbortSignal): CallContext {
-  return { caller: { kind: 'local' }, signal, remoteAddress: 'local' };
+  return { caller: { kind: 'internal' }, signal, remoteAddress: 'local' };
 }
 
 /** Asks the managers in turn to be made a member, until one of them has seen to it. */

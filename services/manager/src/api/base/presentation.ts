@@ -67,6 +67,8 @@ export function presentObject(stored: StoredObject, store: ReplicatedStore): Any
     case 'image':
     case 'container':
     case 'pin':
+    case 'user':
+    case 'audit':
       return undefined;
   }
 }

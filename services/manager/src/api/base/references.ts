@@ -1,5 +1,5 @@
 import { compareText } from '@skep/base';
-import type { Config, Network, Node, Secret, Service, Task, Volume } from '@skep/contracts';
+import type { Config, Network, Node, Secret, Service, Task, User, Volume } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
 import type { ObjectKind, StoredObjects, StoreView } from '@skep/store';
 
@@ -32,6 +32,11 @@ export function resolveConfig(view: StoreView, reference: string): Config {
 /** See resolveService. */
 export function resolveVolume(view: StoreView, reference: string): Volume {
   return resolve(view, { kind: 'volume', reference, named: () => present(view.byName('volume', reference)) });
+}
+
+/** See resolveService. */
+export function resolveUser(view: StoreView, reference: string): User {
+  return resolve(view, { kind: 'user', reference, named: () => present(view.byName('user', reference)) });
 }
 
 /**

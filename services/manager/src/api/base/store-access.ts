@@ -1,7 +1,7 @@
 import { mustExist } from '@skep/base';
 import type { StaleRead } from '@skep/contracts';
 import { type CallContext, type Clock, RpcError } from '@skep/ports';
-import type { Change, CommitEvent, ObjectKind, StoredObjects, StoreView } from '@skep/store';
+import type { Change, CommitEvent, ObjectKind, StoreAction, StoredObjects, StoreView } from '@skep/store';
 import { type ReplicatedStore, ReplicationError } from '../../replicated-store.ts';
 import { fromRefusal, fromReplicationError } from './errors.ts';
 import { PagedView, type PageRequest } from './paging.ts';
@@ -24,6 +24,27 @@ export type WritePlan<T> =
 export function mapResult<T, U>(plan: WritePlan<T>, map: (result: T) => U): WritePlan<U> {
   if (plan.kind === 'unchanged') return { kind: 'unchanged', result: map(plan.result) };
   return { kind: 'change', change: plan.change, result: (commit) => map(plan.result(commit)) };
+}
+
+/** The pipeline's part in a call's writes. */
+export interface WriteReview {
+  /** Throws RpcError if the caller may not make the change. */
+  readonly authorise: (view: StoreView, change: Change) => void;
+  /** The call's audit record; undefined if it needs none, or has one. */
+  readonly prepareRecord: () => PendingRecord | undefined;
+}
+
+/** A record that is stored in the same transaction as the write that it describes. */
+export interface PendingRecord {
+  /** Empty while an older manager could not read the record. */
+  readonly actions: readonly StoreAction[];
+  /** To be called when the transaction was applied. */
+  readonly confirm: () => void;
+}
+
+/** The context of a call that came through the pipeline. */
+export interface ReviewedContext extends CallContext {
+  readonly review?: WriteReview;
 }
 
 /** What every Get and List request may ask for. */
@@ -71,12 +92,20 @@ export class StoreAccess {
    * acknowledged, so a change is planned at once and its preconditions judge it; but a leader that was deposed without
    * knowing it would see an old state, so a refusal or "nothing to do" is only given after a read barrier.
    */
-  async write<T>(context: CallContext, plan: (view: StoreView) => WritePlan<T>): Promise<T> {
+  async write<T>(context: ReviewedContext, makePlan: (view: StoreView) => WritePlan<T>): Promise<T> {
+    const plan = (view: StoreView): WritePlan<T> => {
+      const made = makePlan(view);
+      if (made.kind === 'change') context.review?.authorise(view, made.change);
+      return made;
+    };
     const early = this.store.leadership().isReadyLeader ? attempt(() => plan(this.store.view)) : undefined;
     const planned = early?.kind === 'change' ? early : plan(await this.read(context));
     if (planned.kind === 'unchanged') return planned.result;
-    const outcome = await mapped(this.store.propose(planned.change, { deadlineMs: this.deadlineMs(context) }));
+    const record = context.review?.prepareRecord();
+    const change = { ...planned.change, actions: [...planned.change.actions, ...(record?.actions ?? [])] };
+    const outcome = await mapped(this.store.propose(change, { deadlineMs: this.deadlineMs(context) }));
     if (outcome.kind !== 'applied') throw fromRefusal(outcome);
+    record?.confirm();
     return planned.result(outcome.commit);
   }
 
@@ -114,6 +143,9 @@ async function mapped<T>(work: Promise<T>): Promise<T> {
 /** Throws RpcError when the store has moved past the index that the caller has seen; absent: it did not say. */
 export function refuseNewerStore(view: StoreView, checkIndex: number | undefined): void {
   if (checkIndex === undefined || view.versionIndex <= checkIndex) return;
+  // Audit records change no plan.
+  const since = view.changes.after(checkIndex, Number.POSITIVE_INFINITY);
+  if (since?.every(({ events }) => events.every(({ kind }) => kind === 'audit'))) return;
   throw new RpcError(
     'aborted',
     `The cluster changed after the plan was made (index ${checkIndex}, now ${view.versionIndex}). Plan again.`,

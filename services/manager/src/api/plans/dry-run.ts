@@ -175,7 +175,7 @@ export class DryRun {
  * shared, since they are never changed.
  */
 export function copyOf(view: StoreView): Steps<Store> {
-  const lists = OBJECT_KINDS.map((kind) => ({ kind, objects: view.list(kind) }));
+  const lists = OBJECT_KINDS.filter((kind) => kind !== 'audit').map((kind) => ({ kind, objects: view.list(kind) }));
   function* all(): Generator<StoredObject> {
     for (const { kind, objects } of lists) for (const object of objects) yield { kind, object } as StoredObject;
   }

@@ -24,7 +24,13 @@ import { planRebalance } from '../cluster/cluster.ts';
 import { withNodeSpec } from '../cluster/nodes.ts';
 import { resolveNode, resolveService, resolveTask } from '../base/references.ts';
 import { planCreate, planUpdate } from '../services/services.ts';
-import { refuseNewerStore, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+import {
+  refuseNewerStore,
+  type StoreAccess,
+  type WritePlan,
+  type ReviewedContext,
+  type WriteReview,
+} from '../base/store-access.ts';
 import { newVolume, planUpdate as planVolumeUpdate } from '../volumes/volumes.ts';
 
 /** Changes in one plan. */
@@ -51,7 +57,7 @@ export function planHandlers(
       return { task, ...explainTask(view, task, clock.wallTimeMs(), index), ...access.mark(request) };
     },
 
-    planChanges: async (request, context) => {
+    planChanges: async (request, context: ReviewedContext) => {
       const { changes, checkIndex, listRefusals = false, validateOnly = false } = request;
       const changesMax = listRefusals ? CHECKED_CHANGES_MAX : CHANGES_MAX;
       if (changes.length > changesMax) {
@@ -70,7 +76,7 @@ export function planHandlers(
       const store = await timeSliced(copies[1], limit);
       if (before === undefined || store === undefined) throw tooBusy();
       const rehearsal = new DryRun(store, clock.wallTimeMs());
-      const circumstances = { selfNodeId, nowMs: clock.wallTimeMs(), listRefusals };
+      const circumstances = { selfNodeId, nowMs: clock.wallTimeMs(), listRefusals, review: context.review };
       const items = await timeSliced(performAll(rehearsal, changes, circumstances), limit);
       if (items === undefined) throw tooBusy();
       const refusals = listRefusals ? { refusals: { items } } : {};
@@ -96,6 +102,7 @@ interface Circumstances {
   readonly selfNodeId: string;
   readonly nowMs: number;
   readonly listRefusals: boolean;
+  readonly review: WriteReview | undefined;
 }
 
 function* performAll(
@@ -120,6 +127,9 @@ function* performAll(
 function perform(rehearsal: DryRun, change: HypotheticalChange, circumstances: Circumstances): void {
   const planned = storeChange(rehearsal, change, circumstances);
   if (planned === undefined) return;
+  // What a drain, a lost node or a rebalance would do may be asked by those who could not cause it.
+  const isAboutNodes = ['node-availability', 'node-loss', 'rebalancing'].includes(change.kind);
+  if (!isAboutNodes) circumstances.review?.authorise(rehearsal.store, planned);
   if (!rehearsal.change(planned)) {
     throw new RpcError(
       'failed-precondition',

@@ -1,0 +1,8 @@
+export { AUDIT_FAILURES_MAX, AUDIT_SUCCESSES_MAX, computeExpiredRecords } from './audit-retention.ts';
+export { computeChangeDenial, objectDenial, volumeNameDenial } from './change-denial.ts';
+export { FAILURE_BURST_MAX, FAILURE_PERIOD_MS, FailureLimiter } from './failure-limiter.ts';
+export { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
+export { REDACTED, redactEnvironment, redactOptions } from './redaction.ts';
+export { rootAccessOf, volumeOptionsReachNode } from './root-access.ts';
+export { validateUserSpec } from './user-check.ts';
+export { computeVisible } from './visibility.ts';
