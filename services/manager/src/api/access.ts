@@ -112,7 +112,8 @@ export class AccessGuard {
   private async confirmRefusal(rpc: string, context: CallContext, isThrottled: boolean): Promise<void> {
     const { audit } = this.options;
     const throttling = attempt(() => audit.throttle(context, 'login'));
-    if (throttling !== undefined && isThrottled) throw throttling;
+    // The status stays that of a refusal, so that clients do not retry.
+    if (throttling !== undefined && isThrottled) throw new RpcError('permission-denied', throttling.message);
     try {
       await this.checkClaims('operator', rpc, context);
       // This replica may not have applied the user's creation, or the task's start.
