@@ -48,6 +48,9 @@ const COMMANDS: CommandTable = [
   ['info', async () => (await import('./commands/cluster/info.ts')).addInfo],
   ['events', async () => (await import('./commands/events.ts')).addEvents],
   ['doctor', async () => (await import('./commands/doctor.ts')).addDoctor],
+  ['user', async () => (await import('./commands/access/user.ts')).addUser],
+  ['context', async () => (await import('./commands/access/context.ts')).addContext],
+  ['audit', async () => (await import('./commands/access/audit.ts')).addAudit],
   ['version', async () => addVersion],
 ];
 
@@ -55,7 +58,7 @@ const COMMANDS: CommandTable = [
 function bareProgram(terminal: Terminal): Command {
   const program = new CliCommand('swarmctl')
     .description('Manage a Skep cluster and its workloads')
-    .usage('[--host ADDRESS] [--stale] COMMAND')
+    .usage('[--host ADDRESS | --context NAME] [--stale] COMMAND')
     .version(clientVersion(), '-v, --version', 'Show the swarmctl version')
     .enablePositionalOptions()
     .commandsGroup(OWN_GROUP)

@@ -40,6 +40,11 @@ const LISTED_COMMANDS = {
     ['events [options]', 'Stream cluster events'],
     ['doctor', 'Diagnose node and network problems'],
   ],
+  'Access commands:': [
+    ['user', 'Manage users and their roles'],
+    ['context', 'Manage connections to clusters'],
+    ['audit [options]', 'Show who changed what, and what was denied'],
+  ],
   [OWN_GROUP]: [
     ['version [options]', 'Show the swarmctl and manager versions'],
     ['completion <shell>', 'Generate a shell completion script'],

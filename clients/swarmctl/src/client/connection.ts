@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs';
 import { connect as connectSocket } from 'node:net';
 import path from 'node:path';
+import type { RpcChannel } from '@skep/adapter-grpc';
 import type {
+  AuditMethods,
   ControlMethods,
   EnginesMethods,
   ImagesMethods,
@@ -9,9 +11,11 @@ import type {
   LogsMethods,
   RecoveryMethods,
   StaleRead,
+  UsersMethods,
 } from '@skep/contracts';
 import type { RpcClient } from '@skep/ports';
 import { CliError, failedWith } from '../cli/cli-error.ts';
+import type { ChosenContext } from '../context/context-channel.ts';
 import { withStaleReads } from './stale-reads.ts';
 
 export const MANAGER_SOCKET = '/run/skep/manager.sock';
@@ -31,22 +35,18 @@ export interface Connection {
   readonly recovery: RpcClient<RecoveryMethods>;
   readonly images: RpcClient<ImagesMethods>;
   readonly logs: RpcClient<LogsMethods>;
+  readonly users: RpcClient<UsersMethods>;
+  readonly audit: RpcClient<AuditMethods>;
   readonly engines: RpcClient<EnginesMethods>;
 }
 
 /** A manager's address and read consistency. */
 export interface ManagerEndpoint {
   readonly address: string;
+  /** Present when the address is that of a context, as in context://prod. */
+  readonly context?: ChosenContext;
   /** Present when stale answers will do: told of each that came. */
   readonly onStaleRead?: (read: StaleRead) => void;
-}
-
-/** Where a command finds the manager: the flag, else the environment, else the default socket. */
-export function managerAddress(
-  given: string | undefined,
-  environment: Readonly<Record<string, string | undefined>>,
-): string {
-  return given ?? environment['SKEP_HOST'] ?? `unix://${MANAGER_SOCKET}`;
 }
 
 /** The socket of the other process on the machine, where both have their usual names in one directory. */
@@ -61,8 +61,12 @@ export async function withConnection<T>(
   use: (connection: Connection) => Promise<T>,
 ): Promise<T> {
   const endpoint: ManagerEndpoint = typeof to === 'string' ? { address: to } : to;
-  const { address } = endpoint;
-  if (isRemote(address)) {
+  const { address, context } = endpoint;
+  if (context !== undefined) {
+    const { openContextChannel } = await import('../context/context-channel.ts');
+    return withChannel(await openContextChannel(context, endpoint.onStaleRead !== undefined), endpoint, use);
+  }
+  if (address.startsWith('ssh:')) {
     const { throughSsh } = await import('./ssh-tunnel.ts');
     return throughSsh(address, MANAGER_SOCKET, (socketPath) => withSocket(socketPath, endpoint, use));
   }
@@ -91,16 +95,23 @@ async function adviceOnWorker(localNode: Connection['localNode']): Promise<strin
 
 /** Whether the manager is on another machine. */
 export function isRemote(address: string): boolean {
-  return address.startsWith('ssh:');
+  return /^(ssh|context):/.test(address);
 }
 
 async function withSocket<T>(
   socketPath: string,
-  { address, onStaleRead }: ManagerEndpoint,
+  endpoint: ManagerEndpoint,
   use: (connection: Connection) => Promise<T>,
 ): Promise<T> {
-  const { RpcChannel } = await import('@skep/adapter-grpc');
-  const channel = new RpcChannel({ address: `unix://${socketPath}`, keepConnected: false });
+  const grpc = await import('@skep/adapter-grpc');
+  return withChannel(new grpc.RpcChannel({ address: `unix://${socketPath}`, keepConnected: false }), endpoint, use);
+}
+
+async function withChannel<T>(
+  channel: RpcChannel,
+  { address, context, onStaleRead }: ManagerEndpoint,
+  use: (connection: Connection) => Promise<T>,
+): Promise<T> {
   const localNode = channel.client<LocalNodeMethods>('LocalNode');
   const usage = { needsManager: false };
   try {
@@ -115,11 +126,13 @@ async function withSocket<T>(
       recovery: channel.client<RecoveryMethods>('Recovery'),
       images: channel.client<ImagesMethods>('Images'),
       logs: channel.client<LogsMethods>('Logs'),
+      users: channel.client<UsersMethods>('Users'),
+      audit: channel.client<AuditMethods>('Audit'),
       engines: channel.client<EnginesMethods>('Engines'),
     });
   } catch (error) {
     const isRefused = usage.needsManager && NOT_SERVED.some((code) => failedWith(error, code));
-    const advice = isRefused ? await adviceOnWorker(localNode) : undefined;
+    const advice = isRefused && context === undefined ? await adviceOnWorker(localNode) : undefined;
     throw advice === undefined ? error : new CliError('failed', advice, { cause: error });
   } finally {
     channel.close();

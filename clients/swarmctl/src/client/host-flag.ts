@@ -1,18 +1,21 @@
 import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { CliError } from '../cli/cli-error.ts';
-import { isRemote, MANAGER_SOCKET, type ManagerEndpoint, managerAddress, WORKER_SOCKET } from './connection.ts';
+import { isRemote, MANAGER_SOCKET, type ManagerEndpoint, WORKER_SOCKET } from './connection.ts';
+import { ContextStore, DEFAULT_CONTEXT } from '../context/context-store.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import { warn } from '../cli/warning.ts';
 
 const DESCRIPTION = 'Manager to connect to: unix:///path or ssh://root@HOST (or set SKEP_HOST)';
 
 /**
- * Adds the root command's --host flag to a command. `short-only` is for commands where --host means something else:
- * `service create --host` adds an /etc/hosts entry, as in Docker.
+ * Adds the root command's --host and --context flags to a command. `short-only` is for commands where --host
+ * means something else: `service create --host` adds an /etc/hosts entry, as in Docker.
  */
 export function addHostFlag(command: Command, form: 'both' | 'short-only' = 'both'): Command {
-  return command.addOption(new Option(form === 'both' ? '-H, --host <address>' : '-H <address>', DESCRIPTION));
+  return command
+    .addOption(new Option(form === 'both' ? '-H, --host <address>' : '-H <address>', DESCRIPTION))
+    .option('--context <name>', 'Context to connect with (or set SKEP_CONTEXT)');
 }
 
 /** The address given to the command itself, else to one above it. */
@@ -26,15 +29,29 @@ function givenHost(command: Command): string | undefined {
   return undefined;
 }
 
+/** Flags come before the environment, and an address before a context. Undefined for the local socket. */
+function chosenEndpoint(command: Command, { environment }: Terminal): ManagerEndpoint | undefined {
+  const host = givenHost(command);
+  const { context: flag } = command.optsWithGlobals<{ readonly context?: string }>();
+  if (host !== undefined && flag !== undefined) {
+    throw new CliError('usage', '--host and --context both choose a manager. Specify only one of them.');
+  }
+  const address = flag === undefined ? (host ?? environment['SKEP_HOST']) : undefined;
+  if (address !== undefined) return { address };
+  const store = new ContextStore(environment);
+  const name = flag ?? (environment['SKEP_CONTEXT'] || store.current());
+  return name === DEFAULT_CONTEXT ? undefined : { address: `context://${name}`, context: { name, store } };
+}
+
 /** Commands that have received a stale answer. */
 const readStale = new WeakSet<Command>();
 
 /** Where the command finds its manager. */
 export function addressFor(command: Command, terminal: Terminal): ManagerEndpoint {
-  const address = managerAddress(givenHost(command), terminal.environment);
-  if (!wantsStale(command)) return { address };
+  const endpoint = chosenEndpoint(command, terminal) ?? { address: `unix://${MANAGER_SOCKET}` };
+  if (!wantsStale(command)) return endpoint;
   return {
-    address,
+    ...endpoint,
     onStaleRead: ({ appliedIndex, nodeId }) => {
       if (readStale.has(command)) return;
       readStale.add(command);
@@ -49,17 +66,18 @@ export function addressFor(command: Command, terminal: Terminal): ManagerEndpoin
 /** The address for commands that affect the whole node: the given one, else its worker's, else its manager's. */
 export function machineAddress(command: Command, terminal: Terminal): string {
   const fallback = existsSync(WORKER_SOCKET) ? WORKER_SOCKET : MANAGER_SOCKET;
-  return onThisMachine(givenHost(command) ?? terminal.environment['SKEP_HOST'] ?? `unix://${fallback}`);
+  return onThisMachine(chosenEndpoint(command, terminal)?.address ?? `unix://${fallback}`);
 }
 
 /** The address of the local manager. These commands manage both of a node's processes, so they cannot run remotely. */
 export function localManagerAddress(command: Command, terminal: Terminal): string {
-  return onThisMachine(managerAddress(givenHost(command), terminal.environment));
+  return onThisMachine(chosenEndpoint(command, terminal)?.address ?? `unix://${MANAGER_SOCKET}`);
 }
 
 function onThisMachine(address: string): string {
   if (!isRemote(address)) return address;
-  throw new CliError('usage', `This command cannot run remotely through "${address}". Run it on the node itself.`);
+  const remedy = `Run it on the node itself${address.startsWith('context:') ? ', with "--context default"' : ''}.`;
+  throw new CliError('usage', `This command cannot run remotely through "${address}". ${remedy}`);
 }
 
 /** Adds --stale to the root command, which makes subcommands read one manager's local state. */

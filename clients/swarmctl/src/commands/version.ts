@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
-import { withConnection } from '../client/connection.ts';
+import { type ManagerEndpoint, withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
+import { readNodeStatus } from '../client/node-status.ts';
 import { checkFormat, printJson } from '../output/format.ts';
 import { renderPairs } from '../output/table.ts';
 import type { Terminal } from '../cli/terminal.ts';
@@ -29,9 +30,8 @@ export function addVersion(program: Command, terminal: Terminal): void {
   addHostFlag(command);
   command.action(async (flags: { readonly format?: string }) => {
     checkFormat(flags);
-    const { address } = addressFor(command, terminal);
     const client = clientVersion();
-    const manager = await managerVersion(address);
+    const manager = await managerVersion(addressFor(command, terminal));
     if (flags.format === 'json') {
       printJson(terminal.out, typeof manager === 'string' ? { client } : { client, manager });
       return;
@@ -56,14 +56,14 @@ export function clientVersion(): string {
 }
 
 /** The manager's, or why it is not known. */
-async function managerVersion(address: string): Promise<ManagerVersion | string> {
+async function managerVersion(endpoint: ManagerEndpoint): Promise<ManagerVersion | string> {
   try {
-    return await withConnection(address, async ({ control, localNode }) => {
+    return await withConnection(endpoint, async (connection) => {
       const options = { deadlineMs: STATUS_DEADLINE_MS };
-      const { process, nodeId: localNodeId, version } = await localNode.getLocalStatus({}, options);
+      const { process, nodeId: localNodeId, version } = await readNodeStatus(connection, options);
       if (localNodeId === '') return { version, role: '', nodeId: '' };
       if (process !== 'manager') return { version, role: process, nodeId: localNodeId };
-      const { role, nodeId } = await control.getManagerStatus({}, options);
+      const { role, nodeId } = await connection.control.getManagerStatus({}, options);
       return { version, role, nodeId };
     });
   } catch (error) {

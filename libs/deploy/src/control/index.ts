@@ -9,4 +9,5 @@ export {
   listServices,
   listTasks,
   listVolumes,
+  readPages,
 } from './listing.ts';

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { type Connection, isListening, isRemote, siblingSocket, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listNodes, nodeNamer, READ } from '../../client/listing.ts';
+import { readNodeStatus } from '../../client/node-status.ts';
 import { describeCluster } from '../../output/cluster-description.ts';
 import { checkFormat, printJson } from '../../output/format.ts';
 import { renderPairs } from '../../output/table.ts';
@@ -19,7 +20,7 @@ export function addInfo(program: Command, terminal: Terminal): void {
     checkFormat(flags);
     const endpoint = addressFor(command, terminal);
     await withConnection({ ...endpoint, address: await answeringAddress(endpoint.address) }, async (connection) => {
-      const node = await connection.localNode.getLocalStatus({}, READ);
+      const node = await readNodeStatus(connection, READ);
       const isManager = node.process === 'manager' && node.nodeId !== '' && node.role !== 'worker';
       const found = isManager ? await readCluster(connection) : undefined;
       if (flags.format === 'json') printJson(terminal.out, { node, cluster: found?.cluster });

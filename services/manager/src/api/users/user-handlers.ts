@@ -99,9 +99,11 @@ async function certifyUser(
   };
 }
 
+/** The leader comes first, because it is certainly up. */
 function managerAddressesOf({ store }: UserDependencies): readonly string[] {
   const addresses = store.members().map(({ address }) => address);
-  return addresses.filter((address) => address !== '').sort(compareText);
+  const ordered = new Set([store.leadership().leaderAddress, ...addresses.sort(compareText)]);
+  return [...ordered].filter((address) => address !== '');
 }
 
 function refuseInvalid(spec: UserSpec): void {
