@@ -31,6 +31,7 @@ Commands:
 
 Options:
   --state-dir DIR      State directory, or a raft directory that was moved aside (default /var/lib/skep)
+  --unlock-key-file F  File with the unlock key, for a manager with autolock; /dev/stdin for standard input
   --format FORMAT      Output format: table or json (default table)
   --before INDEX       For records and entries: show the items before this index
   --from INDEX         For records and entries: show the items starting at this index
@@ -45,6 +46,7 @@ Exit codes:
 
 const OPTIONS = {
   'state-dir': { type: 'string', default: '/var/lib/skep' },
+  'unlock-key-file': { type: 'string' },
   format: { type: 'string', default: 'table' },
   before: { type: 'string' },
   from: { type: 'string' },
@@ -113,7 +115,7 @@ async function answer(args: readonly string[], output: Output): Promise<'sound' 
   }
   const show = ({ json, tables }: Report): void =>
     output.out(values.format === 'json' ? `${JSON.stringify(json, undefined, 2)}\n` : render(tables));
-  const files = await readStateFiles(values['state-dir']);
+  const files = await readStateFiles(values['state-dir'], values['unlock-key-file']);
   if (inspect === undefined) {
     // It reads the log by itself, as strictly as a restart.
     const verification = await listVerification(files);

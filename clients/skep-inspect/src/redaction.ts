@@ -1,10 +1,16 @@
 import type { ObjectKind } from '@skep/store';
 
 /** Fields that hold a secret wherever they stand. */
-const SECRET_FIELDS: ReadonlySet<string> = new Set(['privateKey', 'joinTokens', 'registryAuth']);
+const SECRET_FIELDS: ReadonlySet<string> = new Set([
+  'privateKey',
+  'joinTokens',
+  'registryAuth',
+  'unlockKey',
+  'pendingUnlockKey',
+]);
 const REDACTED = '(redacted)';
 
-/** A copy of the object without private keys, join tokens, registry credentials or secret data. */
+/** A copy of the object without keys, join tokens, registry credentials or secret data. */
 export function redact(kind: ObjectKind, object: unknown): unknown {
   return withoutFields(object, kind === 'secret' ? new Set([...SECRET_FIELDS, 'data']) : SECRET_FIELDS);
 }

@@ -1,5 +1,5 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import {
   isReplacementDue,
   KeyRing,
@@ -11,6 +11,7 @@ import {
   readLogDirectory,
   readSealedJson,
 } from '@skep/adapter-log-store';
+import { DiskLock, StateError } from '@skep/adapter-state-dir';
 import { LogStoreError } from '@skep/ports';
 import { InspectError } from './inspect-error.ts';
 
@@ -51,7 +52,7 @@ interface StateFile {
 }
 
 /** Reads everything but the log. `directory` is a state directory, or a raft directory that was moved aside. */
-export async function readStateFiles(directory: string): Promise<StateFiles> {
+export async function readStateFiles(directory: string, unlockKeyFile?: string): Promise<StateFiles> {
   const isRaft = await exists(join(directory, 'log'));
   const { raftDirectory, leftover } = isRaft
     ? { raftDirectory: directory, leftover: undefined }
@@ -64,7 +65,7 @@ export async function readStateFiles(directory: string): Promise<StateFiles> {
     );
   }
   const logDirectory = join(raftDirectory, 'log');
-  const dataKeys = await readDataKeys(new NodeFileSystem(), raftDirectory);
+  const dataKeys = await openDataKeys(raftDirectory, unlockKeyFile);
   const keys = dataKeys && KeyRing.of(dataKeys[0], dataKeys.slice(1));
   return {
     raftDirectory,
@@ -75,6 +76,26 @@ export async function readStateFiles(directory: string): Promise<StateFiles> {
     files: await listFiles(logDirectory),
     leftover,
   };
+}
+
+/** With autolock, they are opened through the lock file beside the raft directory. */
+async function openDataKeys(raftDirectory: string, unlockKeyFile: string | undefined): ReturnType<typeof readDataKeys> {
+  const lock = new DiskLock(dirname(resolve(raftDirectory)));
+  try {
+    if (unlockKeyFile !== undefined) await lock.unlock(await readUnlockKey(unlockKeyFile));
+    return await readDataKeys(new NodeFileSystem(), raftDirectory, lock);
+  } catch (error) {
+    if (!(error instanceof StateError)) throw error;
+    if (error.code !== 'locked')
+      throw new InspectError(error.code === 'wrong-key' ? 'usage' : 'damaged', error.message);
+    throw new InspectError('usage', `${raftDirectory} is locked. Give the unlock key with --unlock-key-file.`);
+  }
+}
+
+async function readUnlockKey(file: string): Promise<string> {
+  return readFile(file, 'utf8').catch((error: Error) => {
+    throw new InspectError('usage', `Cannot read the unlock key from ${file}: ${error.message}.`);
+  });
 }
 
 /** The raft directory that the next start goes on with, and what becomes of another one beside it. */

@@ -20,12 +20,13 @@ export {
 } from './images/image-list.ts';
 export { pulledReference, targetName } from './images/image-parameters.ts';
 export {
-  autolockNotImplemented,
   type ClusterChange,
   formatCluster,
   parseClusterUpdate,
   parseSwarmInit,
   parseSwarmJoin,
+  parseSwarmUnlock,
+  swarmLocked,
   type RaftSettings,
 } from './swarm/cluster.ts';
 export { FILE_FILTERS, fileFilter, formatFile, parseFileSpec } from './swarm/file.ts';

@@ -8,6 +8,7 @@ import { X509Signer } from '@skep/adapter-x509';
 import { createDockerServer } from './http/docker-server.ts';
 import { ManagerProcess } from './process/manager-process.ts';
 import { MANAGER_HELP, type ManagerSettings, parseSettings } from './settings.ts';
+import { watchLock } from './telemetry/locked-gauge.ts';
 import { ManagerMetrics } from './telemetry/manager-metrics.ts';
 import { watchOwnCertificate } from './telemetry/own-certificate.ts';
 import { PRODUCT_VERSION } from './version.ts';
@@ -43,6 +44,7 @@ async function run(settings: ManagerSettings): Promise<void> {
       manager.end();
     });
   }
+  watchLock(() => manager.isLocked, registry);
   const certificateProblem = watchOwnCertificate(stateDirectory, registry, clock);
   const health = async (): Promise<string> => (await certificateProblem()) || manager.health;
   const http = await startHttpServer(settings.metricsAddress, { metrics: registry, health });

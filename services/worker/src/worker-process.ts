@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { RpcServer } from '@skep/adapter-grpc';
 import { ProcessCommandRunner } from '@skep/adapter-iproute';
-import type { FormerNode, NodeState } from '@skep/adapter-state-dir';
+import { type FormerNode, LOCKED_MESSAGE, type NodeState } from '@skep/adapter-state-dir';
 import type { LocalNodeMethods } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
 import { Membership } from './identity/membership.ts';
@@ -25,6 +25,8 @@ import {
 const STOP_GRACE_MS = 1_000;
 /** Between attempts to remove what is left of a former node; mostly the engine is still starting. */
 const CLEAR_RETRY_MS = 5_000;
+/** Between requests for the node's key while the manager is locked. */
+const UNLOCK_POLL_MS = 1_000;
 
 export interface WorkerProcessDependencies extends WorkerNodeDependencies {
   readonly tokens: ConstructorParameters<typeof Membership>[0]['tokens'];
@@ -69,9 +71,11 @@ export class WorkerProcess {
       leaveAsManager: (force) => this.leaveAsManager(force),
       clearMachine: (former) => this.clearMachine(former),
     });
+    const manager = new LocalManager(settings.managerSocketPath);
+    state.borrowKeyFrom(() => manager.nodeKey(this.stopping.signal));
     const setup = new MachineSetup({
       control: new ManagerControl(settings.managerProcess, new ProcessCommandRunner()),
-      manager: new LocalManager(settings.managerSocketPath),
+      manager,
       engine: parts.engine,
       clock: parts.clock,
       signal: this.stopping.signal,
@@ -99,6 +103,7 @@ export class WorkerProcess {
 
   /** What is wrong with the node; empty when nothing is, or the machine is no node. */
   get health(): string {
+    if (this.membership.locked !== undefined) return LOCKED_MESSAGE;
     return this.node.end.signal.aborted ? '' : (this.node.worker?.problems.join(' ') ?? '');
   }
 
@@ -119,7 +124,13 @@ export class WorkerProcess {
       }
       if (this.stopping.signal.aborted) return;
     }
-    const isMember = await this.membership.resume();
+    let isMember = await this.membership.resume();
+    if (this.membership.locked !== undefined) logger.warn('waiting-for-unlock', { remedy: LOCKED_MESSAGE });
+    while (this.membership.locked !== undefined) {
+      await clock.sleep(UNLOCK_POLL_MS, this.stopping.signal);
+      if (this.stopping.signal.aborted) return;
+      isMember = await this.membership.resume();
+    }
     if (!isMember) logger.info('waiting-for-join', { socket: settings.socketPath });
   }
 

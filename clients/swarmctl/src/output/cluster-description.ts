@@ -27,6 +27,7 @@ export function describeCluster(
     ['Rebalancing', describeRebalancing(cluster)],
     ['Task history', `${cluster.spec.taskHistoryLimit} per slot`],
     ['Privileged services', cluster.spec.allowPrivileged === true ? 'allowed' : 'not allowed'],
+    ['Autolock', cluster.autolock?.enabled === true ? 'on' : undefined],
     ['Image cleanup', describeImageCollection(cluster.spec)],
     ['Prometheus', cluster.spec.prometheusUrl],
     ['Log driver', cluster.spec.defaultLogDriver?.name],

@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
+import type { ConfirmUnlockKeyRequest, ConfirmUnlockKeyResponse, GetUnlockKeyRequest, GetUnlockKeyResponse, UpdateAutolockRequest, UpdateAutolockResponse } from './autolock.ts';
 import type { Cluster, Config, JoinTokens, Network, Node, Secret, Service, Task } from './objects.ts';
 import type { ClusterSpec, ConfigSpec, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec } from './specs.ts';
 import type { ContainerAttachment, NetworkFinding, NodeAvailability, NodeRole, PlacementReason, PlacementStrategy, Reachability, RegistryCredentials, SystemSummary, TaskState } from './types.ts';
@@ -142,6 +143,15 @@ export interface ControlMethods {
   readonly rebalanceCluster: Rpc<'one-one', RebalanceClusterRequest, RebalanceClusterResponse>;
   /** Replaces one role's join token. The old token stops working at once. Nodes that have joined are not affected. */
   readonly rotateJoinToken: Rpc<'one-one', RotateJoinTokenRequest, RotateJoinTokenResponse>;
+  /**
+   * Turns autolock on or off, or rotates the unlock key. A new key is pending until ConfirmUnlockKey.
+   * FAILED_PRECONDITION for a rotation while autolock is off, or if a manager's version has no autolock.
+   */
+  readonly updateAutolock: Rpc<'one-one', UpdateAutolockRequest, UpdateAutolockResponse>;
+  /** Returns the newest unlock key. */
+  readonly getUnlockKey: Rpc<'one-one', GetUnlockKeyRequest, GetUnlockKeyResponse>;
+  /** Puts the pending key into effect. Call it once the key is stored. FAILED_PRECONDITION if it is not the newest key. */
+  readonly confirmUnlockKey: Rpc<'one-one', ConfirmUnlockKeyRequest, ConfirmUnlockKeyResponse>;
   /**
    * Streams changes as they are committed, from now or from `since_version`. The first response has no events. It gives
    * the version from which the stream is complete, so the caller can then list without missing anything. Any response

@@ -341,6 +341,18 @@ export const descriptor = {
          "requestType": "RotateJoinTokenRequest",
          "responseType": "RotateJoinTokenResponse"
         },
+        "UpdateAutolock": {
+         "requestType": "UpdateAutolockRequest",
+         "responseType": "UpdateAutolockResponse"
+        },
+        "GetUnlockKey": {
+         "requestType": "GetUnlockKeyRequest",
+         "responseType": "GetUnlockKeyResponse"
+        },
+        "ConfirmUnlockKey": {
+         "requestType": "ConfirmUnlockKeyRequest",
+         "responseType": "ConfirmUnlockKeyResponse"
+        },
         "Watch": {
          "requestType": "WatchRequest",
          "responseType": "WatchResponse",
@@ -3069,6 +3081,98 @@ export const descriptor = {
         }
        }
       },
+      "Autolock": {
+       "fields": {
+        "unlockKey": {
+         "type": "string",
+         "id": 1
+        },
+        "pendingUnlockKey": {
+         "type": "string",
+         "id": 2
+        },
+        "enabled": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "AutolockAction": {
+       "values": {
+        "AUTOLOCK_ACTION_UNSPECIFIED": 0,
+        "AUTOLOCK_ACTION_ENABLE": 1,
+        "AUTOLOCK_ACTION_DISABLE": 2,
+        "AUTOLOCK_ACTION_ROTATE": 3
+       }
+      },
+      "UpdateAutolockRequest": {
+       "fields": {
+        "action": {
+         "type": "AutolockAction",
+         "id": 1
+        }
+       }
+      },
+      "UpdateAutolockResponse": {
+       "fields": {
+        "unlockKey": {
+         "type": "string",
+         "id": 1
+        },
+        "pending": {
+         "type": "bool",
+         "id": 2
+        }
+       }
+      },
+      "GetUnlockKeyRequest": {
+       "fields": {}
+      },
+      "GetUnlockKeyResponse": {
+       "fields": {
+        "unlockKey": {
+         "type": "string",
+         "id": 1
+        },
+        "pending": {
+         "type": "bool",
+         "id": 2
+        }
+       }
+      },
+      "ConfirmUnlockKeyRequest": {
+       "fields": {
+        "unlockKey": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "ConfirmUnlockKeyResponse": {
+       "fields": {}
+      },
+      "UnlockRequest": {
+       "fields": {
+        "unlockKey": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "UnlockResponse": {
+       "fields": {}
+      },
+      "GetNodeKeyRequest": {
+       "fields": {}
+      },
+      "GetNodeKeyResponse": {
+       "fields": {
+        "privateKey": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
       "Node": {
        "oneofs": {
         "_usableSinceAtMs": {
@@ -3904,6 +4008,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "autolock": {
+         "type": "Autolock",
+         "id": 180
         }
        }
       },
@@ -10188,6 +10296,14 @@ export const descriptor = {
         "StartManager": {
          "requestType": "StartManagerRequest",
          "responseType": "StartManagerResponse"
+        },
+        "Unlock": {
+         "requestType": "UnlockRequest",
+         "responseType": "UnlockResponse"
+        },
+        "GetNodeKey": {
+         "requestType": "GetNodeKeyRequest",
+         "responseType": "GetNodeKeyResponse"
         }
        }
       },
@@ -10356,6 +10472,11 @@ export const descriptor = {
          "oneof": [
           "managerAddress"
          ]
+        },
+        "_locked": {
+         "oneof": [
+          "locked"
+         ]
         }
        },
        "fields": {
@@ -10385,6 +10506,13 @@ export const descriptor = {
         "managerAddress": {
          "type": "string",
          "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "locked": {
+         "type": "bool",
+         "id": 180,
          "options": {
           "proto3_optional": true
          }

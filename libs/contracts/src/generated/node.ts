@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
+import type { GetNodeKeyRequest, GetNodeKeyResponse, UnlockRequest, UnlockResponse } from './autolock.ts';
 import type { NodeRole } from './types.ts';
 
 /** Controls this machine's membership in a cluster. */
@@ -38,6 +39,16 @@ export interface LocalNodeMethods {
    * the process does not start, UNIMPLEMENTED if the worker does not control it.
    */
   readonly startManager: Rpc<'one-one', StartManagerRequest, StartManagerResponse>;
+  /**
+   * Opens a locked manager. INVALID_ARGUMENT for a wrong key, and FAILED_PRECONDITION if the manager is not locked or
+   * the process is a worker. Nothing changes on an error.
+   */
+  readonly unlock: Rpc<'one-one', UnlockRequest, UnlockResponse>;
+  /**
+   * Returns the node's private key, for the worker beside a manager with autolock. FAILED_PRECONDITION if the manager
+   * is locked or the process is a worker.
+   */
+  readonly getNodeKey: Rpc<'one-one', GetNodeKeyRequest, GetNodeKeyResponse>;
 }
 
 export interface InitRequest {
@@ -117,6 +128,8 @@ export interface GetLocalStatusResponse {
   readonly role?: NodeRole;
   /** host:port of a manager that this node knows. Unset when the node belongs to no cluster. */
   readonly managerAddress?: string;
+  /** Set while the process waits for the manager to be unlocked. */
+  readonly locked?: boolean;
 }
 
 export type StartManagerRequest = Readonly<Record<never, never>>;

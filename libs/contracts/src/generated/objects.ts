@@ -1,5 +1,6 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
+import type { Autolock } from './autolock.ts';
 import type { ClusterSpec, ConfigSpec, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec, TaskSpec } from './specs.ts';
 import type { AddressBlock, ContainerAttachment, Endpoint, GenericResources, Ipv6Subnet, ManagerStatus, Meta, NetworkAttachment, NodeDescription, NodeRole, NodeStatus, PortConfig, RegistryCredentials, TaskState, TaskStatus, TaskVolumes, UpdateStatus } from './types.ts';
 
@@ -362,4 +363,6 @@ export interface Cluster {
   readonly featureLevel: number;
   /** Set while a one-time rebalancing is in progress. */
   readonly rebalanceRequestedAtMs?: number;
+  /** Unset while autolock is off. */
+  readonly autolock?: Autolock;
 }

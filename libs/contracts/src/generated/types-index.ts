@@ -10,6 +10,20 @@ export type {
   ListAuditRecordsResponse,
 } from './audit.ts';
 export type {
+  Autolock,
+  AutolockAction,
+  ConfirmUnlockKeyRequest,
+  ConfirmUnlockKeyResponse,
+  GetNodeKeyRequest,
+  GetNodeKeyResponse,
+  GetUnlockKeyRequest,
+  GetUnlockKeyResponse,
+  UnlockRequest,
+  UnlockResponse,
+  UpdateAutolockRequest,
+  UpdateAutolockResponse,
+} from './autolock.ts';
+export type {
   CaMethods,
   GetRootCertificateRequest,
   GetRootCertificateResponse,

@@ -41,6 +41,9 @@ export const LEVEL_OF_CONTAINERS = 7;
 /** From this level on there may be users and audit records. */
 export const LEVEL_OF_USERS = 7;
 
+/** From this level on the cluster may have an unlock key. */
+export const LEVEL_OF_AUTOLOCK = 7;
+
 /** What a member supports that says nothing about it: those of the first level did not. */
 export const FEATURE_LEVEL_UNSAID = 1;
 

@@ -37,8 +37,10 @@ export interface RaftSettings {
   readonly HeartbeatTick: number;
 }
 
-export function autolockNotImplemented(): DockerError {
-  return new DockerError(501, 'Skep cannot lock managers yet, so there is no autolock and no unlock key.');
+/** Docker's answer on a locked manager. */
+export function swarmLocked(): DockerError {
+  const remedy = 'Please use "docker swarm unlock" to unlock it.';
+  return new DockerError(503, `Swarm is encrypted and needs to be unlocked before it can be used. ${remedy}`);
 }
 
 /** Without the join tokens, as /info shows it. */
@@ -55,7 +57,7 @@ export function formatCluster(cluster: Cluster, raft: RaftSettings): object {
       Dispatcher: { HeartbeatPeriod: nanoseconds(spec.heartbeatPeriodMs) },
       CAConfig: { NodeCertExpiry: nanoseconds(spec.nodeCertificateValidityMs) },
       TaskDefaults: { LogDriver: log && { Name: log.name, Options: omitEmpty(log.options) } },
-      EncryptionConfig: { AutoLockManagers: false },
+      EncryptionConfig: { AutoLockManagers: cluster.autolock?.enabled === true },
     },
     TLSInfo: { TrustRoot: cluster.rootCa.certificate },
     RootRotationInProgress: false,
@@ -64,10 +66,6 @@ export function formatCluster(cluster: Cluster, raft: RaftSettings): object {
     DataPathPort: spec.vxlanPort,
   };
 }
-
-const AUTOLOCK = mapped(flag, (isOn) => {
-  if (isOn) throw autolockNotImplemented();
-});
 
 const CA_CONFIG = mapped(
   struct({
@@ -97,20 +95,27 @@ const SWARM_SPEC = struct({
   Dispatcher: struct({ HeartbeatPeriod: duration }),
   CAConfig: CA_CONFIG,
   TaskDefaults: optional(struct({ LogDriver: struct({ Name: text, Options: textMap }) })),
-  EncryptionConfig: struct({ AutoLockManagers: AUTOLOCK }),
+  EncryptionConfig: struct({ AutoLockManagers: optional(flag) }),
 });
 
 /** Applies the settings of a request to a cluster's spec. Those that it leaves out stay as they are. */
 export type ClusterChange = (current: ClusterSpec) => ClusterSpec;
 
-function clusterChange(raft: RaftSettings): Decoder<ClusterChange> {
+/** What a swarm spec asks for. */
+export interface ClusterUpdate {
+  readonly change: ClusterChange;
+  /** Undefined leaves it as it is. */
+  readonly autolock: boolean | undefined;
+}
+
+function clusterChange(raft: RaftSettings): Decoder<ClusterUpdate> {
   return mapped(SWARM_SPEC, (given) => {
     for (const [key, value] of Object.entries(raft) as [keyof RaftSettings, number][]) {
       if (given.Raft[key] === 0 || given.Raft[key] === value) continue;
       const reason = key.endsWith('Tick') ? 'it is fixed' : 'set it on each manager (see "skep-manager --help")';
       throw unsupported(`Changing Raft.${key}`, reason);
     }
-    return (current) => {
+    const change: ClusterChange = (current) => {
       const heartbeatPeriodMs = given.Dispatcher.HeartbeatPeriod || current.heartbeatPeriodMs;
       const log = given.TaskDefaults?.LogDriver;
       return defined({
@@ -131,11 +136,12 @@ function clusterChange(raft: RaftSettings): Decoder<ClusterChange> {
           log === undefined ? current.defaultLogDriver : omitBlank({ name: log.Name, options: log.Options }),
       });
     };
+    return { change, autolock: given.EncryptionConfig.AutoLockManagers };
   });
 }
 
 /** The body of POST /swarm/update. */
-export function parseClusterUpdate(body: unknown, raft: RaftSettings): Parsed<ClusterChange> {
+export function parseClusterUpdate(body: unknown, raft: RaftSettings): Parsed<ClusterUpdate> {
   const reading = new Reading();
   return { value: readBody(clusterChange(raft), body, reading), warnings: reading.warnings };
 }
@@ -144,6 +150,7 @@ export function parseClusterUpdate(body: unknown, raft: RaftSettings): Parsed<Cl
 export interface SwarmInit {
   readonly request: InitRequest;
   readonly forceNewCluster: boolean;
+  readonly autolock: boolean;
   readonly availability: NodeAvailability;
   readonly change: ClusterChange;
 }
@@ -163,7 +170,7 @@ export function parseSwarmInit(body: unknown, raft: RaftSettings): Parsed<SwarmI
     DefaultAddrPool: texts,
     SubnetSize: uint32,
     ForceNewCluster: flag,
-    AutoLockManagers: AUTOLOCK,
+    AutoLockManagers: flag,
     Spec: clusterChange(raft),
   });
   const given = readBody(decoder, body, reading);
@@ -177,7 +184,8 @@ export function parseSwarmInit(body: unknown, raft: RaftSettings): Parsed<SwarmI
     request: { ...addressesOf(given), ...pools },
     forceNewCluster: given.ForceNewCluster,
     availability: given.Availability ?? 'active',
-    change: given.Spec,
+    autolock: given.AutoLockManagers || given.Spec.autolock === true,
+    change: given.Spec.change,
   };
   return { value, warnings: reading.warnings };
 }
@@ -192,6 +200,11 @@ export function parseSwarmJoin(body: unknown): Parsed<JoinRequest> {
   }
   const value = { ...addressesOf(given), managerAddresses: given.RemoteAddrs, token: given.JoinToken };
   return { value, warnings: reading.warnings };
+}
+
+/** The key in the body of POST /swarm/unlock. */
+export function parseSwarmUnlock(body: unknown): string {
+  return readBody(struct({ UnlockKey: text }), body, new Reading()).UnlockKey;
 }
 
 function addressesOf(

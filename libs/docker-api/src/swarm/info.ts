@@ -57,15 +57,20 @@ export function formatManagerInfo(state: {
 
 /** The Swarm section outside a cluster, on a worker, or on a manager that is not active. */
 export function formatIdleInfo(
-  status: { readonly nodeId: string; readonly role?: string; readonly managerAddress?: string },
+  status: {
+    readonly nodeId: string;
+    readonly role?: string;
+    readonly managerAddress?: string;
+    readonly locked?: boolean;
+  },
   refusal: string,
 ): object {
-  const { nodeId, role, managerAddress } = status;
+  const { nodeId, role, managerAddress, locked } = status;
   const state = role === 'worker' ? 'active' : refusal !== '' ? 'error' : 'pending';
   return defined({
     NodeID: nodeId,
     NodeAddr: '',
-    LocalNodeState: nodeId === '' ? 'inactive' : state,
+    LocalNodeState: nodeId === '' ? 'inactive' : locked === true ? 'locked' : state,
     ControlAvailable: false,
     Error: role === 'manager' ? refusal : '',
     RemoteManagers: managerAddress === undefined ? null : [{ NodeID: '', Addr: managerAddress }],

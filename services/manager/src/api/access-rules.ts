@@ -43,6 +43,8 @@ export const ACCESS_RULES: Readonly<Record<string, Readonly<Record<string, Acces
     rejoin: 'local',
     getLocalStatus: 'local',
     startManager: 'local',
+    unlock: 'local',
+    getNodeKey: 'local',
   },
   Recovery: {
     getRecoveryStatus: 'local',

@@ -1,5 +1,6 @@
 import type { ControlMethods } from '@skep/contracts';
 import type { RpcHandlers } from '@skep/ports';
+import { autolockHandlers } from './cluster/autolock.ts';
 import { backupHandlers } from './cluster/backup.ts';
 import { clusterHandlers } from './cluster/cluster.ts';
 import { configHandlers } from './files/configs.ts';
@@ -42,6 +43,7 @@ export function createControlHandlers(dependencies: ControlDependencies): RpcHan
     ...configHandlers(access, dependencies),
     ...volumeHandlers(access, dependencies),
     ...clusterHandlers(access, dependencies),
+    ...autolockHandlers(access, dependencies),
     ...watchHandlers(access, dependencies),
     ...backupHandlers(access, dependencies),
   };

@@ -1,6 +1,6 @@
 import { copyFile, mkdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { DATA_KEY_FILE, isReplacementDue, NodeFileSystem } from '@skep/adapter-log-store';
+import { DATA_KEY_FILE, isReplacementDue, type KeyFileLock, NodeFileSystem } from '@skep/adapter-log-store';
 import { readState, writeState } from '@skep/adapter-manager-state';
 import type { StateDirectory } from '@skep/adapter-state-dir';
 import { type HardState, type LogIndex, nextConfState, NO_RAFT_ID, type RaftId, type Term } from '@skep/raft';
@@ -26,15 +26,16 @@ export interface LoneMember {
  */
 export async function writeLoneMember(options: {
   readonly raftDirectory: string;
+  readonly lock: KeyFileLock;
   readonly member: LoneMember;
   readonly index: LogIndex;
   readonly term: Term;
   readonly store: Store;
 }): Promise<void> {
-  const { raftDirectory, index, term, store } = options;
+  const { raftDirectory, lock, index, term, store } = options;
   const member = { ...options.member, featureLevel: FEATURE_LEVEL_SUPPORTED };
   store.skipTo(index);
-  const logStore = await createLogStore(raftDirectory);
+  const logStore = await createLogStore(raftDirectory, { lock });
   try {
     await logStore.recover();
     const meta = { index, term, confState: { voters: [member.raftId], learners: [] } };
@@ -45,7 +46,7 @@ export async function writeLoneMember(options: {
     await logStore.close();
   }
   // Last: with this file the directory counts. The log store may have given up earlier keys meanwhile.
-  const directory = await openSealedDirectory(raftDirectory);
+  const directory = await openSealedDirectory(raftDirectory, { lock });
   await writeMemberFile(directory, { raftId: member.raftId, origin: 'joined', members: [member] });
 }
 
@@ -59,8 +60,8 @@ export interface WholeLog {
 }
 
 /** Reads a raft directory that no process uses. Rejects with LogStoreError when it is damaged or in use. */
-export async function readWholeLog(raftDirectory: string): Promise<WholeLog> {
-  const logStore = await createLogStore(raftDirectory);
+export async function readWholeLog(raftDirectory: string, lock: KeyFileLock): Promise<WholeLog> {
+  const logStore = await createLogStore(raftDirectory, { lock });
   try {
     const { snapshot, entries, hardState } = await logStore.recover();
     const state = new AppliedState();

@@ -83,10 +83,11 @@ class Recovery {
     try {
       const { nodeId, advertiseAddress: address } = state.settings;
       const raftDirectory = stateDirectory.raftPath;
-      const log = await readWholeLog(raftDirectory);
+      const log = await readWholeLog(raftDirectory, stateDirectory.lock);
       const replacement = await prepareReplacement(stateDirectory);
       await writeLoneMember({
         raftDirectory: replacement,
+        lock: stateDirectory.lock,
         // A new id: the members that are dropped may come back, and must not be able to speak to this one.
         member: { raftId, nodeId, address },
         index: nextIndex(log.lastIndex),

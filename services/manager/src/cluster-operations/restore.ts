@@ -56,6 +56,7 @@ export async function restoreCluster(
   await stateDirectory.ensureDataKey();
   await writeLoneMember({
     raftDirectory: stateDirectory.raftPath,
+    lock: stateDirectory.lock,
     member: {
       raftId: Buffer.from(random.bytes(8)).toString('hex'),
       nodeId: node.id,

@@ -1,5 +1,5 @@
 import type { LocalNodeMethods, RecoveryMethods } from '@skep/contracts';
-import { DockerError, type RaftSettings } from '@skep/docker-api';
+import { DockerError, swarmLocked, type RaftSettings } from '@skep/docker-api';
 import type { Clock, Logger, RpcHandlers } from '@skep/ports';
 import type { OperatorApi } from '../api/operator-api.ts';
 import type { EnginePool } from '../pool/engine-pool.ts';
@@ -17,6 +17,8 @@ export interface BackendDependencies {
   readonly active: () => ActiveCluster | undefined;
   /** Why a manager with an identity is not active; empty otherwise. */
   readonly refusal: () => string;
+  /** True while the manager waits for its unlock key. */
+  readonly isLocked: () => boolean;
   readonly localNode: RpcHandlers<LocalNodeMethods>;
   readonly recovery: RpcHandlers<RecoveryMethods>;
   /** The manager's own local socket. */
@@ -43,6 +45,7 @@ export class Backend {
   get cluster(): ActiveCluster {
     const active = this.process.active();
     if (active !== undefined) return active;
+    if (this.process.isLocked()) throw swarmLocked();
     const remedy =
       this.process.refusal() ||
       'Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.';

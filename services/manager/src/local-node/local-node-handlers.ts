@@ -1,5 +1,5 @@
 import { joinCluster, type JoinError } from '@skep/adapter-grpc';
-import type { NodeSettings, NodeState, StateDirectory } from '@skep/adapter-state-dir';
+import type { NodeSettings, NodeState } from '@skep/adapter-state-dir';
 import { parseJoinToken, rootDigest } from '@skep/adapter-x509';
 import type {
   InitRequest,
@@ -10,8 +10,9 @@ import type {
   LeaveResponse,
   LocalNodeMethods,
 } from '@skep/contracts';
-import { type Clock, type Logger, type Random, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
+import { type Clock, type Random, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
 import type { Change } from '@skep/store';
+import { createUnlockHandlers, type UnlockDependencies } from '../autolock/unlock-handlers.ts';
 import { createClusterObjects } from '../ca/bootstrap.ts';
 import { type LocalAddress, localNetworks, resolveAddresses, resolveManagerAddress } from './addresses.ts';
 
@@ -19,12 +20,10 @@ import { type LocalAddress, localNetworks, resolveAddresses, resolveManagerAddre
 const JOIN_DEADLINE_MS = 20_000;
 
 /** What the local face of a manager process stands on. */
-export interface LocalNodeDependencies {
-  readonly stateDirectory: StateDirectory;
+export interface LocalNodeDependencies extends UnlockDependencies {
   readonly signer: Signer;
   readonly clock: Clock;
   readonly random: Random;
-  readonly logger: Logger;
   readonly productVersion: string;
   /** This machine's name, for people. */
   readonly hostname: string;
@@ -60,6 +59,7 @@ export function createLocalNodeHandlers(dependencies: LocalNodeDependencies): Rp
       );
     },
     startManager: async () => ({}),
+    ...createUnlockHandlers(dependencies),
     getLocalStatus: async () => {
       const settings = await dependencies.stateDirectory.loadSettings();
       return {
@@ -67,6 +67,7 @@ export function createLocalNodeHandlers(dependencies: LocalNodeDependencies): Rp
         nodeId: settings?.nodeId ?? '',
         clusterId: settings?.clusterId ?? '',
         version: dependencies.productVersion,
+        ...(dependencies.isLocked() && { locked: true }),
         ...(settings === undefined ? {} : { role: settings.role, managerAddress: settings.managerAddresses[0] ?? '' }),
       };
     },

@@ -1,6 +1,6 @@
 import { NodeCredentials } from '@skep/adapter-grpc';
 import { SnapshotFormatError } from '@skep/adapter-manager-state';
-import type { NodeState } from '@skep/adapter-state-dir';
+import { LOCKED_MESSAGE, type NodeState } from '@skep/adapter-state-dir';
 import { LogStoreError } from '@skep/ports';
 import { type Change, FeatureLevelError, StoreFormatError } from '@skep/store';
 import { isMemberRefusal } from '../cluster-operations/ask-to-join.ts';
@@ -48,6 +48,11 @@ export class ClusterMembership {
   /** Why the machine takes no part although it has an identity; empty when it does, or has none. */
   get refusal(): string {
     return this.why;
+  }
+
+  /** True while the process waits for the unlock key. */
+  get isLocked(): boolean {
+    return this.why === LOCKED_MESSAGE;
   }
 
   /** What it means for the cluster when this manager goes. */

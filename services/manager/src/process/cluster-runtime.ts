@@ -33,6 +33,7 @@ import { createOperatorApi, type OperatorApi } from '../api/operator-api.ts';
 import { Autoscaler } from '../controllers/autoscaling/autoscaler.ts';
 import { queryPrometheus } from '../controllers/autoscaling/prometheus-query.ts';
 import { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
+import { LockFollower } from '../autolock/lock-follower.ts';
 import { createCaHandlers } from '../ca/ca-handlers.ts';
 import { OwnCertificate } from '../ca/own-certificate.ts';
 import { isMemberRefusal } from '../cluster-operations/ask-to-join.ts';
@@ -245,6 +246,7 @@ export class ClusterRuntime implements Runnable {
     await stateDirectory.ensureDataKey();
     const store = await open({
       stateDirectory: stateDirectory.path,
+      lock: stateDirectory.lock,
       self: { nodeId: state.settings.nodeId, address: state.settings.advertiseAddress },
       createTransport: (events: RaftTransportEvents, directory: MemberDirectory) => {
         transport = new GrpcRaftTransport({ events, directory, credentials, logger });
@@ -282,8 +284,11 @@ export class ClusterRuntime implements Runnable {
       giveUpLeadership: () => this.store.giveUpLeadership(),
     });
     const certificate = new OwnCertificate({ ...this.options, store: this.store });
+    const autolock = new LockFollower({ store: this.store, lock: this.options.stateDirectory.lock, clock, logger });
     try {
-      await new RunnableGroup('cluster', [this.store, this.onceInitialised(duties), certificate], logger).run(signal);
+      await new RunnableGroup('cluster', [this.store, this.onceInitialised(duties), autolock, certificate], logger).run(
+        signal,
+      );
     } finally {
       unfollow();
       unwatch();

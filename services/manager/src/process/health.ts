@@ -10,10 +10,13 @@ export function managerHealth(store: ReplicatedStore | undefined): string {
 }
 
 /** Handlers of the health service. Every part of a manager hangs on consensus, so all answer alike. */
-export function createHealthHandlers(store: () => ReplicatedStore | undefined): RpcHandlers<HealthMethods> {
+export function createHealthHandlers(
+  store: () => ReplicatedStore | undefined,
+  refusal: () => string = () => '',
+): RpcHandlers<HealthMethods> {
   return {
     check: () => {
-      const reason = managerHealth(store());
+      const reason = refusal() || managerHealth(store());
       return Promise.resolve({ status: reason === '' ? 'serving' : 'not-serving', reason });
     },
   };

@@ -1,9 +1,10 @@
 import { RpcServer } from '@skep/adapter-grpc';
-import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
+import { LOCKED_MESSAGE, type NodeState, type StateDirectory } from '@skep/adapter-state-dir';
 import type { HealthMethods, LocalNodeMethods, RecoveryMethods } from '@skep/contracts';
 import type { Clock, Logger, Random, Signer } from '@skep/ports';
 import { authoriseWithoutStore } from '../api/access.ts';
 import { OPERATOR_METHODS, type OperatorServices } from '../api/methods.ts';
+import { toLockedRpcError } from '../autolock/unlock-handlers.ts';
 import { createRecoveryHandlers } from '../cluster-operations/recovery-handlers.ts';
 import { toRpcError } from '../api/base/errors.ts';
 import { Backend } from '../http/backend.ts';
@@ -49,7 +50,10 @@ export class ManagerProcess {
 
   constructor(options: ManagerProcessOptions) {
     this.options = options;
-    this.local = new RpcServer({ logger: options.logger, mapError: toRpcError });
+    this.local = new RpcServer({
+      logger: options.logger,
+      mapError: (error) => toLockedRpcError(error) ?? toRpcError(error),
+    });
     const membership = new ClusterMembership(
       { ...options, onHealthChange: (isServing) => this.setServing?.(isServing) },
       this.stop.signal,
@@ -65,6 +69,8 @@ export class ManagerProcess {
       isServing: () => membership.runtime !== undefined,
       describeLoss: () => membership.describeLoss(),
       halt: () => membership.halt(''),
+      isLocked: () => membership.isLocked,
+      onUnlocked: (state) => this.onUnlocked(state),
     });
     this.local.addService<LocalNodeMethods>('LocalNode', localNode, authoriseWithoutStore('LocalNode'));
     const refusal = (): string => membership.refusal;
@@ -85,6 +91,7 @@ export class ManagerProcess {
       ...options,
       active: () => membership.runtime,
       refusal,
+      isLocked: () => membership.isLocked,
       localNode,
       recovery,
       localAddresses: systemAddresses,
@@ -96,7 +103,7 @@ export class ManagerProcess {
       },
     });
     this.local.addService<RecoveryMethods>('Recovery', recovery, authoriseWithoutStore('Recovery'));
-    const health = createHealthHandlers(() => membership.runtime?.store);
+    const health = createHealthHandlers(() => membership.runtime?.store, refusal);
     this.local.addService<HealthMethods>('Health', health, authoriseWithoutStore('Health'));
   }
 
@@ -105,15 +112,25 @@ export class ManagerProcess {
     return this.membership.refusal || managerHealth(this.membership.runtime?.store);
   }
 
+  /** True while the process waits for the unlock key. */
+  get isLocked(): boolean {
+    return this.membership.isLocked;
+  }
+
   /** Listens, and goes on as what the machine is. Then runs until `end` is called or a part fails. */
   async run(): Promise<void> {
     const { stateDirectory, socketPath, logger } = this.options;
     this.setServing = (await this.local.addStandardServices()).setServing;
     this.setServing(false);
+    const isLocked = (await stateDirectory.loadSettings()) !== undefined && (await stateDirectory.lock.isLocked());
+    if (isLocked) {
+      await this.membership.halt(LOCKED_MESSAGE);
+      logger.warn('manager-locked', { remedy: LOCKED_MESSAGE });
+    }
     await this.local.listenUnix(socketPath);
     logger.info('local-api-listening', { socketPath });
     try {
-      const state = await stateDirectory.loadIdentity();
+      const state = isLocked ? undefined : await stateDirectory.loadIdentity();
       if (state?.settings.role === 'manager') await this.resume(state);
       await this.ended.promise;
       await this.membership.ended();
@@ -122,6 +139,18 @@ export class ManagerProcess {
       await this.membership.ended().catch(() => undefined);
       await this.local.stop(STOP_GRACE_MS);
     }
+  }
+
+  /** Does what the start of the process has left out. A failure ends the process, as it would have then. */
+  private async onUnlocked(state: NodeState | undefined): Promise<void> {
+    // Another call with the key was faster.
+    if (!this.isLocked) return;
+    await this.membership.halt('This manager was just unlocked and is starting. Try again.');
+    if (state?.settings.role !== 'manager') return this.membership.halt('');
+    await this.resume(state).catch((error: unknown) => {
+      this.ended.reject(error);
+      throw error;
+    });
   }
 
   /** A manager that is stopped while it still asks to be taken in has not failed. */

@@ -1,4 +1,4 @@
-import type { FileSystem } from '@skep/adapter-log-store';
+import type { FileSystem, KeyFileLock } from '@skep/adapter-log-store';
 import type { MemberAddress } from '@skep/adapter-manager-state';
 import type { Clock, Logger, LogStore, RaftTransport, RaftTransportEvents, Random } from '@skep/ports';
 import type { RaftId } from '@skep/raft';
@@ -54,6 +54,8 @@ export interface RaftNodeOptions extends Partial<SnapshotSettings> {
   readonly stateDirectory: string;
   /** Tests only: 32 bytes that seal everything in `raft/` while `raft/data.key` holds none. */
   readonly dataKey?: Uint8Array;
+  /** Encrypts `raft/data.key` while autolock is on. */
+  readonly lock?: KeyFileLock;
   /** This machine, and where the other managers reach it (host:port). */
   readonly self: { readonly nodeId: string; readonly address: string };
   /** Tests only: another program's. The highest feature level supported. */

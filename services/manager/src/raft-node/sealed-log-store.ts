@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import {
   type FileSystem,
+  type KeyFileLock,
   KeyRing,
   type LogStoreOptions,
   NodeFileSystem,
@@ -15,14 +16,15 @@ interface SealingOptions {
   /** Stands in while the directory has no data.key. */
   readonly dataKey?: Uint8Array;
   readonly fileSystem?: FileSystem;
+  readonly lock?: KeyFileLock;
 }
 
 /** A raft directory with the keys in its data.key. */
 export async function openSealedDirectory(
   raftDirectory: string,
-  { dataKey: standIn, fileSystem = new NodeFileSystem() }: SealingOptions = {},
+  { dataKey: standIn, fileSystem = new NodeFileSystem(), lock }: SealingOptions = {},
 ): Promise<SealedDirectory> {
-  const kept = await readDataKeys(fileSystem, raftDirectory);
+  const kept = await readDataKeys(fileSystem, raftDirectory, lock);
   const [dataKey, ...earlier] = kept ?? [mustExist(standIn, `the data key in ${raftDirectory}`)];
   return { raftDirectory, fileSystem, keys: KeyRing.of(dataKey, earlier) };
 }
@@ -48,7 +50,7 @@ export async function createLogStore(
     dataKey: keys.current.dataKey,
     earlierDataKeys: keys.earlier.map(({ dataKey }) => dataKey),
     saveDataKeys: async (dataKeys) => {
-      await writeDataKeys(fileSystem, raftDirectory, dataKeys);
+      await writeDataKeys(fileSystem, raftDirectory, dataKeys, options.lock);
       const [current, ...earlier] = dataKeys;
       await renewMemberFile({ ...directory, keys: KeyRing.of(mustExist(current, 'a data key'), earlier) });
     },

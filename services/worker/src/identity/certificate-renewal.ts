@@ -1,5 +1,5 @@
 import { type NodeCredentials, renewCertificate, subjectOfCertificate } from '@skep/adapter-grpc';
-import type { StateDirectory } from '@skep/adapter-state-dir';
+import { isLockedError, type StateDirectory } from '@skep/adapter-state-dir';
 import { Permits } from '@skep/adapter-system';
 import { type Validity, validityOf } from '@skep/adapter-x509';
 import type { NodeRole } from '@skep/contracts';
@@ -109,7 +109,11 @@ export class CertificateRenewal implements Runnable {
   /** True when the manager process of the machine has left a newer certificate. */
   private async takeUpNewer(): Promise<boolean> {
     const { credentials, state, logger } = this.parts;
-    const onDisk = (await state.loadIdentity())?.certificates;
+    const identity = await state.loadIdentity().catch((error: unknown) => {
+      // The key in memory can renew the certificate while the manager is locked or stopped.
+      if (!isLockedError(error)) throw error;
+    });
+    const onDisk = identity?.certificates;
     if (
       onDisk === undefined ||
       validityOf(onDisk.certificatePem).untilMs <= validityOf(credentials.identity.certificatePem).untilMs

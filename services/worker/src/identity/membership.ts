@@ -1,6 +1,13 @@
 import { isIPv4 } from 'node:net';
 import { findCluster, joinCluster, NodeCredentials, type TokenReader } from '@skep/adapter-grpc';
-import type { FormerNode, NodeState, StateDirectory } from '@skep/adapter-state-dir';
+import {
+  type FormerNode,
+  isLockedError,
+  LOCKED_MESSAGE,
+  type NodeSettings,
+  type NodeState,
+  type StateDirectory,
+} from '@skep/adapter-state-dir';
 import type { JoinRequest, NodeRole } from '@skep/contracts';
 import { RpcError, type Signer } from '@skep/ports';
 import { hostOf, portOf, sourceAddressTowards, withPort } from './advertise-address.ts';
@@ -35,6 +42,7 @@ export type LeftNode = FormerNode & { readonly role: NodeRole };
 export class Membership {
   private readonly parts: MembershipDependencies;
   private member: NodeState | undefined;
+  private lockedNode: NodeSettings | undefined;
   private isBusy = false;
 
   constructor(parts: MembershipDependencies) {
@@ -45,6 +53,11 @@ export class Membership {
     return this.member;
   }
 
+  /** The node that this machine is, while its key cannot be read because the manager is locked. */
+  get locked(): NodeSettings | undefined {
+    return this.lockedNode;
+  }
+
   /**
    * Removes what is left of a node that this machine no longer is. Rejects with why it can't be done yet: nothing of
    * another node may run here before.
@@ -53,13 +66,21 @@ export class Membership {
     await this.exclusively(() => this.clear());
   }
 
-  /** Takes up the identity that the state directory holds. False when there is none. */
+  /** Takes up the identity that the state directory holds. False when there is none, or it is locked. */
   async resume(): Promise<boolean> {
     if (this.member !== undefined) return true;
-    const present = await this.parts.state.loadIdentity();
-    if (present === undefined) return false;
-    this.begin(present);
-    return true;
+    const { state } = this.parts;
+    try {
+      const present = await state.loadIdentity();
+      this.lockedNode = undefined;
+      // Another call may have been faster.
+      if (present !== undefined && this.current === undefined) this.begin(present);
+      return present !== undefined;
+    } catch (error) {
+      if (!isLockedError(error)) throw error;
+      this.lockedNode = await state.loadSettings();
+      return false;
+    }
   }
 
   /**
@@ -75,6 +96,7 @@ export class Membership {
       if (!isKnown) mustBeComplete(request);
       await this.clear();
       if (await this.resume()) return this.mustBeMember();
+      if (this.lockedNode !== undefined) throw new RpcError('failed-precondition', LOCKED_MESSAGE);
       return await this.joinWithToken(request, deadlineMs, signal);
     });
   }
@@ -117,6 +139,7 @@ export class Membership {
       if (settings?.role === 'manager') await leaveAsManager(force);
       await state.leaveCluster();
       this.member = undefined;
+      this.lockedNode = undefined;
       await this.clear();
       return { nodeId: former.nodeId, clusterId: former.clusterId, role: settings?.role ?? 'worker' };
     });

@@ -1,5 +1,5 @@
 import { JoinError } from '@skep/adapter-grpc';
-import type { NodeState } from '@skep/adapter-state-dir';
+import { isLockedError, type NodeState } from '@skep/adapter-state-dir';
 import type { JoinRequest, LocalNodeMethods } from '@skep/contracts';
 import { type CallContext, RpcError, type RpcErrorCode, type RpcHandlers } from '@skep/ports';
 import { portOf, withPort } from '../identity/advertise-address.ts';
@@ -34,7 +34,7 @@ export function createLocalNodeHandlers(membership: Membership, setup: MachineSe
       return { nodeId, clusterId, role, ...(await setup.afterJoin(role, request.token !== '')) };
     },
     startManager: async () => {
-      const settings = membership.current?.settings;
+      const settings = membership.current?.settings ?? membership.locked;
       if (settings !== undefined) {
         throw new RpcError(
           'failed-precondition',
@@ -53,17 +53,24 @@ export function createLocalNodeHandlers(membership: Membership, setup: MachineSe
       return { nodeId, clusterId, managerAddresses };
     },
     leave: async ({ force }) => await membership.leave(force),
+    unlock: refuseAsWorker,
+    getNodeKey: refuseAsWorker,
     getLocalStatus: async () => {
-      const settings = membership.current?.settings;
+      const settings = membership.current?.settings ?? membership.locked;
       return {
         process: 'worker',
         nodeId: settings?.nodeId ?? '',
         clusterId: settings?.clusterId ?? '',
         version: VERSION,
+        ...(membership.locked && { locked: true }),
         ...(settings === undefined ? {} : { role: settings.role, managerAddress: settings.managerAddresses[0] ?? '' }),
       };
     },
   };
+}
+
+async function refuseAsWorker(): Promise<never> {
+  throw new RpcError('failed-precondition', 'A worker has no unlock key. Send the request to the manager process.');
 }
 
 /** What a cluster answers, with a status of ours when it is no. */
@@ -72,6 +79,7 @@ async function withStatus(joining: Promise<NodeState>): Promise<NodeState> {
     return await joining;
   } catch (error) {
     if (error instanceof JoinError) throw new RpcError(JOIN_FAILURES[error.code], error.message, { cause: error });
+    if (isLockedError(error)) throw new RpcError('failed-precondition', error.message);
     throw error;
   }
 }

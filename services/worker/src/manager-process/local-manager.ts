@@ -49,6 +49,16 @@ export class LocalManager {
     await this.call((client) => client.join(request, { deadlineMs: TAKE_UP_DEADLINE_MS, signal }));
   }
 
+  /** The node's private key; undefined while the manager is locked or does not answer. */
+  async nodeKey(signal: AbortSignal): Promise<string | undefined> {
+    try {
+      return (await this.call((client) => client.getNodeKey({}, { deadlineMs: STATUS_DEADLINE_MS, signal })))
+        .privateKey;
+    } catch {
+      return undefined;
+    }
+  }
+
   /** Has it leave its cluster. Rejects with RpcError `failed-precondition` when that needs force. */
   async leave(force: boolean): Promise<void> {
     await this.call((client) => client.leave({ force }, { deadlineMs: LEAVE_DEADLINE_MS }));

@@ -5,6 +5,7 @@ import { addInspectFlags, type InspectFlags, printInspection } from '../../outpu
 import { listNodes, nodeNamer, READ } from '../../client/listing.ts';
 import { describeCluster } from '../../output/cluster-description.ts';
 import type { Terminal } from '../../cli/terminal.ts';
+import { addClusterUnlock, addClusterUnlockKey } from './cluster-autolock.ts';
 import { addClusterBackup } from './cluster-backup.ts';
 import { addClusterDataKey } from './cluster-data-key.ts';
 import { addClusterRebalance } from './cluster-rebalance.ts';
@@ -22,6 +23,8 @@ export function addCluster(program: Command, terminal: Terminal): void {
   addClusterRestore(cluster, terminal);
   addClusterRecover(cluster, terminal);
   addClusterDataKey(cluster, terminal);
+  addClusterUnlock(cluster, terminal);
+  addClusterUnlockKey(cluster, terminal);
 }
 
 function addClusterInspect(parent: Command, terminal: Terminal): void {

@@ -22,7 +22,7 @@ export function addInfo(program: Command, terminal: Terminal): void {
     await withConnection({ ...endpoint, address: await answeringAddress(endpoint.address) }, async (connection) => {
       const node = await readNodeStatus(connection, READ);
       const isManager = node.process === 'manager' && node.nodeId !== '' && node.role !== 'worker';
-      const found = isManager ? await readCluster(connection) : undefined;
+      const found = isManager && node.locked !== true ? await readCluster(connection) : undefined;
       if (flags.format === 'json') printJson(terminal.out, { node, cluster: found?.cluster });
       else terminal.out.write(describeNode(node) + (found === undefined ? '' : `\n${found.description}`));
     });
@@ -35,7 +35,8 @@ async function answeringAddress(address: string): Promise<string> {
   return siblingSocket(address, 'worker') ?? address;
 }
 
-function describeNode({ nodeId, clusterId, role, process, managerAddress, version }: GetLocalStatusResponse): string {
+function describeNode(status: GetLocalStatusResponse): string {
+  const { nodeId, clusterId, role, process, managerAddress, version, locked } = status;
   if (nodeId === '') {
     return renderPairs([
       ['Version', version],
@@ -46,6 +47,7 @@ function describeNode({ nodeId, clusterId, role, process, managerAddress, versio
     ['Version', version],
     ['Node', nodeId],
     ['Role', role ?? process],
+    ['State', locked === true ? 'locked; run "swarmctl cluster unlock"' : undefined],
     ['Cluster', clusterId],
     ['Manager address', managerAddress],
   ]);

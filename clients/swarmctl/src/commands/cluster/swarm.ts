@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import type { Terminal } from '../../cli/terminal.ts';
+import { addClusterUnlock, addClusterUnlockKey } from './cluster-autolock.ts';
 import { addClusterUpdate } from './cluster-update.ts';
 import { addInit } from './init.ts';
 import { addJoin } from './join.ts';
@@ -10,6 +11,7 @@ import { addLeave } from './leave.ts';
 export function addSwarm(program: Command, terminal: Terminal): void {
   const swarm = program
     .command('swarm')
-    .description('Docker-compatible aliases for init, join, join-token, leave and cluster update');
-  for (const add of [addInit, addJoin, addJoinToken, addLeave, addClusterUpdate]) add(swarm, terminal);
+    .description('Docker-compatible aliases for init, join, join-token, leave and cluster commands');
+  for (const add of [addInit, addJoin, addJoinToken, addLeave, addClusterUpdate, addClusterUnlock, addClusterUnlockKey])
+    add(swarm, terminal);
 }

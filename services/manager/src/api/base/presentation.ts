@@ -3,9 +3,14 @@ import type { StoredObject } from '@skep/store';
 import { memberOfNode } from '../../raft-node/member-choice.ts';
 import type { ManagerMember, ReplicatedStore } from '../../replicated-store.ts';
 
-/** The cluster as callers may see it: without the private key and the join tokens. */
+/** The cluster as callers may see it: without its keys and join tokens. */
 export function redactCluster(cluster: Cluster): Cluster {
-  return { ...cluster, rootCa: { ...cluster.rootCa, privateKey: '', joinTokens: { worker: '', manager: '' } } };
+  const autolock = cluster.autolock && { ...cluster.autolock, unlockKey: '', pendingUnlockKey: '' };
+  return {
+    ...cluster,
+    ...(autolock && { autolock }),
+    rootCa: { ...cluster.rootCa, privateKey: '', joinTokens: { worker: '', manager: '' } },
+  };
 }
 
 /** The same stored service gives the same object, so that callers can cache by identity. */

@@ -55,7 +55,7 @@ export function clusterHandlers(
     },
 
     rotateJoinToken: async ({ role }, context) => ({
-      tokens: await rotate(access, context, (view) => planRotation(view, role, createJoinToken)),
+      tokens: await writeWithRetry(access, context, (view) => planRotation(view, role, createJoinToken)),
     }),
 
     getManagerStatus: async () => {
@@ -124,11 +124,11 @@ function planUpdate(view: StoreView, { versionIndex, spec }: UpdateClusterReques
 }
 
 /** The caller named no version, so a conflict is not the caller's: the plan is made again. */
-async function rotate(
+export async function writeWithRetry<T>(
   access: StoreAccess,
   context: CallContext,
-  plan: (view: StoreView) => WritePlan<JoinTokens>,
-): Promise<JoinTokens> {
+  plan: (view: StoreView) => WritePlan<T>,
+): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await access.write(context, plan);

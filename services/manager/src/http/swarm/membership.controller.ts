@@ -5,7 +5,7 @@ import { Controller, Post } from '@nestjs/common';
 import { RpcChannel } from '@skep/adapter-grpc';
 import { parseJoinToken } from '@skep/adapter-x509';
 import type { InitRequest, LocalNodeMethods, NodeAvailability } from '@skep/contracts';
-import { type ClusterChange, DockerError, parseSwarmInit, parseSwarmJoin } from '@skep/docker-api';
+import { type ClusterChange, DockerError, parseSwarmInit, parseSwarmJoin, swarmLocked } from '@skep/docker-api';
 import { defaultClusterSpec, describeProblems, validateClusterSpec } from '@skep/objects';
 import type { RpcClient } from '@skep/ports';
 import { Backend } from '../backend.ts';
@@ -31,6 +31,7 @@ export class MembershipController {
     call.warn(warnings);
     if (nodeId !== '') {
       if (!value.forceNewCluster) throw alreadyMember();
+      if (this.backend.process.isLocked()) throw swarmLocked();
       await recovery.forceNewCluster({}, call.context);
       return call.reply(200, nodeId);
     }
@@ -40,6 +41,7 @@ export class MembershipController {
       call.context,
     );
     await this.configure(call, made.nodeId, value.change, value.availability);
+    if (value.autolock) await this.backend.api.Control.updateAutolock({ action: 'enable' }, call.context);
     call.warn([...warnings, ...(await this.joinWorker([made.advertiseAddress]))]);
     call.reply(200, made.nodeId);
   }
@@ -68,6 +70,12 @@ export class MembershipController {
     const { nodeId, role } = await localNode.getLocalStatus({}, call.context);
     if (nodeId === '') throw new DockerError(503, 'This node is not part of a swarm');
     const force = call.flag('force');
+    if (!force && this.backend.process.isLocked()) {
+      throw new DockerError(
+        503,
+        'Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message.',
+      );
+    }
     try {
       // The worker makes this process leave too. The other way round, its containers would stay.
       const left = await this.askWorker((worker) => worker.leave({ force }, { deadlineMs: LEAVE_DEADLINE_MS }));

@@ -1,10 +1,11 @@
+import { finished } from 'node:stream/promises';
 import { Controller, Get, Post } from '@nestjs/common';
-import { autolockNotImplemented, formatCluster, parseClusterUpdate, parseVersion } from '@skep/docker-api';
+import { DockerError, formatCluster, parseClusterUpdate, parseSwarmUnlock, parseVersion } from '@skep/docker-api';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
-import { about } from './errors.ts';
+import { about, hasCode } from './errors.ts';
 
-/** The cluster's settings and join tokens. */
+/** The cluster's settings, join tokens and unlock key. */
 @Controller('swarm')
 export class SwarmController {
   constructor(private readonly backend: Backend) {}
@@ -22,25 +23,50 @@ export class SwarmController {
   async update(@Call() call: DockerCall): Promise<void> {
     const { Control } = this.backend.api;
     const versionIndex = parseVersion('swarm', call.query.get('version'));
-    if (call.flag('rotateManagerUnlockKey')) throw autolockNotImplemented();
-    const { value: change, warnings } = parseClusterUpdate(await call.json(), this.backend.process.raft);
+    const { value, warnings } = parseClusterUpdate(await call.json(), this.backend.process.raft);
     const { cluster } = await Control.getCluster({}, call.context);
-    await about('swarm', cluster.id, Control.updateCluster({ versionIndex, spec: change(cluster.spec) }, call.context));
+    await about(
+      'swarm',
+      cluster.id,
+      Control.updateCluster({ versionIndex, spec: value.change(cluster.spec) }, call.context),
+    );
     if (call.flag('rotateWorkerToken')) await Control.rotateJoinToken({ role: 'worker' }, call.context);
     if (call.flag('rotateManagerToken')) await Control.rotateJoinToken({ role: 'manager' }, call.context);
+    const isOn = cluster.autolock?.enabled === true;
+    const wantsOn = value.autolock ?? isOn;
+    const rotates = wantsOn && call.flag('rotateManagerUnlockKey');
+    if (wantsOn !== isOn || rotates) {
+      await Control.updateAutolock({ action: !wantsOn ? 'disable' : isOn ? 'rotate' : 'enable' }, call.context);
+    }
     call.warn(warnings);
     call.reply(200);
   }
 
-  /** An empty key is Docker's answer for a cluster without autolock. Outside a cluster, the read fails. */
+  /** An empty key is Docker's answer for a cluster without autolock. A new key takes effect once it has been sent. */
   @Get('unlockkey')
   async unlockKey(@Call() call: DockerCall): Promise<void> {
-    await this.backend.api.Control.getCluster({}, call.context);
-    call.reply(200, { UnlockKey: '' });
+    const { Control } = this.backend.api;
+    const { unlockKey, pending } = await Control.getUnlockKey({}, call.context);
+    call.reply(200, { UnlockKey: unlockKey });
+    if (!pending) return;
+    try {
+      await finished(call.response);
+      // The client may have hung up by now.
+      await Control.confirmUnlockKey({ unlockKey }, { ...call.context, signal: new AbortController().signal });
+    } catch (error) {
+      this.backend.process.logger.warn('unlock-key-not-confirmed', { error });
+    }
   }
 
   @Post('unlock')
-  unlock(): never {
-    throw autolockNotImplemented();
+  async unlock(@Call() call: DockerCall): Promise<void> {
+    const { localNode, isLocked } = this.backend.process;
+    const unlockKey = parseSwarmUnlock(await call.json());
+    if (!isLocked()) throw new DockerError(409, 'swarm is not locked');
+    await localNode.unlock({ unlockKey }, call.context).catch((error: unknown) => {
+      if (!hasCode(error, 'invalid-argument')) throw error;
+      throw new DockerError(401, `swarm could not be unlocked: invalid key provided. ${error.message}`);
+    });
+    call.reply(200);
   }
 }

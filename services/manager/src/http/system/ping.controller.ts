@@ -18,9 +18,9 @@ export class PingController {
   }
 
   private answer(call: DockerCall, text: string): void {
-    const { active, refusal } = this.backend.process;
+    const { active, refusal, isLocked } = this.backend.process;
     const swarm = active() !== undefined ? 'active/manager' : refusal() === '' ? 'inactive' : 'error';
-    call.response.setHeader('Swarm', swarm);
+    call.response.setHeader('Swarm', isLocked() ? 'locked' : swarm);
     call.response.setHeader('Builder-Version', '2');
     call.response.setHeader('Cache-Control', 'no-cache, no-store, must-revalidate');
     call.response.setHeader('Pragma', 'no-cache');
