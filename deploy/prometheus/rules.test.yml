@@ -559,6 +559,22 @@ tests:
           - labels: 'ALERTS{alertname="SkepNetworkOverlapsRoute", alertstate="firing", severity="warning", network="front"}'
             value: 1
 
+  - name: a locked manager
+    interval: 1m
+    input_series:
+      - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
+        values: '1x10'
+      - series: 'skep_manager_locked{job="skep-manager", instance="m1:9323"}'
+        values: '0x10'
+      - series: 'skep_manager_locked{job="skep-manager", instance="m2:9323"}'
+        values: '1x10'
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - labels: '{alertname="SkepManagerLocked", instance="m2:9323"}'
+            value: 1
+
   - name: certificates with 30 days, 3 days and no time left, and a node with a fault
     interval: 1m
     input_series:

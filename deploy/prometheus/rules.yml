@@ -46,6 +46,13 @@ groups:
           description: >-
             The manager is partitioned from the others, or the cluster has no leader. Check that the managers can reach
             each other on port 2377.
+      - alert: SkepManagerLocked
+        expr: skep_manager_locked == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Manager {{ $labels.instance }} is locked.
+          description: It does not count towards the quorum. Run "swarmctl cluster unlock" on its machine.
       - alert: SkepManagerUnreachable
         expr: skep:raft_member_reachable:bool == 0
         for: 1m

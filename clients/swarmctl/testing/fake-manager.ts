@@ -298,6 +298,9 @@ export class FakeManager {
       promoteNode: (request, context) => this.operations.promoteNode?.(request, context) ?? unused(),
       demoteNode: (request, context) => this.operations.demoteNode?.(request, context) ?? unused(),
       removeNode: (request, context) => this.operations.removeNode?.(request, context) ?? unused(),
+      updateAutolock: unused,
+      getUnlockKey: unused,
+      confirmUnlockKey: unused,
       backUpCluster: (request, context, out) => this.operations.backUpCluster?.(request, context, out) ?? unused(),
       getJoinTokens: async () => ({
         tokens: { worker: 'SWMTKN-1-worker', manager: 'SWMTKN-1-manager' },
@@ -379,6 +382,8 @@ export class FakeManager {
         return { nodeId: anId('manager1'), clusterId: anId('cluster'), role: 'manager' };
       },
       startManager: async () => ({}),
+      unlock: () => Promise.reject(new RpcError('failed-precondition', 'This manager is not locked.')),
+      getNodeKey: async () => ({ privateKey: '' }),
       getLocalStatus: async (request, context) =>
         this.localNode.getLocalStatus?.(request, context) ?? {
           process: 'manager',

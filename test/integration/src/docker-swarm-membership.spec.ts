@@ -49,7 +49,7 @@ describe.skipIf(DOCKER === undefined)('docker swarm init, join and leave', () =>
   });
 
   it('creates no cluster when a setting is refused', async () => {
-    for (const flag of ['--autolock', '--data-path-port 4789', '--dispatcher-heartbeat 1ms']) {
+    for (const flag of ['--data-path-port 4789', '--dispatcher-heartbeat 1ms']) {
       expect(await docker(first, `swarm init ${flag}`)).toMatchObject({ code: 1 });
     }
     expect(await state(first)).toBe('inactive');

@@ -164,8 +164,8 @@ describe('updates', () => {
   it("keep the cluster's own settings", () => {
     const spec = { ...defaultClusterSpec(), allowPrivileged: true, defaultLogDriver: { name: 'local', options: {} } };
     const { Spec } = json(formatCluster({ ...aCluster(), spec }, RAFT));
-    expect(parseClusterUpdate(Spec, RAFT).value(spec)).toEqual(spec);
-    const slower = parseClusterUpdate({ Dispatcher: { HeartbeatPeriod: 5e9 } }, RAFT).value(spec);
+    expect(parseClusterUpdate(Spec, RAFT).value.change(spec)).toEqual(spec);
+    const slower = parseClusterUpdate({ Dispatcher: { HeartbeatPeriod: 5e9 } }, RAFT).value.change(spec);
     expect(slower).toEqual({ ...spec, heartbeatPeriodMs: 5_000, nodeDownGraceMs: 20_000 });
   });
 });

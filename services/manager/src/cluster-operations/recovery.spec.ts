@@ -127,7 +127,7 @@ describe('a restore', () => {
     expect(restored).toMatchObject({ advertiseAddress: '10.9.9.9:2377', formerManagerIds: [anId('boss')] });
     const settings = (await stateDirectory.loadIdentity())?.settings;
     expect(settings).toMatchObject({ nodeId: restored.nodeId, role: 'manager', managerAddresses: ['10.9.9.9:2377'] });
-    const log = await readWholeLog(stateDirectory.raftPath);
+    const log = await readWholeLog(stateDirectory.raftPath, stateDirectory.lock);
     expect(log.lastIndex).toBe((header?.kind === 'header' ? header.appliedIndex : 0) + SKIPPED_INDEXES);
     expect(log.state.members.list()).toMatchObject([{ nodeId: restored.nodeId, address: '10.9.9.9:2377' }]);
     const { store } = log.state;
@@ -139,7 +139,7 @@ describe('a restore', () => {
 
   it('holds no changes for those who have seen what came after the backup', async () => {
     await restore();
-    const { lastIndex, state } = await readWholeLog(stateDirectory.raftPath);
+    const { lastIndex, state } = await readWholeLog(stateDirectory.raftPath, stateDirectory.lock);
     expect(state.store.changes.floor).toBe(lastIndex);
   });
 
@@ -171,13 +171,13 @@ describe('a restore', () => {
 describe('a new cluster that is forced', () => {
   it('holds no changes for those who have seen what the survivor never had', async () => {
     await restore();
-    const before = await readWholeLog(stateDirectory.raftPath);
+    const before = await readWholeLog(stateDirectory.raftPath, stateDirectory.lock);
     const { store } = controlFixture();
     store.setLeadership({ role: 'follower', leaderRaftId: '', leaderAddress: '', isReadyLeader: false });
     const rotateDataKey = () => Promise.reject(new Error('not part of this'));
     const handlers = handlersFor({ store: () => Object.assign(store, { rotateDataKey }) });
     const { raftId } = await handlers.forceNewCluster({}, aCall());
-    const { lastIndex, state } = await readWholeLog(stateDirectory.raftPath);
+    const { lastIndex, state } = await readWholeLog(stateDirectory.raftPath, stateDirectory.lock);
     expect(state.members.list()).toMatchObject([{ raftId }]);
     expect(state.store.list('node')).toEqual(before.state.store.list('node'));
     expect(lastIndex).toBe(before.lastIndex + SKIPPED_INDEXES);
@@ -191,8 +191,9 @@ describe('the start after a power cut, while a new cluster was forced', () => {
   /** Everything up to the renames: the new log lies whole beside the old one. */
   async function prepare(): Promise<void> {
     await restore();
-    const { state, lastIndex, term } = await readWholeLog(stateDirectory.raftPath);
+    const { state, lastIndex, term } = await readWholeLog(stateDirectory.raftPath, stateDirectory.lock);
     await writeLoneMember({
+      lock: stateDirectory.lock,
       raftDirectory: await prepareReplacement(stateDirectory),
       member: { raftId: NEW_RAFT_ID, nodeId: anId('self'), address: '10.9.9.9:2377' },
       index: nextIndex(lastIndex),
@@ -211,7 +212,7 @@ describe('the start after a power cut, while a new cluster was forced', () => {
 
   it('keeps to the old log when that was still in its place, and removes the new one', async () => {
     await prepare();
-    const { state } = await readWholeLog(stateDirectory.raftPath);
+    const { state } = await readWholeLog(stateDirectory.raftPath, stateDirectory.lock);
     expect(await start()).toBe(state.members.list()[0]?.raftId);
     expect((await readdir(stateDirectory.path)).sort()).toEqual(['certificates', 'node.json', 'raft', 'worker']);
   });

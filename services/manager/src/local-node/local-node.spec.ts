@@ -59,6 +59,8 @@ async function createMachine(change: Partial<LocalNodeDependencies> = {}) {
       joined.push(state);
       machine.serving = true;
     },
+    isLocked: () => false,
+    onUnlocked: async () => {},
     isServing: () => machine.serving,
     describeLoss: () => 'it is the only manager',
     halt: async () => {
