@@ -24,7 +24,7 @@ describe.skipIf(DOCKER === undefined)('autolock', () => {
       expect(await new DiskLock(node(name).stateDirectory).matches(unlockKey)).toBe(true);
     });
   const containers = async () =>
-    (await runCommand([DOCKER, '-H', `unix://${node('w1').host.dockerSocket}`, 'ps', '-q'], {})).stdout;
+    (await runCommand([DOCKER, '-H', `unix://${node('w1').host.dockerSocket}`, 'ps', '-q'])).stdout;
   let key = '';
 
   async function restart(name) {
@@ -80,11 +80,11 @@ describe.skipIf(DOCKER === undefined)('autolock', () => {
 
   it('lets skep-inspect read the disk only with the key', async () => {
     const inspect = [releasedProgram('skep-inspect'), '--state-dir', node('m1').stateDirectory];
-    expect(await runCommand(inspect, {})).toMatchObject({ code: 2, stderr: expect.stringContaining('is locked') });
+    expect(await runCommand(inspect)).toMatchObject({ code: 2, stderr: expect.stringContaining('is locked') });
     const file = path.join(pool.configDirectory, 'key');
     writeFileSync(file, `${key}\n`);
     const { clusterId } = await status(node('m1'));
-    const shown = await runCommand([...inspect, '--unlock-key-file', file, 'objects', 'cluster', clusterId], {});
+    const shown = await runCommand([...inspect, '--unlock-key-file', file, 'objects', 'cluster', clusterId]);
     expect(shown).toMatchObject({ code: 0, stdout: expect.stringContaining('"unlockKey": "(redacted)"') });
   });
 
@@ -109,7 +109,8 @@ describe.skipIf(DOCKER === undefined)('autolock', () => {
     await restart('w1');
     await until('the worker has its identity', isMember);
     await node('w1').kill();
-    await node('w1').restartPromoted();
+    for (const verb of ['stop', 'start'])
+      await node('w1').host.run([`${node('w1').host.directory}/manager-keeper.sh`, verb]);
     await node('w1').start();
     await until('the worker waits', async () => expect(await status(node('w1'))).toMatchObject({ locked: true }));
     expect(await containers()).toBe(before);
@@ -159,7 +160,7 @@ describe.skipIf(DOCKER === undefined)('autolock', () => {
     await until('m2 is locked', async () => expect(await status(m2)).toMatchObject({ locked: true }));
     await ctl('leave --force', m2);
     expect(existsSync(`${m2.stateDirectory}/lock.json`)).toBe(false);
-    await withPassphrase(`cluster restore ${backup} ${advertise}`, m2);
+    await withPassphrase(`cluster restore --yes ${backup} ${advertise}`, m2);
     await lockedWith('m2', key);
     expectNoPlainKey('m2');
     await ctl('leave --force', m2);

@@ -1,5 +1,6 @@
 import { VirtualClock } from '@skep/testing';
 import { expect, it, vi } from 'vitest';
+import { silentLogger } from '../../testing/silent-logger.ts';
 import { LockFollower } from './lock-follower.ts';
 
 it('ignores the keys that a replay passes through, and pending ones', async () => {
@@ -13,6 +14,7 @@ it('ignores the keys that a replay passes through, and pending ones', async () =
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
+    rotateDataKey: vi.fn(),
     readBarrier: vi.fn(async () => {
       if (autolock.unlockKey === 'old') autolock = { enabled: true, unlockKey: 'current', pendingUnlockKey: 'next' };
     }),
@@ -26,7 +28,7 @@ it('ignores the keys that a replay passes through, and pending ones', async () =
     },
   };
   const end = new AbortController();
-  const running = new LockFollower({ store, lock, clock: new VirtualClock(), logger: console }).run(end.signal);
+  const running = new LockFollower({ store, lock, clock: new VirtualClock(), logger: silentLogger }).run(end.signal);
   await vi.waitFor(() => expect(written).toEqual(['current']));
   autolock = { enabled: true, unlockKey: 'next', pendingUnlockKey: '' };
   for (const listener of [...listeners]) listener();

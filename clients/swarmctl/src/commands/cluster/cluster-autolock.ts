@@ -1,5 +1,5 @@
 import type { GetUnlockKeyResponse } from '@skep/contracts';
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
@@ -60,13 +60,6 @@ export function addClusterUnlockKey(parent: Command, terminal: Terminal): void {
       }
     });
   });
-}
-
-/** `--autolock[=false]`, as Docker has it. */
-export function autolockOption(): Option {
-  return new Option('--autolock [boolean]', 'Require an unlock key to start a manager, and print the key')
-    .choices(['true', 'false'])
-    .preset('true');
 }
 
 /** Turns autolock on and prints the key, or turns it off. */

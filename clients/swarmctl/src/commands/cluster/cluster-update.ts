@@ -19,7 +19,7 @@ import { changeLogDriver } from '../../spec/node-access.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
-import { autolockOption, setAutolock } from './cluster-autolock.ts';
+import { setAutolock } from './cluster-autolock.ts';
 
 /** `swarmctl cluster update` */
 export function addClusterUpdate(parent: Command, terminal: Terminal): void {
@@ -43,7 +43,8 @@ export function addClusterUpdate(parent: Command, terminal: Terminal): void {
     .option('--certificate-validity <duration>', 'Validity period of node certificates (default 2160h, or 90 days)')
     .option('--allow-privileged', 'Allow privileged services')
     .option('--no-allow-privileged', 'Reject privileged services; running containers are not affected')
-    .addOption(autolockOption())
+    .option('--autolock', 'Require an unlock key to start a manager, and print the key')
+    .option('--no-autolock', 'Let managers start without an unlock key; the same as --autolock=false')
     .option('--prometheus-url <url>', "Prometheus server for autoscaling queries; '' to unset")
     .option('--log-driver <name>', "Default log driver for tasks; '' for the engine's default")
     .addOption(repeatable('--log-opt <NAME=VALUE>', 'Log driver option'));
@@ -52,7 +53,7 @@ export function addClusterUpdate(parent: Command, terminal: Terminal): void {
   command.addHelpText('after', EXAMPLES);
   command.action(async (flags: Readonly<Record<string, unknown>>) => {
     const reader = new FlagReader(flags, 'update');
-    const { autolock } = flags;
+    const autolock = reader.switch('autolock');
     if (!reader.hasAny(NAMES) && autolock === undefined) {
       throw new CliError(
         'usage',
@@ -62,7 +63,7 @@ export function addClusterUpdate(parent: Command, terminal: Terminal): void {
     warn(terminal, ...malformedLogOptions(reader));
     await withConnection(addressFor(command, terminal), async (connection) => {
       if (reader.hasAny(NAMES)) await update(connection, reader);
-      if (autolock !== undefined) await setAutolock(connection, terminal, autolock === 'true');
+      if (autolock !== undefined) await setAutolock(connection, terminal, autolock);
       printLine(terminal.out, 'Updated.');
     });
   });

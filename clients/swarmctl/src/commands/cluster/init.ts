@@ -6,7 +6,7 @@ import { parseInteger } from '../../spec/flag-reader.ts';
 import { accept } from '../../spec/flag-reader.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
-import { autolockOption, setAutolock } from './cluster-autolock.ts';
+import { setAutolock } from './cluster-autolock.ts';
 
 /** Making the first certificates and the first entries of the log. */
 const INIT_DEADLINE_MS = 60_000;
@@ -14,7 +14,7 @@ const INIT_DEADLINE_MS = 60_000;
 interface InitFlags {
   readonly advertiseAddr?: string;
   readonly listenAddr?: string;
-  readonly autolock?: string;
+  readonly autolock?: boolean;
   readonly addressPool?: readonly string[];
   readonly subnetSize?: string;
   readonly defaultAddrPool?: readonly string[];
@@ -30,7 +30,7 @@ export function addInit(program: Command, terminal: Terminal): void {
       '--advertise-addr <address>',
       "Address advertised to other nodes, as host or host:port (default: this node's only address)",
     )
-    .addOption(autolockOption())
+    .option('--autolock', 'Require an unlock key to start a manager, and print the key')
     .option('--listen-addr <address>', 'Listen address, as host:port (default 0.0.0.0:2377)')
     .addOption(
       repeatable(
@@ -76,7 +76,7 @@ Examples:
       printLine(terminal.out, `    swarmctl join --token ${made.workerJoinToken} ${made.advertiseAddress}`);
       printLine(terminal.out);
       printLine(terminal.out, 'To add a manager, run "swarmctl join-token manager" and follow the instructions.');
-      if (flags.autolock === 'true') {
+      if (flags.autolock === true) {
         printLine(terminal.out);
         await setAutolock(connection, terminal, true);
       }
