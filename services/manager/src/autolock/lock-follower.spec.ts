@@ -28,7 +28,7 @@ it('ignores the keys that a replay passes through, and pending ones', async () =
     },
   };
   const end = new AbortController();
-  const running = new LockFollower({ store, lock, clock: new VirtualClock(), logger: silentLogger }).run(end.signal);
+  const running = new LockFollower({ store, lock, clock: new VirtualClock(), logger: silentLogger() }).run(end.signal);
   await vi.waitFor(() => expect(written).toEqual(['current']));
   autolock = { enabled: true, unlockKey: 'next', pendingUnlockKey: '' };
   for (const listener of [...listeners]) listener();
