@@ -66,7 +66,7 @@ export default tseslint.config(
               bannedExternalImports: ['@grpc/*', '@nestjs/*', 'rxjs', 'ioredis', 'pino', 'prom-client'],
             },
             { sourceTag: 'type:contracts', onlyDependOnLibsWithTags: [] },
-            { sourceTag: 'type:format', onlyDependOnLibsWithTags: ['type:core', 'type:contracts'] },
+            { sourceTag: 'type:format', onlyDependOnLibsWithTags: ['type:core', 'type:contracts', 'type:testing'] },
             { sourceTag: 'type:port', onlyDependOnLibsWithTags: ['type:core', 'type:contracts'] },
             { sourceTag: 'type:use-case', onlyDependOnLibsWithTags: ['type:core', 'type:port', 'type:contracts'] },
             {

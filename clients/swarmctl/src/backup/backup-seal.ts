@@ -175,6 +175,9 @@ export function decodeFileHeader(bytes: Buffer, path: string): SealParameters {
     salt: bytes.subarray(24, 24 + SALT_BYTES),
     keyCheck: bytes.subarray(40, 40 + KEY_CHECK_BYTES),
   };
+  const { costLog2, blockSize, parallelism } = parameters;
+  // The bounds of RFC 7914.
+  if (costLog2 < 1 || costLog2 >= 16 * blockSize || parallelism < 1) return refuse('its key derivation is invalid');
   if (memoryOf(parameters) > SCRYPT_BYTES_MAX) return refuse('its key derivation needs more memory than is allowed');
   return parameters;
 }

@@ -71,10 +71,11 @@ export async function* followEvents(options: EventStreamOptions): AsyncGenerator
 /** One change for each event of a stream of network events. */
 export async function* readNetworkChanges(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<NetworkChange> {
   for await (const line of readLines(chunks)) {
-    const { Type: type, Action: action, Actor: actor } = JSON.parse(line) as EventJson;
+    // A line that cannot be read may have reported any change.
+    const { Type: type, Action: action, Actor: actor } = parseLine(line);
     if (type === 'container' && action !== 'rename') continue;
     const name = actor?.Attributes?.['name'];
-    yield { removed: action === 'destroy' && name !== undefined ? [name] : [] };
+    yield { removed: action === 'destroy' && typeof name === 'string' ? [name] : [] };
   }
 }
 
@@ -106,16 +107,11 @@ interface ParsedEvent {
 
 /** Reads one line; undefined when it is not an event. `timeNano` is taken from the text: it exceeds 2^53. */
 export function parseEvent(line: string): ParsedEvent | undefined {
-  let json: EventJson;
-  try {
-    json = JSON.parse(line) as EventJson;
-  } catch {
-    return undefined;
-  }
+  const json = parseLine(line);
   // The last match: a label could contain the same text, but Docker writes labels (the actor) before the times.
   const timeText = [...line.matchAll(/"timeNano":(\d+)/g)].at(-1)?.[1];
   const containerId = json.Actor?.ID;
-  if (timeText === undefined || containerId === undefined || json.Action === undefined) return undefined;
+  if (timeText === undefined || typeof containerId !== 'string' || typeof json.Action !== 'string') return undefined;
   const timeNano = BigInt(timeText);
   const name = json.Action.split(':', 1)[0] ?? '';
   const action = name === 'health_status' ? 'health' : ACTIONS.find((known) => known === name);
@@ -128,6 +124,15 @@ export function parseEvent(line: string): ParsedEvent | undefined {
 }
 
 /** Docker puts it among the labels. */
+/** Has no fields if the line is no JSON object. */
+function parseLine(line: string): EventJson {
+  try {
+    return (JSON.parse(line) as EventJson | null) ?? {};
+  } catch {
+    return {};
+  }
+}
+
 function exitCodeOf(
   action: EngineEvent['action'],
   { exitCode }: Readonly<Record<string, string>>,

@@ -101,11 +101,16 @@ export function decodeItems(bytes: Buffer): readonly LogItem[] | undefined {
   let at = 0;
   while (at < bytes.length) {
     const read = readItem(bytes, at);
-    if (read === undefined) return undefined;
+    if (read === undefined || !countsOf(read.item).every(Number.isSafeInteger)) return undefined;
     items.push(read.item);
     at = read.end;
   }
   return items;
+}
+
+function countsOf(item: LogItem): readonly number[] {
+  if (item.kind === 'entry') return [item.entry.term, item.entry.index];
+  return item.kind === 'origin' ? [item.lastTerm, item.lastIndex] : [item.hardState.term, item.hardState.commit];
 }
 
 function readItem(bytes: Buffer, start: number): { item: LogItem; end: number } | undefined {
@@ -151,7 +156,5 @@ function writeCount(bytes: Buffer, at: number, value: number): void {
 }
 
 function readCount(bytes: Buffer, at: number): number {
-  const value = bytes.readUInt32LE(at) + bytes.readUInt32LE(at + 4) * 0x1_0000_0000;
-  assert(Number.isSafeInteger(value), () => `${value} on disk is no count`);
-  return value;
+  return bytes.readUInt32LE(at) + bytes.readUInt32LE(at + 4) * 0x1_0000_0000;
 }

@@ -39,7 +39,10 @@ export async function readSealedJson<T>(
   const bytes = await unlessMissing(() => readWholeFile(fileSystem, path));
   if (bytes === undefined) return undefined;
   const written = parse(bytes, path) as WrittenJson;
-  if (written.format !== FORMAT) return { value: written as T, isSealedWithCurrent: false };
+  // The first release wrote the value plain. Any field of a sealed file shows that this is not such a file.
+  const isPlain = !Array.isArray(written) && !['format', 'keyCheck', 'sealed'].some((field) => field in written);
+  if (isPlain) return { value: written as T, isSealedWithCurrent: false };
+  if (written.format !== FORMAT) throw new LogStoreError('corrupt', `${path} is damaged: its format is unknown`);
   if (written.version !== VERSION) {
     const problem = `${path} has version ${String(written.version)}, this program reads version ${VERSION}`;
     throw new LogStoreError('unsupported-version', problem);

@@ -1,4 +1,11 @@
-export { decodeMember, encodeMember, fromRecorded, type MemberAddress, type RecordedMember } from './member-address.ts';
+export {
+  decodeMember,
+  encodeMember,
+  fromRecorded,
+  type MemberAddress,
+  parseMember,
+  type RecordedMember,
+} from './member-address.ts';
 export {
   type CapturedState,
   readState,

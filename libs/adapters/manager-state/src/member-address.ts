@@ -1,6 +1,5 @@
-import { assert } from '@skep/base';
 import type { ConfChange, RaftId } from '@skep/raft';
-import { FEATURE_LEVEL_UNSAID } from '@skep/store';
+import { FEATURE_LEVEL_UNSAID, parseJsonObject, StoreFormatError } from '@skep/store';
 
 /**
  * Who a member is, where it listens and what it supports: what the conf change that adds it carries, and what a
@@ -23,9 +22,18 @@ export function encodeMember(member: MemberAddress): Uint8Array {
 
 /** The member that a conf change adds. Stops the program when the change contradicts itself. */
 export function decodeMember(change: ConfChange): MemberAddress {
-  const member = fromRecorded(JSON.parse(Buffer.from(change.context).toString()) as RecordedMember);
-  assert(member.raftId === change.member, `a change of member ${change.member} names ${member.raftId}`);
-  return member;
+  const member = parseMember(parseJsonObject(Buffer.from(change.context).toString(), 'The member of a change'));
+  if (member.raftId === change.member) return member;
+  throw new StoreFormatError('malformed', `A change of member ${change.member} names ${member.raftId}.`);
+}
+
+/** A member as it was read from a disk or a peer. Throws StoreFormatError. */
+export function parseMember(value: unknown): MemberAddress {
+  const member = fromRecorded((value ?? {}) as RecordedMember);
+  const { raftId, nodeId, address, featureLevel } = member;
+  if ([raftId, nodeId, address].every((text) => typeof text === 'string') && Number.isInteger(featureLevel))
+    return member;
+  throw new StoreFormatError('malformed', 'A member lacks its Raft ID, node ID, address or feature level.');
 }
 
 /** A member as any version of the program has written it down. */

@@ -1,5 +1,5 @@
-import { type Snapshot, Store, type StoreReader, type StoreView } from '@skep/store';
-import { fromRecorded, type MemberAddress, type RecordedMember } from './member-address.ts';
+import { parseJsonObject, type Snapshot, Store, StoreFormatError, type StoreReader, type StoreView } from '@skep/store';
+import { type MemberAddress, parseMember } from './member-address.ts';
 
 /**
  * What a snapshot holds, as text: a line with the members, then the store's own lines, each ended by a newline.
@@ -110,6 +110,16 @@ export class StateReader {
   }
 
   push(piece: Uint8Array): void {
+    try {
+      this.readLines(piece);
+    } catch (error) {
+      if (error instanceof StoreFormatError || error instanceof SnapshotFormatError) throw error;
+      // Invalid UTF-8, or an object that the store's indexes cannot take.
+      throw new StoreFormatError('malformed', `The snapshot is malformed: ${String(error)}.`);
+    }
+  }
+
+  private readLines(piece: Uint8Array): void {
     const lines = (this.rest + this.decoder.decode(piece, { stream: true })).split('\n');
     this.rest = lines.pop() ?? '';
     for (const line of lines) {
@@ -131,12 +141,12 @@ function nextTurn(): Promise<void> {
 }
 
 function parseHeader(line: string): readonly MemberAddress[] {
-  const header = JSON.parse(line) as { readonly format?: unknown; readonly members?: unknown };
-  if (header.format !== FORMAT || !Array.isArray(header.members)) {
+  const header = parseJsonObject(line, "The snapshot's first line");
+  if (header['format'] !== FORMAT || !Array.isArray(header['members'])) {
     throw new SnapshotFormatError(
-      `The snapshot has format ${String(header.format)}, and this program reads format ${FORMAT}. ` +
+      `The snapshot has format ${String(header['format'])}, and this program reads format ${FORMAT}. ` +
         'Upgrade Skep to the version that wrote it.',
     );
   }
-  return (header.members as readonly RecordedMember[]).map(fromRecorded);
+  return header['members'].map(parseMember);
 }

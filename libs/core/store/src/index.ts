@@ -15,7 +15,7 @@ export {
   LEVEL_OF_VOLUMES,
   mustSupportLevel,
 } from './feature-level.ts';
-export { StoreFormatError } from './format-error.ts';
+export { parseJsonObject, StoreFormatError } from './format-error.ts';
 export { isObjectKind, OBJECT_KINDS } from './kinds.ts';
 export { labelsOf, nameOf } from './object-facts.ts';
 export { ObjectSizes } from './object-sizes.ts';

@@ -19,14 +19,23 @@ export interface EventOrigin {
   readonly networks: ReadonlyMap<string, Network>;
 }
 
+function parseLine(line: string): (EngineEvent & { readonly timeNano: number }) | undefined {
+  try {
+    return JSON.parse(line) as EngineEvent & { readonly timeNano: number };
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * An engine's event as the pool reports it: with its node, as classic Swarm did, and with a network as clients know it.
  * Undefined for a gateway network, a node's copy of a cluster network coming or going, and a line that is not an event.
  */
 export function toPoolEvent(line: string, origin: EventOrigin): EventLine | undefined {
   const digits = /"timeNano":(\d+)\}\s*$/.exec(line)?.[1];
-  if (digits === undefined) return undefined;
-  const { timeNano: _rounded, ...event } = JSON.parse(line) as EngineEvent & { readonly timeNano: number };
+  const parsed = parseLine(line);
+  if (digits === undefined || parsed === undefined) return undefined;
+  const { timeNano: _rounded, ...event } = parsed;
   const attributes = event.Actor?.Attributes ?? {};
   const engineName = event.Type === 'network' ? (attributes['name'] ?? '') : '';
   const network = origin.networks.get(engineName);

@@ -7,7 +7,8 @@ import {
   readSealedJson,
   writeSealedJson,
 } from '@skep/adapter-log-store';
-import { fromRecorded, type MemberAddress, type RecordedMember } from '@skep/adapter-manager-state';
+import { type MemberAddress, parseMember, type RecordedMember } from '@skep/adapter-manager-state';
+import { LogStoreError } from '@skep/ports';
 import type { RaftId } from '@skep/raft';
 
 /**
@@ -33,7 +34,7 @@ export interface SealedDirectory {
 /** Undefined when this machine is no member yet. Rejects with LogStoreError when the file can't be opened. */
 export async function readMemberFile(directory: SealedDirectory): Promise<MemberFile | undefined> {
   const written = (await open(directory))?.value;
-  return written && { ...written, members: written.members.map(fromRecorded) };
+  return written && { ...written, members: written.members.map(parseMember) };
 }
 
 /** Durable when it resolves. */
@@ -48,8 +49,16 @@ export async function renewMemberFile(directory: SealedDirectory): Promise<void>
   if (opened?.isSealedWithCurrent === false) await write(directory, opened.value);
 }
 
-function open({ raftDirectory, fileSystem, keys }: SealedDirectory): Promise<OpenedJson<WrittenFile> | undefined> {
-  return readSealedJson(fileSystem, join(raftDirectory, MEMBER_FILE), keys);
+async function open({
+  raftDirectory,
+  fileSystem,
+  keys,
+}: SealedDirectory): Promise<OpenedJson<WrittenFile> | undefined> {
+  const path = join(raftDirectory, MEMBER_FILE);
+  const opened = await readSealedJson<WrittenFile>(fileSystem, path, keys);
+  if (opened === undefined || (typeof opened.value.raftId === 'string' && Array.isArray(opened.value.members)))
+    return opened;
+  throw new LogStoreError('corrupt', `${path} is damaged: it lacks the Raft ID or the members`);
 }
 
 function write({ raftDirectory, fileSystem, keys }: SealedDirectory, member: WrittenFile): Promise<void> {

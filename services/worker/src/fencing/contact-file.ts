@@ -1,6 +1,7 @@
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { BootMoment } from '@skep/task-machine';
+import { readSavedState } from '../saved-state.ts';
 
 interface SavedContact extends BootMoment {
   readonly format: 1;
@@ -19,13 +20,8 @@ export class ContactFile {
 
   /** Undefined when there is none, or what is there is not one: the node then counts as partitioned. */
   async load(): Promise<BootMoment | undefined> {
-    try {
-      const { format, bootId, sinceBootMs } = JSON.parse(await readFile(this.path, 'utf8')) as SavedContact;
-      return format === 1 ? { bootId, sinceBootMs } : undefined;
-    } catch (error) {
-      if (error instanceof SyntaxError || (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-      throw error;
-    }
+    const saved = await readSavedState<SavedContact>(this.path, { bootId: 'string', sinceBootMs: 'number' });
+    return saved && { bootId: saved.bootId, sinceBootMs: saved.sinceBootMs };
   }
 
   async save({ bootId, sinceBootMs }: BootMoment): Promise<void> {

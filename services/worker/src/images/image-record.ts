@@ -1,8 +1,9 @@
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { PoolImage } from '@skep/contracts';
 import { deepEqual, listedImageName } from '@skep/objects';
 import type { PulledImage } from '@skep/task-machine';
+import { readSavedState } from '../saved-state.ts';
 
 /** More are not remembered: those pulled first are then no longer Skep's to remove. */
 const IMAGES_MAX = 10_000;
@@ -37,14 +38,11 @@ export class ImageRecord {
   }
 
   async load(): Promise<void> {
-    try {
-      const saved = JSON.parse(await readFile(this.path, 'utf8')) as SavedImages;
-      if (saved.format !== 1) return;
-      this.images = new Map(saved.images.map((image) => [image.reference, image]));
-      this.pool = saved.poolImages ?? [];
-    } catch (error) {
-      if (!(error instanceof SyntaxError) && (error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-    }
+    const shape = { images: [{ reference: 'string' }], 'poolImages?': [{ name: 'string' }] } as const;
+    const saved = await readSavedState<SavedImages>(this.path, shape);
+    if (saved === undefined) return;
+    this.images = new Map(saved.images.map((image) => [image.reference, image]));
+    this.pool = saved.poolImages ?? [];
   }
 
   /** The worker has pulled this. */

@@ -1,6 +1,7 @@
-import { mkdir, open, readFile, rename } from 'node:fs/promises';
+import { mkdir, open, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Task } from '@skep/contracts';
+import { readSavedState } from '../saved-state.ts';
 
 /** What a worker must know to go on when it starts again and no manager can be reached. Never a secret's content. */
 interface SavedAssignments {
@@ -19,14 +20,8 @@ export class AssignmentFile {
 
   /** The tasks that were assigned when the file was last written; none when there is no file, or not one of ours. */
   async load(): Promise<readonly Task[]> {
-    try {
-      const saved = JSON.parse(await readFile(this.path, 'utf8')) as SavedAssignments;
-      return saved.format === 1 ? saved.tasks : [];
-    } catch (error) {
-      // Unreadable is as good as absent: the managers send the assignments again, and containers are found by label.
-      if (error instanceof SyntaxError || (error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-      throw error;
-    }
+    const shape = { tasks: [{ id: 'string', spec: {}, status: {} }] } as const;
+    return (await readSavedState<SavedAssignments>(this.path, shape))?.tasks ?? [];
   }
 
   async save(tasks: readonly Task[]): Promise<void> {

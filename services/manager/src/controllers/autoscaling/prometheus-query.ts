@@ -37,12 +37,13 @@ export function readAnswer(status: number, text: string): QueryAnswer {
   const failed = (reason: string): QueryAnswer => ({ kind: 'failed', reason });
   let body: AnswerJson;
   try {
-    body = JSON.parse(text) as AnswerJson;
+    body = (JSON.parse(text) as AnswerJson | null) ?? {};
   } catch {
     return failed(`the response (status ${status}) is not from Prometheus`);
   }
   if (body.status !== 'success') {
-    return failed(`Prometheus rejected the query: ${(body.error ?? `status ${status}`).slice(0, ERROR_LENGTH_MAX)}`);
+    const reason = typeof body.error === 'string' ? body.error : `status ${status}`;
+    return failed(`Prometheus rejected the query: ${reason.slice(0, ERROR_LENGTH_MAX)}`);
   }
   const { resultType, result } = body.data ?? {};
   const values = valuesOf(resultType, result);
@@ -55,7 +56,7 @@ export function readAnswer(status: number, text: string): QueryAnswer {
 
 interface AnswerJson {
   readonly status?: unknown;
-  readonly error?: string;
+  readonly error?: unknown;
   readonly data?: { readonly resultType?: string; readonly result?: unknown };
 }
 
@@ -64,7 +65,7 @@ function valuesOf(resultType: string | undefined, result: unknown): readonly num
   if (!Array.isArray(result)) return undefined;
   if (resultType === 'scalar') return [Number(result[1])];
   if (resultType !== 'vector') return undefined;
-  return result.map((series: { readonly value?: readonly unknown[] }) => Number(series.value?.[1]));
+  return result.map((series: { readonly value?: readonly unknown[] } | null) => Number(series?.value?.[1]));
 }
 
 async function readText(response: Response): Promise<string> {

@@ -1,4 +1,5 @@
 import { type ClientHttp2Session, constants, type OutgoingHttpHeaders } from 'node:http2';
+import { DockerError } from '@skep/docker-api';
 import protobuf from 'protobufjs';
 import { DOCKERFILE_BYTES_MAX } from './base-images.ts';
 import { framed, messagesOf } from './grpc-relay.ts';
@@ -123,5 +124,9 @@ function mayBeDockerfile({ path, mode, size }: NonNullable<Packet['stat']>): boo
 }
 
 function decode<T>(type: string, message: Buffer): T {
-  return MESSAGES.lookupType(type).decode(message) as T;
+  try {
+    return MESSAGES.lookupType(type).decode(message) as T;
+  } catch (cause) {
+    throw new DockerError(400, `The BuildKit message ${type} is not valid protobuf.`, { cause });
+  }
 }

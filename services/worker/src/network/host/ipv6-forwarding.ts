@@ -21,7 +21,9 @@ export class Ipv6Forwarding {
 
   constructor(host: Pick<IprouteHost, 'sysctl' | 'ensureSysctl'>, directory: string) {
     this.host = host;
-    this.file = new StateFile(`${directory}/ipv6-parameters.json`);
+    this.file = new StateFile(`${directory}/ipv6-parameters.json`, {
+      parameters: [{ path: 'string', found: 'string', set: 'string' }],
+    });
   }
 
   /** Idempotent. `devices` are all that the node has. */

@@ -20,7 +20,9 @@ export class MadeChains {
   ) {
     this.host = parts.host;
     this.filter = parts.filter;
-    this.file = new StateFile(`${directory}/firewall-chains.json`);
+    this.file = new StateFile(`${directory}/firewall-chains.json`, {
+      chains: [{ program: 'string', chain: 'string' }],
+    });
   }
 
   /** To be called before rules are put into these chains of the filter table. */

@@ -1,8 +1,16 @@
-import { mkdir, open, readFile, rename, rm } from 'node:fs/promises';
+import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { NetworkState } from '@skep/contracts';
 import type { LocalContainer } from './local-containers.ts';
 import type { TaskNaming } from './task-networking.ts';
+import { readSavedState, type Shape } from '../../saved-state.ts';
+
+const NETWORK_STATE: Shape = {
+  state: { peers: [{}], networks: [{}], ports: [{}] },
+  tasks: [{}],
+  'containers?': [{}],
+  'precedence?': {},
+};
 
 /** What the agent must know to keep the data plane alive when it starts again and no manager can be reached. */
 export interface SavedNetworkState {
@@ -23,21 +31,17 @@ export class StateFile<Saved extends { readonly format: 1 } = SavedNetworkState>
   /** As it was last read or written. */
   latest: Saved | undefined;
   private readonly path: string;
+  private readonly shape: Shape;
 
-  constructor(path: string) {
+  constructor(path: string, shape: Shape = NETWORK_STATE) {
+    this.shape = shape;
     this.path = path;
   }
 
   /** Undefined when there is none, or what is there is not one. */
   async load(): Promise<Saved | undefined> {
-    try {
-      const saved = JSON.parse(await readFile(this.path, 'utf8')) as Saved;
-      this.latest = saved.format === 1 ? saved : undefined;
-      return this.latest;
-    } catch (error) {
-      if (error instanceof SyntaxError || (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-      throw error;
-    }
+    this.latest = await readSavedState<Saved>(this.path, this.shape);
+    return this.latest;
   }
 
   async remove(): Promise<void> {

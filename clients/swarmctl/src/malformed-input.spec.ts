@@ -1,0 +1,57 @@
+import { createHash } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { Readable } from 'node:stream';
+import { crc32 } from 'node:zlib';
+import { checkParser, inChunks, malformedBytes, malformedText } from '@skep/testing/malformed';
+import { afterAll, expect, it, vi } from 'vitest';
+import { readBackup, writeBackup } from './backup/backup-file.ts';
+import { CliError } from './cli/cli-error.ts';
+import { readFrames } from './client/interactive.ts';
+import { parseTemplate } from './output/template.ts';
+
+// The real cost would take minutes.
+vi.mock('node:crypto', async (original) => {
+  const real = await original();
+  const scrypt = (secret, salt, length, options, done) =>
+    real.scrypt(secret, salt, length, { ...options, N: Math.min(options.N, 2), p: Math.min(options.p, 2) }, done);
+  return { ...real, scrypt };
+});
+
+const directory = mkdtempSync(`${tmpdir()}/skep-malformed-`);
+afterAll(() => rmSync(directory, { recursive: true }));
+
+it('refuses a damaged backup, or reads what was written', { timeout: 60_000 }, async () => {
+  const file = `${directory}/backup`;
+  const data = Buffer.from('the state');
+  const end = { kind: 'end', sizeBytes: data.length, digest: createHash('sha256').update(data).digest() };
+  const messages = [{ kind: 'header', clusterId: 'c1' }, { kind: 'data', data }, end];
+  await writeBackup(file, 'secret', Readable.from(messages));
+  const intact = readFileSync(file);
+  const read = async (bytes) => {
+    writeFileSync(file, bytes);
+    expect(await Array.fromAsync(readBackup(file, 'secret'))).toEqual(messages);
+  };
+  await read(intact);
+  await checkParser(malformedBytes(intact), read, CliError);
+  const withOtherCost = malformedBytes(intact.subarray(12, 24)).map((cost) => {
+    const bytes = Buffer.from(intact).fill(0, 12, 24);
+    cost.copy(bytes, 12, 0, 12);
+    bytes.writeUInt32LE(crc32(bytes.subarray(0, 60)), 60);
+    return bytes;
+  });
+  await checkParser(withOtherCost, read, CliError);
+});
+
+it('takes no more from any exec stream than it holds', () =>
+  checkParser(malformedBytes('\u0001\0\0\0\0\0\0\u0002ab\u0002\0\0\0\0\0\0\u0001c'), async (bytes) => {
+    const frames = await Array.fromAsync(readFrames(inChunks(bytes)));
+    expect(Buffer.concat(frames.map(({ data }) => data)).length).toBeLessThanOrEqual(bytes.length);
+  }));
+
+it('reads or refuses any --format template', () =>
+  checkParser(
+    malformedText('{{.ID}}\t{{json .Spec}} {{index .Labels "a"}}'),
+    (text) => parseTemplate(text, '--format'),
+    CliError,
+  ));

@@ -1,0 +1,50 @@
+import { gzipSync } from 'node:zlib';
+import { DockerError } from '@skep/docker-api';
+import { findTemplateProblem, parseConstraint, parseImageReference, parseJobSchedule } from '@skep/objects';
+import { checkParser, inChunks, malformedBytes, malformedJson, malformedText } from '@skep/testing/malformed';
+import { Header } from 'tar';
+import { expect, it } from 'vitest';
+import { readAnswer } from './controllers/autoscaling/prometheus-query.ts';
+import { decodeBuild, decodeFrontendOptions, decodeResultDigests } from './http/images/buildkit.ts';
+import { scanContext } from './http/images/context-scan.ts';
+import { framed, messagesOf } from './http/images/grpc-relay.ts';
+
+/** A protobuf field of less than 128 bytes. */
+const field = (number, text) => String.fromCharCode(number * 8 + 2, text.length) + text;
+const SOLVE = field(1, 'ref') + field(3, 'moby') + field(4, field(1, 'name') + field(2, 'web:1'));
+
+it('passes any build context on unchanged', { timeout: 60_000 }, () => {
+  const archive = Buffer.alloc(1536);
+  new Header({ path: 'Dockerfile', size: 6, type: 'File', mode: 0o644 }).encode(archive);
+  archive.write('FROM a', 512);
+  return checkParser(malformedBytes(archive, gzipSync(archive)), async (bytes) => {
+    const passed = await Array.fromAsync(scanContext(inChunks(bytes, 300), 'Dockerfile', async () => {}));
+    expect(Buffer.concat(passed).equals(bytes)).toBe(true);
+  });
+});
+
+it('takes only whole messages from any gRPC stream', () =>
+  checkParser(malformedBytes(Buffer.concat([framed(Buffer.from(SOLVE)), framed(Buffer.alloc(0))])), async (bytes) => {
+    const messages = await Array.fromAsync(messagesOf(inChunks(bytes)));
+    expect(Buffer.concat(messages.map(framed)).length).toBeLessThanOrEqual(bytes.length);
+  }));
+
+it.each([decodeBuild, decodeFrontendOptions, decodeResultDigests])(
+  'reads or refuses any BuildKit message: %o',
+  (decode) => checkParser(malformedBytes(SOLVE, field(1, field(1, 'a') + field(2, 'b'))), decode, DockerError),
+);
+
+it('takes a number or a failure from any Prometheus response', () => {
+  const vector = { status: 'success', data: { resultType: 'vector', result: [{ value: [1, '2'] }] } };
+  return checkParser(malformedJson(vector, { status: 'error', error: 'no' }), (text) => {
+    const answer = readAnswer(200, text);
+    if (answer.kind !== 'failed') expect(answer.value).toBeGreaterThanOrEqual(0);
+  });
+});
+
+it.each([
+  ['template', '{{.Service.Name}}-{{index .Service.Labels "a\\n"}}', findTemplateProblem],
+  ['constraint', 'node.labels.zone != a', parseConstraint],
+  ['image reference', `example.com:5000/a/b:1@sha256:${'0'.repeat(64)}`, parseImageReference],
+  ['schedule', '*/5 1-3 * JAN mon,fri', (cron) => parseJobSchedule({ cron, timeZone: 'UTC' })],
+])('judges any %s in a spec without throwing', (_name, sample, parse) => checkParser(malformedText(sample), parse));
