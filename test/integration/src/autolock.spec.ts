@@ -34,7 +34,9 @@ describe.skipIf(DOCKER === undefined)('autolock', () => {
   }
 
   function expectNoPlainKey(name) {
-    const files = readdirSync(node(name).stateDirectory, { recursive: true }).filter((file) => file.endsWith('.key'));
+    const files = readdirSync(node(name).stateDirectory, { recursive: true }).filter((file) =>
+      /(node|data)\.key/.test(file),
+    );
     expect(files.length).toBeGreaterThanOrEqual(2);
     for (const file of files) {
       expect(readFileSync(path.join(node(name).stateDirectory, file), 'utf8')).toMatch(/^-----BEGIN SKEP LOCKED KEY/);
@@ -58,6 +60,7 @@ describe.skipIf(DOCKER === undefined)('autolock', () => {
     }
     expect(await ctl('swarm unlock-key -q')).toBe(`${key}\n`);
     expect(await ctl('cluster inspect --format json')).not.toMatch(KEY);
+    expect(await ctl('audit --format json')).not.toMatch(KEY);
     expect(node('m1').process.logTail(10_000)).toContain('data-key-rotated');
     expect(node('m1').process.logTail(10_000)).not.toMatch(KEY);
   });
@@ -72,7 +75,9 @@ describe.skipIf(DOCKER === undefined)('autolock', () => {
     expect((await docker('info --format {{.Swarm.LocalNodeState}}')).stdout).toBe('locked\n');
     expect((await docker('node ls')).stderr).toContain('Swarm is encrypted and needs to be unlocked');
     expect((await docker('swarm leave')).stderr).toContain('Swarm is encrypted and locked');
-    const get = (page) => pool.cluster.client.run(['curl', '-si', `http://${node('m1').metricsAddress}/${page}`]);
+    const print = 'fetch(process.argv[1]).then(async (reply) => console.log(reply.status, await reply.text()))';
+    const get = (page) =>
+      pool.cluster.client.exec([process.execPath, '-e', print, `http://${node('m1').metricsAddress}/${page}`]);
     expect((await get('healthz')).stdout).toMatch(/503[^]*locked/);
     expect((await get('metrics')).stdout).toMatch(/^skep_manager_locked(\{.*\})? 1$/m);
     expect(node('m1').process.logTail()).toContain('manager-locked');
@@ -86,6 +91,8 @@ describe.skipIf(DOCKER === undefined)('autolock', () => {
     const { clusterId } = await status(node('m1'));
     const shown = await runCommand([...inspect, '--unlock-key-file', file, 'objects', 'cluster', clusterId]);
     expect(shown).toMatchObject({ code: 0, stdout: expect.stringContaining('"unlockKey": "(redacted)"') });
+    const entries = await runCommand([...inspect, '--unlock-key-file', file, 'entries', '--format', 'json']);
+    expect(entries).toMatchObject({ code: 0, stdout: expect.not.stringMatching(KEY) });
   });
 
   it('opens a manager that missed a rotation with the previous key, and then gives it the new one', async () => {
@@ -109,8 +116,9 @@ describe.skipIf(DOCKER === undefined)('autolock', () => {
     await restart('w1');
     await until('the worker has its identity', isMember);
     await node('w1').kill();
-    for (const verb of ['stop', 'start'])
-      await node('w1').host.run([`${node('w1').host.directory}/manager-keeper.sh`, verb]);
+    const { host, dockerApiSocketPath } = node('w1');
+    const keeper = ['env', `SKEP_DOCKER_API_SOCKET=${dockerApiSocketPath}`, `${host.directory}/manager-keeper.sh`];
+    for (const verb of ['stop', 'start']) await host.exec([...keeper, verb]);
     await node('w1').start();
     await until('the worker waits', async () => expect(await status(node('w1'))).toMatchObject({ locked: true }));
     expect(await containers()).toBe(before);

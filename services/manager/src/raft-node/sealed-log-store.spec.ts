@@ -21,14 +21,22 @@ async function* stream(text: string): AsyncGenerator<Uint8Array> {
 
 describe('the member file', () => {
   it('opens after any steps with data keys, wherever the power fails', async () => {
-    const step = fc.constantFrom('rotate', 'snapshot', 'restart');
+    const step = fc.constantFrom('rotate', 'snapshot', 'restart', 'switch-autolock');
     const property = fc.asyncProperty(
       fc.integer(),
       fc.array(step, { minLength: 1, maxLength: 8 }),
       fc.nat(120),
       async (seed, steps, operations) => {
         const disk = simulatedDisk(seed);
-        const options = { dataKey: DATA_KEY, fileSystem: disk, keepOldSnapshots: 0, segmentBytes: 2048 };
+        let isLocked = false;
+        const lock = {
+          seal: async (plain) => (isLocked ? Buffer.from(`locked ${Buffer.from(plain).toString('hex')}`) : plain),
+          open: async (bytes) => {
+            const [word, hex] = Buffer.from(bytes).toString().split(' ');
+            return word === 'locked' ? Buffer.from(hex, 'hex') : bytes;
+          },
+        };
+        const options = { dataKey: DATA_KEY, fileSystem: disk, lock, keepOldSnapshots: 0, segmentBytes: 2048 };
         const start = async () => {
           const logStore = await createLogStore(RAFT, options);
           await logStore.recover();
@@ -40,7 +48,9 @@ describe('the member file', () => {
         disk.crashAfter(operations);
         try {
           for (const [number, one] of steps.entries()) {
-            if (one === 'rotate') await logStore.rotateDataKey(new Uint8Array(32).fill(100 + number));
+            if (one === 'switch-autolock') isLocked = !isLocked;
+            if (one === 'rotate' || one === 'switch-autolock')
+              await logStore.rotateDataKey(new Uint8Array(32).fill(100 + number));
             if (one === 'restart') {
               await logStore.close();
               logStore = await start();
