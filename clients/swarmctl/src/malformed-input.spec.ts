@@ -14,7 +14,7 @@ import { parseTemplate } from './output/template.ts';
 vi.mock('node:crypto', async (original) => {
   const real = await original();
   const scrypt = (secret, salt, length, options, done) =>
-    real.scrypt(secret, salt, length, { ...options, N: Math.min(options.N, 2), p: Math.min(options.p, 2) }, done);
+    real.scrypt(secret, salt, length, { ...options, N: Math.min(options.N, 2), r: Math.min(options.r, 8) }, done);
   return { ...real, scrypt };
 });
 

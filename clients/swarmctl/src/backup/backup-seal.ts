@@ -35,6 +35,7 @@ const CIPHER = 'aes-256-gcm';
 const COST = { costLog2: 17, blockSize: 8, parallelism: 1 } as const;
 /** A file that names more is none of ours, and would use up the machine. */
 const SCRYPT_BYTES_MAX = 1024 * 1024 * 1024;
+const PARALLELISM_MAX = 16;
 
 /** The encryption parameters in a file's header. */
 export interface SealParameters {
@@ -179,6 +180,8 @@ export function decodeFileHeader(bytes: Buffer, path: string): SealParameters {
   // The bounds of RFC 7914.
   if (costLog2 < 1 || costLog2 >= 16 * blockSize || parallelism < 1) return refuse('its key derivation is invalid');
   if (memoryOf(parameters) > SCRYPT_BYTES_MAX) return refuse('its key derivation needs more memory than is allowed');
+  // Parallelism costs time but hardly any memory.
+  if (parallelism > PARALLELISM_MAX) return refuse('its key derivation takes more time than is allowed');
   return parameters;
 }
 

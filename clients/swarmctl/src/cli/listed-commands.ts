@@ -11,7 +11,7 @@ const LISTED_COMMANDS = {
     ['join [options] <address...>', 'Join a cluster as a worker or a manager'],
     ['leave [options]', 'Leave the cluster'],
     ['rejoin [options] <address...>', 'Reconnect this worker to its cluster at new manager addresses'],
-    ['swarm', 'Docker-compatible aliases for init, join, join-token, leave and cluster update'],
+    ['swarm', 'Docker-compatible aliases for init, join, join-token, leave and cluster commands'],
   ],
   'Workload commands:': [
     ['service', 'Manage services'],

@@ -12,7 +12,7 @@ beforeEach(async () => {
 afterEach(async () => await rm(folder, { recursive: true }));
 
 describe('the assignments on disk', () => {
-  const tasks = [{ id: 't1' }] as unknown as readonly Task[];
+  const tasks = [{ id: 't1', spec: {}, status: {} }] as unknown as readonly Task[];
 
   it('come back as they were saved, and leave no draft behind', async () => {
     const path = join(folder, 'worker', 'assignments.json');
