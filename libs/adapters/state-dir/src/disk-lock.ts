@@ -24,9 +24,9 @@ interface LockFile {
 export type LockChange = 'locked' | 'key-changed' | 'unlocked' | 'none';
 
 /**
- * Autolock for one state directory. The node's key and the data keys are encrypted for a key pair of this machine, whose
- * private half is encrypted with the unlock key. Any process can therefore write a key, only one that was given the
- * unlock key can read it, and a new unlock key changes one file. Every key file says whether it is encrypted.
+ * Autolock for one state directory. The node's key and the data keys are encrypted for a key pair of this machine,
+ * whose private half is encrypted with the unlock key. Any process can therefore write a key, only one that was given
+ * the unlock key can read it, and a new unlock key changes one file. Every key file says whether it is encrypted.
  */
 export class DiskLock {
   private readonly directory: string;
