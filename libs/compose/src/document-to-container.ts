@@ -9,7 +9,7 @@ import { present } from './values/parsed.ts';
 import type { Pairs, ServiceDocument, VolumeDocument } from './service-document.ts';
 import { parseShellWords } from './values/shell-words.ts';
 import { parseBytes } from './values/size.ts';
-import { emptyContainerSpec } from '@skep/objects';
+import { emptyContainerSpec, withApiSocket } from '@skep/objects';
 import type { ContainerSpec, DnsConfig, HealthConfig, Mount, Ulimit, VolumeOptions } from '@skep/contracts';
 
 const CONTAINER = 'task.container';
@@ -28,7 +28,7 @@ export function toContainerSpec(
     command: toEntrypoint(document, trace),
     args: toWords(document.command, ['command'], trace),
     env: toEnv(document.environment, trace, environment),
-    labels: toMap(document.labels, ['labels'], trace),
+    labels: withApiSocket(toMap(document.labels, ['labels'], trace), document.api_socket),
     hostname: document.hostname ?? '',
     dir: document.working_dir ?? '',
     user: document.user ?? '',

@@ -52,6 +52,7 @@ export interface ServiceDocument {
   readonly cap_drop?: readonly string[];
   readonly sysctls?: Pairs;
   readonly ulimits?: Readonly<Record<string, number | { readonly soft: number; readonly hard: number }>>;
+  readonly api_socket?: boolean;
   readonly oom_score_adj?: number;
   readonly shm_size?: string | number;
   readonly privileged?: boolean;

@@ -334,6 +334,7 @@ export const serviceSchema: Schema = mapping(
     tty: ['Allocate a pseudo-TTY', flag],
     stdin_open: ['Keep stdin open, with nothing attached', flag],
     read_only: ["Mount the container's root file system as read-only", flag],
+    api_socket: ['Serve a read-only Docker API at /var/run/docker.sock', flag],
     init: ['Run an init process as PID 1', flag],
     stop_signal: ['Signal that stops the container', text('a signal such as SIGTERM')],
     stop_grace_period: ['Time to wait after the stop signal before killing the container (default 10s)', duration],

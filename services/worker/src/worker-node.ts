@@ -1,4 +1,5 @@
 import { networkInterfaces } from 'node:os';
+import type { Duplex } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { resolveImage } from '@skep/adapter-docker';
 import { NodeCredentials, RpcChannel, taskSocketBeside } from '@skep/adapter-grpc';
@@ -34,6 +35,8 @@ import { GrpcDispatcherConnector } from './session/grpc-connector.ts';
 import { ManagerList } from './session/manager-list.ts';
 import type { NetworkSink } from './session/session-ports.ts';
 import type { WorkerSettings } from './settings.ts';
+import { TaskApiDialer } from './session/task-api-dialer.ts';
+import { ApiSockets } from './task-manager/api-sockets.ts';
 import { AssignmentFile } from './task-manager/assignment-file.ts';
 import { MemoryDirectory } from './task-files/memory-directory.ts';
 import { TaskFiles } from './task-files/task-files.ts';
@@ -121,6 +124,8 @@ export class WorkerNode implements Runnable {
     const gate = new AttachGate(clock);
     const tunnels = new TunnelAgent({ credentials, engine, gate, dockerSocketPath: settings.dockerSocketPath });
     const dockerSocket = this.createDockerSocket(credentials);
+    const files = createTaskFiles(this.parts, nodeId);
+    const apiSockets = this.createApiSockets(credentials, files);
     const renewal = new CertificateRenewal({ credentials, state, managers, signer, clock, random, logger });
     const role = this.createRoleController(renewal);
     const commands = new ShellCommandRunner();
@@ -137,12 +142,13 @@ export class WorkerNode implements Runnable {
       identity: { nodeId, clusterId },
       images,
       fetcher,
-      files: createTaskFiles(this.parts, nodeId),
+      files,
       volumes,
       hooks: {
-        beforeCreate: (creation) => dockerSocket.redirect(creation),
+        beforeCreate: async (creation) => apiSockets.beforeCreate(await dockerSocket.redirect(creation)),
         beforeStart: async (task, containerId, within) => {
           await dockerSocket.beforeStart(task);
+          await apiSockets.beforeStart(task, containerId, within);
           await gate.beforeStart(task, containerId, within);
         },
       },
@@ -201,7 +207,7 @@ export class WorkerNode implements Runnable {
     metrics.followTasks(() => tasks.countByState());
     const dataPlane: Runnable = { name: 'network-agent', run: (within) => network.run(within) };
     logger.info('worker-started', { advertiseAddress, managers: managerAddresses });
-    const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket];
+    const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket, apiSockets];
     await new RunnableGroup('worker', parts, logger).run(signal);
   }
 
@@ -278,6 +284,13 @@ export class WorkerNode implements Runnable {
       clock,
       logger,
     });
+  }
+
+  private createApiSockets(credentials: NodeCredentials, files: TaskFiles): ApiSockets {
+    const { settings, logger } = this.parts;
+    const dialer = new TaskApiDialer(credentials, this.managers);
+    const dial = (taskId: string): Promise<Duplex> => dialer.dial(taskId);
+    return new ApiSockets({ files, engineSocketPath: settings.dockerSocketPath, dial, logger });
   }
 
   private createLogAgent(credentials: NodeCredentials): LogAgent {
@@ -368,6 +381,7 @@ function machineDescriber(parts: {
       routes,
       resolvesImages: true,
       opensTunnels: true,
+      servesApiSockets: true,
       ...underlay,
       ...(findings.length === 0 ? {} : { publishFindings: { findings } }),
       ...(encryption === undefined ? {} : { encryption }),

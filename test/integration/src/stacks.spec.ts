@@ -21,11 +21,15 @@ function write(files: Record<string, string>): void {
 
 const dockerApi = () => fixture.cluster.node('m1').dockerApiSocketPath;
 const stack = (verb: string, name: string, ...flags: string[]) =>
-  fixture.cluster.swarmctl(
-    ['stack', verb, '-c', path.join(directory, `${name}.yml`), '--no-resolve-image', ...flags, name],
-    undefined,
-    { SKEP_DOCKER_API_SOCKET: dockerApi() },
-  );
+  fixture.cluster.swarmctl([
+    'stack',
+    verb,
+    '-c',
+    path.join(directory, `${name}.yml`),
+    '--no-resolve-image',
+    ...flags,
+    name,
+  ]);
 const must = (...args: string[]) => fixture.cluster.mustSwarmctl(args);
 const taskIds = async (service: string) => (await fixture.runningTasks(service)).map(({ id }) => id).sort();
 

@@ -5,6 +5,7 @@ import type { RpcChannel } from '@skep/adapter-grpc';
 import type {
   AuditMethods,
   ControlMethods,
+  DockerApiMethods,
   EnginesMethods,
   ImagesMethods,
   LocalNodeMethods,
@@ -38,6 +39,7 @@ export interface Connection {
   readonly users: RpcClient<UsersMethods>;
   readonly audit: RpcClient<AuditMethods>;
   readonly engines: RpcClient<EnginesMethods>;
+  readonly dockerApi: RpcClient<DockerApiMethods>;
 }
 
 /** A manager's address and read consistency. */
@@ -129,6 +131,7 @@ async function withChannel<T>(
       users: channel.client<UsersMethods>('Users'),
       audit: channel.client<AuditMethods>('Audit'),
       engines: channel.client<EnginesMethods>('Engines'),
+      dockerApi: channel.client<DockerApiMethods>('DockerApi'),
     });
   } catch (error) {
     const isRefused = usage.needsManager && NOT_SERVED.some((code) => failedWith(error, code));

@@ -15,7 +15,7 @@ export interface EngineRequest {
   readonly archive?: Readable;
 }
 
-/** Opens a byte stream to a node's engine or container, through the manager. */
+/** Opens a byte stream to a container's standard streams or port, through the manager. */
 export async function dialNode(connection: Connection, target: TunnelTarget): Promise<Duplex> {
   const { ByteStream, NO_BYTES } = await import('@skep/adapter-grpc');
   const call = connection.engines.dialNode({});
@@ -26,13 +26,20 @@ export async function dialNode(connection: Connection, target: TunnelTarget): Pr
 /** An HTTP client for one Docker Engine, with a connection for each request. */
 export class EngineClient {
   private readonly connect: () => Promise<Duplex>;
+  private readonly headers: Readonly<Record<string, string>>;
 
-  constructor(connect: () => Promise<Duplex>) {
+  constructor(connect: () => Promise<Duplex>, headers: Readonly<Record<string, string>> = {}) {
     this.connect = connect;
+    this.headers = headers;
   }
 
-  static ofNode(connection: Connection, nodeId: string): EngineClient {
-    return new EngineClient(() => dialNode(connection, { nodeId }));
+  /** The cluster's Docker API, with the caller's rights. `nodeId` spares the manager a search of all nodes. */
+  static ofCluster(connection: Connection, nodeId?: string): EngineClient {
+    const dial = async (): Promise<Duplex> => {
+      const { ByteStream } = await import('@skep/adapter-grpc');
+      return ByteStream.connect(connection.dockerApi.dialDockerApi({}));
+    };
+    return new EngineClient(dial, nodeId === undefined ? {} : { 'x-skep-node': nodeId });
   }
 
   /** The response, whatever its status. */
@@ -65,7 +72,7 @@ export class EngineClient {
   ): Promise<{ readonly response: IncomingMessage; readonly socket: Duplex }> {
     const socket = await this.connect();
     const type = archive === undefined ? 'application/json' : 'application/x-tar';
-    const options = { method, path, headers: { host: 'docker', 'content-type': type, ...headers } };
+    const options = { method, path, headers: { host: 'docker', 'content-type': type, ...this.headers, ...headers } };
     return new Promise((resolve, reject) => {
       const outgoing = httpRequest({ ...options, createConnection: () => socket });
       outgoing.on('error', (error) => reject(lost(error)));
@@ -101,5 +108,6 @@ async function refusalOf(response: IncomingMessage): Promise<CliError> {
   } catch {
     // Some errors are plain text.
   }
+  if (response.statusCode === 403) return new CliError('failed', message);
   return new CliError('failed', `The Docker Engine refused the request: ${message}`);
 }

@@ -29,15 +29,13 @@ export class SshRelay {
     pipe: string,
     sshArguments: readonly string[],
     address: string,
-    { timeoutMs, probe }: { readonly timeoutMs: number; readonly probe: string },
+    { timeoutMs }: { readonly timeoutMs: number },
   ): Promise<SshRelay> {
     const relay = new SshRelay(sshArguments);
     try {
       const first = relay.startSsh();
-      first.child.stdin.write(probe);
       await untilFirstByte(first, timeoutMs);
-      // The answer to a probe must not reach a client.
-      if (probe === '') relay.spare = first;
+      relay.spare = first;
       await once(relay.server.listen(pipe), 'listening');
       return relay;
     } catch (cause) {

@@ -1,12 +1,9 @@
-import { once } from 'node:events';
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runCommandLine } from '../../testing/captured-terminal.ts';
 import { FakeManager } from '../../testing/fake-manager.ts';
-import { withDockerApi } from './docker-api.ts';
 import { SshRelay } from './ssh-relay.ts';
 
 /** Stands for ssh: keeps what it was asked for, and leads connections to its end of the tunnel to the other. */
@@ -52,16 +49,6 @@ describe('a manager on another machine', () => {
     expect(await readFile(path.join(directory, 'asked'), 'utf8')).toMatch(/^-N .*-p 2222 root@m1$/);
   });
 
-  it('has its Docker API beside its socket', async () => {
-    const server = createServer((request, response) => response.end(JSON.stringify(request.url)));
-    await once(server.listen(path.join(directory, 'docker-api.sock')), 'listening');
-    onTestFinished(() => void server.close());
-    const ask = (address: string) =>
-      withDockerApi(address, { environment: {} }, (api) => api.json({ method: 'GET', path: '/info' }));
-    expect(await ask(`ssh://root@m1${directory}/manager.sock`)).toBe('/info');
-    expect(await ask(`unix://${directory}/manager.sock`)).toBe('/info');
-  });
-
   it('that does not answer is told apart from one that does', async () => {
     const { code, err } = await runCommandLine(['--host', 'ssh://root@m1/nowhere/manager.sock', 'node', 'ls']);
     expect(code).toBe(4);
@@ -85,7 +72,6 @@ describe('the relay for Windows', () => {
   const open = (remoteSocket: string) =>
     SshRelay.open(path.join(directory, 'pipe'), ['-W', remoteSocket, 'root@m1'], 'ssh://root@m1', {
       timeoutMs: 10_000,
-      probe: '',
     });
 
   it('carries the connections of a command', async () => {

@@ -30,14 +30,13 @@ function parseSshAddress(address: string, defaultSocketPath: string): SshAddress
 
 /**
  * Runs `use` with a local socket that is forwarded to a remote one by the user's `ssh`, with its settings, keys and
- * prompts. `probe` is a request for a server that does not speak first.
+ * prompts.
  * Throws CliError: `usage` for an invalid address, `unreachable` if it cannot connect.
  */
 export async function throughSsh<T>(
   address: string,
   defaultSocketPath: string,
   use: (socketPath: string) => Promise<T>,
-  probe = '',
 ): Promise<T> {
   const there = parseSshAddress(address, defaultSocketPath);
   if (there === undefined) {
@@ -50,7 +49,6 @@ export async function throughSsh<T>(
     const pipe = `//./pipe/swarmctl-${randomUUID()}`;
     const relay = await SshRelay.open(pipe, ['-W', there.socketPath, ...target], address, {
       timeoutMs: OPEN_TIMEOUT_MS,
-      probe,
     });
     return await use(pipe).finally(() => relay.close());
   }
@@ -59,7 +57,7 @@ export async function throughSsh<T>(
   const options = ['-o', 'ExitOnForwardFailure=yes', '-L', `${socketPath}:${there.socketPath}`];
   const ssh = spawn('ssh', ['-N', ...options, ...target], { stdio: ['ignore', 'ignore', 'inherit'] });
   try {
-    await untilAnswered(ssh, socketPath, address, probe);
+    await untilAnswered(ssh, socketPath, address);
     return await use(socketPath);
   } finally {
     ssh.kill();
@@ -67,7 +65,7 @@ export async function throughSsh<T>(
   }
 }
 
-async function untilAnswered(ssh: ChildProcess, socketPath: string, address: string, probe: string): Promise<void> {
+async function untilAnswered(ssh: ChildProcess, socketPath: string, address: string): Promise<void> {
   let end = '';
   ssh.once('error', (error) => {
     end = `ssh did not start (${error.message})`;
@@ -77,7 +75,7 @@ async function untilAnswered(ssh: ChildProcess, socketPath: string, address: str
   });
   const triedUntil = performance.now() + OPEN_TIMEOUT_MS;
   while (end === '') {
-    const answer = await firstAnswer(socketPath, probe);
+    const answer = await firstAnswer(socketPath);
     if (answer === 'answered') return;
     if (answer === 'closed') {
       end =
@@ -93,14 +91,13 @@ async function untilAnswered(ssh: ChildProcess, socketPath: string, address: str
  * ssh takes connections to its end of the tunnel whatever is at the other. A manager speaks first, as HTTP/2 has it: so
  * the first byte says that it is there.
  */
-function firstAnswer(socketPath: string, probe: string): Promise<'answered' | 'closed' | 'not-open'> {
+function firstAnswer(socketPath: string): Promise<'answered' | 'closed' | 'not-open'> {
   return new Promise((resolve) => {
     const socket = connect(socketPath);
     let isOpen = false;
     socket.setTimeout(OPEN_TIMEOUT_MS, () => socket.destroy());
     socket.once('connect', () => {
       isOpen = true;
-      socket.write(probe);
     });
     socket.once('data', () => {
       resolve('answered');

@@ -11,6 +11,7 @@ import {
   resolveEnv,
 } from '@skep/compose/values';
 import type { ContainerSpec, DnsConfig, HealthConfig } from '@skep/contracts';
+import { withApiSocket } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 import { changeFiles } from './file-changes.ts';
 import { accept, type FlagReader } from './flag-reader.ts';
@@ -59,10 +60,9 @@ function changeContainerLists(
   const unlimited = new Set(flags.removed('ulimit'));
   const unnamed = new Set(flags.removed('host').map(hostLine));
   return {
-    labels: changeMap(
-      container.labels,
-      flags.parseAdded('container-label', parsePair),
-      flags.removed('container-label'),
+    labels: withApiSocket(
+      changeMap(container.labels, flags.parseAdded('container-label', parsePair), flags.removed('container-label')),
+      flags.switch('api-socket'),
     ),
     groups: changeTexts(container.groups, flags.added('group'), flags.removed('group')),
     mounts: changeList(

@@ -25,6 +25,7 @@ const GROUPS: Readonly<Record<string, readonly ScalarFlag[]>> = {
     ['-t, --tty', 'Allocate a pseudo-TTY'],
     ['--open-stdin', 'Keep stdin open, with nothing attached'],
     ['--read-only', "Mount the container's root file system as read-only"],
+    ['--api-socket', 'Serve a read-only Docker API at /var/run/docker.sock'],
     ['--init', 'Run an init process as PID 1'],
     ['--stop-signal <signal>', 'Signal that stops the container'],
     ['--stop-grace-period <duration>', 'Time to wait after the stop signal before killing the container (default 10s)'],

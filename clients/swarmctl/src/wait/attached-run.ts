@@ -23,7 +23,7 @@ export async function runAttached(
   const job = new JobTask(connection, serviceId, terminal, interrupted);
   const container = await job.until('created');
   if (container === undefined) return undefined;
-  const engine = EngineClient.ofNode(connection, container.nodeId);
+  const engine = EngineClient.ofCluster(connection, container.nodeId);
   const path = `/containers/${container.containerId}`;
   const streams = terminal.raw();
   const socket = await dialNode(connection, container);

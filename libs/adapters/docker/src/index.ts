@@ -1,3 +1,4 @@
+export { createContainerLink } from './container-link.ts';
 export { DockerDiagnostics } from './docker-diagnostics.ts';
 export type { DockerEngineOptions } from './docker-engine.ts';
 export { DockerEngine } from './docker-engine.ts';

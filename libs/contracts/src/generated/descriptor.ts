@@ -5546,6 +5546,11 @@ export const descriptor = {
          "oneof": [
           "opensTunnels"
          ]
+        },
+        "_servesApiSockets": {
+         "oneof": [
+          "servesApiSockets"
+         ]
         }
        },
        "fields": {
@@ -5624,6 +5629,13 @@ export const descriptor = {
         "opensTunnels": {
          "type": "bool",
          "id": 61,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "servesApiSockets": {
+         "type": "bool",
+         "id": 220,
          "options": {
           "proto3_optional": true
          }
@@ -9898,6 +9910,88 @@ export const descriptor = {
         "copiedBytes": {
          "type": "uint64",
          "id": 1
+        }
+       }
+      },
+      "DockerApi": {
+       "methods": {
+        "DialDockerApi": {
+         "requestType": "DialDockerApiRequest",
+         "requestStream": true,
+         "responseType": "DialDockerApiResponse",
+         "responseStream": true
+        }
+       }
+      },
+      "TaskApi": {
+       "methods": {
+        "DialTaskApi": {
+         "requestType": "DialTaskApiRequest",
+         "requestStream": true,
+         "responseType": "DialTaskApiResponse",
+         "responseStream": true
+        }
+       }
+      },
+      "DialDockerApiRequest": {
+       "fields": {
+        "data": {
+         "type": "bytes",
+         "id": 1
+        },
+        "end": {
+         "type": "bool",
+         "id": 2
+        }
+       }
+      },
+      "DialDockerApiResponse": {
+       "fields": {
+        "data": {
+         "type": "bytes",
+         "id": 1
+        },
+        "end": {
+         "type": "bool",
+         "id": 2
+        }
+       }
+      },
+      "DialTaskApiRequest": {
+       "oneofs": {
+        "_taskId": {
+         "oneof": [
+          "taskId"
+         ]
+        }
+       },
+       "fields": {
+        "taskId": {
+         "type": "string",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "data": {
+         "type": "bytes",
+         "id": 2
+        },
+        "end": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "DialTaskApiResponse": {
+       "fields": {
+        "data": {
+         "type": "bytes",
+         "id": 1
+        },
+        "end": {
+         "type": "bool",
+         "id": 2
         }
        }
       },

@@ -325,6 +325,14 @@ export type {
   TaskUsage,
 } from './dispatcher.ts';
 export type {
+  DialDockerApiRequest,
+  DialDockerApiResponse,
+  DialTaskApiRequest,
+  DialTaskApiResponse,
+  DockerApiMethods,
+  TaskApiMethods,
+} from './docker_api.ts';
+export type {
   AttachTunnelRequest,
   AttachTunnelResponse,
   DialNodeRequest,

@@ -305,6 +305,8 @@ export interface NodeDescription {
   readonly resolvesImages?: boolean;
   /** Its worker answers OpenTunnel. Absent: it is an older version. */
   readonly opensTunnels?: boolean;
+  /** Whether the worker serves read-only API sockets to tasks. */
+  readonly servesApiSockets?: boolean;
 }
 
 export interface NodeFaults {

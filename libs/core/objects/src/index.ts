@@ -205,3 +205,4 @@ export { isHostname, NAME_LENGTH_MAX } from './validation/text-check.ts';
 export { watchOf } from './watch-request.ts';
 export { groupOfMount, usesSecret, validateVolumeSpec } from './validation/volume-spec-check.ts';
 export { STARTUP_DOMAIN, withoutStartupDns, withStartupDns } from './startup-dns.ts';
+export { API_SOCKET_LABEL, asksForApiSocket, withApiSocket } from './api-socket.ts';

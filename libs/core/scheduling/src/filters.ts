@@ -1,6 +1,6 @@
 import { compareText } from '@skep/base';
 import type { Node, Task } from '@skep/contracts';
-import { canonicalArchitecture, meetsConstraint, parseConstraint } from '@skep/objects';
+import { asksForApiSocket, canonicalArchitecture, meetsConstraint, parseConstraint } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { formatBytes, formatCores } from './amounts.ts';
 import { type Candidate, freeGeneric, hostPortKeys } from './node-usage.ts';
@@ -15,6 +15,7 @@ export type RefusalCode =
   | 'plugin'
   | 'volume'
   | 'files'
+  | 'api-socket'
   | 'cpu'
   | 'memory'
   | 'pids'
@@ -199,6 +200,16 @@ const takesFiles: FilterMaker = ({ spec }) => {
   };
 };
 
+const servesApiSocket: FilterMaker = ({ spec }) => {
+  if (!asksForApiSocket(spec.container)) return undefined;
+  return {
+    code: 'api-socket',
+    accepts: ({ node }) => node.description?.servesApiSockets === true,
+    explain: (count) => `worker too old for an API socket on ${nodes(count)}`,
+    detail: () => 'worker too old for an API socket: upgrade it',
+  };
+};
+
 const hasCpu: FilterMaker = (task) => {
   const wanted = task.spec.resources?.reservations?.nanoCpus ?? 0;
   if (wanted <= 0) return undefined;
@@ -316,7 +327,15 @@ const canHaveClusterVolumes: FilterMaker = (_task, { volumes }) => {
 };
 
 /** In the order in which a node's refusal is explained. */
-const OF_NODE: readonly FilterMaker[] = [isReady, meetsConstraints, hasPlatform, hasPlugins, hasVolumes, takesFiles];
+const OF_NODE: readonly FilterMaker[] = [
+  isReady,
+  meetsConstraints,
+  hasPlatform,
+  hasPlugins,
+  hasVolumes,
+  takesFiles,
+  servesApiSocket,
+];
 const OF_ROOM: readonly FilterMaker[] = [
   hasCpu,
   hasMemory,
@@ -349,9 +368,10 @@ export function nodeDemandsKey({ spec }: Task): string {
   });
   const log = spec.logDriver?.name ?? '';
   const hasFiles = spec.container.files !== undefined;
-  return constraints.length + platforms.length + mounts.length === 0 && log === '' && !hasFiles
+  const hasApiSocket = asksForApiSocket(spec.container);
+  return constraints.length + platforms.length + mounts.length === 0 && log === '' && !hasFiles && !hasApiSocket
     ? ''
-    : JSON.stringify([constraints, platforms, mounts, log, hasFiles]);
+    : JSON.stringify([constraints, platforms, mounts, log, hasFiles, hasApiSocket]);
 }
 
 function nodes(count: number): string {

@@ -87,6 +87,19 @@ export class TaskFiles {
     return `${directory}/${name}`;
   }
 
+  /** The task's directory in memory, which is removed with its files. Call `ensureMemory` before creating it. */
+  memoryPathOf(taskId: string): string {
+    return this.directoryOf('secret', taskId);
+  }
+
+  ensureMemory(): Promise<void> {
+    return this.options.memory.ensure();
+  }
+
+  taskIdsInMemory(): readonly string[] {
+    return namesIn(this.rootOf('secret'));
+  }
+
   /** At once, not later on: the task might be prepared again in between. */
   remove(taskId: string): void {
     for (const kind of KINDS) rmSync(this.directoryOf(kind, taskId), { recursive: true, force: true });

@@ -6,9 +6,8 @@ import type { Problem } from '@skep/deploy';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import type { Connection } from '../../client/connection.ts';
-import { withDockerApi } from '../../client/docker-api.ts';
 import { READ } from '../../client/listing.ts';
-import type { EngineClient } from '../../client/node-engine.ts';
+import { EngineClient } from '../../client/node-engine.ts';
 import type { StackInput } from './stack-input.ts';
 
 export interface BuiltImages {
@@ -26,7 +25,7 @@ interface BuildMessage {
 
 /** Builds every image, even after one has failed. */
 export async function buildImages(
-  { address }: Connection,
+  connection: Connection,
   { builds }: StackInput,
   terminal: Terminal,
   isQuiet: boolean,
@@ -34,36 +33,31 @@ export async function buildImages(
   const images = new Map<string, string>();
   const problems: Problem[] = [];
   if (builds.length === 0) return { images, problems };
-  await withDockerApi(address, terminal, async (api) => {
-    for (const build of builds) {
-      const print = (line: string): void => void (isQuiet || printLine(terminal.err, `${build.service} | ${line}`));
-      images.set(build.service, build.image);
-      try {
-        const imageId = await buildImage(api, build, print);
-        const { repo, tag } = pinnedName(build.image, imageId);
-        await api.json({
-          method: 'POST',
-          path: `/images/${imageId}/tag?${new URLSearchParams({ repo, tag }).toString()}`,
-        });
-        images.set(build.service, `${repo}:${tag}`);
-      } catch (error) {
-        if (error instanceof CliError && error.code === 'unreachable') throw error;
-        problems.push({
-          kind: 'refused',
-          message: `service ${build.service}: the build failed: ${(error as Error).message}`,
-        });
-      }
+  const api = EngineClient.ofCluster(connection);
+  for (const build of builds) {
+    const print = (line: string): void => void (isQuiet || printLine(terminal.err, `${build.service} | ${line}`));
+    images.set(build.service, build.image);
+    try {
+      const imageId = await buildImage(api, build, print);
+      const { repo, tag } = pinnedName(build.image, imageId);
+      await api.json({
+        method: 'POST',
+        path: `/images/${imageId}/tag?${new URLSearchParams({ repo, tag }).toString()}`,
+      });
+      images.set(build.service, `${repo}:${tag}`);
+    } catch (error) {
+      if (error instanceof CliError && error.code === 'unreachable') throw error;
+      problems.push({
+        kind: 'refused',
+        message: `service ${build.service}: the build failed: ${(error as Error).message}`,
+      });
     }
-  });
+  }
   return { images, problems };
 }
 
 /** The images of earlier builds, so that a deploy without --build restarts nothing. */
-export async function findBuiltImages(
-  connection: Connection,
-  { stack, builds }: StackInput,
-  terminal: Terminal,
-): Promise<BuiltImages> {
+export async function findBuiltImages(connection: Connection, { stack, builds }: StackInput): Promise<BuiltImages> {
   const images = new Map<string, string>();
   const unbuilt: StackBuild[] = [];
   for (const build of builds) {
@@ -81,14 +75,13 @@ export async function findBuiltImages(
   }
   const problems: Problem[] = [];
   if (unbuilt.length === 0) return { images, problems };
-  await withDockerApi(connection.address, terminal, async (api) => {
-    for (const { service, image } of unbuilt) {
-      const response = await api.send({ method: 'GET', path: `/images/${encodeURI(image)}/json` });
-      if (response.resume().statusCode !== 404) continue;
-      const message = `service ${service}: the image ${image} has not been built. Deploy with --build, or set "image".`;
-      problems.push({ kind: 'refused', message });
-    }
-  });
+  const api = EngineClient.ofCluster(connection);
+  for (const { service, image } of unbuilt) {
+    const response = await api.send({ method: 'GET', path: `/images/${encodeURI(image)}/json` });
+    if (response.resume().statusCode !== 404) continue;
+    const message = `service ${service}: the image ${image} has not been built. Deploy with --build, or set "image".`;
+    problems.push({ kind: 'refused', message });
+  }
   return { images, problems };
 }
 

@@ -27,7 +27,7 @@ export async function toStackRequest(
   const built =
     flags.build === true
       ? await buildImages(connection, input, terminal, flags.quiet === true)
-      : await findBuiltImages(connection, input, terminal);
+      : await findBuiltImages(connection, input);
   const resolveInRegistry = imageResolver(connection, flags, terminal);
   return {
     stack,

@@ -36,7 +36,7 @@ export function addStackRm(parent: Command, terminal: Terminal): void {
 async function hasContainer(connection: Connection, nodeId: string, containerId: string): Promise<boolean> {
   try {
     const request = { method: 'GET', path: `/containers/${containerId}/json` };
-    return (await EngineClient.ofNode(connection, nodeId).send(request)).resume().statusCode === 200;
+    return (await EngineClient.ofCluster(connection, nodeId).send(request)).resume().statusCode === 200;
   } catch (error) {
     if (error instanceof CliError || isFailedCall(error)) return false;
     throw error;

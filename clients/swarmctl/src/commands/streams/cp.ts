@@ -48,7 +48,7 @@ export function addCp(program: Command, terminal: Terminal): void {
     }
     await withConnection(addressFor(command, terminal), async (connection) => {
       const { nodeId, containerId } = await findTaskContainer(connection, reference);
-      const remote = { engine: EngineClient.ofNode(connection, nodeId), containerId, path: inside };
+      const remote = { engine: EngineClient.ofCluster(connection, nodeId), containerId, path: inside };
       await (from === null ? upload(source, remote, terminal) : download(remote, destination, terminal));
     });
   });

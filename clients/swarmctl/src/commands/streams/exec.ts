@@ -54,7 +54,7 @@ export function addExec(program: Command, terminal: Terminal): void {
     };
     await withConnection(addressFor(command, terminal), async (connection) => {
       const { nodeId, containerId } = await findTaskContainer(connection, reference);
-      const engine = EngineClient.ofNode(connection, nodeId);
+      const engine = EngineClient.ofCluster(connection, nodeId);
       const create = { method: 'POST', path: `/containers/${containerId}/exec`, json: spec };
       const path = `/exec/${(await engine.json<{ readonly Id: string }>(create)).Id}`;
       const socket = await engine.upgrade({ method: 'POST', path: `${path}/start`, json: { Tty } });

@@ -7,7 +7,7 @@ import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { listNodes, nodeName, READ } from '../../client/listing.ts';
+import { listNodes, nodeName } from '../../client/listing.ts';
 import { EngineClient, rethrowAsLost } from '../../client/node-engine.ts';
 
 const DEFAULT_ENGINE = 'unix:///var/run/docker.sock';
@@ -37,17 +37,13 @@ export function addImage(program: Command, terminal: Terminal): void {
       const query = new URLSearchParams(names.map((name): [string, string] => ['names', name]));
       const archive = await local.open({ method: 'GET', path: `/images/get?${query.toString()}` });
       const load = { method: 'POST', path: '/images/load?quiet=1', archive };
-      const engine = EngineClient.ofNode(connection, node.id);
+      const engine = EngineClient.ofCluster(connection, node.id);
       const progress = await text(await engine.open(load)).catch(rethrowAsLost);
       for (const line of progress.split('\n').filter((one) => one.startsWith('{'))) {
         const { error } = JSON.parse(line) as { readonly error?: string };
         if (error !== undefined) throw new CliError('failed', `Node ${nodeName(node)} cannot load the image: ${error}`);
       }
-      for (const name of names) {
-        const { Id } = await engine.json<{ Id: string }>({ method: 'GET', path: `/images/${encodeURI(name)}/json` });
-        await connection.images.setImageName({ name, imageId: Id, inRegistry: false }, READ);
-        printLine(terminal.out, `Pushed ${name} to node ${nodeName(node)}.`);
-      }
+      for (const name of names) printLine(terminal.out, `Pushed ${name} to node ${nodeName(node)}.`);
     });
   });
 }

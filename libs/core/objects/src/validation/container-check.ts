@@ -6,6 +6,7 @@ import { isIpAddress } from '../ip/network-address.ts';
 import { checkPrivileges } from './security-check.ts';
 import type { ProblemList } from './spec-problem.ts';
 import { expandTemplate, findTemplateProblem, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_EXPECTED } from '../template.ts';
+import { API_SOCKET_LABEL } from '../api-socket.ts';
 import { checkLabels, isHostname } from './text-check.ts';
 
 const PATH = 'task.container';
@@ -27,6 +28,9 @@ export function checkContainer(list: ProblemList, container: ContainerSpec): voi
     if (problem !== undefined) list.add(`${PATH}.env[${index}]`, problem, TEMPLATE_EXPECTED);
   });
   checkLabels(list, `${PATH}.labels`, container.labels);
+  const apiSocket = container.labels[API_SOCKET_LABEL] ?? 'false';
+  const expected = `"true" or "false" as the value of ${API_SOCKET_LABEL}`;
+  list.check(apiSocket === 'true' || apiSocket === 'false', `${PATH}.labels`, apiSocket, expected);
   checkHostname(list, container.hostname);
   if (container.dir !== '') {
     list.check(container.dir.startsWith('/'), `${PATH}.dir`, container.dir, 'an absolute path');

@@ -1,0 +1,40 @@
+import { once } from 'node:events';
+import { type IncomingMessage, request } from 'node:http';
+import { posix } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { Header } from 'tar';
+
+const BLOCK_BYTES = 512;
+
+export interface ContainerLink {
+  /** The engine's socket. */
+  readonly socketPath: string;
+  readonly containerId: string;
+  /** Absolute, in the container. Missing directories are created. */
+  readonly path: string;
+  readonly target: string;
+}
+
+/** Writes a symbolic link into a container that has not started. Rejects with the engine's reason. */
+export async function createContainerLink(link: ContainerLink, signal: AbortSignal): Promise<void> {
+  // The engine follows links in the destination, such as /var/run, and refuses one that does not exist.
+  for (let directory = posix.dirname(link.path); ; directory = posix.dirname(directory)) {
+    const response = await extractInto(directory, link, signal);
+    const reason = await text(response);
+    if (response.statusCode === 200) return;
+    if (response.statusCode !== 404 || directory === '/') {
+      throw new Error(`Cannot create ${link.path} in the container: ${reason.trim()}`);
+    }
+  }
+}
+
+async function extractInto(directory: string, link: ContainerLink, signal: AbortSignal): Promise<IncomingMessage> {
+  const archive = Buffer.alloc(3 * BLOCK_BYTES);
+  const entry = { path: posix.relative(directory, link.path), linkpath: link.target, mode: 0o777, size: 0 };
+  new Header({ ...entry, type: 'SymbolicLink', uid: 0, gid: 0, mtime: new Date(0) }).encode(archive);
+  const path = `/containers/${link.containerId}/archive?path=${encodeURIComponent(directory)}`;
+  const outgoing = request({ socketPath: link.socketPath, method: 'PUT', path, agent: false, signal });
+  const [response] = (await once(outgoing.end(archive), 'response')) as [IncomingMessage];
+  outgoing.on('error', () => undefined);
+  return response;
+}
