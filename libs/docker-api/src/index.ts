@@ -2,7 +2,7 @@ export { API_MINOR_MAX, API_MINOR_MIN, parseApiVersion, servedVersion, splitVers
 export { withDockerSocket } from './containers/docker-socket.ts';
 export { DockerError, statusOfCode } from './docker-error.ts';
 export { CLUSTER_EVENT_TYPES, ClusterEvents, type EventLine, needsEngineEvents } from './events/cluster-events.ts';
-export { formatTimestamp, parseTimestamp, toPoolEvent } from './events/engine-events.ts';
+export { type EngineEvent, formatTimestamp, parseTimestamp, toPoolEvent } from './events/engine-events.ts';
 export { type Filters, formatFilters, matchesLabels, parseFilters, parseFlag } from './query.ts';
 export {
   type ImageCopy,

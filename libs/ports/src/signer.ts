@@ -33,6 +33,13 @@ export interface Signer {
     subject: { readonly userId: string; readonly clusterId: string },
     nowMs: number,
   ): Promise<{ readonly certificatePem: string; readonly fingerprint: string }>;
+  /** A TLS server's certificate for these host names and IP addresses. It names no node, and cannot be a client's. */
+  issueForServer(
+    root: KeyAndCertificate,
+    requestPem: string,
+    hosts: readonly string[],
+    validity: { readonly nowMs: number; readonly durationMs: number },
+  ): Promise<string>;
   /** Subject and end of validity of a certificate that this root signed; undefined when it did not. */
   verify(
     rootCertificatePem: string,

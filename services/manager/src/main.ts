@@ -5,7 +5,6 @@ import { createMetricsRegistry } from '@skep/adapter-prometheus';
 import { StateDirectory } from '@skep/adapter-state-dir';
 import { countBuffersAsHeap, PinoLogger, SettingsError, SystemClock, SystemRandom } from '@skep/adapter-system';
 import { X509Signer } from '@skep/adapter-x509';
-import { createDockerServer } from './http/docker-server.ts';
 import { ManagerProcess } from './process/manager-process.ts';
 import { MANAGER_HELP, type ManagerSettings, parseSettings } from './settings.ts';
 import { watchLock } from './telemetry/locked-gauge.ts';
@@ -27,6 +26,7 @@ async function run(settings: ManagerSettings): Promise<void> {
   const manager = new ManagerProcess({
     socketPath: settings.socketPath,
     dockerApiSocketPath: settings.dockerApiSocketPath,
+    dockerApiAddress: settings.dockerApiAddress,
     stateDirectory,
     signer: new X509Signer(),
     clock,
@@ -48,11 +48,11 @@ async function run(settings: ManagerSettings): Promise<void> {
   const certificateProblem = watchOwnCertificate(stateDirectory, registry, clock);
   const health = async (): Promise<string> => (await certificateProblem()) || manager.health;
   const http = await startHttpServer(settings.metricsAddress, { metrics: registry, health });
-  const docker = await createDockerServer(manager.backend);
+  const docker = manager.dockerApi;
   // Managers that share a socket directory also share the default path, and must still start.
   await Promise.all([
-    docker.listen(settings.dockerApiSocketPath, 'pool'),
-    docker.listen(taskSocketBeside(settings.socketPath), 'node'),
+    docker.listenUnix(settings.dockerApiSocketPath, 'pool'),
+    docker.listenUnix(taskSocketBeside(settings.socketPath), 'node'),
   ]).catch((error: unknown) => {
     logger.error('docker-api-not-served', { error, remedy: 'Set --docker-api-socket to a free path.' });
   });

@@ -12,6 +12,8 @@ export interface ManagerSettings {
   readonly socketPath: string;
   /** Unix socket for the Docker API, mode 0600. */
   readonly dockerApiSocketPath: string;
+  /** host:port for the Docker API over TLS; empty for none. */
+  readonly dockerApiAddress: string;
   /** host:port for /metrics and /healthz. */
   readonly metricsAddress: string;
   /** This machine's name, for people. */
@@ -33,6 +35,12 @@ const OPTIONS = {
     fallback: '',
     pattern: /^(\/|$)/,
     expected: 'an absolute path',
+  },
+  'docker-api-address': {
+    variable: 'SKEP_DOCKER_API_ADDRESS',
+    fallback: '0.0.0.0:2376',
+    pattern: /^(off|.+:\d{1,5})$/,
+    expected: 'host:port, or off',
   },
   'metrics-address': {
     variable: 'SKEP_METRICS_ADDRESS',
@@ -76,6 +84,7 @@ Options (each can also be set by its environment variable):
   --state-dir DIR          identity, certificates and log  (SKEP_STATE_DIR, default /var/lib/skep)
   --socket PATH            socket of the local API         (SKEP_MANAGER_SOCKET, default /run/skep/manager.sock)
   --docker-api-socket PATH socket of the Docker API        (SKEP_DOCKER_API_SOCKET, default beside --socket)
+  --docker-api-address H:P Docker API over TLS, or off     (SKEP_DOCKER_API_ADDRESS, default 0.0.0.0:2376)
   --metrics-address H:P    /metrics and /healthz           (SKEP_METRICS_ADDRESS, default 0.0.0.0:9323)
   --hostname NAME          node name                       (SKEP_HOSTNAME, default the machine's hostname)
   --log-level LEVEL        debug, info, warn or error      (SKEP_LOG_LEVEL, default info)
@@ -98,6 +107,7 @@ export function parseSettings(
     stateDirectory: values['state-dir'],
     socketPath: values.socket,
     dockerApiSocketPath: values['docker-api-socket'] || join(dirname(values.socket), 'docker-api.sock'),
+    dockerApiAddress: values['docker-api-address'] === 'off' ? '' : values['docker-api-address'],
     metricsAddress: values['metrics-address'],
     hostname: values.hostname,
     logLevel: values['log-level'] as LogLevel,

@@ -153,6 +153,8 @@ export function operatorApiOf(
     leaderClient: () => undefined,
     subscribeLogs: async () => undefined,
     dialNode: async () => undefined,
+    dialDockerApi: async () => undefined,
+    volumeDenial: async () => undefined,
     engines: { inspect: async () => ({ kind: 'silent' }) },
     isNetworkApplied: () => true,
     ...overrides,

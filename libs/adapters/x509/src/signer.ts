@@ -1,6 +1,7 @@
 // Before @peculiar/x509, whose dependency injection wants it there.
 import 'reflect-metadata';
 import { X509Certificate as NodeCertificate, type webcrypto } from 'node:crypto';
+import { isIP } from 'node:net';
 import {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
@@ -121,6 +122,32 @@ export class X509Signer implements Signer {
     });
     const fingerprint = Buffer.from(await certificate.getThumbprint('SHA-256')).toString('hex');
     return { certificatePem: pem(certificate.toString('pem')), fingerprint };
+  }
+
+  async issueForServer(
+    root: KeyAndCertificate,
+    requestPem: string,
+    hosts: readonly string[],
+    validity: { readonly nowMs: number; readonly durationMs: number },
+  ): Promise<string> {
+    const issuer = new X509Certificate(root.certificatePem);
+    const certificate = await X509CertificateGenerator.create({
+      subject: [{ CN: ['skep-docker-api'] }],
+      issuer: issuer.subjectName,
+      publicKey: await publicKeyOf(requestPem),
+      signingKey: await importKey(root.privateKeyPem),
+      signingAlgorithm: ALGORITHM,
+      notBefore: new Date(validity.nowMs - BACKDATE_MS),
+      notAfter: new Date(validity.nowMs + validity.durationMs),
+      extensions: [
+        new BasicConstraintsExtension(false, undefined, true),
+        new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
+        new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth]),
+        new SubjectAlternativeNameExtension(hosts.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }))),
+        await AuthorityKeyIdentifierExtension.create(issuer.publicKey),
+      ],
+    });
+    return pem(certificate.toString('pem'));
   }
 
   async verify(

@@ -1,5 +1,5 @@
 import type { Mount, Service, ServiceSpec, Volume } from '@skep/contracts';
-import { deepEqual, STACK_LABEL } from '@skep/objects';
+import { asksForApiSocket, deepEqual, STACK_LABEL } from '@skep/objects';
 import { type Change, nameOf, type StoreAction, type StoredObject, type StoreView } from '@skep/store';
 import { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
 import { rootAccessOf } from './root-access.ts';
@@ -51,10 +51,15 @@ function actionDenial(view: StoreView, principal: Principal, action: StoreAction
 /** Scaling or restarting what an admin has deployed runs nothing new. */
 function rootDenial(principal: Principal, spec: ServiceSpec, previous: ServiceSpec | undefined): string | undefined {
   const access = rootAccessOf(spec.task);
-  if (access.length === 0) return undefined;
+  const seesOtherStacks = principal.stacks.length > 0 && asksForApiSocket(spec.task.container);
+  if (access.length === 0 && !seesOtherStacks) return undefined;
   if (previous !== undefined) {
     const { mode, task } = previous;
     if (deepEqual({ ...spec, mode, task: { ...spec.task, forceUpdate: task.forceUpdate } }, previous)) return undefined;
+  }
+  if (access.length === 0) {
+    const problem = `The service "${spec.annotations.name}" has an API socket, which shows every stack`;
+    return `${problem}, and ${principal.name} is limited to stacks. Remove it, or ask an admin.`;
   }
   return (
     `The service "${spec.annotations.name}" has ${access.join(' and ')}, which amounts to root on a node. ` +

@@ -6,3 +6,18 @@ export { REDACTED, redactEnvironment, redactOptions } from './redaction.ts';
 export { rootAccessOf, volumeOptionsReachNode } from './root-access.ts';
 export { validateUserSpec } from './user-check.ts';
 export { computeVisible } from './visibility.ts';
+export {
+  containerEntryDenial,
+  containerScopeDenial,
+  type EngineContainer,
+  type EngineVolume,
+  networkJoinDenial,
+  rootAccessDenial,
+  stackOfContainer,
+  volumeMountDenial,
+  volumeReachesNode,
+  volumeScopeDenial,
+} from './docker/engine-objects.ts';
+export { type EngineAnswerKind, redactEngineAnswer } from './docker/engine-redaction.ts';
+export { imageNameDenial, protectedImageNames } from './docker/image-names.ts';
+export { checkEngineBody, type EngineBodyKind } from './docker/request-allowlist.ts';

@@ -27,6 +27,8 @@ export function reservationsOf(config: HostConfigJson): Pick<StandaloneSpec, 'na
 /** The body of a container create: what placement needs from it, and what the engine gets. Throws DockerError. */
 export class CreateRequest {
   readonly image: string;
+  /** What the network mode names. */
+  readonly mode: Endpoint;
   /** The network of the network mode first. */
   readonly endpoints: readonly Endpoint[];
   readonly constraints: readonly string[];
@@ -40,7 +42,6 @@ export class CreateRequest {
   readonly neighbours: readonly string[];
   private readonly body: BodyFields;
   private readonly hostConfig: BodyFields;
-  private readonly networkMode: string;
 
   constructor(json: unknown, networks: readonly Network[]) {
     this.body = new BodyFields(json);
@@ -48,7 +49,7 @@ export class CreateRequest {
     this.image = this.body.text('Image');
     if (this.image === '') throw new DockerError(400, 'invalid request: Image is required to create a container');
     const mode = readEndpoint(networks, this.hostConfig.text('NetworkMode'), new BodyFields({}));
-    this.networkMode = mode.name;
+    this.mode = mode;
     this.endpoints = endpointsOf(this.body.object('NetworkingConfig').object('EndpointsConfig'), mode, networks);
     const { constraints, affinities } = placementOf(this.body.texts('Env'));
     this.constraints = constraints;
@@ -63,11 +64,15 @@ export class CreateRequest {
     this.logDriver = this.hostConfig.object('LogConfig').text('Type');
   }
 
+  get labels(): Readonly<Record<string, string>> {
+    return this.body.textMap('Labels');
+  }
+
   spec(exposedByImage: readonly string[]): StandaloneSpec {
     const amounts = ['NanoCpus', 'Memory', 'MemoryReservation'].map((key) => [key, this.hostConfig.integer(key)]);
     return {
       image: this.image,
-      labels: this.body.textMap('Labels'),
+      labels: this.labels,
       ports: requestedPorts(this.body, exposedByImage),
       volumes: this.volumes,
       ...reservationsOf(Object.fromEntries(amounts) as HostConfigJson),
@@ -87,7 +92,7 @@ export class CreateRequest {
       ...(mac !== '' && apiMinor < ENDPOINT_MAC_API && { MacAddress: mac }),
       HostConfig: {
         ...hostConfig.json,
-        ...(this.networkMode !== '' && { NetworkMode: this.networkMode }),
+        ...(this.mode.name !== '' && { NetworkMode: this.mode.name }),
         ...(ports.length > 0 && { PortBindings: engineBindings(hostConfig, ports) }),
         ...this.startupDns(),
       },

@@ -5,10 +5,10 @@ import type { EventLine } from './cluster-events.ts';
 
 const NANOS_PER_SECOND = 1_000_000_000n;
 
-interface EngineEvent {
+export interface EngineEvent {
   readonly Type?: string;
   readonly Action?: string;
-  readonly Actor?: { readonly ID?: string; readonly Attributes?: Readonly<Record<string, string>> | null };
+  readonly Actor?: { readonly ID?: string | undefined; readonly Attributes?: Readonly<Record<string, string>> | null };
 }
 
 /** Where an engine's event comes from. */
@@ -30,8 +30,13 @@ function parseLine(line: string): (EngineEvent & { readonly timeNano: number }) 
 /**
  * An engine's event as the pool reports it: with its node, as classic Swarm did, and with a network as clients know it.
  * Undefined for a gateway network, a node's copy of a cluster network coming or going, and a line that is not an event.
+ * `present` can change the event, or drop it.
  */
-export function toPoolEvent(line: string, origin: EventOrigin): EventLine | undefined {
+export function toPoolEvent(
+  line: string,
+  origin: EventOrigin,
+  present = (event: EngineEvent): EngineEvent | undefined => event,
+): EventLine | undefined {
   const digits = /"timeNano":(\d+)\}\s*$/.exec(line)?.[1];
   const parsed = parseLine(line);
   if (digits === undefined || parsed === undefined) return undefined;
@@ -50,10 +55,13 @@ export function toPoolEvent(line: string, origin: EventOrigin): EventLine | unde
       'node.name': origin.nodeName,
     },
   };
-  return {
-    timeNano: BigInt(digits),
-    text: `${JSON.stringify({ ...event, Actor }).slice(0, -1)},"timeNano":${digits}}\n`,
-  };
+  const shown = present({ ...event, Actor });
+  return (
+    shown && {
+      timeNano: BigInt(digits),
+      text: `${JSON.stringify(shown).slice(0, -1)},"timeNano":${digits}}\n`,
+    }
+  );
 }
 
 /** Reads "1700000000" or "1700000000.25" as nanoseconds; undefined when the parameter is absent. */

@@ -32,6 +32,7 @@ export const ACCESS_RULES: Readonly<Record<string, Readonly<Record<string, Acces
   Dispatcher: { session: 'node' },
   LogBroker: { listenSubscriptions: 'node', publishLogs: 'node' },
   Tunnels: { attachTunnel: 'node' },
+  TaskApi: { dialTaskApi: 'node' },
   ImageCopies: { fetchImage: 'node' },
   Raft: { deliver: 'raft-peer', sendSnapshot: 'raft-peer' },
   RaftMembership: { joinRaft: 'manager' },

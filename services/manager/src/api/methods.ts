@@ -2,6 +2,7 @@ import type {
   AuditMethods,
   ContainersMethods,
   ControlMethods,
+  DockerApiMethods,
   EnginesMethods,
   ImagesMethods,
   LogsMethods,
@@ -16,6 +17,7 @@ export interface OperatorServices {
   readonly Logs: LogsMethods;
   readonly Images: ImagesMethods;
   readonly Engines: EnginesMethods;
+  readonly DockerApi: DockerApiMethods;
   readonly Containers: ContainersMethods;
   readonly Users: UsersMethods;
   readonly Audit: AuditMethods;
@@ -107,8 +109,13 @@ export const OPERATOR_METHODS: MethodTable = {
     unpinVolumes: { effect: 'write', runs: 'leader', object: 'pin', role: 'admin' },
   },
   Engines: {
-    dialNode: { effect: 'write', runs: 'here', object: 'node', role: 'admin' },
+    // The handler needs an admin for an engine, checks a container, and records the target.
+    dialNode: { effect: 'write', runs: 'here', object: 'node', role: 'operator', isAudited: false },
     requestTunnel: { effect: 'read', runs: 'leader', object: 'node', role: 'admin' },
+  },
+  DockerApi: {
+    // Each request on the connection has the rule of its route.
+    dialDockerApi: { effect: 'read', runs: 'here', object: 'cluster', role: 'viewer' },
   },
   Images: {
     resolveImage: { effect: 'read', runs: 'leader', object: 'node', role: 'operator' },

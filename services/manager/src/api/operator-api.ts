@@ -26,6 +26,7 @@ export interface OperatorApiDependencies
   readonly subscribeLogs: OperatorApi['Logs']['subscribeLogs'];
   /** Relays a byte stream to a node. */
   readonly dialNode: OperatorApi['Engines']['dialNode'];
+  readonly dialDockerApi: OperatorApi['DockerApi']['dialDockerApi'];
 }
 
 /**
@@ -40,6 +41,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Users: userHandlers(access, dependencies),
     Audit: auditHandlers(access, dependencies.audit),
     Logs: { subscribeLogs: dependencies.subscribeLogs },
+    DockerApi: { dialDockerApi: dependencies.dialDockerApi },
     Images: createImageHandlers(dependencies),
     Engines: { dialNode: dependencies.dialNode, requestTunnel: tunnelRequester(dependencies) },
   };
@@ -60,5 +62,6 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Logs: wrapService('Logs'),
     Images: wrapService('Images'),
     Engines: wrapService('Engines'),
+    DockerApi: wrapService('DockerApi'),
   };
 }

@@ -1,6 +1,9 @@
 import type { LocalNodeMethods, RecoveryMethods } from '@skep/contracts';
 import { DockerError, swarmLocked, type RaftSettings } from '@skep/docker-api';
 import type { Clock, Logger, RpcHandlers } from '@skep/ports';
+import type { StoreView } from '@skep/store';
+import type { AccessGuard } from '../api/access.ts';
+import type { AuditLog } from '../api/audit/audit-log.ts';
 import type { OperatorApi } from '../api/operator-api.ts';
 import type { EnginePool } from '../pool/engine-pool.ts';
 import type { ImageSupply } from '../pool/image-supply.ts';
@@ -11,6 +14,9 @@ export interface ActiveCluster {
   readonly api: OperatorApi;
   readonly pool: EnginePool;
   readonly images: ImageSupply;
+  readonly guard: AccessGuard;
+  readonly audit: AuditLog;
+  readonly store: { readonly view: StoreView };
 }
 
 export interface BackendDependencies {
@@ -54,6 +60,11 @@ export class Backend {
 
   get api(): OperatorApi {
     return this.cluster.api;
+  }
+
+  /** This manager's replica, for access decisions. */
+  get view(): StoreView {
+    return this.cluster.store.view;
   }
 
   get pool(): EnginePool {

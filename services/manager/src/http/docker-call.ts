@@ -2,8 +2,10 @@ import { once } from 'node:events';
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';
 import { createParamDecorator, type ExecutionContext } from '@nestjs/common';
+import type { Principal } from '@skep/access';
+import { mustExist } from '@skep/base';
 import { DockerError, type Filters, parseFilters, parseFlag, servedVersion, splitVersion } from '@skep/docker-api';
-import type { CallContext, Caller } from '@skep/ports';
+import type { CallContext } from '@skep/ports';
 
 /** For JSON bodies. The largest valid one is a config of 1,024,000 bytes in base64. */
 export const JSON_BODY_BYTES_MAX = 4 * 1024 * 1024;
@@ -17,10 +19,12 @@ export interface Upgrade {
 }
 
 /** Who is calling, and what they see: the whole pool, or the cluster and one node's engine as under Swarm. */
-export interface CallOrigin {
-  readonly caller: Caller;
+export interface CallOrigin extends Pick<CallContext, 'caller' | 'remoteAddress'> {
   readonly scope: 'pool' | 'node';
 }
+
+/** How a call ended: with a status, an error, an error in its progress stream, or the loss of its client. */
+export type CallResult = number | DockerError | 'failed' | 'interrupted';
 
 const CALLS = new WeakMap<IncomingMessage, DockerCall>();
 
@@ -28,30 +32,37 @@ const CALLS = new WeakMap<IncomingMessage, DockerCall>();
 export class DockerCall {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  readonly upgrade: Upgrade | undefined;
+  upgrade: Upgrade | undefined;
   readonly scope: CallOrigin['scope'];
   /** For the operator API. Its signal aborts when the client goes away or the response has ended. */
   readonly context: CallContext;
   /** Percent-encoded, without the version prefix and the query. */
   readonly path: string;
   readonly query: URLSearchParams;
+  /** What the request names, for the audit log. */
+  objectName = '';
+  /** Whether the route runs code in the containers that it looks up, changes them or reads their files. */
+  entersContainer = false;
+  private readonly ending = Promise.withResolvers<CallResult>();
+  private admitted: Principal | undefined;
   private readonly version: string | undefined;
   private bytesRead: Promise<Buffer> | undefined;
 
-  constructor(request: IncomingMessage, response: ServerResponse, { caller, scope }: CallOrigin, upgrade?: Upgrade) {
+  constructor(request: IncomingMessage, response: ServerResponse, { caller, remoteAddress, scope }: CallOrigin) {
     const { version, url } = splitVersion(request.url ?? '/');
     const mark = url.includes('?') ? url.indexOf('?') : url.length;
     const ended = new AbortController();
-    response.once('close', () => ended.abort());
+    response.once('close', () => {
+      this.conclude(response.writableEnded ? response.statusCode : 'interrupted');
+      ended.abort();
+    });
     this.request = request;
     this.response = response;
-    this.upgrade = upgrade;
     this.scope = scope;
-    this.context = { caller, signal: ended.signal, remoteAddress: 'local' };
+    this.context = { caller, signal: ended.signal, remoteAddress };
     this.path = url.slice(0, mark);
     this.query = new URLSearchParams(url.slice(mark + 1));
     this.version = version;
-    if (upgrade !== undefined) this.bytesRead = Promise.resolve(upgrade.body);
     CALLS.set(request, this);
   }
 
@@ -76,6 +87,43 @@ export class DockerCall {
 
   get signal(): AbortSignal {
     return this.context.signal;
+  }
+
+  get principal(): Principal {
+    return mustExist(this.admitted, 'the rights of an authenticated caller');
+  }
+
+  /** For the manager's own bookkeeping, once the call is authorised. */
+  get internal(): CallContext {
+    return { ...this.context, caller: { kind: 'internal' } };
+  }
+
+  get result(): Promise<CallResult> {
+    return this.ending.promise;
+  }
+
+  /** The node that the client expects to have the container or take the image. */
+  get nodeHint(): string | undefined {
+    return this.headers['x-skep-node']?.toString();
+  }
+
+  admit(principal: Principal): void {
+    this.admitted = principal;
+  }
+
+  acceptUpgrade(upgrade: Upgrade): void {
+    this.upgrade = upgrade;
+    this.bytesRead = Promise.resolve(upgrade.body);
+  }
+
+  /** The first result counts. A stream has one as soon as it has begun. */
+  conclude(result: CallResult): void {
+    this.ending.resolve(result);
+  }
+
+  /** From now on, the body is this value. */
+  replaceJson(value: unknown): void {
+    this.bytesRead = Promise.resolve(Buffer.from(value === undefined ? '' : JSON.stringify(value)));
   }
 
   flag(name: string): boolean {
@@ -107,6 +155,7 @@ export class DockerCall {
 
   /** Answers with a JSON value, or with no body. */
   reply(status: number, value?: unknown): void {
+    this.conclude(status);
     if (value === undefined) this.response.writeHead(status, status === 204 ? {} : { 'content-length': 0 }).end();
     else this.replyText(status, 'application/json', `${JSON.stringify(value)}\n`);
   }

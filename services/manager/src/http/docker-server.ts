@@ -1,157 +1,132 @@
-import 'reflect-metadata';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
-import { Module } from '@nestjs/common';
-import { NestFactory } from '@nestjs/core';
-import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
-import { prepareSocket } from '@skep/adapter-grpc';
-import { API_MINOR_MAX, DockerError } from '@skep/docker-api';
-import { Backend } from './backend.ts';
-import { bodyTooLarge, type CallOrigin, DockerCall, JSON_BODY_BYTES_MAX, type Upgrade } from './docker-call.ts';
-import { ErrorFilter } from './error-filter.ts';
-import { isForOwnEngine } from './node-scope.ts';
-import { proxy } from './proxy.ts';
-import { CONTROLLERS, PROVIDERS } from './routes.ts';
+import type { Duplex } from 'node:stream';
+import type { SecureContextOptions, TLSSocket } from 'node:tls';
+import { prepareSocket, userOfCertificate } from '@skep/adapter-grpc';
+import { mustExist } from '@skep/base';
+import type { CallContext } from '@skep/ports';
+import type { Backend } from './backend.ts';
+import type { Dispatch } from './dispatch.ts';
+import type { CallOrigin } from './docker-call.ts';
 
 /** dockerode repeats the body of a create in the query string. The engine's own limit is the same. */
 const HEADER_BYTES_MAX = 1024 * 1024;
 const HEADER_DEADLINE_MS = 60_000;
 const CONNECTIONS_MAX = 4_096;
+/** Anyone on the network can open these connections. */
+const TLS_HEADER_BYTES_MAX = 128 * 1024;
+const TLS_CONNECTIONS_MAX = 1_024;
+const TLS_HANDSHAKE_DEADLINE_MS = 10_000;
+const TLS_IDLE_MS = 120_000;
 
-/** Image names contain slashes, which must not split the route's parameter. */
-const IMAGE_PATH = /^\/(images|distribution)\/(.+?)(\/(?:json|history|push|tag|get))?$/;
-const INSPECTED_PATHS = [
-  /^\/(containers|plugins)\/(.+)(\/json)$/,
-  /^\/(services|tasks)\/(.+)(\/logs)$/,
-  /^\/(networks|volumes|services|tasks|nodes|secrets|configs)\/(.*)$/,
-];
+/** Uploads and streams take as long as they take, and clients keep idle connections for later requests. */
+const HTTP_OPTIONS = {
+  maxHeaderSize: HEADER_BYTES_MAX,
+  headersTimeout: HEADER_DEADLINE_MS,
+  requestTimeout: 0,
+  keepAliveTimeout: 0,
+  requireHostHeader: false,
+};
 
-export interface DockerServer {
-  /** Serves on a unix socket of mode 0600. Rejects with RpcError when the path is taken. */
-  listen(socketPath: string, scope: CallOrigin['scope']): Promise<void>;
-  close(): Promise<void>;
+export interface TlsListener {
+  /** For the connections that follow. */
+  readonly setSecureContext: (context: SecureContextOptions) => void;
+  readonly close: () => Promise<void>;
 }
 
-type Serve = (request: IncomingMessage, response: ServerResponse, upgrade?: Upgrade | DockerError) => void;
+/** The listeners of this manager's Engine API. Each only establishes who is calling. */
+export class DockerServer {
+  private readonly backend: Backend;
+  private readonly closers: (() => Promise<void>)[] = [];
+  private readonly streamOrigins = new WeakMap<Duplex, CallOrigin>();
+  private readonly streamServer: Server;
+  private dispatch: Promise<Dispatch> | undefined;
 
-@Module({})
-class DockerApiModule {}
-
-/** The Engine API of this manager. */
-export async function createDockerServer(backend: Backend): Promise<DockerServer> {
-  const errors = new ErrorFilter(backend.process.logger);
-  const route = await createRouter(backend, errors);
-  const dispatch = async (call: DockerCall, upgrade?: Upgrade | DockerError): Promise<void> => {
-    const { request, response } = call;
-    response.setHeader('Api-Version', `1.${API_MINOR_MAX}`);
-    response.setHeader('Docker-Experimental', 'false');
-    response.setHeader('Ostype', 'linux');
-    response.setHeader('Server', `Skep/${backend.process.productVersion} (linux)`);
-    if (upgrade instanceof Error) throw upgrade;
-    // Throws for a version that is not served.
-    void call.apiMinor;
-    if (isForOwnEngine(call)) return proxy(call, backend.pool.engine(backend.cluster.nodeId));
-    request.url = routedPath(call);
-    route(request, response);
-  };
-  const closers: (() => Promise<void>)[] = [];
-  return {
-    listen: async (socketPath, scope) => {
-      const origin = { caller: { kind: 'local' }, scope } as const;
-      const serve: Serve = (request, response, upgrade) => {
-        const call = new DockerCall(request, response, origin, upgrade instanceof Error ? undefined : upgrade);
-        dispatch(call, upgrade).catch((error: unknown) => errors.answer(call, error));
-      };
-      closers.push(await listenUnix(socketPath, serve));
-    },
-    close: async () => void (await Promise.all(closers.map((close) => close()))),
-  };
-}
-
-/** Returns the function that closes the listener. */
-async function listenUnix(socketPath: string, serve: Serve): Promise<() => Promise<void>> {
-  const placement = await prepareSocket(socketPath);
-  // Uploads and streams take as long as they take, and clients keep idle connections for later requests.
-  const limits = { maxHeaderSize: HEADER_BYTES_MAX, headersTimeout: HEADER_DEADLINE_MS, requestTimeout: 0 };
-  const server = createServer({ ...limits, keepAliveTimeout: 0, requireHostHeader: false }, serve);
-  server.maxConnections = CONNECTIONS_MAX;
-  server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
-    socket.on('error', () => undefined);
-    readUpgrade(request, socket, head).then(
-      (upgrade) => serve(request, responseOn(request, socket), upgrade),
-      () => socket.destroy(),
+  constructor(backend: Backend) {
+    this.backend = backend;
+    this.streamServer = this.serve(createServer(HTTP_OPTIONS), (stream) =>
+      mustExist(this.streamOrigins.get(stream), 'the caller of a stream'),
     );
-  });
-  const close = closerOf(server);
-  await once(server.listen(placement.bindPath), 'listening');
-  await placement.publish();
-  return async () => {
-    await close();
-    await placement.remove();
-  };
+  }
+
+  /** Serves admins on a unix socket of mode 0600. Rejects with RpcError when the path is taken. */
+  async listenUnix(socketPath: string, scope: CallOrigin['scope']): Promise<void> {
+    const placement = await prepareSocket(socketPath);
+    const origin = { caller: { kind: 'local' }, remoteAddress: 'local', scope } as const;
+    const server = this.serve(createServer(HTTP_OPTIONS), () => origin);
+    server.maxConnections = CONNECTIONS_MAX;
+    const close = closerOf(server);
+    await once(server.listen(placement.bindPath), 'listening');
+    await placement.publish();
+    this.closers.push(async () => {
+      await close();
+      await placement.remove();
+    });
+  }
+
+  /** A client without a user's certificate completes the handshake, and is anonymous. Rejects if the port is taken. */
+  async listenTls(address: string, clusterId: string, context: SecureContextOptions): Promise<TlsListener> {
+    const server = createTlsServer({
+      ...HTTP_OPTIONS,
+      ...context,
+      maxHeaderSize: TLS_HEADER_BYTES_MAX,
+      keepAliveTimeout: TLS_IDLE_MS,
+      handshakeTimeout: TLS_HANDSHAKE_DEADLINE_MS,
+      requestCert: true,
+      rejectUnauthorized: false,
+      // The end of an exec's input is a half-close.
+      allowHalfOpen: true,
+      keepAlive: true,
+      keepAliveInitialDelay: TLS_IDLE_MS,
+    });
+    server.maxConnections = TLS_CONNECTIONS_MAX;
+    this.serve(server, (socket) => tlsOrigin(socket as TLSSocket, clusterId));
+    const close = closerOf(server);
+    const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+    await once(server.listen({ host, port: Number(port) }), 'listening');
+    return { setSecureContext: (next) => server.setSecureContext(next), close };
+  }
+
+  /** Serves a connection that arrived inside an RPC, for the caller of that RPC. */
+  accept(stream: Duplex, { caller, remoteAddress }: CallContext): void {
+    this.streamOrigins.set(stream, { caller, remoteAddress, scope: 'pool' });
+    this.streamServer.emit('connection', stream);
+  }
+
+  /** Closes the unix sockets. */
+  async close(): Promise<void> {
+    await Promise.all(this.closers.map((close) => close()));
+  }
+
+  private serve(server: Server, originOf: (socket: Socket) => CallOrigin): Server {
+    const answer = (request: IncomingMessage, response: ServerResponse, upgraded?: Socket): void => {
+      const origin = originOf(request.socket);
+      // Nest costs time and memory, and many managers never get a request.
+      this.dispatch ??= import('./dispatch.ts').then(({ createDispatch }) => createDispatch(this.backend));
+      this.dispatch.then(
+        (dispatch) => request.socket.destroyed || dispatch(request, response, origin, upgraded),
+        (error: unknown) => {
+          this.backend.process.logger.error('docker-api-failed', { error });
+          response.destroy();
+        },
+      );
+    };
+    return server.on('request', answer).on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
+      socket.on('error', () => undefined);
+      if (head.length > 0) socket.unshift(head);
+      answer(request, responseOn(request, socket), socket);
+    });
+  }
 }
 
-/** Nest and Fastify only route. Bodies and responses are the DockerCall's, because many of them are streams. */
-async function createRouter(
-  backend: Backend,
-  errors: ErrorFilter,
-): Promise<(request: IncomingMessage, response: ServerResponse) => void> {
-  const adapter = new FastifyAdapter({ exposeHeadRoutes: false, routerOptions: { maxParamLength: 4_096 } });
-  const application = await NestFactory.create<NestFastifyApplication>(
-    {
-      module: DockerApiModule,
-      controllers: [...CONTROLLERS],
-      providers: [{ provide: Backend, useValue: backend }, ...PROVIDERS],
-    },
-    adapter,
-    { logger: false, bodyParser: false, abortOnError: false },
-  );
-  application.useGlobalFilters(errors);
-  const fastify = adapter.getInstance();
-  for (const method of ['POST', 'PUT', 'DELETE', 'PATCH', 'OPTIONS']) {
-    fastify.addHttpMethod(method, { hasBody: false, overrideExisting: true });
-  }
-  await application.init();
-  await fastify.ready();
-  return (request, response) => fastify.routing(request, response);
-}
-
-function routedPath({ method, path }: DockerCall): string {
-  try {
-    decodeURIComponent(path);
-  } catch (cause) {
-    throw new DockerError(400, 'The request path has an invalid percent-encoding.', { cause });
-  }
-  const [, kind, name = '', action = ''] = IMAGE_PATH.exec(path) ?? [];
-  if (kind === undefined) return method === 'GET' ? inspectedPath(path) : path;
-  // A DELETE has no action, and its image may be called "acme/json".
-  const [image, rest] = method === 'DELETE' ? [name + action, ''] : [name, action];
-  return `/${kind}/${image.replaceAll('/', '%2F')}${rest}`;
-}
-
-/** "docker inspect" tries an image's name as every kind of object, and goes on only after a 404. */
-function inspectedPath(path: string): string {
-  const [, kind, name = '', action = ''] = INSPECTED_PATHS.map((pattern) => pattern.exec(path)).find(Boolean) ?? [];
-  if (kind === undefined) return path;
-  return name === '' ? `/${kind}` : `/${kind}/${name.replaceAll('/', '%2F')}${action}`;
-}
-
-/** Node does not parse the body of an upgrade request, and exec sends one before its stream. */
-async function readUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): Promise<Upgrade | DockerError> {
-  if (head.length > 0) socket.unshift(head);
-  if ('transfer-encoding' in request.headers) {
-    return new DockerError(400, 'The body of an upgrade request needs a Content-Length.');
-  }
-  const length = Number(request.headers['content-length'] ?? 0);
-  if (length > JSON_BODY_BYTES_MAX) return bodyTooLarge();
-  const signal = AbortSignal.timeout(HEADER_DEADLINE_MS);
-  let body = length === 0 ? Buffer.alloc(0) : (socket.read(length) as Buffer | null);
-  while (body === null) {
-    await once(socket, 'readable', { signal });
-    body = socket.read(length) as Buffer | null;
-  }
-  return { socket, body };
+function tlsOrigin(socket: TLSSocket, clusterId: string): CallOrigin {
+  const host = socket.remoteFamily === 'IPv6' ? `[${socket.remoteAddress}]` : socket.remoteAddress;
+  const remoteAddress = `${host}:${socket.remotePort}`;
+  const certificate = socket.authorized ? socket.getPeerCertificate() : undefined;
+  const user = certificate?.subject && userOfCertificate(certificate, clusterId, remoteAddress);
+  return { caller: user ?? { kind: 'anonymous' }, remoteAddress, scope: 'pool' };
 }
 
 /** For the answers to an upgrade request other than 101. The connection ends with them. */
@@ -159,7 +134,7 @@ function responseOn(request: IncomingMessage, socket: Socket): ServerResponse {
   const response = new ServerResponse(request);
   response.shouldKeepAlive = false;
   response.assignSocket(socket);
-  response.once('finish', () => socket.destroySoon());
+  response.once('finish', () => socket.end(() => socket.destroy()));
   return response;
 }
 

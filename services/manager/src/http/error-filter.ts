@@ -20,11 +20,13 @@ export class ErrorFilter implements ExceptionFilter {
 
   answer(call: DockerCall, error: unknown): void {
     if (call.signal.aborted || call.response.writableEnded) return;
-    const { status, message } = this.toDockerError(call, error);
+    const failure = this.toDockerError(call, error);
+    const { status, message } = failure;
+    call.conclude(failure);
     // A stream that has begun can only be cut, which clients report as an unexpected end.
     if (call.response.headersSent) return void call.response.destroy();
-    // The rest of an oversized body is not read.
-    if (status === 413) call.response.setHeader('connection', 'close');
+    // The rest of an oversized body is not read, and a stranger keeps no connection.
+    if (status === 413 || call.context.caller.kind === 'anonymous') call.response.setHeader('connection', 'close');
     call.reply(status, { message });
   }
 

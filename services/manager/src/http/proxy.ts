@@ -43,6 +43,7 @@ export async function forward(
 
 /** Sends an engine's response to the client, with back-pressure. After a 101 it relays bytes both ways. */
 export async function relay(call: DockerCall, { message, upgraded }: EngineResponse): Promise<void> {
+  call.conclude(message.statusCode ?? 500);
   if (upgraded !== undefined) {
     if (call.upgrade === undefined) return void upgraded.destroy();
     call.upgrade.socket.write(rawHead(message));

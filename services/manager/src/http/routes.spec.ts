@@ -5,6 +5,7 @@ import { RequestMethod } from '@nestjs/common';
 import { METHOD_METADATA, PATH_METADATA } from '@nestjs/common/constants.js';
 import { compareText } from '@skep/base';
 import { expect, it } from 'vitest';
+import { ROUTE_RULES, routeKey } from './access/route-rules.ts';
 import { CONTROLLERS } from './routes.ts';
 
 const GUIDE = fileURLToPath(new URL('../../../../docs/guides/docker-api.md', import.meta.url));
@@ -23,6 +24,11 @@ function servedRoutes() {
     }),
   );
 }
+
+it('has an access rule for every route, and no other', () => {
+  const served = servedRoutes().map(({ method, parts }) => routeKey(method ?? '', `/${parts.join('/')}`));
+  expect(Object.keys(ROUTE_RULES).sort()).toEqual(served.sort());
+});
 
 // Run this file with "vitest --update" to rewrite the table.
 it('lists the served routes in the guide', async () => {

@@ -12,6 +12,7 @@ import type {
   RaftMembershipMethods,
   RaftMethods,
   Task,
+  TaskApiMethods,
   TunnelsMethods,
 } from '@skep/contracts';
 import {
@@ -52,6 +53,11 @@ import { EnginePool } from '../pool/engine-pool.ts';
 import { imageFetchHandlers } from '../pool/image-fetch-handlers.ts';
 import { ImageSupply } from '../pool/image-supply.ts';
 import { StaleNameSweeper } from '../pool/stale-name-sweeper.ts';
+import type { DockerServer } from '../http/docker-server.ts';
+import { TlsPort } from '../http/tls-port.ts';
+import { findServiceVolumeDenial } from '../pool/engine-access.ts';
+import { dockerApiDialer, taskApiHandlers } from '../tunnels/api-connections.ts';
+import { authoriseTunnel } from '../tunnels/tunnel-access.ts';
 import { TunnelBroker } from '../tunnels/tunnel-broker.ts';
 import { LeaderDuties } from './leader-duties.ts';
 import { PROPOSAL_DEADLINE_MS } from '../reconcile/propose-changes.ts';
@@ -83,6 +89,10 @@ export interface ClusterRuntimeOptions {
   readonly metrics: ManagerMetrics;
   readonly productVersion: string;
   readonly snapshots: SnapshotSettings;
+  readonly hostname: string;
+  readonly dockerApi: () => DockerServer;
+  /** host:port for the Docker API over TLS; empty for none. */
+  readonly dockerApiAddress: string;
   /** Called when this manager begins or ceases to serve. */
   readonly onHealthChange?: (isServing: boolean) => void;
 }
@@ -130,6 +140,7 @@ export class ClusterRuntime implements Runnable {
     const tunnels = new TunnelBroker({
       random,
       requestTunnel: (request, signal) => this.api.Engines.requestTunnel(request, ownCall(signal)),
+      authorise: (target, context) => authoriseTunnel(this, target, context),
     });
     this.pool = new EnginePool({
       selfNodeId: this.nodeId,
@@ -143,6 +154,8 @@ export class ClusterRuntime implements Runnable {
       leaderClient: (service) => this.leaderLink.client(service),
       subscribeLogs: logSubscriber(logBroker),
       dialNode: tunnels.dialNode,
+      dialDockerApi: dockerApiDialer(options.dockerApi),
+      volumeDenial: (...question) => findServiceVolumeDenial({ view: store.view, pool: this.pool }, ...question),
       engines: new EngineObserver(this.pool),
       isNetworkApplied: () => this.dispatcher?.isNetworkApplied ?? true,
       store,
@@ -180,6 +193,7 @@ export class ClusterRuntime implements Runnable {
     );
     for (const [service, handlers] of Object.entries(this.api)) this.serve<unknown>(service, handlers);
     this.serve<TunnelsMethods>('Tunnels', tunnels.handlers);
+    this.serve<TaskApiMethods>('TaskApi', taskApiHandlers(this, options.dockerApi));
     this.images = this.serveImages();
     this.serve<CaMethods>('Ca', withAuditedJoins(ca, this.audit));
     const dispatcher = createDispatcherHandlers(store, () => this.dispatcher);
@@ -285,10 +299,10 @@ export class ClusterRuntime implements Runnable {
     });
     const certificate = new OwnCertificate({ ...this.options, store: this.store });
     const autolock = new LockFollower({ store: this.store, lock: this.options.stateDirectory.lock, clock, logger });
+    const tlsPort = new TlsPort({ ...this.options, store: this.store });
     try {
-      await new RunnableGroup('cluster', [this.store, this.onceInitialised(duties), autolock, certificate], logger).run(
-        signal,
-      );
+      const parts = [this.store, this.onceInitialised(duties), autolock, certificate, tlsPort];
+      await new RunnableGroup('cluster', parts, logger).run(signal);
     } finally {
       unfollow();
       unwatch();

@@ -8,6 +8,7 @@ import { toLockedRpcError } from '../autolock/unlock-handlers.ts';
 import { createRecoveryHandlers } from '../cluster-operations/recovery-handlers.ts';
 import { toRpcError } from '../api/base/errors.ts';
 import { Backend } from '../http/backend.ts';
+import { DockerServer } from '../http/docker-server.ts';
 import { createLocalNodeHandlers } from '../local-node/local-node-handlers.ts';
 import { systemAddresses } from '../local-node/system-addresses.ts';
 import { ELECTION_TIMEOUT_TICKS, HEARTBEAT_TICKS } from '../raft-node/limits.ts';
@@ -23,6 +24,7 @@ const STOP_GRACE_MS = 1_000;
 export interface ManagerProcessOptions {
   readonly socketPath: string;
   readonly dockerApiSocketPath: string;
+  readonly dockerApiAddress: string;
   readonly stateDirectory: StateDirectory;
   readonly signer: Signer;
   readonly clock: Clock;
@@ -41,8 +43,7 @@ export interface ManagerProcessOptions {
 export class ManagerProcess {
   private readonly options: ManagerProcessOptions;
   private readonly local: RpcServer;
-  /** For the Docker API, which the process serves beside its local socket. */
-  readonly backend: Backend;
+  readonly dockerApi: DockerServer;
   private readonly stop = new AbortController();
   private readonly membership: ClusterMembership;
   private setServing: ((isServing: boolean) => void) | undefined;
@@ -55,7 +56,7 @@ export class ManagerProcess {
       mapError: (error) => toLockedRpcError(error) ?? toRpcError(error),
     });
     const membership = new ClusterMembership(
-      { ...options, onHealthChange: (isServing) => this.setServing?.(isServing) },
+      { ...options, dockerApi: () => this.dockerApi, onHealthChange: (isServing) => this.setServing?.(isServing) },
       this.stop.signal,
     );
     this.membership = membership;
@@ -87,7 +88,7 @@ export class ManagerProcess {
       resume: (state) => membership.resume(state),
       startJoined: (state, joined) => membership.startJoined(state, joined),
     });
-    this.backend = new Backend({
+    const backend = new Backend({
       ...options,
       active: () => membership.runtime,
       refusal,
@@ -102,6 +103,7 @@ export class ManagerProcess {
         HeartbeatTick: HEARTBEAT_TICKS,
       },
     });
+    this.dockerApi = new DockerServer(backend);
     this.local.addService<RecoveryMethods>('Recovery', recovery, authoriseWithoutStore('Recovery'));
     const health = createHealthHandlers(() => membership.runtime?.store, refusal);
     this.local.addService<HealthMethods>('Health', health, authoriseWithoutStore('Health'));

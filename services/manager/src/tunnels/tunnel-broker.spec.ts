@@ -20,6 +20,7 @@ function brokerWith(attachingNode: string) {
   };
   const ids: string[] = [];
   const broker = new TunnelBroker({
+    authorise: async () => undefined,
     random: controlFixture().dependencies.random,
     requestTunnel: ({ tunnelId }) => {
       ids.push(tunnelId);

@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { ByteStream, NO_BYTES, splice } from '@skep/adapter-grpc';
 import { Permits } from '@skep/adapter-system';
 import type { EnginesMethods, RequestTunnelRequest, TunnelsMethods, TunnelTarget } from '@skep/contracts';
-import { type Random, RpcError, type RpcHandlers } from '@skep/ports';
+import { type CallContext, type Random, RpcError, type RpcHandlers } from '@skep/ports';
 
 /** A node takes 16 requests of the leader at a time, from all managers together. */
 const DIALS_PER_NODE_MAX = 4;
@@ -12,6 +12,8 @@ export interface TunnelBrokerDependencies {
   readonly random: Random;
   /** Engines.RequestTunnel, on the leader. Resolves after the node has attached the tunnel. */
   readonly requestTunnel: (request: RequestTunnelRequest, signal: AbortSignal) => Promise<unknown>;
+  /** Rejects with RpcError when the caller of DialNode may not reach the target. */
+  readonly authorise: (target: TunnelTarget, context: CallContext) => Promise<void>;
 }
 
 interface PendingTunnel {
@@ -53,12 +55,14 @@ export class TunnelBroker {
   }
 
   /** The use case behind Engines.DialNode. */
-  readonly dialNode: RpcHandlers<EnginesMethods>['dialNode'] = async (requests, { signal }, out) => {
+  readonly dialNode: RpcHandlers<EnginesMethods>['dialNode'] = async (requests, context, out) => {
+    const { signal } = context;
     const input = requests[Symbol.asyncIterator]();
     const first = await input.next();
     if (first.done === true || first.value.target === undefined || first.value.data.length > 0 || first.value.end) {
       throw new RpcError('invalid-argument', 'The first request must name the target and contain nothing else.');
     }
+    await this.dependencies.authorise(first.value.target, context);
     const tunnel = await this.dial(first.value.target, signal);
     const caller = new ByteStream({ input, write: (chunk) => out.write(chunk) });
     destroyOnAbort(caller, signal);
@@ -85,7 +89,7 @@ export class TunnelBroker {
   };
 }
 
-function destroyOnAbort(socket: Duplex, signal: AbortSignal): void {
+export function destroyOnAbort(socket: Duplex, signal: AbortSignal): void {
   if (signal.aborted) socket.destroy();
   signal.addEventListener('abort', () => socket.destroy(signal.reason as Error), { once: true });
 }

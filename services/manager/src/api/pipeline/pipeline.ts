@@ -1,5 +1,5 @@
-import { computeChangeDenial, hasRole } from '@skep/access';
-import { services } from '@skep/contracts';
+import { computeChangeDenial, hasRole, type Principal } from '@skep/access';
+import { type ServiceSpec, services } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import { type CallContext, RpcError, type StreamOutput } from '@skep/ports';
 import type { AccessGuard } from '../access.ts';
@@ -14,6 +14,8 @@ import { RESPONSE_FILTERS, Sight } from './response-filters.ts';
 export interface PipelineDependencies extends ForwardingOptions {
   readonly guard: Pick<AccessGuard, 'authorise' | 'principalOf' | 'onRightsChanged'>;
   readonly audit: Pick<AuditLog, 'record' | 'prepare'>;
+  /** Why the caller may not mount the existing volumes of a spec, which only the engines know. */
+  readonly volumeDenial: (principal: Principal, spec: ServiceSpec, signal: AbortSignal) => Promise<string | undefined>;
 }
 
 interface OpenStream {
@@ -124,6 +126,10 @@ export class Pipeline {
       };
       try {
         deny(requestDenial(store.view, { caller, principal: guard.principalOf(context), method, request }));
+        if (caller.kind === 'user' && (method.name === 'createService' || method.name === 'updateService')) {
+          const { spec } = request as { readonly spec: ServiceSpec };
+          deny(await this.dependencies.volumeDenial(guard.principalOf(context), spec, context.signal));
+        }
         // A stream can last for days, and its manager may not outlive it.
         if (isStream) recordSuccess();
         const reviewed: ReviewedContext = { ...context, review };

@@ -1,4 +1,5 @@
 import { Controller, Param, Post } from '@nestjs/common';
+import { networkJoinDenial } from '@skep/access';
 import {
   BodyFields,
   type ContainerInspection,
@@ -9,6 +10,7 @@ import {
   needsGateway,
   readEndpoint,
 } from '@skep/docker-api';
+import { deny } from '../access/denial.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { listNetworks } from '../swarm/lists.ts';
@@ -33,6 +35,7 @@ export class ConnectionsController {
       return { endpoints: [readEndpoint(networks, reference, body.object('EndpointConfig'))] as const };
     });
     const [endpoint] = endpoints;
+    deny(networkJoinDenial(call.principal, endpoint));
     const located = await this.locator.container(body.text('Container'), call);
     const { engine, id } = located;
     const before = await inspect(located, endpoint, call);

@@ -1,7 +1,10 @@
 import { Injectable } from '@nestjs/common';
+import { containerScopeDenial, hasRole, rootAccessDenial } from '@skep/access';
 import type { StandaloneContainer } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import type { NodeEngine } from '../../pool/node-engine.ts';
+import { findContainerDenial } from '../../pool/engine-access.ts';
+import { deny } from '../access/denial.ts';
 import { Backend } from '../backend.ts';
 import type { DockerCall } from '../docker-call.ts';
 import { StandaloneRecords } from './standalone-records.ts';
@@ -11,7 +14,10 @@ const ANSWER_DEADLINE_MS = 5_000;
 /** A shorter prefix may also match a container that has no record. */
 const SHORT_ID_LENGTH = 12;
 
-type Caller = Pick<DockerCall, 'signal' | 'context'>;
+interface ExecInspection {
+  readonly ContainerID: string;
+  readonly ProcessConfig: { readonly privileged?: boolean };
+}
 
 /** A container or an exec instance, and the engine that has it. */
 export interface Located {
@@ -26,7 +32,10 @@ export interface Unreachable {
   readonly why: string;
 }
 
-/** Finds the node of a container or an exec instance. Neither ever moves, so full ids are remembered. */
+/**
+ * Finds the node of a container or an exec instance, and checks that the caller may use it. Neither ever moves, so
+ * full ids are remembered.
+ */
 @Injectable()
 export class ContainerLocator {
   private readonly nodeIds = new Map<string, string>();
@@ -37,17 +46,46 @@ export class ContainerLocator {
   ) {}
 
   /** By full id, name or id prefix, in the engine's order of precedence. Throws DockerError. */
-  async container(reference: string, call: Caller): Promise<Located> {
+  async container(reference: string, call: DockerCall): Promise<Located> {
     const found = await this.find(reference, call);
     if ('engine' in found) return found;
     throw new DockerError(503, `Container ${reference} is unavailable: ${found.why}.`);
   }
 
   /** As `container`, but a standalone container on a silent node is no error. */
-  async find(given: string, call: Caller): Promise<Located | Unreachable> {
+  async find(reference: string, call: DockerCall): Promise<Located | Unreachable> {
+    const found = await this.search(reference, call);
+    if ('engine' in found) await this.authorise(found, call);
+    else {
+      const { name, spec } = found.record;
+      deny(containerScopeDenial(this.backend.view, call.principal, { Name: name, Config: { Labels: spec.labels } }));
+    }
+    return found;
+  }
+
+  /** Throws DockerError. */
+  async exec(id: string, call: DockerCall): Promise<Located> {
+    const { principal, signal } = call;
+    const found = await this.searchExec(id, call);
+    if (hasRole(principal, 'admin')) return found;
+    const { engine } = found;
+    const exec = await engine.json<ExecInspection>({ path: `/exec/${encodeURIComponent(id)}/json`, signal });
+    if (exec.ProcessConfig.privileged === true) deny(rootAccessDenial(principal, 'The exec instance is privileged'));
+    await this.authorise({ engine, id: exec.ContainerID }, call);
+    return found;
+  }
+
+  private async authorise(located: Located, { principal, entersContainer, signal }: DockerCall): Promise<void> {
+    deny(await findContainerDenial(this.backend.view, principal, { ...located, enters: entersContainer }, signal));
+  }
+
+  private async search(given: string, call: DockerCall): Promise<Located | Unreachable> {
     // Lists and inspections give names with a slash, and clients pass them back.
     const reference = given.replace(/^\//, '');
-    const { signal } = call;
+    const { signal, nodeHint } = call;
+    if (nodeHint !== undefined && /^[0-9a-f]{64}$/.test(reference)) {
+      return { engine: this.backend.pool.engine(nodeHint), id: reference };
+    }
     const known = (await this.recorded(reference, call)) ?? this.recall(reference);
     if (known !== undefined) return known;
     const path = `/containers/${encodeURIComponent(reference)}/json`;
@@ -67,7 +105,7 @@ export class ContainerLocator {
   }
 
   /** An exec instance that another manager created is searched for. Throws DockerError. */
-  async exec(id: string, { signal }: Pick<DockerCall, 'signal'>): Promise<Located> {
+  private async searchExec(id: string, { signal }: Pick<DockerCall, 'signal'>): Promise<Located> {
     const known = this.recall(id);
     if (known !== undefined) return known;
     const path = `/exec/${encodeURIComponent(id)}/json`;
@@ -88,7 +126,7 @@ export class ContainerLocator {
   }
 
   /** Asks only the node that a record names. Undefined when there is no record, or it is out of date. */
-  private async recorded(reference: string, call: Caller): Promise<Located | Unreachable | undefined> {
+  private async recorded(reference: string, call: DockerCall): Promise<Located | Unreachable | undefined> {
     const records = (await this.records.list(call)).containers.filter(({ state }) => state !== 'abandoned');
     const record =
       records.find((one) => reference !== '' && one.name === reference) ??

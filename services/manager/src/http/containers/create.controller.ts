@@ -1,4 +1,5 @@
 import { Controller, Post } from '@nestjs/common';
+import { networkJoinDenial, scopeDenial, volumeMountDenial, volumeNameDenial } from '@skep/access';
 import type { NodeRequirement, PlaceContainerResponse, StandaloneContainer } from '@skep/contracts';
 import {
   CreateRequest,
@@ -7,9 +8,11 @@ import {
   parseContainerName,
   withDockerSocket,
 } from '@skep/docker-api';
+import { STACK_LABEL } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { refuseLost } from '../../pool/image-supply.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
+import { deny } from '../access/denial.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { ImageDistributor } from '../images/image-distributor.ts';
@@ -48,6 +51,7 @@ export class CreateController {
       this.findImage(request.image, call),
       CreateFindings.of(this.backend.pool, request, name, call.signal),
     ]);
+    this.authorise(request, findings, call);
     const placed = await this.place({ name, request, image, findings }, call);
     const record = placed.container;
     let created: Created;
@@ -63,9 +67,22 @@ export class CreateController {
       await this.records.settle(record, call);
       throw error;
     }
+    call.objectName ||= created.Id.slice(0, 12);
     const settled = await this.records.settle(record, call, created.Id);
     if (name === '' && settled?.name === '') await this.makeNameUnique(settled, call);
     call.reply(201, created);
+  }
+
+  /** The route's rule has checked the settings. This checks what they refer to. */
+  private authorise(request: CreateRequest, findings: CreateFindings, { principal }: DockerCall): void {
+    const { view } = this.backend;
+    deny(scopeDenial(principal, request.labels[STACK_LABEL], 'new container'));
+    for (const network of [request.mode, ...request.endpoints]) deny(networkJoinDenial(principal, network));
+    for (const name of request.volumes) {
+      const copies = findings.copiesOf(name);
+      if (copies.length === 0) deny(volumeNameDenial(view, principal, name));
+      for (const { value } of copies) deny(volumeMountDenial(view, principal, value));
+    }
   }
 
   private async findImage(reference: string, { signal }: DockerCall): Promise<InventoryImage> {
@@ -96,7 +113,7 @@ export class CreateController {
       entryNodeId: cluster.nodeId,
     };
     const place = (empty?: ReadonlySet<string>): Promise<PlaceContainerResponse> =>
-      cluster.api.Containers.placeContainer({ ...demands, foundVolumes: findings.foundVolumes(empty) }, call.context);
+      cluster.api.Containers.placeContainer({ ...demands, foundVolumes: findings.foundVolumes(empty) }, call.internal);
     try {
       return await place();
     } catch (error) {

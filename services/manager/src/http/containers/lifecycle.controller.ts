@@ -56,7 +56,7 @@ export class LifecycleController {
       const remedy = 'Use "docker rm --force" to free its name and ports now, and remove it when the node is back.';
       throw new DockerError(503, `Cannot remove container ${reference}: ${found.why}. ${remedy}`);
     }
-    await this.backend.api.Containers.abandonContainer({ id: found.record.id }, call.context);
+    await this.backend.api.Containers.abandonContainer({ id: found.record.id }, call.internal);
     call.warn([`${found.why}; the container is removed when the node is back`]);
     call.reply(204);
   }

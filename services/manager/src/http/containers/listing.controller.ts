@@ -16,6 +16,7 @@ import {
   summaryFilter,
 } from '@skep/docker-api';
 import type { NodeEngine } from '../../pool/node-engine.ts';
+import { seesContainer, visibleAnswer } from '../access/visibility.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { ClusterNetworks } from './cluster-networks.ts';
@@ -44,7 +45,10 @@ export class ListingController {
   @Get('json')
   async list(@Call() call: DockerCall): Promise<void> {
     const filters = call.filters(CONTAINER_FILTERS);
-    const matches = summaryFilter(filters);
+    const { principal } = call;
+    const isSelected = summaryFilter(filters);
+    const matches = (entry: ContainerSummary): boolean =>
+      isSelected(entry) && seesContainer(this.backend.view, principal, entry);
     const limit = parseLimit(call.query.get('limit') ?? '');
     const all = call.flag('all') || limit > 0;
     const bounds = await this.boundsOf(filters, call);
@@ -54,7 +58,8 @@ export class ListingController {
         bounds.filter(({ nodeId }) => nodeId === engine.nodeId),
       );
       // An engine may cut its list only if it evaluates every filter.
-      const cut = !POOL_FILTERS.some((key) => filters.has(key)) && limit > 0 ? { limit: String(limit) } : {};
+      const isComplete = !POOL_FILTERS.some((key) => filters.has(key)) && principal.stacks.length === 0;
+      const cut = isComplete && limit > 0 ? { limit: String(limit) } : {};
       const query = { all: String(all), size: String(call.flag('size')), filters: formatFilters(own), ...cut };
       return engine.json({ path: '/containers/json', query, apiMinor: call.apiMinor, signal });
     };
@@ -103,7 +108,8 @@ export class ListingController {
       signal,
     });
     const [record, names] = await Promise.all([this.records.of(id, call), this.networks.names(call)]);
-    call.reply(200, presentInspection(inspection, { node: engine.node, record, names }));
+    const presented = presentInspection(inspection, { node: engine.node, record, names });
+    call.reply(200, visibleAnswer(call.principal, 'container', presented));
   }
 
   private boundsOf(filters: Filters, call: DockerCall): Promise<Bound[]> {

@@ -9,7 +9,7 @@ const RENEWAL_MS = 10_000;
 /** Enough for the leader to ask the engine and wait for the data plane. */
 const SETTLE_DEADLINE_MS = 10_000;
 
-type Caller = Pick<DockerCall, 'context'>;
+type Caller = Pick<DockerCall, 'internal'>;
 
 /** The cluster's records of standalone containers, and the leases that operations hold on them. */
 @Injectable()
@@ -17,8 +17,8 @@ export class StandaloneRecords {
   constructor(private readonly backend: Backend) {}
 
   /** From this manager's replica unless `fresh`, so that reading containers needs no quorum. */
-  list({ context }: Caller, { fresh } = { fresh: false }): Promise<ListContainersResponse> {
-    return this.backend.api.Containers.listContainers({ stale: !fresh }, context);
+  list({ internal }: Caller, { fresh } = { fresh: false }): Promise<ListContainersResponse> {
+    return this.backend.api.Containers.listContainers({ stale: !fresh }, internal);
   }
 
   /** Undefined for a task's container, or one that was created directly on its engine. */
@@ -35,7 +35,7 @@ export class StandaloneRecords {
   ): Promise<T> {
     if (record === undefined) return operation();
     try {
-      await this.lease({ id: record.id, ...needs }, call.context);
+      await this.lease({ id: record.id, ...needs }, call.internal);
       return await this.renewing(record, call, operation);
     } finally {
       await this.settle(record, call);
@@ -84,9 +84,9 @@ export class StandaloneRecords {
     return this.backend.api.Containers.leaseContainer({ start: false, addresses: [], ...request }, context);
   }
 
-  private detached({ context }: Caller): CallContext {
+  private detached({ internal }: Caller): CallContext {
     const deadlineAtMs = this.backend.process.clock.wallTimeMs() + SETTLE_DEADLINE_MS;
-    return { ...context, deadlineAtMs, signal: AbortSignal.timeout(SETTLE_DEADLINE_MS) };
+    return { ...internal, deadlineAtMs, signal: AbortSignal.timeout(SETTLE_DEADLINE_MS) };
   }
 
   private noteFailure(recordId: string, error: unknown): void {

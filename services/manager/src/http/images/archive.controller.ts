@@ -1,7 +1,12 @@
+import { Readable } from 'node:stream';
 import { Controller, Get, Param, Post } from '@nestjs/common';
+import { hasRole, imageNameDenial } from '@skep/access';
+import type { EngineResponse, NodeEngine } from '../../pool/node-engine.ts';
+import { deny } from '../access/denial.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { forward, proxy } from '../proxy.ts';
+import { checkArchive } from './archive-check.ts';
 import { ImageDistributor } from './image-distributor.ts';
 import { ImageLocator, noSuchImage } from './image-locator.ts';
 import { NameRecorder } from './name-recorder.ts';
@@ -19,11 +24,14 @@ export class ArchiveController {
 
   @Post('load')
   async load(@Call() call: DockerCall): Promise<void> {
-    const engine = this.backend.pool.anyEngine();
-    await relayProgress(call, engine, await forward(call, engine), {
+    const { pool } = this.backend;
+    const engine = call.nodeHint === undefined ? pool.anyEngine() : pool.engine(call.nodeHint);
+    await relayProgress(call, engine, await this.sendArchive(call, engine), {
       onMessage: async ({ stream = '' }) => {
         const name = /^Loaded image: ([^\s@]+)\s*$/.exec(stream)?.[1];
-        if (name !== undefined) await this.recorder.record(call, engine, { names: [name] });
+        if (name === undefined) return;
+        call.objectName ||= name;
+        await this.recorder.record(call, engine, { names: [name] });
       },
     });
   }
@@ -36,6 +44,26 @@ export class ArchiveController {
   @Get('get')
   saveMany(@Call() call: DockerCall): Promise<void> {
     return this.save(call, call.query.getAll('names'));
+  }
+
+  /** An engine names the images before it reports them, so the names are checked on their way to it. */
+  private async sendArchive(call: DockerCall, engine: NodeEngine): Promise<EngineResponse> {
+    const { principal, request } = call;
+    if (hasRole(principal, 'admin')) return forward(call, engine);
+    const chunks = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
+    const checked = checkArchive(chunks, (names) => deny(imageNameDenial(this.backend.view, principal, names)));
+    const refusal = Promise.withResolvers<never>();
+    const body = Readable.from(checked, { objectMode: false }).once('error', (error) => {
+      request.resume();
+      refusal.reject(error);
+    });
+    // Some engines send the head of their response before they have read the archive.
+    const isSent = new Promise((resolve) => body.once('end', resolve));
+    const answered = forward(call, engine, { body }).then(async (response) => {
+      if (response.message.on('error', () => undefined).statusCode === 200) await isSent;
+      return response;
+    });
+    return Promise.race([refusal.promise, answered]);
   }
 
   /** One engine writes the archive, so that shared layers are in it once. It first gets the images that it lacks. */

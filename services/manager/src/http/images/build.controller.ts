@@ -5,8 +5,11 @@ import { DockerError } from '@skep/docker-api';
 import { listedImageName } from '@skep/objects';
 import { inspectImage } from '../../pool/engine-images.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
+import { buildDenial, buildkitCallDenial } from '../access/buildkit-access.ts';
+import { recordResult } from '../access/call-audit.ts';
+import { AccessDenied, deny } from '../access/denial.ts';
 import { Backend } from '../backend.ts';
-import { Call, DockerCall } from '../docker-call.ts';
+import { Call, type CallResult, DockerCall } from '../docker-call.ts';
 import { forward, proxy, rawHead, relay } from '../proxy.ts';
 import { askPatiently } from './ask-patiently.ts';
 import { baseImagesOf } from './base-images.ts';
@@ -62,6 +65,12 @@ export class BuildController {
   @Post('build')
   async build(@Call() call: DockerCall): Promise<void> {
     const { query } = call;
+    deny(
+      buildDenial(this.backend.view, call.principal, {
+        privileges: [],
+        exportedNames: query.getAll('t').filter(Boolean),
+      }),
+    );
     const engine = await this.builder.engineFor(call);
     const inputs = { buildArgs: buildArgsOf(query.get('buildargs')), contexts: new Map(), pulls: call.flag('pull') };
     const sessionId = query.get('session');
@@ -155,6 +164,11 @@ export class BuildController {
   }
 
   private controlHooks(headers: OutgoingHttpHeaders, engine: NodeEngine, call: DockerCall): CallHooks {
+    const denial = buildkitCallDenial(call.principal, headers);
+    if (denial !== undefined) {
+      recordResult(this.backend, call, 'build.connect', new AccessDenied(denial));
+      throw new AccessDenied(denial);
+    }
     if (headers[':path'] === GATEWAY_SOLVE) {
       return {
         onRequest: (message) => {
@@ -166,10 +180,24 @@ export class BuildController {
     }
     if (headers[':path'] === CONTROL_PRUNE) return this.pruneHooks(headers, engine, call);
     if (headers[':path'] !== CONTROL_SOLVE) return {};
+    return this.solveHooks(engine, call);
+  }
+
+  private solveHooks(engine: NodeEngine, call: DockerCall): CallHooks {
     let build: BuildRequest | undefined;
+    let result: CallResult = 'failed';
     return {
+      onClose: () => {
+        const objectName = build?.exportedNames.join(', ') ?? '';
+        recordResult(this.backend, { context: call.context, objectName }, 'image.build', result);
+      },
       onRequest: (message) => {
         build = decodeBuild(message);
+        const denial = buildDenial(this.backend.view, call.principal, build);
+        if (denial !== undefined) {
+          result = new AccessDenied(denial);
+          throw result;
+        }
         const open = this.openBuild(build.ref, call);
         open.sessionId = build.session;
         open.inputs ??= inputsOf(build.options);
@@ -182,6 +210,7 @@ export class BuildController {
         for (const { name, isPushed } of imageId === undefined ? [] : (build?.names ?? [])) {
           await this.recorder.record(call, engine, { names: tagsIn([name]), imageId, inRegistry: isPushed });
         }
+        result = 200;
         return response;
       },
     };
@@ -199,9 +228,12 @@ export class BuildController {
         throw new DockerError(500, cause.message, { cause });
       });
     };
+    let result: CallResult = 'failed';
     return {
+      onClose: () => recordResult(this.backend, call, 'build.prune', result),
       onRequest: (message) => void (request = message),
       onResponse: async (responses) => {
+        result = 200;
         const { answers } = await askPatiently(this.backend.pool, call, prune);
         return Buffer.concat([responses, ...answers.map(({ value }) => value)]);
       },

@@ -15,7 +15,8 @@ const MESSAGES = protobuf.parse(`
   message Exporter { string type = 1; map<string, string> attrs = 2; }
   message Solve {
     string ref = 1; string type = 3; map<string, string> attrs = 4; string session = 5;
-    map<string, string> options = 7; repeated Exporter exporters = 13;
+    map<string, string> options = 7; repeated string entitlements = 9; repeated Exporter exporters = 13;
+    bool sessionExporter = 14;
   }
   message Solved { map<string, string> result = 1; }
   message GatewaySolve { map<string, string> options = 3; }
@@ -45,19 +46,36 @@ export interface BuildRequest {
   readonly options: Attributes;
   /** The names that the result gets in the engine. */
   readonly names: readonly { readonly name: string; readonly isPushed: boolean }[];
+  /** The names in all exporters, whatever their type. */
+  readonly exportedNames: readonly string[];
+  /** What it asks for beyond an ordinary build, such as `network.host`. */
+  readonly privileges: readonly string[];
+}
+
+interface Solve extends Pick<BuildRequest, 'ref' | 'session' | 'options'>, Exporter {
+  readonly exporters: readonly Exporter[];
+  readonly entitlements: readonly string[];
+  readonly sessionExporter: boolean;
 }
 
 export function decodeBuild(message: Buffer): BuildRequest {
-  const { ref, session, options, exporters, ...single } = decode<
-    Omit<BuildRequest, 'names'> & Exporter & { readonly exporters: readonly Exporter[] }
-  >('Solve', message);
+  const { ref, session, options, exporters, entitlements, sessionExporter, ...single } = decode<Solve>(
+    'Solve',
+    message,
+  );
   const names = (exporters.length > 0 ? exporters : [single])
     .filter(({ type }) => type === 'moby' || type === 'image')
     .flatMap(({ attrs }) => {
       const isPushed = ['', '1', 'true'].includes(attrs['push']?.toLowerCase() ?? 'false');
       return (attrs['name'] ?? '').split(',').map((name) => ({ name: name.trim(), isPushed }));
     });
-  return { ref, session, options, names: names.filter(({ name }) => name !== '') };
+  const exportedNames = [...exporters, single].flatMap(({ attrs }) => attrs['name']?.split(',') ?? []).filter(Boolean);
+  const privileges = [
+    ...entitlements,
+    ...(options['cgroup-parent'] ? ['a cgroup parent'] : []),
+    ...(sessionExporter ? ['exporters from its session'] : []),
+  ];
+  return { ref, session, options, names: names.filter(({ name }) => name !== ''), exportedNames, privileges };
 }
 
 export function decodeFrontendOptions(message: Buffer): Attributes {

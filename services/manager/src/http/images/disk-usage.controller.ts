@@ -1,5 +1,6 @@
 import { Controller, Get } from '@nestjs/common';
 import { DISK_USAGE_TYPES, type DiskUsage, DockerError, poolDiskUsage } from '@skep/docker-api';
+import { visibleAnswer } from '../access/visibility.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { askPatiently } from './ask-patiently.ts';
@@ -22,6 +23,6 @@ export class DiskUsageController {
     const lists = answers.map(({ engine, value }) => ({ engine, value: value.Images ?? [] }));
     const { inventory } = await images.catalog.combine({ answers: lists, silent }, call.signal);
     const usages = answers.map(({ value }) => value);
-    call.reply(200, poolDiskUsage(usages, inventory, { types, apiMinor }));
+    call.reply(200, visibleAnswer(call.principal, 'diskUsage', poolDiskUsage(usages, inventory, { types, apiMinor })));
   }
 }

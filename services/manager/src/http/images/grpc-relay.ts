@@ -32,6 +32,8 @@ export interface CallHooks {
   readonly onRequest?: (message: Buffer) => Promise<void> | void;
   /** Runs after the callee has succeeded, before the caller hears of it. The result replaces the framed responses. */
   readonly onResponse?: (responses: Buffer) => Promise<Buffer>;
+  /** Runs when the call has ended, in whichever way. */
+  readonly onClose?: () => void;
 }
 
 /** Relays gRPC over cleartext HTTP/2 call by call, with back-pressure. Resolves when either connection has closed. */
@@ -62,10 +64,11 @@ async function relayCall(
   headers: OutgoingHttpHeaders,
   hooksFor: (headers: OutgoingHttpHeaders) => CallHooks,
 ): Promise<void> {
-  const { before, onRequest, onResponse } = hooksFor(headers);
+  const { before, onRequest, onResponse, onClose } = hooksFor(headers);
+  if (onClose !== undefined) stream.once('close', onClose);
   if (before !== undefined) await before(server);
   const request = onRequest === undefined ? undefined : await readAll(stream);
-  if (request !== undefined) await onRequest?.(request.subarray(5));
+  if (request !== undefined) await onRequest?.(onlyMessageOf(request));
   if (stream.closed) return;
   const call = server.request(headers, { endStream: false });
   const cancelled = new AbortController();
@@ -134,6 +137,14 @@ function finish(stream: ServerHttp2Stream, status: OutgoingHttpHeaders): void {
   stream.unpipe().resume();
   if (stream.headersSent) stream.once('wantTrailers', () => stream.sendTrailers(status)).end();
   else stream.respond({ ...RESPONSE_HEAD, ...status }, { endStream: true });
+}
+
+/** A hook must see exactly what the callee will decode. */
+function onlyMessageOf(request: Buffer): Buffer {
+  if (request.length >= 5 && request[0] === 0 && request.readUInt32BE(1) === request.length - 5) {
+    return request.subarray(5);
+  }
+  throw new Error('the request must be one uncompressed message');
 }
 
 /** A gRPC message with its prefix of five bytes. */

@@ -1,7 +1,10 @@
 import { Controller, Get, Param, Post } from '@nestjs/common';
+import { imageNameDenial } from '@skep/access';
 import { DockerError, IMAGE_LIST_FILTERS, listImages, targetName } from '@skep/docker-api';
 import { listedImageName } from '@skep/objects';
 import { imagePath, tagImage } from '../../pool/engine-images.ts';
+import { deny } from '../access/denial.ts';
+import { visibleAnswer } from '../access/visibility.ts';
 import { Backend } from '../backend.ts';
 import { ContainerLocator } from '../containers/container-locator.ts';
 import { Call, DockerCall } from '../docker-call.ts';
@@ -38,7 +41,11 @@ export class ImagesController {
     const { image, engine } = this.images.locate(await this.images.scan(call), reference);
     const { query, apiMinor, signal } = call;
     const inspection = await engine.json<object>({ path: imagePath(image.id, '/json'), query, apiMinor, signal });
-    call.reply(200, { ...inspection, RepoTags: image.tags, RepoDigests: image.digests });
+    call.reply(200, {
+      ...visibleAnswer(call.principal, 'image', inspection),
+      RepoTags: image.tags,
+      RepoDigests: image.digests,
+    });
   }
 
   @Get('images/:reference/history')
@@ -56,13 +63,15 @@ export class ImagesController {
       const tags = scan.inventory.find(step.Id)?.tags ?? [];
       return { ...step, Tags: tags.length === 0 ? null : tags };
     });
-    call.reply(200, withTags);
+    call.reply(200, visibleAnswer(call.principal, 'history', withTags));
   }
 
   @Post('images/:reference/tag')
   async tag(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const name = targetName(call.query);
     if (name === undefined) throw new DockerError(400, 'The parameter "repo" is missing. Give the new name in it.');
+    call.objectName = name;
+    deny(imageNameDenial(this.backend.view, call.principal, [name]));
     const scan = await this.images.catalog.lookUp(reference, call.signal);
     const { image, engine } = this.images.locate(scan, reference);
     await tagImage(engine, image.id, name, call.signal);
@@ -79,6 +88,7 @@ export class ImagesController {
   @Post('commit')
   async commit(@Call() call: DockerCall): Promise<void> {
     const name = targetName(call.query);
+    if (name !== undefined) deny(imageNameDenial(this.backend.view, call.principal, [name]));
     const { engine, id } = await this.containers.container(call.query.get('container') ?? '', call);
     const { apiMinor, signal } = call;
     const query = new URLSearchParams(call.query);

@@ -29,7 +29,7 @@ export class NameRecorder {
       if (id === undefined) continue;
       await this.write(
         name,
-        this.backend.api.Images.setImageName({ name, imageId: id, inRegistry }, { ...call.context, signal }),
+        this.backend.api.Images.setImageName({ name, imageId: id, inRegistry }, { ...call.internal, signal }),
       );
     }
   }
@@ -37,7 +37,7 @@ export class NameRecorder {
   /** After the name was removed from every node that answered in the scan. */
   async forget(call: DockerCall, name: string, { silent }: ImageScan): Promise<void> {
     const staleNodeIds = silent.filter(({ node }) => node.description?.opensTunnels).map(({ node }) => node.id);
-    const context = { ...call.context, signal: AbortSignal.timeout(RECORD_DEADLINE_MS) };
+    const context = { ...call.internal, signal: AbortSignal.timeout(RECORD_DEADLINE_MS) };
     await this.write(name, this.backend.api.Images.removeImageName({ name, staleNodeIds }, context));
   }
 

@@ -28,9 +28,11 @@ export async function relayProgress(
       await onMessage?.(message);
       await call.write(line);
     }
-    if (!hasFailed) await onSuccess?.();
+    if (hasFailed) call.conclude('failed');
+    else await onSuccess?.();
   } catch (error) {
     if (!(error instanceof DockerError || error instanceof RpcError)) throw error;
+    call.conclude('failed');
     await call.write(`${JSON.stringify({ errorDetail: { message: error.message }, error: error.message })}\r\n`);
   }
   call.response.end();

@@ -1,8 +1,11 @@
 import { Controller, Get, Param, Post } from '@nestjs/common';
+import { imageNameDenial, protectedImageNames } from '@skep/access';
 import { DockerError, pulledReference, repositoryOf, targetName } from '@skep/docker-api';
 import { listedImageName } from '@skep/objects';
 import { completeOperation, imagePath } from '../../pool/engine-images.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
+import { isOwnName } from '../../pool/image-supply.ts';
+import { deny } from '../access/denial.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { forward, proxy } from '../proxy.ts';
@@ -64,6 +67,7 @@ export class RegistryController {
 
   private async pull(call: DockerCall): Promise<void> {
     const { repository, name } = pulledReference(call.query);
+    await this.authorisePull(call, repository, name);
     const engine = await this.engineToPull(call, name);
     const names = new Set(name === undefined ? [] : [name]);
     await relayProgress(call, engine, await forward(call, engine), {
@@ -75,6 +79,15 @@ export class RegistryController {
           ? this.pullElsewhere(call, engine)
           : this.recorder.record(call, engine, { names: [...names], inRegistry: true }),
     });
+  }
+
+  /** A pull may refresh a protected name from its registry, but not replace an image that was built or loaded here. */
+  private async authorisePull({ principal, signal }: DockerCall, repository: string, name?: string): Promise<void> {
+    const { view } = this.backend;
+    for (const one of protectedImageNames(view, principal)) {
+      if (name === undefined ? repositoryOf(one) !== repository : one !== name) continue;
+      if (isOwnName(await this.images.catalog.recordOf(one, signal))) deny(imageNameDenial(view, principal, [one]));
+    }
   }
 
   /** The one that has the name already downloads only what has changed. */
@@ -106,6 +119,7 @@ export class RegistryController {
 
   private async import(call: DockerCall): Promise<void> {
     const name = targetName(call.query);
+    if (name !== undefined) deny(imageNameDenial(this.backend.view, call.principal, [name]));
     const engine = this.backend.pool.anyEngine();
     await relayProgress(call, engine, await forward(call, engine), {
       onMessage: async ({ status = '' }) => {

@@ -1,4 +1,5 @@
 import { Controller, Delete, Param, Post } from '@nestjs/common';
+import { imageNameDenial } from '@skep/access';
 import {
   danglingFilter,
   DockerError,
@@ -14,6 +15,7 @@ import { listedImageName } from '@skep/objects';
 import { deleteImage, type RemovedItem, tagImage } from '../../pool/engine-images.ts';
 import type { ImageScan } from '../../pool/image-catalog.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
+import { deny } from '../access/denial.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { askPatiently } from './ask-patiently.ts';
@@ -41,6 +43,8 @@ export class RemovalController {
     const name = inventory.nameIn(reference);
     const image = inventory.find(reference);
     if (image === undefined && name === undefined) throw noSuchImage(reference);
+    // The service would pull whatever a registry has under the name.
+    deny(imageNameDenial(this.backend.view, call.principal, name === undefined ? (image?.tags ?? []) : [name]));
     const items: RemovedItem[] = [];
     if (image !== undefined && (name === undefined || isLastName(image, name))) {
       const facts = { users: await this.usersOf(image, call), isParent: inventory.isParent(image) };

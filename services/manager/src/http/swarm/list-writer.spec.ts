@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { DockerCall } from '../docker-call.ts';
 import { ListWriter } from './list-writer.ts';
 
-const ORIGIN = { caller: { kind: 'local' }, scope: 'pool' } as const;
+const ORIGIN = { caller: { kind: 'local' }, remoteAddress: 'local', scope: 'pool' } as const;
 
 it('answers with the present list, and formats only what has changed', async () => {
   const writer = new ListWriter<{ id: number }>();

@@ -1,4 +1,5 @@
 import { Controller, Delete, Get, Param, Post } from '@nestjs/common';
+import { scopeDenial } from '@skep/access';
 import type { GetNetworkResponse, Network } from '@skep/contracts';
 import {
   DockerError,
@@ -12,7 +13,9 @@ import {
   parseNetworkSpec,
   pruneFilter,
 } from '@skep/docker-api';
-import { isTerminal, PREDEFINED_NETWORKS, resolveStopGracePeriodMs } from '@skep/objects';
+import { isTerminal, PREDEFINED_NETWORKS, resolveStopGracePeriodMs, STACK_LABEL } from '@skep/objects';
+import { deny } from '../access/denial.ts';
+import { seesMembers } from '../access/visibility.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { inspectOnEngines, referenceOfEngineId } from './engine-networks.ts';
@@ -55,7 +58,8 @@ export class NetworksController {
     const { sample, containers, warnings } = await inspectOnEngines(this.backend.pool, network, call.signal);
     const local = isPredefined && sample !== undefined ? { IPAM: sample.IPAM, Options: sample.Options } : {};
     call.warn(warnings);
-    call.reply(200, { ...formatted, ...local, Containers: containers });
+    const isShown = seesMembers(call.principal, isPredefined ? undefined : network);
+    call.reply(200, { ...formatted, ...local, Containers: isShown ? containers : {} });
   }
 
   @Post('create')
@@ -79,7 +83,9 @@ export class NetworksController {
     const predefined = findPredefinedNetwork(reference);
     if (predefined !== undefined) throw cannotRemove(predefined);
     const { network, use } = await this.get(call, reference, given);
-    const { name } = network.spec.annotations;
+    const { name, labels } = network.spec.annotations;
+    // The errors below name the network's users.
+    deny(scopeDenial(call.principal, labels[STACK_LABEL], `network "${name}"`));
     if (isBuiltinNetwork(name)) throw cannotRemove(name);
     const [user] = use.services;
     if (user !== undefined) throw new DockerError(400, `network ${network.id} is in use by service ${user}`);

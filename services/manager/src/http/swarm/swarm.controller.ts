@@ -1,5 +1,6 @@
 import { finished } from 'node:stream/promises';
 import { Controller, Get, Post } from '@nestjs/common';
+import { hasRole } from '@skep/access';
 import { DockerError, formatCluster, parseClusterUpdate, parseSwarmUnlock, parseVersion } from '@skep/docker-api';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
@@ -14,8 +15,8 @@ export class SwarmController {
   async inspect(@Call() call: DockerCall): Promise<void> {
     const { Control } = this.backend.api;
     const { cluster } = await Control.getCluster({}, call.context);
-    const { tokens } = await Control.getJoinTokens({}, call.context);
-    const JoinTokens = { Worker: tokens.worker, Manager: tokens.manager };
+    const { tokens } = hasRole(call.principal, 'admin') ? await Control.getJoinTokens({}, call.context) : {};
+    const JoinTokens = { Worker: tokens?.worker ?? '', Manager: tokens?.manager ?? '' };
     call.reply(200, { ...formatCluster(cluster, this.backend.process.raft), JoinTokens });
   }
 

@@ -16,6 +16,7 @@ import {
 import { watchOf } from '@skep/objects';
 import type { CallContext, Clock } from '@skep/ports';
 import type { NodeEngine } from '../../pool/node-engine.ts';
+import { visibleEvent } from '../access/visibility.ts';
 import type { ActiveCluster, Backend } from '../backend.ts';
 import type { DockerCall } from '../docker-call.ts';
 import { listNetworks, listNodes, listServices } from '../swarm/lists.ts';
@@ -168,7 +169,9 @@ export class EventStream {
       rest = lines.pop() ?? '';
       if (rest.length > LINE_LENGTH_MAX) throw new DockerError(500, `node ${name} sent an event that is too long`);
       for (const line of lines) {
-        const event = toPoolEvent(line, origin);
+        const event = toPoolEvent(line, origin, (one) =>
+          visibleEvent(this.cluster.store.view, this.call.principal, one),
+        );
         if (event !== undefined) this.positions.set(nodeId, event.timeNano + 1n);
         await this.emit(event);
       }

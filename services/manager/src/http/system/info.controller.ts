@@ -1,5 +1,6 @@
 import { machine, release } from 'node:os';
 import { Controller, Get } from '@nestjs/common';
+import { hasRole, redactEngineAnswer } from '@skep/access';
 import {
   API_MINOR_MAX,
   API_MINOR_MIN,
@@ -49,7 +50,7 @@ export class InfoController {
       Architecture: machine(),
       KernelVersion: release(),
       IndexServerAddress: 'https://index.docker.io/v1/',
-      ...pool,
+      ...(hasRole(call.principal, 'admin') ? pool : redactEngineAnswer('info', pool)),
       ID: status.clusterId,
       Name: hostname,
       SystemTime: new Date(clock.wallTimeMs()).toISOString(),

@@ -1,8 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { Controller, Delete, Get, Param, Post } from '@nestjs/common';
+import { volumeNameDenial, volumeScopeDenial } from '@skep/access';
 import { BodyFields, DockerError, formatFilters, type VolumeJson, volumePruneFilter } from '@skep/docker-api';
 import type { NodeAnswer } from '../../pool/engine-pool.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
+import { deny } from '../access/denial.ts';
+import { visibleAnswer } from '../access/visibility.ts';
 import { Backend } from '../backend.ts';
 import { removeIfUnused } from '../containers/removal.ts';
 import { StandaloneRecords } from '../containers/standalone-records.ts';
@@ -35,7 +38,10 @@ export class VolumesController {
     }, call.signal);
     const used = new Set(answers.flatMap(({ value }) => value.used?.map(({ Name }) => Name) ?? []));
     const volumes = Map.groupBy(
-      answers.flatMap(({ value }) => value.Volumes ?? []),
+      answers
+        .flatMap(({ value }) => value.Volumes ?? [])
+        .filter((volume) => volumeScopeDenial(this.backend.view, call.principal, volume) === undefined)
+        .map((volume) => visibleAnswer(call.principal, 'volume', volume)),
       ({ Name }) => Name,
     );
     const names = [...volumes.keys()].filter((name) => !used.has(name)).sort();
@@ -54,7 +60,12 @@ export class VolumesController {
       throw new DockerError(501, 'Create a cluster volume with "swarmctl volume create".');
     }
     const name = body.text('Name') || randomBytes(32).toString('hex');
+    call.objectName = name;
     const { copies, answering } = await this.scan(name, call);
+    deny(volumeScopeDenial(this.backend.view, call.principal, { Name: name, Labels: body.textMap('Labels') }));
+    // A label alone must not claim the name of another stack's future volume.
+    if (copies.length === 0 && body.text('Name') !== '')
+      deny(volumeNameDenial(this.backend.view, call.principal, name));
     const createOn = async (engine: NodeEngine): Promise<VolumeJson> => {
       const json = { ...body.json, Name: name, ClusterVolumeSpec: undefined };
       const created = await engine.json<VolumeJson>({
@@ -67,7 +78,7 @@ export class VolumesController {
       return withNode(created, engine);
     };
     if (copies[0] !== undefined) return call.reply(201, await createOn(copies[0].engine));
-    const { volume } = await this.backend.api.Containers.pinVolume({ name, nodeIds: answering }, call.context);
+    const { volume } = await this.backend.api.Containers.pinVolume({ name, nodeIds: answering }, call.internal);
     try {
       call.reply(201, await createOn(this.backend.pool.engine(volume.nodeId)));
     } catch (error) {
@@ -81,7 +92,7 @@ export class VolumesController {
   async inspect(@Call() call: DockerCall, @Param('name') name: string): Promise<void> {
     const [first] = (await this.scan(name, call)).copies;
     if (first === undefined) throw noSuchVolume(name);
-    call.reply(200, withNode(first.value, first.engine));
+    call.reply(200, withNode(visibleAnswer(call.principal, 'volume', first.value), first.engine));
   }
 
   @Delete(':name')
@@ -89,6 +100,7 @@ export class VolumesController {
     const { signal, apiMinor, query } = call;
     const { copies } = await this.scan(name, call);
     if (copies.length === 0 && !call.flag('force')) throw noSuchVolume(name);
+    if (copies.length === 0) deny(volumeNameDenial(this.backend.view, call.principal, name));
     // Either every copy is removed or none is.
     const filters = JSON.stringify({ volume: [name] });
     for (const { engine } of copies.length > 1 ? copies : []) {
@@ -135,7 +147,7 @@ export class VolumesController {
     call.reply(200, { VolumesDeleted: [...removed], SpaceReclaimed: reclaimedBytes });
   }
 
-  /** The copies of a volume, the pinned one first. Throws DockerError when that one's node does not answer. */
+  /** A volume's copies, the pinned one first. Throws DockerError if its node is silent, or it is another stack's. */
   private async scan(
     name: string,
     call: DockerCall,
@@ -150,6 +162,7 @@ export class VolumesController {
     if (lost !== undefined) throw new DockerError(503, `Volume "${name}" is unavailable: ${lost.warning}.`);
     call.warn(silent.map(({ warning }) => warning));
     const copies = answers.flatMap(({ engine, value }) => (value === undefined ? [] : [{ engine, value }]));
+    for (const { value } of copies) deny(volumeScopeDenial(this.backend.view, call.principal, value));
     copies.sort((a, b) => Number(b.engine.nodeId === pinnedId) - Number(a.engine.nodeId === pinnedId));
     return { copies, answering: answers.map(({ engine }) => engine.nodeId) };
   }
@@ -161,7 +174,7 @@ export class VolumesController {
   }
 
   private async unpin(names: readonly string[], call: DockerCall): Promise<void> {
-    if (names.length > 0) await this.backend.api.Containers.unpinVolumes({ names }, call.context);
+    if (names.length > 0) await this.backend.api.Containers.unpinVolumes({ names }, call.internal);
   }
 }
 

@@ -1,0 +1,30 @@
+import type { AuditEntry } from '../../api/audit/audit-log.ts';
+import type { Backend } from '../backend.ts';
+import type { CallResult, DockerCall } from '../docker-call.ts';
+import { AccessDenied } from './denial.ts';
+import type { RouteRule } from './route-rules.ts';
+
+/** Records the call once, when its result is known: always for an audited route, else only if it is denied here. */
+export function auditCall(backend: Backend, call: DockerCall, rule: Pick<RouteRule, 'action' | 'isAudited'>): void {
+  void call.result.then((result) => {
+    if (rule.isAudited || result instanceof AccessDenied) recordResult(backend, call, rule.action, result);
+  });
+}
+
+export function recordResult(
+  backend: Backend,
+  { context, objectName }: Pick<DockerCall, 'context' | 'objectName'>,
+  action: string,
+  result: CallResult,
+): void {
+  const [objectKind = ''] = action.split('.');
+  backend.process.active()?.audit.record(context, { action, objectKind, objectName, ...outcomeOf(result) });
+}
+
+/** Error messages of engines can quote the request, so a failure is recorded with its status only. */
+function outcomeOf(result: CallResult): Pick<AuditEntry, 'outcome' | 'reason'> {
+  if (result instanceof AccessDenied) return { outcome: 'denied', reason: result.message };
+  if (result === 'interrupted' || result === 'failed') return { outcome: 'failed', reason: result };
+  const status = typeof result === 'number' ? result : result.status;
+  return status < 400 ? { outcome: 'succeeded' } : { outcome: 'failed', reason: `status ${status}` };
+}

@@ -1,0 +1,110 @@
+import { posix } from 'node:path';
+import { pipeline, Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { DockerError } from '@skep/docker-api';
+import { Header, Parser } from 'tar';
+
+const BLOCK_BYTES = 512;
+const INDEX_BYTES_MAX = 4 * 1024 * 1024;
+/** The files from which engines take the names of an archive's images. */
+const INDEX_FILES = ['manifest.json', 'index.json', 'repositories'];
+/** Only a layer may be a link, and nothing may be written through one. */
+const LINK_PATH = /^[0-9a-f]{64}\/layer\.tar$/;
+
+interface Entry {
+  readonly path: string;
+  readonly type: string;
+  readonly size: number;
+  readonly linkpath?: string | undefined;
+}
+
+/**
+ * Passes an image archive on, and calls `check` with every text that could be an image name before the engine gets the
+ * file that has it. The archive is written again, so that the engine cannot read it differently. Throws DockerError.
+ */
+export async function* checkArchive(
+  archive: AsyncIterable<Buffer>,
+  check: (names: readonly string[]) => void,
+): AsyncGenerator<Uint8Array> {
+  let entry: Entry = { path: '', type: '', size: 0 };
+  let index: Uint8Array[] | undefined;
+  for await (const event of eventsOf(archive)) {
+    if (event.type === 'entry') {
+      entry = plainEntry(event.entry);
+      index = INDEX_FILES.includes(entry.path) ? [] : undefined;
+      if (index === undefined) yield headerOf(entry);
+      else if (entry.size > INDEX_BYTES_MAX) throw invalid(`${entry.path} exceeds ${INDEX_BYTES_MAX} bytes`);
+    } else if (event.type === 'body') {
+      if (index === undefined) yield event.data;
+      else index.push(event.data);
+    } else if (event.type === 'entryEnd') {
+      const content = index && checkedIndex(entry.path, Buffer.concat(index), check);
+      const size = content?.length ?? entry.size;
+      if (content !== undefined) yield Buffer.concat([headerOf({ ...entry, size }), content]);
+      if (size % BLOCK_BYTES > 0) yield Buffer.alloc(BLOCK_BYTES - (size % BLOCK_BYTES));
+    }
+  }
+  yield Buffer.alloc(2 * BLOCK_BYTES);
+}
+
+async function* eventsOf(archive: AsyncIterable<Buffer>): AsyncGenerator<NonNullable<ReturnType<Parser['next']>>> {
+  const parser = new Parser({ strict: true });
+  try {
+    for await (const chunk of decompressed(archive)) {
+      parser.push(chunk);
+      for (let event = parser.next(); event !== undefined; event = parser.next()) yield event;
+    }
+    parser.end();
+    for (let event = parser.next(); event !== undefined; event = parser.next()) yield event;
+  } catch {
+    throw invalid('it is not a complete tar file, plain or compressed with gzip');
+  }
+}
+
+async function* decompressed(archive: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const chunks = archive[Symbol.asyncIterator]();
+  const first = await chunks.next();
+  if (first.done === true) return;
+  const all = (async function* (): AsyncGenerator<Buffer> {
+    yield first.value;
+    yield* { [Symbol.asyncIterator]: () => chunks };
+  })();
+  yield* first.value[0] === 0x1f ? pipeline(Readable.from(all), createGunzip(), () => undefined) : all;
+}
+
+function plainEntry({ path: given, type, size, linkpath }: Entry): Entry {
+  const path = posix.normalize(`/${given}`).replace(/^\/|\/$/g, '') || '.';
+  const isLink = type === 'SymbolicLink' && LINK_PATH.test(path);
+  if (!/^[\w.:/-]{1,99}$/.test(path) || path.includes('layer.tar/') || !(isLink || /^(File|Directory)$/.test(type))) {
+    throw invalid('it has an entry that is not part of an image');
+  }
+  return { path, type, size: type === 'File' ? size : 0, linkpath: isLink ? linkpath : undefined };
+}
+
+function headerOf({ path, type, size, linkpath = '' }: Entry): Buffer {
+  const block = Buffer.alloc(BLOCK_BYTES);
+  const header = new Header({ path, type: type as 'File', size, linkpath, mode: 0o755, mtime: new Date(0) });
+  header.encode(block);
+  return block;
+}
+
+function checkedIndex(path: string, content: Buffer, check: (names: readonly string[]) => void): Buffer {
+  const names: string[] = [];
+  let value: unknown;
+  try {
+    value = JSON.parse(content.toString(), (key, item: unknown) => {
+      if (typeof item === 'string') names.push(item);
+      // This file maps repositories to tags.
+      else if (path === 'repositories') names.push(...Object.keys(item ?? {}).map((tag) => `${key}:${tag}`));
+      return item;
+    });
+  } catch {
+    throw invalid(`${path} is not JSON`);
+  }
+  check(names);
+  return Buffer.from(JSON.stringify(value));
+}
+
+function invalid(problem: string): DockerError {
+  return new DockerError(400, `Invalid image archive: ${problem}. Create it with "docker save".`);
+}

@@ -1,0 +1,105 @@
+import { isIP } from 'node:net';
+import type { SecureContextOptions } from 'node:tls';
+import type { NodeState } from '@skep/adapter-state-dir';
+import type { Cluster } from '@skep/contracts';
+import type { Clock, Logger, Runnable, Signer } from '@skep/ports';
+import { chainOf, clientRootsOf, signingRootOf } from '../ca/trust.ts';
+import { systemAddresses } from '../local-node/system-addresses.ts';
+import type { ReplicatedStore } from '../replicated-store.ts';
+import type { DockerServer, TlsListener } from './docker-server.ts';
+
+/** How often a taken port is tried again, and the machine's addresses are compared with the certificate. */
+const CHECK_PERIOD_MS = 10_000;
+const REISSUE_PERIOD_MS = 24 * 60 * 60 * 1000;
+const VALIDITY_MS = 7 * REISSUE_PERIOD_MS;
+
+export interface TlsPortOptions {
+  readonly store: Pick<ReplicatedStore, 'view' | 'subscribe'>;
+  readonly state: NodeState;
+  readonly hostname: string;
+  readonly dockerApi: () => Pick<DockerServer, 'listenTls'>;
+  /** Empty for no port. */
+  readonly dockerApiAddress: string;
+  readonly signer: Signer;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/**
+ * Opens the Docker API's TLS port once the cluster has a user. Docker clients verify the host name, which a node's
+ * certificate lacks, so the port has a certificate of its own that exists only in memory.
+ */
+export class TlsPort implements Runnable {
+  readonly name = 'docker-api-tls';
+  private readonly options: TlsPortOptions;
+  private listener: TlsListener | undefined;
+  /** Everything that the served certificate depends on. */
+  private served = '';
+  private hasFailed = false;
+
+  constructor(options: TlsPortOptions) {
+    this.options = options;
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { store, clock, logger, dockerApiAddress: address } = this.options;
+    let changed = new AbortController();
+    const stop = (): void => changed.abort();
+    signal.addEventListener('abort', stop);
+    const unsubscribe = store.subscribe(({ events }) => {
+      if (events.length === 0 || events.some(({ kind }) => kind === 'user' || kind === 'cluster')) changed.abort();
+    });
+    while (!signal.aborted) {
+      changed = new AbortController();
+      await this.reconcile().catch((error: unknown) => {
+        const remedy = 'Set --docker-api-address to a free port, or to off.';
+        if (!this.hasFailed) logger.error('docker-api-tls-not-served', { address, error, remedy });
+        this.hasFailed = true;
+      });
+      await clock.sleep(CHECK_PERIOD_MS, changed.signal);
+    }
+    unsubscribe();
+    await this.listener?.close();
+  }
+
+  private async reconcile(): Promise<void> {
+    const { store, clock, logger, dockerApi, dockerApiAddress: address } = this.options;
+    const cluster = store.view.cluster();
+    if (address === '' || cluster === undefined) return;
+    if (this.listener === undefined && store.view.list('user').length === 0) return;
+    const hosts = this.hosts();
+    const period = Math.floor(clock.wallTimeMs() / REISSUE_PERIOD_MS);
+    const inputs = [signingRootOf(cluster).certificatePem, chainOf(cluster), clientRootsOf(cluster), hosts, period];
+    if (inputs.join() === this.served) return;
+    const context = await this.issue(cluster, hosts);
+    if (this.listener === undefined) {
+      this.listener = await dockerApi().listenTls(address, cluster.id, context);
+      logger.info('docker-api-tls-listening', { address });
+    } else this.listener.setSecureContext(context);
+    this.served = inputs.join();
+    this.hasFailed = false;
+  }
+
+  private hosts(): readonly string[] {
+    const { state, hostname, dockerApiAddress } = this.options;
+    const given = [state.settings.advertiseAddress, dockerApiAddress].map((one) => one.replace(/^\[|\]?:\d+$/g, ''));
+    const all = [
+      ...given,
+      hostname,
+      ...systemAddresses().map(({ address }) => address),
+      'localhost',
+      '127.0.0.1',
+      '::1',
+    ];
+    const isHost = (host: string): boolean => isIP(host) !== 0 || /^[a-z0-9][a-z0-9.-]*$/i.test(host);
+    return [...new Set(all)].filter((host) => isHost(host) && host !== '0.0.0.0' && host !== '::');
+  }
+
+  private async issue(cluster: Cluster, hosts: readonly string[]): Promise<SecureContextOptions> {
+    const { signer, clock } = this.options;
+    const { privateKeyPem, requestPem } = await signer.createRequest();
+    const validity = { nowMs: clock.wallTimeMs(), durationMs: VALIDITY_MS };
+    const leaf = await signer.issueForServer(signingRootOf(cluster), requestPem, hosts, validity);
+    return { key: privateKeyPem, cert: leaf + chainOf(cluster), ca: clientRootsOf(cluster) };
+  }
+}

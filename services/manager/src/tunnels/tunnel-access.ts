@@ -1,0 +1,41 @@
+import { hasRole, roleDenial } from '@skep/access';
+import type { TunnelTarget } from '@skep/contracts';
+import { DockerError } from '@skep/docker-api';
+import { type CallContext, RpcError } from '@skep/ports';
+import type { ActiveCluster } from '../http/backend.ts';
+import { findContainerDenial } from '../pool/engine-access.ts';
+
+type Cluster = Pick<ActiveCluster, 'guard' | 'audit' | 'pool' | 'store'>;
+
+/** Rejects with RpcError unless the caller may reach the target, and records that it does. */
+export async function authoriseTunnel(cluster: Cluster, target: TunnelTarget, context: CallContext): Promise<void> {
+  const denial = await findDenial(cluster, target, context).catch((error: unknown) => {
+    if (!(error instanceof DockerError)) throw error;
+    throw new RpcError(error.status === 404 ? 'not-found' : 'unavailable', error.message);
+  });
+  if (denial !== undefined) throw new RpcError('permission-denied', denial);
+  const { nodeId, containerId, port } = target;
+  const entry =
+    containerId === undefined
+      ? { action: 'dialNode', objectKind: 'node', objectName: nodeId }
+      : {
+          action: port === undefined ? 'container.attach' : 'container.port-forward',
+          objectKind: 'container',
+          objectName: containerId,
+        };
+  cluster.audit.record(context, { ...entry, outcome: 'succeeded' });
+}
+
+async function findDenial(
+  { guard, pool, store }: Cluster,
+  { nodeId, containerId: id }: TunnelTarget,
+  context: CallContext,
+): Promise<string | undefined> {
+  const principal = guard.principalOf(context);
+  if (hasRole(principal, 'admin')) return undefined;
+  // A name could mean another container by the time that the worker looks it up.
+  if (id === undefined || !/^[0-9a-f]{64}$/.test(id)) {
+    return roleDenial(principal, 'admin', "A tunnel to anything but a container's full ID");
+  }
+  return findContainerDenial(store.view, principal, { engine: pool.engine(nodeId), id, enters: true }, context.signal);
+}
