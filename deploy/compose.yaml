@@ -15,7 +15,7 @@ services:
       dockerfile: images/manager.Dockerfile
       args:
         BASE: ${SKEP_BASE_IMAGE:-debian:13-slim}
-    # Other machines reach the manager at the address it advertises.
+    # Other machines reach the manager at the address it advertises: on port 2377, and Docker clients on 2376.
     network_mode: host
     cap_drop: [ALL]
     security_opt: ['no-new-privileges:true']

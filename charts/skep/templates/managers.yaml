@@ -48,6 +48,7 @@ spec:
             - { name: SKEP_LOG_LEVEL, value: {{ .Values.logLevel | default "info" }} }
           ports:
             - { name: cluster, containerPort: 2377 }
+            - { name: docker-api, containerPort: 2376 }
             - { name: metrics, containerPort: 9323 }
           {{- include "skep.probes" . | nindent 10 }}
           resources: {{- (.Values.managers).resources | default dict | toYaml | nindent 12 }}
@@ -102,6 +103,7 @@ spec:
   selector: {{- include "skep.selector" $manager | nindent 4 }}
   ports:
     - { name: cluster, port: 2377, targetPort: cluster }
+    - { name: docker-api, port: 2376, targetPort: docker-api }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -49,6 +49,7 @@ describe.skipIf(DOCKER === undefined)('service discovery through the Docker API'
       const loader = ['/lib', '/lib64'].filter(existsSync).map((path) => `${path}:${path}`);
       const mounts = [`${TRAEFIK}:/traefik`, ...loader];
       const stack = PROXY_STACK.replace(/image: .*/, 'image: skep/web:1\n    entrypoint: [/traefik]')
+        .replace('    ports:', '    deploy: { placement: { constraints: [node.role == worker] } }\n$&')
         .replace('    volumes:\n', `$&${mounts.map((mount) => `      - ${mount}:ro\n`).join('')}`)
         .replace(/^ +- --certificatesResolvers.*\n/gm, '')
         .replace('tls.certResolver=letsencrypt', 'tls=true')
