@@ -9,6 +9,7 @@ describe('settings of a manager', () => {
     ).toEqual({
       stateDirectory: '/a',
       dockerApiSocketPath: '/run/skep/docker-api.sock',
+      dockerApiAddress: '0.0.0.0:2376',
       socketPath: '/run/skep/manager.sock',
       metricsAddress: '0.0.0.0:9323',
       hostname: 'm1',

@@ -283,7 +283,12 @@ describe.skipIf(DOCKER === undefined)('users of the Docker API', () => {
     expect(await succeeds(swarmctl('shop', run, 'four'))).toBe('four');
     const source = `unix://${fixture.cluster.node('w1').host.dockerSocket}`;
     await succeeds(swarmctl('shop', `image push --from ${source} skep/web:2`));
-    await must(`service update --detach --cap-add NET_ADMIN shop_web`);
+    const { client } = fixture.cluster;
+    const program = releasedProgram('swarmctl', CURRENT_RELEASE);
+    const forward = await client.spawn([program, '--context', 'shop', 'port-forward', 'shop_web', '8080:80'], { env });
+    await soon('the port is forwarded', () => client.probe().getJson('http://127.0.0.1:8080/'));
+    await forward.stop();
+    await must('service update --detach --cap-add NET_ADMIN shop_web');
     await soon('the task has root', () => fails(swarmctl('shop', 'exec shop_web true'), 'needs the admin role'));
   });
 

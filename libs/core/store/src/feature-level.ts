@@ -44,6 +44,9 @@ export const LEVEL_OF_USERS = 7;
 /** From this level on the cluster may have an unlock key. */
 export const LEVEL_OF_AUTOLOCK = 7;
 
+/** From this level on a service may ask for an API socket, which an older scheduler would overlook. */
+export const LEVEL_OF_API_SOCKETS = 7;
+
 /** What a member supports that says nothing about it: those of the first level did not. */
 export const FEATURE_LEVEL_UNSAID = 1;
 

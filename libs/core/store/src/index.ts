@@ -5,6 +5,7 @@ export {
   FEATURE_LEVEL_UNSAID,
   FeatureLevelError,
   featureLevelOf,
+  LEVEL_OF_API_SOCKETS,
   LEVEL_OF_AUTOLOCK,
   LEVEL_OF_CONTAINERS,
   LEVEL_OF_FILES,

@@ -138,8 +138,8 @@ function rpc(service: string, method: string): Rpc {
 }
 
 const OPEN = ['Ca', 'Health'];
-const OF_NODES = ['Dispatcher', 'ImageCopies', 'LogBroker', 'Tunnels'];
-const OF_OPERATORS = ['Audit', 'Containers', 'Control', 'Engines', 'Images', 'Logs', 'Users'];
+const OF_NODES = ['Dispatcher', 'ImageCopies', 'LogBroker', 'TaskApi', 'Tunnels'];
+const OF_OPERATORS = ['Audit', 'Containers', 'Control', 'DockerApi', 'Engines', 'Images', 'Logs', 'Users'];
 
 describe('every RPC of the contract', () => {
   it('has an access rule, and every rule has an RPC', () => {

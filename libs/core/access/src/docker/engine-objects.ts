@@ -41,7 +41,8 @@ const DEFAULT_RUNTIMES: readonly unknown[] = [undefined, '', 'runc', 'io.contain
 
 /** The denial of something that amounts to root. `subject` is a clause such as `The request sets X`. */
 export function rootAccessDenial({ name }: Principal, subject: string): string {
-  return `${subject}, which can amount to root on a node. That needs the admin role, which ${name} lacks. Ask an admin.`;
+  const remedy = `That needs the admin role, which ${name} lacks. Ask an admin.`;
+  return `${subject}, which can amount to root on a node. ${remedy}`;
 }
 
 /** The stack of a container. A task's container belongs to that of its service. */

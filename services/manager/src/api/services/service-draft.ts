@@ -1,5 +1,6 @@
 import type { NetworkAttachmentConfig, PortConfig, Service, ServiceSpec } from '@skep/contracts';
 import {
+  asksForApiSocket,
   deepEqual,
   normaliseServiceSpec,
   predefinedNetworkOf,
@@ -9,7 +10,7 @@ import {
   validateServiceSpec,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import type { StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_API_SOCKETS, type StoreView } from '@skep/store';
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
@@ -30,6 +31,7 @@ export function prepareSpec(view: StoreView, given: ServiceSpec, serviceId: stri
   const spec = normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId));
   refuseTakenPorts(view, spec, serviceId);
   refusePrivileged(view, spec);
+  refuseEarlyApiSocket(view, spec);
   const dependsOn = dependenciesOf(view, spec);
   const networks = attachmentsOf(view, spec);
   refuseIpv6Ports(view, spec, networks);
@@ -88,6 +90,14 @@ function refusePrivileged(view: StoreView, spec: ServiceSpec): void {
     'failed-precondition',
     'task.container.privileged: this cluster does not allow privileged services. ' +
       'Run "swarmctl cluster update --allow-privileged" to allow them.',
+  );
+}
+
+function refuseEarlyApiSocket(view: StoreView, { task }: ServiceSpec): void {
+  if (!asksForApiSocket(task.container) || featureLevelOf(view.cluster()) >= LEVEL_OF_API_SOCKETS) return;
+  throw new RpcError(
+    'failed-precondition',
+    `task.container.labels: an API socket needs feature level ${LEVEL_OF_API_SOCKETS}. Upgrade every manager first.`,
   );
 }
 
