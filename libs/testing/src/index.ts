@@ -50,3 +50,4 @@ export { LabCluster } from './cluster/lab-cluster.ts';
 export { LoopClock } from './loop-clock.ts';
 export { SimRandom } from './simulation/sim-random.ts';
 export { VirtualClock } from './virtual-clock.ts';
+export { smallestMessage } from './smallest-message.ts';

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { NodeCredentials, RpcChannel, RpcServer } from '@skep/adapter-grpc';
 import { X509Signer } from '@skep/adapter-x509';
 import { mustExist } from '@skep/base';
-import { enums, messages, services } from '@skep/contracts';
+import { services } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
-import { aNode, LoopClock, SimRandom, VirtualClock } from '@skep/testing';
+import { aNode, LoopClock, SimRandom, smallestMessage, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createClusterObjects } from '../ca/bootstrap.ts';
 import { certify } from '../ca/certify.ts';
@@ -96,22 +96,6 @@ async function startManager({ hold = false } = {}) {
   };
 }
 
-/** A message with its required fields only. */
-function smallest(name: string): object {
-  const shape = messages[name] ?? { fields: [] };
-  if ('union' in shape) {
-    const [kind, { message }] = mustExist(Object.entries(shape.union)[0], name);
-    return { kind, ...smallest(message) };
-  }
-  return Object.fromEntries(
-    shape.fields.flatMap((field) => {
-      if ('optional' in field || !field.required || field.holder !== 'one') return [];
-      const members = 'enum' in field ? (enums as Record<string, object>)[field.enum] : undefined;
-      return [[field.field, 'message' in field ? smallest(field.message) : Object.keys(members ?? {})[0]]];
-    }),
-  );
-}
-
 /** The status that a call ends with; `admitted` when it reached its handler. */
 async function call(channel: RpcChannel, { service, method, shape }: Rpc, options: object = {}): Promise<string> {
   const invoke = mustExist((channel.client(service) as AnyClient)[method], method);
@@ -120,7 +104,7 @@ async function call(channel: RpcChannel, { service, method, shape }: Rpc, option
       const stream = invoke(options) as { end(): Promise<unknown>; responses: AsyncIterable<unknown> };
       await (shape.responseStream ? stream.responses[Symbol.asyncIterator]().next() : stream.end());
     } else {
-      const answer = invoke(smallest(shape.request), { ...options, deadlineMs: 20_000 });
+      const answer = invoke(smallestMessage(shape.request), { ...options, deadlineMs: 20_000 });
       await (shape.responseStream ? (answer as AsyncIterable<unknown>)[Symbol.asyncIterator]().next() : answer);
     }
     return 'ok';

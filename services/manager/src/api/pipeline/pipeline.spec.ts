@@ -1,0 +1,160 @@
+import { AUDIT_SUCCESSES_MAX, FAILURE_BURST_MAX } from '@skep/access';
+import { watchOf } from '@skep/objects';
+import { aService } from '@skep/objects/testing';
+import { RpcError } from '@skep/ports';
+import { describe, expect, it, vi } from 'vitest';
+import {
+  aCall,
+  auditLogOf,
+  controlFixture,
+  failureOf,
+  operatorApiOf,
+  RecordedOutput,
+} from '../../../testing/control-fixture.ts';
+import { auditReaper } from '../../controllers/audit-reaper.ts';
+import { withAuditedJoins } from '../audit/audited-joins.ts';
+
+const PAGE = { pageSize: 0, pageToken: '' };
+
+function clusterWith(userSpec, featureLevel = 7) {
+  const { store, clock, dependencies } = controlFixture();
+  const spec = { annotations: { name: 'ci', labels: {} }, stacks: [], ...userSpec };
+  const user = { id: 'u1', meta: {}, spec, certificateFingerprint: 'aa' };
+  store.seed(
+    { action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } },
+    { action: 'create', kind: 'user', object: user },
+  );
+  const api = operatorApiOf(dependencies);
+  const call = (fingerprint = 'aa') =>
+    aCall({ caller: { kind: 'user', userId: 'u1', fingerprint, address: '192.0.2.7:5' } });
+  const records = async () => (await api.Audit.listAuditRecords(PAGE, aCall())).records;
+  return { store, clock, api, user, call, records };
+}
+
+function specWith(container) {
+  const { spec } = aService();
+  return { ...spec, task: { ...spec.task, networks: [], container: { ...spec.task.container, ...container } } };
+}
+
+describe('the audit log', () => {
+  it("has a write's record in the same transaction", async () => {
+    const { api, call, records } = clusterWith({ role: 'operator' });
+    const { service } = await api.Control.createService({ spec: specWith({}) }, call());
+    expect(await records()).toMatchObject([
+      {
+        meta: { versionIndex: service.meta.versionIndex },
+        ...{ user: 'ci', source: '192.0.2.7', action: 'createService', outcome: 'succeeded' },
+        objectName: service.spec.annotations.name,
+      },
+    ]);
+  });
+
+  it('keeps only the status of a failure, whose message may quote a value', async () => {
+    const { api, call, records } = clusterWith({ role: 'operator' });
+    const { message } = await failureOf(api.Control.createService({ spec: specWith({ env: ['=hunter2'] }) }, call()));
+    expect(message).toContain('env[0]');
+    expect(await records()).toMatchObject([{ outcome: 'failed', reason: 'invalid-argument' }]);
+  });
+
+  it('stores nothing while an older manager could not read it', async () => {
+    const { api, records } = clusterWith({ role: 'operator' }, 6);
+    await api.Control.createService({ spec: specWith({}) }, aCall());
+    expect(await records()).toEqual([]);
+  });
+
+  it('does not make a plan stale', async () => {
+    const { api, store, call, records } = clusterWith({ role: 'viewer' });
+    const checkIndex = store.view.versionIndex;
+    await failureOf(api.Control.getJoinTokens({}, call()));
+    expect(await records()).toMatchObject([{ action: 'getJoinTokens', outcome: 'denied' }]);
+    expect((await failureOf(api.Control.createService({ spec: specWith({}), checkIndex }, aCall()))).code).toBe('ok');
+  });
+
+  it('cannot be written by an admin', async () => {
+    const { api, call } = clusterWith({ role: 'admin' });
+    expect((await failureOf(api.Audit.appendAuditRecords({ records: [] }, call()))).code).toBe('permission-denied');
+  });
+
+  it('is bounded', () => {
+    const { store } = clusterWith({ role: 'admin' });
+    const ids = Array.from({ length: AUDIT_SUCCESSES_MAX + 1 }, (_, index) => String(index).padStart(6, '0'));
+    store.seed(...ids.map((id) => ({ action: 'create', kind: 'audit', object: { id, outcome: 'succeeded' } })));
+    const { changes } = auditReaper().compute(store.view, 'audit', 0);
+    expect(changes.flatMap(({ actions }) => actions)).toEqual([{ action: 'remove', kind: 'audit', id: '000000' }]);
+  });
+});
+
+describe('an operator', () => {
+  it('cannot roll back to a version that amounts to root', async () => {
+    const { api, call } = clusterWith({ role: 'operator' });
+    const { service } = await api.Control.createService(
+      { spec: specWith({ capabilityAdd: ['CAP_SYS_ADMIN'] }) },
+      aCall(),
+    );
+    const update = { serviceId: service.id, versionIndex: service.meta.versionIndex, spec: specWith({}) };
+    await api.Control.updateService(update, call());
+    const rollback = await failureOf(api.Control.rollBackService({ reference: service.id, toVersion: 1 }, call()));
+    expect(rollback).toMatchObject({ code: 'permission-denied', message: expect.stringContaining('amounts to root') });
+  });
+
+  it("cannot compare guesses with another stack's secret", async () => {
+    const { api, call } = clusterWith({ role: 'operator', stacks: ['shop'] });
+    const spec = { annotations: { name: 'key', labels: {} }, data: 'c2VjcmV0' };
+    const { secret } = await api.Control.createSecret({ spec }, aCall());
+    const guess = { secretId: secret.id, versionIndex: secret.meta.versionIndex, spec };
+    expect((await failureOf(api.Control.updateSecret(guess, call()))).code).toBe('permission-denied');
+  });
+});
+
+describe("a user's watch", () => {
+  async function watching(userSpec) {
+    const cluster = clusterWith(userSpec);
+    const out = new RecordedOutput();
+    const ended = failureOf(cluster.api.Control.watch(watchOf({}), cluster.call(), out));
+    await out.received(1);
+    return { ...cluster, out, ended };
+  }
+
+  it('shows a viewer no environment values', async () => {
+    const { api, out } = await watching({ role: 'viewer' });
+    await api.Control.createService({ spec: specWith({ env: ['KEY=hunter2'] }) }, aCall());
+    const [, { events }] = await out.received(2);
+    expect(events.map(({ object }) => object.object.spec.task.container.env)).toEqual([['KEY=<redacted>']]);
+  });
+
+  it('ends when the user expires', async () => {
+    const { clock, ended } = await watching({ role: 'viewer', expiresAtMs: 5_000 });
+    clock.pass(4_000);
+    expect((await ended).message).toContain('expired at');
+  });
+
+  it('ends when its role changes', async () => {
+    const { store, user, ended } = await watching({ role: 'admin' });
+    store.seed({ action: 'update', kind: 'user', object: { ...user, spec: { ...user.spec, role: 'viewer' } } });
+    expect((await ended).message).toContain('have changed');
+  });
+});
+
+describe('repeated failures from one address', () => {
+  it('throttle logins, without locking out a valid user', async () => {
+    const { api, call, records } = clusterWith({ role: 'viewer' });
+    const messages = [];
+    for (let count = 0; count < FAILURE_BURST_MAX + 5; count += 1) {
+      messages.push((await failureOf(api.Control.listNodes(PAGE, call('bb')))).message);
+    }
+    expect(messages.filter((message) => message.includes('too many failed logins from 192.0.2.7'))).toHaveLength(5);
+    expect(await records()).toHaveLength(FAILURE_BURST_MAX);
+    expect((await failureOf(api.Control.listNodes(PAGE, call()))).code).toBe('ok');
+  });
+
+  it('throttle joins before the token is compared', async () => {
+    const issueNodeCertificate = vi.fn().mockRejectedValue(new RpcError('invalid-argument', 'The token is not valid.'));
+    const ca = withAuditedJoins({ issueNodeCertificate }, auditLogOf(controlFixture()));
+    const from = (remoteAddress) => aCall({ caller: { kind: 'anonymous' }, remoteAddress });
+    const join = (address) => failureOf(ca.issueNodeCertificate({ token: 'guess', hostname: 'h' }, from(address)));
+    for (let port = 1; port <= FAILURE_BURST_MAX; port += 1) await join(`192.0.2.7:${port}`);
+    expect((await join('192.0.2.7:99')).code).toBe('resource-exhausted');
+    expect(issueNodeCertificate).toHaveBeenCalledTimes(FAILURE_BURST_MAX);
+    expect((await join('192.0.2.8:1')).code).toBe('invalid-argument');
+  });
+});
