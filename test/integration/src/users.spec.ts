@@ -87,6 +87,27 @@ describe('users on another machine', () => {
     expect(await root('service', 'inspect', 'shop_web')).toBe(before);
   });
 
+  it('keeps an operator from a volume that already binds a path of a node', async () => {
+    const body = { Name: 'outside', DriverOpts: { type: 'none', o: 'bind', device: directory } };
+    const { dockerSocket } = fixture.cluster.node('w1').host;
+    const post = [
+      'curl',
+      '-fsS',
+      '--unix-socket',
+      dockerSocket,
+      '--json',
+      JSON.stringify(body),
+      'http://d/volumes/create',
+    ];
+    expect((await fixture.cluster.client.exec(post)).code).toBe(0);
+    await eventually(
+      async () => expect(await root('node', 'inspect', 'w1')).toContain('outside'),
+      within('the report'),
+    );
+    const mounting = await as('operator', 'service', 'update', '--mount-add', 'source=outside,target=/o', 'blog_web');
+    expect(mounting).toMatchObject(denied('the volume outside, whose driver options expose its node'));
+  });
+
   it('ends the open streams of a removed user at once', async () => {
     await addUser('leaver', '--role', 'viewer');
     const argv = [releasedProgram('swarmctl'), '--context', 'leaver', 'service', 'logs', '-f', 'shop_web'];
@@ -121,6 +142,7 @@ describe('users on another machine', () => {
     expect(everything).toMatch(/ login +denied: The user of this bundle was removed/);
     expect(everything).not.toMatch(new RegExp(`${PASSWORD}|SWMTKN`));
     await leader.start();
+    await eventually(() => fixture.nodes(leader), within('the old leader is back'));
   });
 });
 
@@ -158,9 +180,10 @@ it('admits each caller to the RPCs in the reference, and to no others', async ()
     expect(code, stderr).toBe(0);
     columns.push(JSON.parse(stdout));
   }
-  writeFileSync('/tmp/columns.json', JSON.stringify(columns));
 
-  const cellOf = (outcome) => (/^(permission-denied|unauthenticated|unimplemented):/.test(outcome) ? '' : 'yes');
+  // Two handlers answer permission-denied to the empty request of a caller that was admitted.
+  const refusal = /^(permission-denied|unauthenticated|unimplemented): (?!Task {2}is not|The cluster is at feature)/;
+  const cellOf = (outcome) => (refusal.test(outcome) ? '' : 'yes');
   const rows = Object.keys(columns[0])
     .toSorted()
     .map((rpc) => `| \`${rpc}\` | ${columns.map((column) => cellOf(column[rpc])).join(' | ')} |\n`);

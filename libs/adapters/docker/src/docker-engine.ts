@@ -54,9 +54,6 @@ export interface DockerEngineOptions {
   readonly pullStallMs?: number;
 }
 
-/** Volumes that a node tells of; the contract's bound. */
-const VOLUMES_TOLD_MAX = 1_000;
-
 /** The container engine behind a unix socket that speaks the Docker Engine API, 1.41 or later. */
 export class DockerEngine implements ContainerEngine {
   private readonly api: EngineApi;
@@ -85,13 +82,10 @@ export class DockerEngine implements ContainerEngine {
     return toDescription(await this.api.info(signal), engine, await this.listVolumes(signal));
   }
 
-  /** Those with a name of their own: nobody asks for the others. */
-  private async listVolumes(signal: AbortSignal): Promise<readonly string[]> {
+  private async listVolumes(signal: AbortSignal): Promise<VolumeListJson> {
     const reply = await this.get('/volumes', signal);
     if (reply.status !== 200) throw toEngineError(reply, 'list the volumes');
-    const { Volumes } = parseReply<VolumeListJson>(reply);
-    const names = (Volumes ?? []).map(({ Name }) => Name ?? '').filter((name) => !/^([0-9a-f]{64})?$/.test(name));
-    return names.sort().slice(0, VOLUMES_TOLD_MAX);
+    return parseReply<VolumeListJson>(reply);
   }
 
   async findImage(image: string, signal: AbortSignal): Promise<string | undefined> {

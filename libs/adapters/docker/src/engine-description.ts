@@ -1,8 +1,13 @@
-import type { EnginePlugins, NodeDescription } from '@skep/contracts';
-import type { InfoJson } from './engine-json.ts';
+import { volumeOptionsReachNode } from '@skep/access';
+import type { EnginePlugins, LocalVolumes, NodeDescription } from '@skep/contracts';
+import type { InfoJson, VolumeListJson } from './engine-json.ts';
+
+const REPORTED_VOLUMES_MAX = 1_000;
 
 /** What an engine says of its machine (GET /info), with the version of its API and its volumes, as a node tells it. */
-export function toDescription(info: InfoJson, apiVersion: string, volumes: readonly string[]): NodeDescription {
+export function toDescription(info: InfoJson, apiVersion: string, { Volumes }: VolumeListJson): NodeDescription {
+  const volumes = Volumes ?? [];
+  const binding = volumes.filter(({ Driver, Options }) => volumeOptionsReachNode(Driver ?? '', Options ?? {}));
   return {
     hostname: info.Name ?? '',
     platform: { os: info.OSType ?? 'linux', architecture: toArchitecture(info.Architecture ?? '') },
@@ -13,9 +18,20 @@ export function toDescription(info: InfoJson, apiVersion: string, volumes: reado
       labels: toLabels(info.Labels ?? []),
       ...(info.Plugins ? { plugins: toPlugins(info.Plugins) } : {}),
     },
-    volumes: { names: volumes },
+    // Nobody asks for an anonymous volume by its name.
+    volumes: namesOf(volumes.filter(({ Name }) => !/^([0-9a-f]{64})?$/.test(Name ?? ''))),
+    ...(binding.length === 0 ? {} : { bindingVolumes: namesOf(binding) }),
     // The engine knows nothing of them.
     routes: [],
+  };
+}
+
+function namesOf(volumes: readonly { readonly Name?: string }[]): LocalVolumes {
+  return {
+    names: volumes
+      .map(({ Name }) => Name ?? '')
+      .sort()
+      .slice(0, REPORTED_VOLUMES_MAX),
   };
 }
 

@@ -43,7 +43,13 @@ export interface InfoJson {
 }
 
 export interface VolumeListJson {
-  readonly Volumes?: readonly { readonly Name?: string }[] | null;
+  readonly Volumes?:
+    | readonly {
+        readonly Name?: string;
+        readonly Driver?: string;
+        readonly Options?: Readonly<Record<string, string>> | null;
+      }[]
+    | null;
 }
 
 interface EndpointJson {

@@ -5577,6 +5577,10 @@ export const descriptor = {
          "type": "LocalVolumes",
          "id": 6
         },
+        "bindingVolumes": {
+         "type": "LocalVolumes",
+         "id": 240
+        },
         "volumePlugins": {
          "type": "VolumePlugins",
          "id": 50

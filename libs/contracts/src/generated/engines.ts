@@ -2,7 +2,10 @@
 
 import type { Rpc } from '../rpc.ts';
 
-/** Callers: operators. Access to an engine amounts to root on its node. */
+/**
+ * Callers: operators, for containers that they may exec into. Access to an engine amounts to root on its node, and
+ * needs an admin.
+ */
 export interface EnginesMethods {
   /**
    * Opens a byte stream to a node. The first request names the target; the first response is empty and confirms the

@@ -282,6 +282,8 @@ export interface NodeDescription {
   readonly engine: EngineDescription;
   /** Unset if not reported. */
   readonly volumes?: LocalVolumes;
+  /** The volumes whose driver options expose a path or device of the node. Unset if there are none. */
+  readonly bindingVolumes?: LocalVolumes;
   /** CSI plugins. Unset if there are none. */
   readonly volumePlugins?: VolumePlugins;
   /** Problems with published ports on this node. Unset if there are none. */

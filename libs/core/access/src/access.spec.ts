@@ -1,5 +1,5 @@
 import { differenceOf, formerVersions, STACK_LABEL } from '@skep/objects';
-import { aNetwork, aService, aTask } from '@skep/objects/testing';
+import { aNetwork, aNode, aService, aTask } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import {
@@ -86,6 +86,14 @@ describe('what amounts to root on a node', () => {
     ['dropped capabilities', { capabilityDrop: ['ALL'], security: { ...security, noNewPrivileges: true } }],
   ])('%s does not', (_what, container) => {
     expect(denialOf(operator, service('shop', container))).toBeUndefined();
+  });
+
+  it.each(['host', 'ho{{.Service.Labels.rest}}'])('so does the volume %s, if a node has it as a bind', (source) => {
+    const node = aNode({ description: { bindingVolumes: { names: ['host'] } } });
+    const change = { actions: [{ action: 'create', kind: 'service', object: service('shop', volume(source)) }] };
+    expect(computeChangeDenial(Store.of(1, [{ kind: 'node', object: node }]), operator, change)).toContain(
+      'expose its node',
+    );
   });
 
   it("lets an operator scale and restart an admin's service, but not change what it runs", () => {

@@ -2,7 +2,7 @@ import type { Mount, Service, ServiceSpec, Volume } from '@skep/contracts';
 import { asksForApiSocket, deepEqual, STACK_LABEL } from '@skep/objects';
 import { type Change, nameOf, type StoreAction, type StoredObject, type StoreView } from '@skep/store';
 import { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
-import { rootAccessOf } from './root-access.ts';
+import { inheritedRootAccessOf, rootAccessOf } from './root-access.ts';
 
 const OPERATOR_KINDS: readonly string[] = ['service', 'network', 'secret', 'config', 'volume'];
 
@@ -44,13 +44,20 @@ function actionDenial(view: StoreView, principal: Principal, action: StoreAction
   if (action.kind !== 'service') return undefined;
   const previous = (before as Service | undefined)?.spec;
   return (
-    rootDenial(principal, action.object.spec, previous) ?? referenceDenial(view, principal, action.object, previous)
+    rootDenial(view, principal, action.object.spec, previous) ??
+    referenceDenial(view, principal, action.object, previous)
   );
 }
 
 /** Scaling or restarting what an admin has deployed runs nothing new. */
-function rootDenial(principal: Principal, spec: ServiceSpec, previous: ServiceSpec | undefined): string | undefined {
-  const access = rootAccessOf(spec.task);
+function rootDenial(
+  view: StoreView,
+  principal: Principal,
+  spec: ServiceSpec,
+  previous: ServiceSpec | undefined,
+): string | undefined {
+  const own = rootAccessOf(spec.task);
+  const access = own.length > 0 ? own : inheritedRootAccessOf(view, spec.task);
   const seesOtherStacks = principal.stacks.length > 0 && asksForApiSocket(spec.task.container);
   if (access.length === 0 && !seesOtherStacks) return undefined;
   if (previous !== undefined) {

@@ -1,5 +1,6 @@
 import type { Confinement, Mount, TaskSpec } from '@skep/contracts';
 import { predefinedNetworkOf } from '@skep/objects';
+import type { StoreView } from '@skep/store';
 
 /** File system types that the local volume driver can mount without exposing the node's own files or devices. */
 const SAFE_VOLUME_TYPES = ['nfs', 'nfs4', 'cifs', 'smb3', 'tmpfs'];
@@ -20,6 +21,32 @@ export function rootAccessOf(task: TaskSpec): readonly string[] {
   return [...found.flatMap(([isPresent, phrase]) => (isPresent ? [phrase] : [])), ...mounts.flatMap(rootAccessOfMount)];
 }
 
+/**
+ * The named volumes of a task that expose a node without the task saying so. An engine ignores a mount's options when the
+ * volume exists, and another service may be about to create it.
+ */
+export function inheritedRootAccessOf(view: StoreView, task: TaskSpec): readonly string[] {
+  const sources = task.container.mounts.flatMap(({ type, source }) =>
+    type === 'volume' && source !== '' ? [source] : [],
+  );
+  if (sources.length === 0) return [];
+  const declared = view.list('service').flatMap(({ spec }) => spec.task.container.mounts.filter(isBindingVolume));
+  const binding = [
+    ...view.list('node').flatMap(({ description }) => description?.bindingVolumes?.names ?? []),
+    ...declared.map(({ source }) => source).filter((name) => name !== ''),
+  ];
+  return sources
+    .filter((source) => binding.some((name) => mayBeSameName(source, name)))
+    .map((source) => `the volume ${source}, whose driver options expose its node`);
+}
+
+/** A template may expand to anything that starts with the text before it. */
+function mayBeSameName(a: string, b: string): boolean {
+  const covers = (template: string, name: string): boolean =>
+    template.includes('{{') && name.startsWith(template.slice(0, template.indexOf('{{')));
+  return a === b || covers(a, b) || covers(b, a);
+}
+
 /** Whether a volume with this driver and these options could expose a path or device of its node. */
 export function volumeOptionsReachNode(driver: string, options: Readonly<Record<string, string>>): boolean {
   const names = Object.keys(options);
@@ -32,10 +59,13 @@ export function volumeOptionsReachNode(driver: string, options: Readonly<Record<
   return !SAFE_VOLUME_TYPES.includes(options['type'] ?? '') || flags.some((flag) => /^(r?bind|remount)$/.test(flag));
 }
 
-function rootAccessOfMount({ type, source, target, volume }: Mount): readonly string[] {
-  if (type === 'bind') return [`the bind mount of ${source}`];
-  const reachesNode = volume !== undefined && volumeOptionsReachNode(volume.driver, volume.driverOptions);
-  return reachesNode ? [`the driver options of the volume at ${target}`] : [];
+function rootAccessOfMount(mount: Mount): readonly string[] {
+  if (mount.type === 'bind') return [`the bind mount of ${mount.source}`];
+  return isBindingVolume(mount) ? [`the driver options of the volume at ${mount.target}`] : [];
+}
+
+function isBindingVolume({ volume }: Mount): boolean {
+  return volume !== undefined && volumeOptionsReachNode(volume.driver, volume.driverOptions);
 }
 
 function isRelaxed(confinement: Confinement | undefined): boolean {

@@ -1,8 +1,9 @@
 import { RpcServer } from '@skep/adapter-grpc';
 import { LOCKED_MESSAGE, type NodeState, type StateDirectory } from '@skep/adapter-state-dir';
 import type { HealthMethods, LocalNodeMethods, RecoveryMethods } from '@skep/contracts';
-import type { Clock, Logger, Random, Signer } from '@skep/ports';
+import type { Clock, Logger, Random, RpcHandlers, Signer } from '@skep/ports';
 import { authoriseWithoutStore } from '../api/access.ts';
+import { withAudit } from '../api/audit/audited-handlers.ts';
 import { OPERATOR_METHODS, type OperatorServices } from '../api/methods.ts';
 import { toLockedRpcError } from '../autolock/unlock-handlers.ts';
 import { createRecoveryHandlers } from '../cluster-operations/recovery-handlers.ts';
@@ -62,6 +63,8 @@ export class ManagerProcess {
     this.membership = membership;
     // A part that fails ends the process: whoever started it starts it again, from its disk.
     membership.failure.catch((error: unknown) => this.ended.reject(error));
+    const audited = <Methods>(handlers: RpcHandlers<Methods>): RpcHandlers<Methods> =>
+      withAudit(handlers, options.hostname, () => membership.runtime?.audit);
     const localNode = createLocalNodeHandlers({
       ...options,
       localAddresses: systemAddresses,
@@ -73,7 +76,11 @@ export class ManagerProcess {
       isLocked: () => membership.isLocked,
       onUnlocked: (state) => this.onUnlocked(state),
     });
-    this.local.addService<LocalNodeMethods>('LocalNode', localNode, authoriseWithoutStore('LocalNode'));
+    this.local.addService<LocalNodeMethods>(
+      'LocalNode',
+      audited<LocalNodeMethods>(localNode),
+      authoriseWithoutStore('LocalNode'),
+    );
     const refusal = (): string => membership.refusal;
     for (const service of Object.keys(OPERATOR_METHODS) as (keyof OperatorServices)[]) {
       const handlers = whenInCluster<unknown>(service, () => membership.runtime?.api[service], refusal);
@@ -104,8 +111,12 @@ export class ManagerProcess {
       },
     });
     this.dockerApi = new DockerServer(backend);
-    this.local.addService<RecoveryMethods>('Recovery', recovery, authoriseWithoutStore('Recovery'));
     const health = createHealthHandlers(() => membership.runtime?.store, refusal);
+    this.local.addService<RecoveryMethods>(
+      'Recovery',
+      audited<RecoveryMethods>(recovery),
+      authoriseWithoutStore('Recovery'),
+    );
     this.local.addService<HealthMethods>('Health', health, authoriseWithoutStore('Health'));
   }
 

@@ -33,6 +33,8 @@ const [address = '', json] = process.argv.slice(2);
 const given = json === undefined ? undefined : (JSON.parse(json) as ChannelCredentials | NodeIdentity);
 const credentials = given === undefined || 'kind' in given ? given : new NodeCredentials(given as NodeIdentity);
 const channel = new RpcChannel({ address, ...(credentials && { credentials }) });
+// An idle channel does not keep the process alive.
+setInterval(() => undefined, STREAM_WAIT_MS);
 await channel.whenReady({ deadlineMs: 30_000 });
 // Calls only carries other RPCs, and volume plugins serve the CSI services.
 const served = Object.entries(services).filter(([service]) => service !== 'Calls' && !service.startsWith('Csi'));
