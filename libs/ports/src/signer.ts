@@ -24,8 +24,8 @@ export interface Signer {
     validity: { readonly nowMs: number; readonly durationMs: number },
   ): Promise<string>;
   /**
-   * A client certificate for a public key in PEM. It lasts as long as the root: a user's expiry is in the store. Rejects
-   * when the key is not an ECDSA P-256 key.
+   * A client certificate for a public key in PEM. It lasts as long as the root: a user's expiry is in the store.
+   * Rejects when the key is not an ECDSA P-256 key.
    */
   issueForUser(
     root: KeyAndCertificate,

@@ -4,9 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
-import { capturedTerminal } from '../../testing/captured-terminal.ts';
+import { runCommandLine } from '../../testing/captured-terminal.ts';
 import { CliError } from '../cli/cli-error.ts';
-import { run } from '../program.ts';
 import { parseExpiry } from '../spec/since.ts';
 import { decodeBundle, encodeBundle } from './bundle.ts';
 
@@ -27,11 +26,8 @@ writeFileSync(file, bundle);
 
 function home() {
   const HOME = mkdtempSync(join(directory, 'home-'));
-  const swarmctl = async (line, environment = {}) => {
-    const terminal = capturedTerminal({ environment: { HOME, ...environment } });
-    const code = await run(line.split(' '), terminal);
-    return { code, out: terminal.out.text, err: terminal.err.text };
-  };
+  const swarmctl = (line, environment = {}) =>
+    runCommandLine(line.split(' '), { environment: { HOME, ...environment } });
   return { HOME, swarmctl };
 }
 

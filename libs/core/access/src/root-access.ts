@@ -22,8 +22,8 @@ export function rootAccessOf(task: TaskSpec): readonly string[] {
 }
 
 /**
- * The named volumes of a task that expose a node without the task saying so. An engine ignores a mount's options when the
- * volume exists, and another service may be about to create it.
+ * The named volumes of a task that expose a node without the task saying so. An engine ignores a mount's options when
+ * the volume exists, and another service may be about to create it.
  */
 export function inheritedRootAccessOf(view: StoreView, task: TaskSpec): readonly string[] {
   const sources = task.container.mounts.flatMap(({ type, source }) =>

@@ -25,7 +25,7 @@ export function requestDenial(view: StoreView, { caller, principal, method, requ
   return denials.find((text) => text !== undefined);
 }
 
-/** The store does not know a standalone container's stack or privileges. The Docker API checks those, and asks itself. */
+/** Only the Docker API knows a standalone container's stack and privileges, so users must go through it. */
 function isAboutContainer({ name }: NamedMethod, request: unknown): boolean {
   return (name === 'connectNetwork' || name === 'disconnectNetwork') && (request as ConnectNetworkRequest).node !== '';
 }
