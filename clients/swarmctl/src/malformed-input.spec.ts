@@ -3,12 +3,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { Readable } from 'node:stream';
 import { crc32 } from 'node:zlib';
-import { checkParser, inChunks, malformedBytes, malformedText } from '@skep/testing/malformed';
+import { checkParser, inChunks, malformedBytes, malformedJson, malformedText } from '@skep/testing/malformed';
 import { afterAll, expect, it, vi } from 'vitest';
 import { readBackup, writeBackup } from './backup/backup-file.ts';
 import { CliError } from './cli/cli-error.ts';
 import { readFrames } from './client/interactive.ts';
 import { parseTemplate } from './output/template.ts';
+import { readRegistryAuth } from './registry/docker-config.ts';
 
 // The real cost would take minutes.
 vi.mock('node:crypto', async (original) => {
@@ -53,5 +54,15 @@ it('reads or refuses any --format template', () =>
   checkParser(
     malformedText('{{.ID}}\t{{json .Spec}} {{index .Labels "a"}}'),
     (text) => parseTemplate(text, '--format'),
+    CliError,
+  ));
+
+it("reads or refuses any of Docker's config.json", () =>
+  checkParser(
+    malformedJson({ auths: { 'a.test': { auth: 'YTpi', username: 'a' } } }),
+    (text) => {
+      writeFileSync(`${directory}/config.json`, text);
+      return readRegistryAuth('a.test', { DOCKER_CONFIG: directory });
+    },
     CliError,
   ));

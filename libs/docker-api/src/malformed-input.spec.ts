@@ -3,7 +3,7 @@ import { checkParser, malformedJson, malformedText, malformedValue } from '@skep
 import { it } from 'vitest';
 import { parseApiVersion } from './api-version.ts';
 import { BodyFields } from './containers/body-fields.ts';
-import { parseContainerName } from './containers/create-request.ts';
+import { CreateRequest, parseContainerName } from './containers/create-request.ts';
 import { requestedPorts } from './containers/port-bindings.ts';
 import { DockerError } from './docker-error.ts';
 import { parseTimestamp, toPoolEvent } from './events/engine-events.ts';
@@ -26,6 +26,17 @@ const SPEC = {
   EncryptionConfig: { AutoLockManagers: true },
 };
 const PORTS = { ExposedPorts: { '80/tcp': {} }, HostConfig: { PortBindings: { '80/tcp': [{ HostPort: '80' }] } } };
+const CONTAINER = {
+  Image: 'web',
+  Env: ['constraint:node==a'],
+  HostConfig: {
+    Binds: ['a:/b'],
+    Links: ['a:b'],
+    Mounts: [{ Type: 'volume', Source: 'v' }],
+    LogConfig: { Type: 'local' },
+  },
+  NetworkingConfig: { EndpointsConfig: { bridge: { Aliases: ['a'] } } },
+};
 const TIMES = ['10m', '1700000000.5', '2026-01-02T03:04:05.6+01:00'];
 
 it.each([
@@ -40,7 +51,8 @@ it.each([
   ['secret', { ...NAMED, Data: 'YQ==', Templating: { Name: 'golang' } }, parseFileSpec],
   ['network', { ...NAMED, Driver: 'overlay', IPAM: { Config: [{ Subnet: '10.0.0.0/24' }] } }, parseNetworkSpec],
   ['node', { Labels: { a: 'b' }, Role: 'worker', Availability: 'drain' }, (body) => parseNodeUpdate(body, aNode())],
-  ['container', PORTS, (body) => requestedPorts(new BodyFields(body), [])],
+  ['container create', CONTAINER, (body) => new CreateRequest(body, [])],
+  ['container ports', PORTS, (body) => requestedPorts(new BodyFields(body), [])],
 ])('reads any %s body, or throws a DockerError', (_name, sample, parse) => {
   parse(sample);
   return checkParser(malformedValue(sample), parse, DockerError);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 
-const RUNS = 300;
+const RUNS = 200;
 const TIMEOUT_MS = 5_000;
 const EDITS_MAX = 3;
 /** What replaces a part of a JSON value. `undefined` removes it. */

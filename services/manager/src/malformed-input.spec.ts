@@ -1,9 +1,12 @@
 import { gzipSync } from 'node:zlib';
 import { DockerError } from '@skep/docker-api';
 import { findTemplateProblem, parseConstraint, parseImageReference, parseJobSchedule } from '@skep/objects';
+import { RpcError } from '@skep/ports';
+import { Store } from '@skep/store';
 import { checkParser, inChunks, malformedBytes, malformedJson, malformedText } from '@skep/testing/malformed';
 import { Header } from 'tar';
 import { expect, it } from 'vitest';
+import { PagedView } from './api/base/paging.ts';
 import { readAnswer } from './controllers/autoscaling/prometheus-query.ts';
 import { decodeBuild, decodeFrontendOptions, decodeResultDigests } from './http/images/buildkit.ts';
 import { scanContext } from './http/images/context-scan.ts';
@@ -48,3 +51,6 @@ it.each([
   ['image reference', `example.com:5000/a/b:1@sha256:${'0'.repeat(64)}`, parseImageReference],
   ['schedule', '*/5 1-3 * JAN mon,fri', (cron) => parseJobSchedule({ cron, timeZone: 'UTC' })],
 ])('judges any %s in a spec without throwing', (_name, sample, parse) => checkParser(malformedText(sample), parse));
+
+it('reads or refuses any page token', () =>
+  checkParser(malformedText('0.abc'), (pageToken) => new PagedView(new Store(), { pageSize: 1, pageToken }), RpcError));

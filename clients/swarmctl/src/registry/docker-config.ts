@@ -33,7 +33,7 @@ export async function readRegistryAuth(registry: string, environment: Environmen
   const helper = keys.map((key) => config.credHelpers?.[key]).find(Boolean) ?? config.credsStore;
   for (const key of keys) {
     const auth = helper ? await askHelper(helper, key, environment) : storedAuth(config, key);
-    const encoded = auth === undefined ? undefined : encodeAuth(auth, key);
+    const encoded = auth ? encodeAuth(auth, key) : undefined;
     if (encoded !== undefined) return encoded;
   }
   return undefined;
@@ -78,7 +78,7 @@ function unreadable(path: string, reason: string): CliError {
 /** `auth` holds "user:password" in base64. Undefined for an entry that says nothing. */
 function encodeAuth(auth: DockerAuth, serveraddress: string): string | undefined {
   if (auth.identitytoken) return toHeader({ identitytoken: auth.identitytoken, serveraddress });
-  const [user = '', ...rest] = Buffer.from(auth.auth ?? '', 'base64')
+  const [user = '', ...rest] = Buffer.from(typeof auth.auth === 'string' ? auth.auth : '', 'base64')
     .toString('utf8')
     .split(':');
   const username = auth.username || user;

@@ -37,6 +37,8 @@ async function checkFile(file, read) {
   const inputs = /\.(json|key)$/.test(file) ? malformedJson(JSON.parse(String(intact))) : malformedBytes(intact);
   await read();
   const damageAndRead = (input) => {
+    // Truncating a file would make ext4 flush it.
+    rmSync(file);
     writeFileSync(file, input);
     return read();
   };

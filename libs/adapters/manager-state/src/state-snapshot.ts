@@ -110,13 +110,7 @@ export class StateReader {
   }
 
   push(piece: Uint8Array): void {
-    try {
-      this.readLines(piece);
-    } catch (error) {
-      if (error instanceof StoreFormatError || error instanceof SnapshotFormatError) throw error;
-      // Invalid UTF-8, or an object that the store's indexes cannot take.
-      throw new StoreFormatError('malformed', `The snapshot is malformed: ${String(error)}.`);
-    }
+    asMalformed(() => this.readLines(piece));
   }
 
   private readLines(piece: Uint8Array): void {
@@ -132,12 +126,22 @@ export class StateReader {
     if (this.members === undefined || this.rest !== '') {
       throw new SnapshotFormatError('The snapshot is truncated: its last line is incomplete.');
     }
-    return { members: this.members, store: this.store.finish() };
+    return { members: this.members, store: asMalformed(() => this.store.finish()) };
   }
 }
 
 function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
+}
+
+/** Also reports invalid UTF-8, and contents that the store's indexes or history reject, as a format error. */
+function asMalformed<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof StoreFormatError || error instanceof SnapshotFormatError) throw error;
+    throw new StoreFormatError('malformed', `The snapshot is malformed: ${String(error)}.`);
+  }
 }
 
 function parseHeader(line: string): readonly MemberAddress[] {

@@ -2,8 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { checkParser, malformedText } from '@skep/testing/malformed';
 import { afterAll, describe, expect, it, vi } from 'vitest';
-import { writeFileAtomic } from './atomic-file.ts';
+import { StateError, writeFileAtomic } from './atomic-file.ts';
 import { StateDirectory } from './state-directory.ts';
 import { formatUnlockKey } from './unlock-key.ts';
 
@@ -145,4 +146,14 @@ describe('a locked directory', () => {
     await state.leaveCluster();
     expect(existsSync(path.join(state.path, 'lock.json'))).toBe(false);
   });
+});
+
+it.each(['node.crt', 'node.key'])('refuses a damaged %s, or loads an identity', async (name) => {
+  const state = await createManager(NEW);
+  const file = path.join(state.path, 'certificates', name);
+  const load = async (text) => {
+    writeFileSync(file, text);
+    expect((await state.loadIdentity()).certificates.privateKeyPem).toBe(manager.privateKeyPem);
+  };
+  await checkParser(malformedText(readFileSync(file, 'utf8')), load, StateError);
 });
