@@ -8,6 +8,7 @@ import { afterAll, expect, it, vi } from 'vitest';
 import { readBackup, writeBackup } from './backup/backup-file.ts';
 import { CliError } from './cli/cli-error.ts';
 import { readFrames } from './client/interactive.ts';
+import { decodeBundle, encodeBundle } from './context/bundle.ts';
 import { parseTemplate } from './output/template.ts';
 import { readRegistryAuth } from './registry/docker-config.ts';
 
@@ -66,3 +67,9 @@ it("reads or refuses any of Docker's config.json", () =>
     },
     CliError,
   ));
+
+it('refuses any bundle without a valid key', () => {
+  const pems = { rootCertificatePem: 'root', certificatePem: 'certificate', privateKeyPem: 'key' };
+  const bundle = encodeBundle({ user: 'a', clusterId: 'c', managerAddresses: ['m:2377'], ...pems }, 'm:2376');
+  return checkParser(malformedBytes(bundle), (bytes) => expect(() => decodeBundle('file', bytes)).toThrow(CliError));
+});
