@@ -307,6 +307,7 @@ export class FakeManager {
         managerAddresses: ['10.0.0.1:2377', '10.0.0.2:2377'],
       }),
       rotateJoinToken: async () => ({ tokens: { worker: 'SWMTKN-1-new', manager: 'SWMTKN-1-new' } }),
+      rotateRoot: unused,
       watch: (request, context, out) =>
         this.operations.watch?.(request, context, out) ??
         new Promise<void>((resolve) => {

@@ -21,6 +21,7 @@ export {
 export { pulledReference, targetName } from './images/image-parameters.ts';
 export {
   type ClusterChange,
+  asksForRotation,
   formatCluster,
   parseClusterUpdate,
   parseSwarmInit,
@@ -82,3 +83,4 @@ export type { ContainerInspection, ContainerSummary, VolumeJson } from './contai
 export { containerPruneFilter, isPlainVolume, volumePruneFilter } from './containers/prune.ts';
 export { DISK_USAGE_TYPES, type DiskUsage, poolDiskUsage } from './images/disk-usage.ts';
 export { type ImageUser, isLastName, refuseDeletion } from './images/image-removal.ts';
+export { type IssuerOf, rootOfNode } from './swarm/tls-info.ts';

@@ -13,12 +13,18 @@ export interface CertificateSubject {
 
 /** Keys and certificates: ECDSA P-256, X.509 v3. */
 export interface Signer {
-  createRoot(clusterName: string, nowMs: number): Promise<KeyAndCertificate>;
+  /** `generation` counts the rotations. It gives each successor a name of its own. */
+  createRoot(clusterName: string, nowMs: number, generation?: number): Promise<KeyAndCertificate>;
+  /** Certifies a root's name and key with the issuer's key, without a limit on the path length. */
+  crossSign(issuer: KeyAndCertificate, rootCertificatePem: string): Promise<string>;
   /** A fresh key with its request; the key never leaves the machine. */
   createRequest(): Promise<{ readonly privateKeyPem: string; readonly requestPem: string }>;
-  /** Takes only the public key from the request. Rejects when the request's own signature is bad. */
+  /**
+   * Takes only the public key from the request. Rejects when the request's own signature is bad. The root's
+   * cross-signed certificate, if given, is embedded as the issuer's.
+   */
   issue(
-    root: KeyAndCertificate,
+    root: KeyAndCertificate & { readonly crossSignedPem?: string | undefined },
     requestPem: string,
     subject: CertificateSubject,
     validity: { readonly nowMs: number; readonly durationMs: number },

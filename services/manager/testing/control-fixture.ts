@@ -122,6 +122,7 @@ export function controlFixture(): ControlFixture {
     askNode: async (nodeId) => {
       throw new RpcError('unavailable', `Node ${nodeId} has no session with the leader.`);
     },
+    createRotation: () => Promise.reject(new Error('this cluster has no real root')),
     createJoinToken: (certificate) => {
       made += 1;
       return `SWMTKN-1-${certificate.length}-${made}`;

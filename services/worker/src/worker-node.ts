@@ -128,6 +128,7 @@ export class WorkerNode implements Runnable {
     const apiSockets = this.createApiSockets(credentials, files);
     const renewal = new CertificateRenewal({ credentials, state, managers, signer, clock, random, logger });
     const role = this.createRoleController(renewal);
+    const connector = new GrpcDispatcherConnector(credentials, () => renewal.noteSessionRefused());
     const commands = new ShellCommandRunner();
     const host = new IprouteHost(commands);
     const doctor = { ...this.parts, commands, network: network.doctor, certificates: () => credentials.identity };
@@ -157,7 +158,7 @@ export class WorkerNode implements Runnable {
       hostname: settings.hostname,
       genericResources: settings.genericResources,
       sysctl: (path) => host.sysctl(path),
-      connector: noticingLeader(new GrpcDispatcherConnector(credentials), (leader) => {
+      connector: noticingLeader(connector, (leader) => {
         logs.followLeader(leader);
         fetcher.followLeader(leader);
       }),
@@ -177,10 +178,14 @@ export class WorkerNode implements Runnable {
         ...(await describeMachine(within)),
         ...(health.faults.length === 0 ? {} : { faults: { items: health.faults } }),
         certificateExpiresAtMs: certificate().untilMs,
+        rootDigest: renewal.rootDigest,
       }),
       descriptionChanged,
       onDirectives: (directives) => {
         role.follow(directives.role);
+        renewal.follow(directives.rootDigest);
+        // The session that follows a renewal registers with the description from before it.
+        if (directives.rootDigest !== undefined) descriptionChanged.raise();
         fetcher.follow(directives.poolImages?.items ?? []);
         // Other marks, or fewer images to keep.
         collector.wake();
@@ -195,7 +200,7 @@ export class WorkerNode implements Runnable {
       logger,
     });
     const { tasks, runnables } = agent;
-    const health = this.watchHealth({ agent, network, certificate, descriptionChanged });
+    const health = this.watchHealth({ agent, network, certificate, renewal, descriptionChanged });
     const collector = new ImageCollector({
       engine,
       record: images,
@@ -215,6 +220,7 @@ export class WorkerNode implements Runnable {
     readonly agent: NodeAgent;
     readonly network: KernelNetworkAgent;
     readonly certificate: () => Validity;
+    readonly renewal: CertificateRenewal;
     readonly descriptionChanged: WakeSignal;
   }): NodeHealth {
     const { state, diagnostics, clock, logger } = this.parts;
@@ -226,6 +232,7 @@ export class WorkerNode implements Runnable {
         watchSpace("the engine's images and containers", (signal) => diagnostics.freeSpace(signal)),
       ],
       certificate: node.certificate,
+      renewalRefusal: () => node.renewal.refusal,
       networkFaults: () => node.network.faults,
       onChange: () => node.descriptionChanged.raise(),
       clock,

@@ -91,7 +91,6 @@ describe.skipIf(DOCKER === undefined)("the docker CLI's swarm commands", () => {
     await docker('swarm update --task-history-limit 7');
     expect(await docker('info --format', '{{.Swarm.Cluster.Spec.Orchestration.TaskHistoryRetentionLimit}}')).toBe('7');
     expect(await docker('swarm ca')).toContain('BEGIN CERTIFICATE');
-    expect(await failure('swarm ca --rotate')).toContain('Skep cannot rotate its root CA');
     expect(await failure('swarm update --max-snapshots 77')).toContain('Raft.KeepOldSnapshots');
   });
 

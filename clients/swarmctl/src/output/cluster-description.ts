@@ -1,6 +1,6 @@
 import { formatDuration } from '@skep/compose/values';
 import type { Cluster, ClusterSpec, GetClusterResponse, GetManagerStatusResponse } from '@skep/contracts';
-import { resolveImageCollection, resolveRebalance } from '@skep/objects';
+import { DEFAULT_NODE_CERTIFICATE_GRACE_MS, resolveImageCollection, resolveRebalance } from '@skep/objects';
 import { capitalise } from './format.ts';
 import { renderPairs, renderTable } from './table.ts';
 
@@ -29,6 +29,7 @@ export function describeCluster(
     ['Privileged services', cluster.spec.allowPrivileged === true ? 'allowed' : 'not allowed'],
     ['Autolock', cluster.autolock?.enabled === true ? 'on' : undefined],
     ['Image cleanup', describeImageCollection(cluster.spec)],
+    ['Certificates', describeCertificates(cluster)],
     ['Prometheus', cluster.spec.prometheusUrl],
     ['Log driver', cluster.spec.defaultLogDriver?.name],
     ['Answered by', `${nameOf(status.nodeId)} (${status.role}, ${status.version})`],
@@ -44,6 +45,12 @@ export function describeCluster(
     member.raftId,
   ]);
   return `${pairs}\n${renderTable(['MANAGER', 'ADDRESS', 'ROLE', 'STATUS', 'RAFT ID'], rows)}`;
+}
+
+function describeCertificates({ spec, rootCa }: Cluster): string {
+  const grace = formatDuration(spec.nodeCertificateGraceMs ?? DEFAULT_NODE_CERTIFICATE_GRACE_MS);
+  const rotation = rootCa.rotation === undefined ? '' : '; root rotation in progress';
+  return `valid for ${formatDuration(spec.nodeCertificateValidityMs)}, grace period ${grace}${rotation}`;
 }
 
 function describeRebalancing({ spec, rebalanceRequestedAtMs }: Cluster): string {

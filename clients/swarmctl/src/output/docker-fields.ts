@@ -1,5 +1,13 @@
 import type { Config, Network, Node, Service, Task } from '@skep/contracts';
-import { formatFile, formatNetwork, formatNode, formatService, formatTask, NetworkIndex } from '@skep/docker-api';
+import {
+  formatFile,
+  formatNetwork,
+  formatNode,
+  formatService,
+  formatTask,
+  NetworkIndex,
+  rootOfNode,
+} from '@skep/docker-api';
 import type { Connection } from '../client/connection.ts';
 import { listNetworks, READ } from '../client/listing.ts';
 
@@ -22,7 +30,7 @@ export async function asDockerObjects(
     }
     case 'Node': {
       const { cluster } = await control.getCluster({}, READ);
-      return objects.map((object) => formatNode(object as Node, cluster.rootCa.certificate));
+      return objects.map((object) => formatNode(object as Node, rootOfNode(object as Node, cluster.rootCa)));
     }
     case 'Network':
       return objects.map((object) => formatNetwork(object as Network));

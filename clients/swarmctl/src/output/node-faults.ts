@@ -11,6 +11,7 @@ export function faultsOf({ status, description }: Node, nowMs: number): readonly
   if (untilMs === undefined || nowMs < untilMs) return [];
   const message =
     `The node's last reported certificate expired at ${new Date(untilMs).toISOString()}. ` +
-    'If the node does not reconnect, run "swarmctl leave" on it and join again.';
+    'It renews the certificate if it returns within the grace period. ' +
+    'Otherwise run "swarmctl leave" on it and join again.';
   return [{ kind: 'certificate expired', message, blocksTasks: false }];
 }

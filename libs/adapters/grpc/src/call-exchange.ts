@@ -15,6 +15,7 @@ import {
   failureOf,
   reasonOf,
   remoteAddressOf,
+  retiredRoot,
   type RunningCall,
 } from './server-call.ts';
 
@@ -43,6 +44,7 @@ class CallExchange {
   private readonly find: (path: string) => ExchangedMethod | undefined;
   private readonly environment: CallEnvironment;
   private readonly caller: Caller;
+  private readonly isRetired: (() => boolean) | undefined;
   private readonly remoteAddress: string;
   private readonly running = new Map<number, AbortController>();
   private readonly requests: MessageReader<ExchangeRequest>;
@@ -61,7 +63,7 @@ class CallExchange {
     this.stream = stream;
     this.find = find;
     this.environment = environment;
-    this.caller = directCaller(stream, environment);
+    ({ caller: this.caller, isRetired: this.isRetired } = directCaller(stream, environment));
     this.remoteAddress = remoteAddressOf(stream, environment);
     const convert = (bytes: Buffer) => decode('ExchangeRequest', bytes);
     this.requests = new MessageReader<ExchangeRequest>(stream, convert, () => undefined);
@@ -72,6 +74,9 @@ class CallExchange {
   async run(): Promise<void> {
     const registered: RunningCall = { isStream: true, controller: new AbortController() };
     const { signal } = registered.controller;
+    registered.checkRoot = () => {
+      if (this.isRetired?.() === true) registered.controller.abort(retiredRoot());
+    };
     this.environment.running.add(registered);
     signal.addEventListener('abort', () => {
       this.stopping = reasonOf(signal);

@@ -56,6 +56,7 @@ export class RpcChannel {
   private readonly options: RpcChannelOptions;
   private readonly keepConnected: boolean;
   private readonly listeners = new Set<(state: ChannelState) => void>();
+  private readonly replacementListeners = new Set<() => void>();
   private readonly endCredentialUpdates: () => void;
   private readonly pipe: CallPipe | undefined;
   /** The connection that calls use. */
@@ -96,6 +97,11 @@ export class RpcChannel {
   onStateChange(listener: (state: ChannelState) => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
+  }
+
+  /** Calls back when new calls have moved to another connection. Open streams stay on the old one until they end. */
+  onReplacement(listener: () => void): void {
+    this.replacementListeners.add(listener);
   }
 
   /** Resolves once there is a connection. Rejects with RpcError `deadline-exceeded`, or `cancelled`. */
@@ -176,6 +182,7 @@ export class RpcChannel {
     if (this.successor !== undefined) this.link = this.successor;
     this.successor = undefined;
     this.pipe?.release();
+    for (const listener of this.replacementListeners) listener();
     old.close();
   }
 

@@ -29,6 +29,7 @@ type IdentityListener = (update: { certificate: Buffer; privateKey: Buffer } | n
 export class NodeCredentials {
   private current: NodeIdentity;
   private currentSubject: CertificateSubject;
+  private retiredRootsPem = '';
   private readonly caListeners = new Set<CaListener>();
   private readonly identityListeners = new Set<IdentityListener>();
   private readonly updateListeners = new Set<() => void>();
@@ -48,11 +49,24 @@ export class NodeCredentials {
     return this.currentSubject;
   }
 
-  /** Takes up a renewed certificate, a changed role or a new root. Throws like the constructor, changing nothing. */
-  update(identity: NodeIdentity): void {
+  get hasRetiredRoots(): boolean {
+    return this.retiredRootsPem !== '';
+  }
+
+  /** PEM of the roots under which a server completes a handshake. A node is identified only under the identity's. */
+  get clientRootsPem(): string {
+    return this.current.rootCertificatePem + this.retiredRootsPem;
+  }
+
+  /**
+   * Takes up a renewed certificate, a changed role or a new root. Servers also accept users under the retired roots.
+   * Throws like the constructor, changing nothing.
+   */
+  update(identity: NodeIdentity, retiredRootsPem = this.retiredRootsPem): void {
     const subject = subjectOfCertificate(identity.certificatePem);
     this.current = identity;
     this.currentSubject = subject;
+    this.retiredRootsPem = retiredRootsPem;
     // The root first: a listener that saw the new certificate beside the old root would refuse itself.
     for (const listener of this.caListeners) listener({ caCertificate: this.rootBytes() });
     for (const listener of this.identityListeners) listener(this.identityBytes());
@@ -111,8 +125,22 @@ export type ChannelCredentials =
 
 /** Credentials of a server that asks for a client certificate, does without, and believes none it can't verify. */
 export function serverCredentials(credentials: NodeCredentials): GrpcServerCredentials {
+  const widened = new Map<CaListener, CaListener>();
+  const provider: experimental.CertificateProvider = {
+    addCaCertificateListener: (listener) => {
+      const withRetired = (): void => listener({ caCertificate: Buffer.from(credentials.clientRootsPem) });
+      widened.set(listener, withRetired);
+      credentials.addCaCertificateListener(withRetired);
+    },
+    removeCaCertificateListener: (listener) => {
+      credentials.removeCaCertificateListener(widened.get(listener) ?? listener);
+      widened.delete(listener);
+    },
+    addIdentityCertificateListener: (listener) => credentials.addIdentityCertificateListener(listener),
+    removeIdentityCertificateListener: (listener) => credentials.removeIdentityCertificateListener(listener),
+  };
   // The factory's two provider arguments are in the wrong order (1.14.7); the same object for both is right either way.
-  return experimental.createCertificateProviderServerCredentials(credentials, credentials, false);
+  return experimental.createCertificateProviderServerCredentials(provider, provider, false);
 }
 
 /** Credentials of a channel. */

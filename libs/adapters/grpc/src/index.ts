@@ -22,3 +22,4 @@ export {
 export { type RpcListener, RpcServer, type RpcServerOptions } from './server.ts';
 export { prepareSocket, taskSocketBeside } from './unix-socket.ts';
 export { userOfCertificate } from './caller.ts';
+export { createRenewalProof, isProofOf } from './renewal-proof.ts';

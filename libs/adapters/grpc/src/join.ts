@@ -8,6 +8,7 @@ import {
   type NodeIdentity,
   subjectOfCertificate,
 } from './credentials.ts';
+import { createRenewalProof } from './renewal-proof.ts';
 
 /** Time for one manager, so that a silent one does not use up what is left for the others. */
 const ATTEMPT_MS_MAX = 5_000;
@@ -81,7 +82,8 @@ export async function joinCluster(options: JoinOptions): Promise<IssuedIdentity>
     if (options.tokens.rootDigest(rootCertificatePem) !== parsed.digest) {
       throw new JoinError(
         'wrong-cluster',
-        `the root certificate of ${address} does not match the token, so they belong to different clusters`,
+        `the root certificate of ${address} does not match the token, so they belong to different clusters, ` +
+          'or the root was rotated after the token was printed',
       );
     }
     const response = await withCa(address, { kind: 'anonymous', rootCertificatePem }, (ca) =>
@@ -90,7 +92,7 @@ export async function joinCluster(options: JoinOptions): Promise<IssuedIdentity>
         attempt,
       ),
     );
-    return toIssuedIdentity(response, privateKeyPem, rootCertificatePem);
+    return toIssuedIdentity(response, privateKeyPem);
   });
 }
 
@@ -100,14 +102,15 @@ export interface RenewalOptions extends Omit<JoinOptions, 'token' | 'tokens' | '
   readonly credentials: NodeCredentials;
 }
 
-/** Has a fresh key certified for the node that the present certificate names. Rejects with JoinError. */
+/** Has a fresh key certified for the node that the certificate names, even an expired one. Rejects with JoinError. */
 export async function renewCertificate(options: RenewalOptions): Promise<IssuedIdentity> {
   const { privateKeyPem, requestPem } = await options.signer.createRequest();
+  const proof = createRenewalProof(options.credentials.identity, requestPem);
   return firstAnswer(options, 'Cannot renew the node certificate', async (address, attempt) => {
     const response = await withCa(address, options.credentials, (ca) =>
-      ca.issueNodeCertificate({ certificateRequest: requestPem, token: '', hostname: '' }, attempt),
+      ca.issueNodeCertificate({ certificateRequest: requestPem, token: '', hostname: '', proof }, attempt),
     );
-    return toIssuedIdentity(response, privateKeyPem, options.credentials.identity.rootCertificatePem);
+    return toIssuedIdentity(response, privateKeyPem);
   });
 }
 
@@ -119,9 +122,12 @@ export async function renewCertificate(options: RenewalOptions): Promise<IssuedI
 export async function findCluster(options: RenewalOptions): Promise<readonly string[]> {
   const { credentials, signer } = options;
   const { requestPem } = await signer.createRequest();
+  const proof = createRenewalProof(credentials.identity, requestPem);
   return firstAnswer(options, 'Cannot find the cluster', async (address, attempt) => {
-    const { certificate } = await withCa(address, { kind: 'unverified' }, (ca) => ca.getRootCertificate({}, attempt));
-    if (certificate.trim() !== credentials.identity.rootCertificatePem.trim()) {
+    const roots = await withCa(address, { kind: 'unverified' }, (ca) => ca.getRootCertificate({}, attempt));
+    const isTrusted = (root = ''): boolean =>
+      root !== '' && credentials.identity.rootCertificatePem.includes(root.trim());
+    if (!isTrusted(roots.certificate) && !isTrusted(roots.nextCertificate)) {
       const { clusterId, nodeId } = credentials.subject;
       throw new JoinError(
         'wrong-cluster',
@@ -129,7 +135,7 @@ export async function findCluster(options: RenewalOptions): Promise<readonly str
       );
     }
     const { managerAddresses } = await withCa(address, credentials, (ca) =>
-      ca.issueNodeCertificate({ certificateRequest: requestPem, token: '', hostname: '' }, attempt),
+      ca.issueNodeCertificate({ certificateRequest: requestPem, token: '', hostname: '', proof }, attempt),
     );
     return managerAddresses;
   });
@@ -150,11 +156,7 @@ async function withCa<T>(
   }
 }
 
-function toIssuedIdentity(
-  response: IssueNodeCertificateResponse,
-  privateKeyPem: string,
-  trustedRootPem: string,
-): IssuedIdentity {
+function toIssuedIdentity(response: IssueNodeCertificateResponse, privateKeyPem: string): IssuedIdentity {
   const subject = subjectOfCertificate(response.certificate);
   if (
     subject.nodeId !== response.nodeId ||
@@ -164,8 +166,8 @@ function toIssuedIdentity(
     throw new RpcError('internal', `The certificate issued for node ${response.nodeId} does not match the response.`);
   }
   return {
-    // The root that was checked against the token, not the one the answer carries: they differ only by mistake.
-    identity: { certificatePem: response.certificate, privateKeyPem, rootCertificatePem: trustedRootPem },
+    // The answer came from a verified manager, so it may name other roots than those that verified it.
+    identity: { certificatePem: response.certificate, privateKeyPem, rootCertificatePem: response.rootCertificate },
     nodeId: response.nodeId,
     clusterId: response.clusterId,
     role: response.role,

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import type { PeerCertificate } from 'node:tls';
 import {
   Metadata,
   type ServerDuplexStream,
@@ -23,6 +24,8 @@ export interface CallEnvironment {
   readonly local: boolean;
   /** The cluster that this server belongs to; certificates of others are nobody's. */
   readonly clusterId: () => string | undefined;
+  /** Whether a certificate hangs on a root that is trusted for nodes now. */
+  readonly admitsNode: (certificate: PeerCertificate) => boolean;
   /** Turns an error that handlers throw into what the caller may see; undefined: it is an internal error. */
   readonly mapError: (error: unknown) => RpcError | undefined;
   readonly messageSizeBytesMax: number;
@@ -37,6 +40,8 @@ export interface RunningCall {
   readonly controller: AbortController;
   /** Of a stream: whose it is, and how to end it if the caller has lost the right to it. */
   grant?: { readonly context: CallContext; readonly reauthorise: () => Promise<void> };
+  /** Of a node's stream: ends it if the root of its certificate was retired. */
+  checkRoot?: () => void;
 }
 
 /** What calls of all four shapes have in common. */
@@ -113,7 +118,15 @@ export function toGrpcHandler(
     });
     let revocation: RpcError | undefined;
     try {
-      const context = contextOf(grpcCall, running.controller.signal, environment);
+      const { caller: direct, isRetired } = directCaller(grpcCall, environment);
+      const context = contextOf(grpcCall, direct, running.controller.signal, environment);
+      if (isStream && isRetired !== undefined) {
+        running.checkRoot = () => {
+          if (!isRetired()) return;
+          revocation = retiredRoot();
+          running.controller.abort(revocation);
+        };
+      }
       const reauthorise = async (): Promise<void> => {
         try {
           await authorise(context.caller, method.name, context);
@@ -170,8 +183,16 @@ export function toGrpcHandler(
   };
 }
 
-function contextOf(grpcCall: AnyCall, signal: AbortSignal, environment: CallEnvironment): CallContext {
-  const resolved = resolveCaller(directCaller(grpcCall, environment), grpcCall.metadata);
+/** Not permission-denied: a node that has renewed since it connected only has to connect again. */
+export function retiredRoot(): RpcError {
+  return new RpcError(
+    'unavailable',
+    'The connection was opened under a root certificate that is now retired. Try again.',
+  );
+}
+
+function contextOf(grpcCall: AnyCall, direct: Caller, signal: AbortSignal, environment: CallEnvironment): CallContext {
+  const resolved = resolveCaller(direct, grpcCall.metadata);
   const deadline = grpcCall.getDeadline();
   const deadlineAtMs = deadline instanceof Date ? deadline.getTime() : deadline;
   return {
@@ -187,19 +208,23 @@ export function remoteAddressOf(grpcCall: Pick<AnyCall, 'getPeer'>, environment:
   return environment.local ? 'local' : grpcCall.getPeer();
 }
 
-/** Who is at the other end of the connection. */
+/** Who is at the other end of the connection. `isRetired` tells later whether a node's root has been retired since. */
 export function directCaller(
   grpcCall: Pick<AnyCall, 'getAuthContext' | 'getPeer'>,
   environment: CallEnvironment,
-): Caller {
-  if (environment.local) return { kind: 'local' };
-  // Absent unless the certificate hangs on our root and is valid now.
+): { readonly caller: Caller; readonly isRetired?: () => boolean } {
+  if (environment.local) return { caller: { kind: 'local' } };
+  // Absent unless the certificate hangs on one of our roots, retired ones included, and is valid now.
   const certificate = grpcCall.getAuthContext().sslPeerCertificate;
-  const user = certificate && userOfCertificate(certificate, environment.clusterId(), grpcCall.getPeer());
-  if (user !== undefined) return user;
-  const subject = certificate === undefined ? undefined : parseSubject(certificate.subject);
-  if (subject === undefined || subject.clusterId !== environment.clusterId()) return { kind: 'anonymous' };
-  return { kind: 'certificate', ...subject };
+  if (certificate === undefined) return { caller: { kind: 'anonymous' } };
+  const user = userOfCertificate(certificate, environment.clusterId(), grpcCall.getPeer());
+  if (user !== undefined) return { caller: user };
+  const subject = parseSubject(certificate.subject);
+  const isRetired = (): boolean => !environment.admitsNode(certificate);
+  if (subject === undefined || subject.clusterId !== environment.clusterId() || isRetired()) {
+    return { caller: { kind: 'anonymous' } };
+  }
+  return { caller: { kind: 'certificate', ...subject }, isRetired };
 }
 
 /** What the caller may see of an error that a handler threw. */

@@ -11,6 +11,7 @@ import { type ExchangedMethod, exchangeHandler } from './call-exchange.ts';
 import { type Method, methodsOf } from './contract.ts';
 import { type NodeCredentials, serverCredentials } from './credentials.ts';
 import { CALLS_RUNNING_MAX, KEEPALIVE_PERIOD_MS, KEEPALIVE_TIMEOUT_MS, MESSAGE_SIZE_BYTES_MAX } from './limits.ts';
+import { NodeTrust } from './node-trust.ts';
 import { type AnyHandler, type CallEnvironment, type RunningCall, toGrpcHandler } from './server-call.ts';
 import { createStandardServices, type StandardServices } from './standard-services.ts';
 import { prepareSocket, type SocketPlacement } from './unix-socket.ts';
@@ -74,16 +75,30 @@ export class RpcServer {
    * certificate in `credentials` is shown from the next connection on. Rejects with RpcError when the address is taken.
    */
   async listenTls(options: { readonly address: string; readonly credentials: NodeCredentials }): Promise<RpcListener> {
-    const environment = this.environment(false, () => options.credentials.subject.clusterId);
+    const { address, credentials } = options;
+    const trust = new NodeTrust(credentials);
+    const environment = this.environment({
+      local: false,
+      clusterId: () => credentials.subject.clusterId,
+      admitsNode: (certificate) => trust.admits(certificate),
+    });
     const listener = new GrpcListener(environment, undefined);
-    return this.start(listener, options.address, serverCredentials(options.credentials));
+    let roots = credentials.identity.rootCertificatePem;
+    listener.onStopped.push(
+      credentials.onUpdate(() => {
+        const isNarrowed = !credentials.identity.rootCertificatePem.includes(roots);
+        roots = credentials.identity.rootCertificatePem;
+        if (isNarrowed) for (const call of [...environment.running]) call.checkRoot?.();
+      }),
+    );
+    return this.start(listener, address, serverCredentials(credentials));
   }
 
   /** Listens on a unix socket, mode 0600; whoever can open it is `local`. A stale socket file is replaced. */
   async listenUnix(socketPath: string): Promise<RpcListener> {
     const placement = await prepareSocket(socketPath);
     const listener = new GrpcListener(
-      this.environment(true, () => undefined),
+      this.environment({ local: true, clusterId: () => undefined, admitsNode: () => false }),
       placement,
     );
     return this.start(listener, `unix:${placement.bindPath}`, GrpcServerCredentials.createInsecure());
@@ -111,9 +126,9 @@ export class RpcServer {
     await Promise.all([...this.listeners].map((listener) => listener.stop(graceMs)));
   }
 
-  private environment(local: boolean, clusterId: () => string | undefined): CallEnvironment {
+  private environment(identification: Pick<CallEnvironment, 'local' | 'clusterId' | 'admitsNode'>): CallEnvironment {
     const { logger, mapError = () => undefined, messageSizeBytesMax = MESSAGE_SIZE_BYTES_MAX } = this.options;
-    return { logger, mapError, local, clusterId, messageSizeBytesMax, running: new Set() };
+    return { logger, mapError, ...identification, messageSizeBytesMax, running: new Set() };
   }
 
   private async start(
@@ -123,7 +138,7 @@ export class RpcServer {
   ): Promise<RpcListener> {
     for (const service of this.added.values()) listener.serve(service);
     this.standard?.addTo(listener.server);
-    listener.onStopped = () => this.listeners.delete(listener);
+    listener.onStopped.push(() => this.listeners.delete(listener));
     this.listeners.add(listener);
     try {
       await listener.bind(address, credentials);
@@ -137,7 +152,7 @@ export class RpcServer {
 
 class GrpcListener implements RpcListener {
   port = 0;
-  onStopped: () => void = () => undefined;
+  readonly onStopped: (() => void)[] = [];
   readonly environment: CallEnvironment;
   readonly server: Server;
   private readonly placement: SocketPlacement | undefined;
@@ -189,7 +204,7 @@ class GrpcListener implements RpcListener {
   }
 
   async stop(graceMs: number): Promise<void> {
-    this.onStopped();
+    for (const callback of this.onStopped) callback();
     const finished = new Promise<void>((resolve) => {
       this.server.tryShutdown(() => resolve());
     });

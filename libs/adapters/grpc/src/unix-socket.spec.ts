@@ -21,6 +21,7 @@ function createCaServer(): RpcServer {
   server.addService<CaMethods>(
     'Ca',
     {
+      confirmRoot: async () => ({}),
       getRootCertificate: async (_request, context) => ({
         certificate: `${context.caller.kind} ${context.remoteAddress}`,
       }),
@@ -107,6 +108,7 @@ describe('a unix socket', () => {
     server.addService<CaMethods>(
       'Ca',
       {
+        confirmRoot: async () => ({}),
         getRootCertificate: async () => ({ certificate: 'late' }),
         issueNodeCertificate: () => Promise.reject(new Error('not asked')),
       },

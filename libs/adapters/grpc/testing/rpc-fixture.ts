@@ -13,6 +13,7 @@ export const allowAll = (): void => undefined;
 /** Answers with who asked, as far as the server knows. */
 export function echoCaller(record: (context: CallContext) => void = () => undefined): RpcHandlers<CaMethods> {
   return {
+    confirmRoot: async () => ({}),
     async getRootCertificate(_request, context) {
       record(context);
       return { certificate: JSON.stringify({ caller: context.caller, forwardedBy: context.forwardedBy }) };

@@ -1,3 +1,4 @@
+export { describeRoot, isIssuedBy, limitsPathLength } from './issuer.ts';
 export {
   createJoinToken,
   isSameSecret,
@@ -6,6 +7,6 @@ export {
   rootDigest,
   SECRET_BYTES,
 } from './join-token.ts';
-export { BACKDATE_MS, CertificateError, ROOT_VALIDITY_MS, X509Signer } from './signer.ts';
+export { BACKDATE_MS, CertificateError, ROOT_VALIDITY_MS, splitBundle, X509Signer } from './signer.ts';
 export { type Validity, validityOf } from './validity.ts';
 export { validityProblem } from './validity-problem.ts';

@@ -3,6 +3,7 @@ import 'reflect-metadata';
 import { X509Certificate as NodeCertificate, type webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import {
+  AuthorityInfoAccessExtension,
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
   ExtendedKeyUsage,
@@ -44,21 +45,43 @@ export class CertificateError extends Error {
 
 /** Signer with @peculiar/x509 and WebCrypto. Certificates look like Swarm's: CN node id, OU role, O cluster id. */
 export class X509Signer implements Signer {
-  async createRoot(_clusterName: string, nowMs: number): Promise<KeyAndCertificate> {
+  async createRoot(_clusterName: string, nowMs: number, generation = 0): Promise<KeyAndCertificate> {
     const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
     const certificate = await X509CertificateGenerator.createSelfSigned({
-      name: [{ CN: [CA_NAME] }],
+      name: [{ CN: [generation === 0 ? CA_NAME : `${CA_NAME}-${generation}`] }],
       keys,
       signingAlgorithm: ALGORITHM,
       notBefore: new Date(nowMs - BACKDATE_MS),
       notAfter: new Date(nowMs + ROOT_VALIDITY_MS),
       extensions: [
-        new BasicConstraintsExtension(true, 1, true),
+        // No limit on the path length: each rotation adds a certificate to the chain that leads to this root.
+        new BasicConstraintsExtension(true, undefined, true),
         new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
         await SubjectKeyIdentifierExtension.create(keys.publicKey),
       ],
     });
     return { privateKeyPem: await exportKey(keys.privateKey), certificatePem: pem(certificate.toString('pem')) };
+  }
+
+  async crossSign(issuer: KeyAndCertificate, rootCertificatePem: string): Promise<string> {
+    const signing = new X509Certificate(issuer.certificatePem);
+    const { subjectName, publicKey, notBefore, notAfter } = new X509Certificate(rootCertificatePem);
+    const certificate = await X509CertificateGenerator.create({
+      subject: subjectName,
+      issuer: signing.subjectName,
+      publicKey,
+      signingKey: await importKey(issuer.privateKeyPem),
+      signingAlgorithm: ALGORITHM,
+      notBefore,
+      notAfter,
+      extensions: [
+        new BasicConstraintsExtension(true, undefined, true),
+        new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
+        await SubjectKeyIdentifierExtension.create(publicKey),
+        await AuthorityKeyIdentifierExtension.create(signing.publicKey),
+      ],
+    });
+    return pem(certificate.toString('pem'));
   }
 
   async createRequest(): Promise<{ readonly privateKeyPem: string; readonly requestPem: string }> {
@@ -68,7 +91,7 @@ export class X509Signer implements Signer {
   }
 
   async issue(
-    root: KeyAndCertificate,
+    root: Parameters<Signer['issue']>[0],
     requestPem: string,
     subject: CertificateSubject,
     validity: { readonly nowMs: number; readonly durationMs: number },
@@ -90,6 +113,7 @@ export class X509Signer implements Signer {
         new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
         new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
         new SubjectAlternativeNameExtension(names.map((value) => ({ type: 'dns', value }))),
+        ...(root.crossSignedPem === undefined ? [] : [embeddedIssuer(root.crossSignedPem)]),
         await SubjectKeyIdentifierExtension.create(publicKey),
         await AuthorityKeyIdentifierExtension.create(issuer.publicKey),
       ],
@@ -167,6 +191,11 @@ export class X509Signer implements Signer {
   }
 }
 
+function embeddedIssuer(certificatePem: string): AuthorityInfoAccessExtension {
+  const base64 = new X509Certificate(certificatePem).toString('base64');
+  return new AuthorityInfoAccessExtension({ caIssuers: [`data:application/pkix-cert;base64,${base64}`] });
+}
+
 async function publicKeyOf(requestPem: string): Promise<webcrypto.CryptoKey> {
   try {
     const request = new Pkcs10CertificateRequest(requestPem);
@@ -211,7 +240,8 @@ function pem(text: string): string {
   return text.endsWith('\n') ? text : `${text}\n`;
 }
 
-function splitBundle(text: string): readonly string[] {
+/** Each certificate of a PEM file. */
+export function splitBundle(text: string): readonly string[] {
   return text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
 }
 

@@ -9,9 +9,11 @@ export interface CaMethods {
   readonly getRootCertificate: Rpc<'one-one', GetRootCertificateRequest, GetRootCertificateResponse>;
   /**
    * Signs a certificate for a new node (with a token), or renews the caller's own. Forwarded to the leader.
-   * INVALID_ARGUMENT if neither the token nor the caller's certificate is valid.
+   * INVALID_ARGUMENT without a valid token, a valid certificate or a proof. PERMISSION_DENIED if the proof is refused.
    */
   readonly issueNodeCertificate: Rpc<'one-one', IssueNodeCertificateRequest, IssueNodeCertificateResponse>;
+  /** Tells the leader that the calling manager now serves a certificate of the new root. Callers: managers. */
+  readonly confirmRoot: Rpc<'one-one', ConfirmRootRequest, ConfirmRootResponse>;
 }
 
 export type GetRootCertificateRequest = Readonly<Record<never, never>>;
@@ -19,6 +21,8 @@ export type GetRootCertificateRequest = Readonly<Record<never, never>>;
 export interface GetRootCertificateResponse {
   /** PEM. */
   readonly certificate: string;
+  /** PEM. The root that is replacing it. Unset unless a rotation is in progress. */
+  readonly nextCertificate?: string;
 }
 
 export interface IssueNodeCertificateRequest {
@@ -28,16 +32,33 @@ export interface IssueNodeCertificateRequest {
   readonly token: string;
   /** The machine's host name. For a node without a worker, this is its only description. */
   readonly hostname: string;
+  /** For a renewal. Identifies the node if TLS does not, because its certificate has expired. */
+  readonly proof?: RenewalProof;
+}
+
+/** Shows that the holder of a node certificate's key made a certificate request. */
+export interface RenewalProof {
+  /** PEM. */
+  readonly certificate: string;
+  /** ECDSA with SHA-256, in DER, of "skep-renewal", a newline and `certificate_request`. */
+  readonly signature: Uint8Array;
 }
 
 export interface IssueNodeCertificateResponse {
   readonly nodeId: string;
   readonly clusterId: string;
   readonly role: NodeRole;
-  /** PEM. */
+  /** PEM, followed by the cross-signed certificates that link it to earlier roots. */
   readonly certificate: string;
-  /** PEM. */
+  /** PEM. The roots to trust from now on; two of them early in a rotation. */
   readonly rootCertificate: string;
   /** host:port of every manager. */
   readonly managerAddresses: readonly string[];
 }
+
+export interface ConfirmRootRequest {
+  /** The rotation's `digest`. The call has no effect if that rotation is not in progress. */
+  readonly digest: string;
+}
+
+export type ConfirmRootResponse = Readonly<Record<never, never>>;

@@ -153,6 +153,11 @@ export interface ControlMethods {
   /** Puts the pending key into effect. Call it once the key is stored. FAILED_PRECONDITION if it is not the newest key. */
   readonly confirmUnlockKey: Rpc<'one-one', ConfirmUnlockKeyRequest, ConfirmUnlockKeyResponse>;
   /**
+   * Starts to replace the root certificate. `root_ca.rotation` of the cluster is set until that has finished.
+   * FAILED_PRECONDITION during another rotation, or if a manager or a connected worker is too old.
+   */
+  readonly rotateRoot: Rpc<'one-one', RotateRootRequest, RotateRootResponse>;
+  /**
    * Streams changes as they are committed, from now or from `since_version`. The first response has no events. It gives
    * the version from which the stream is complete, so the caller can then list without missing anything. Any response
    * without events means that nothing else matched up to its version. To resume on any manager without gaps or
@@ -993,6 +998,12 @@ export interface GetJoinTokensResponse {
   readonly tokens: JoinTokens;
   /** host:port of the managers, for the join command. */
   readonly managerAddresses: readonly string[];
+}
+
+export type RotateRootRequest = Readonly<Record<never, never>>;
+
+export interface RotateRootResponse {
+  readonly cluster: Cluster;
 }
 
 export interface RotateJoinTokenRequest {

@@ -353,6 +353,10 @@ export const descriptor = {
          "requestType": "ConfirmUnlockKeyRequest",
          "responseType": "ConfirmUnlockKeyResponse"
         },
+        "RotateRoot": {
+         "requestType": "RotateRootRequest",
+         "responseType": "RotateRootResponse"
+        },
         "Watch": {
          "requestType": "WatchRequest",
          "responseType": "WatchResponse",
@@ -2441,6 +2445,18 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 2
+        }
+       }
+      },
+      "RotateRootRequest": {
+       "fields": {}
+      },
+      "RotateRootResponse": {
+       "fields": {
+        "cluster": {
+         "type": "Cluster",
+         "id": 1,
+         "options": {}
         }
        }
       },
@@ -4892,6 +4908,11 @@ export const descriptor = {
          "oneof": [
           "prometheusUrl"
          ]
+        },
+        "_nodeCertificateGraceMs": {
+         "oneof": [
+          "nodeCertificateGraceMs"
+         ]
         }
        },
        "fields": {
@@ -4963,6 +4984,13 @@ export const descriptor = {
         "prometheusUrl": {
          "type": "string",
          "id": 14,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "nodeCertificateGraceMs": {
+         "type": "int64",
+         "id": 200,
          "options": {
           "proto3_optional": true
          }
@@ -5547,6 +5575,11 @@ export const descriptor = {
           "opensTunnels"
          ]
         },
+        "_rootDigest": {
+         "oneof": [
+          "rootDigest"
+         ]
+        },
         "_servesApiSockets": {
          "oneof": [
           "servesApiSockets"
@@ -5633,6 +5666,13 @@ export const descriptor = {
         "opensTunnels": {
          "type": "bool",
          "id": 61,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "rootDigest": {
+         "type": "string",
+         "id": 200,
          "options": {
           "proto3_optional": true
          }
@@ -7136,6 +7176,10 @@ export const descriptor = {
         "IssueNodeCertificate": {
          "requestType": "IssueNodeCertificateRequest",
          "responseType": "IssueNodeCertificateResponse"
+        },
+        "ConfirmRoot": {
+         "requestType": "ConfirmRootRequest",
+         "responseType": "ConfirmRootResponse"
         }
        }
       },
@@ -7143,10 +7187,24 @@ export const descriptor = {
        "fields": {}
       },
       "GetRootCertificateResponse": {
+       "oneofs": {
+        "_nextCertificate": {
+         "oneof": [
+          "nextCertificate"
+         ]
+        }
+       },
        "fields": {
         "certificate": {
          "type": "string",
          "id": 1
+        },
+        "nextCertificate": {
+         "type": "string",
+         "id": 200,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -7163,6 +7221,22 @@ export const descriptor = {
         "hostname": {
          "type": "string",
          "id": 3
+        },
+        "proof": {
+         "type": "RenewalProof",
+         "id": 200
+        }
+       }
+      },
+      "RenewalProof": {
+       "fields": {
+        "certificate": {
+         "type": "string",
+         "id": 1
+        },
+        "signature": {
+         "type": "bytes",
+         "id": 2
         }
        }
       },
@@ -7194,6 +7268,17 @@ export const descriptor = {
          "id": 6
         }
        }
+      },
+      "ConfirmRootRequest": {
+       "fields": {
+        "digest": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "ConfirmRootResponse": {
+       "fields": {}
       },
       "Calls": {
        "methods": {
@@ -8618,6 +8703,11 @@ export const descriptor = {
          "oneof": [
           "role"
          ]
+        },
+        "_rootDigest": {
+         "oneof": [
+          "rootDigest"
+         ]
         }
        },
        "fields": {
@@ -8659,6 +8749,13 @@ export const descriptor = {
         "poolImages": {
          "type": "PoolImages",
          "id": 140
+        },
+        "rootDigest": {
+         "type": "string",
+         "id": 200,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -195,6 +195,8 @@ export interface NodeDirectives {
   readonly volumes?: NodeVolumes;
   /** What the pool means by the image names of tasks still to be prepared on this node. Unset if it knows none of them. */
   readonly poolImages?: PoolImages;
+  /** During a root rotation: the worker must renew its certificate unless it already reports this `root_digest`. */
+  readonly rootDigest?: string;
 }
 
 export interface PoolImages {

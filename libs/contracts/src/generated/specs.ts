@@ -359,4 +359,6 @@ export interface ClusterSpec {
    * scale by a query keep their replica count.
    */
   readonly prometheusUrl?: string;
+  /** How long after its certificate has expired a node can still renew it. 0 turns that off. Default: 30 days. */
+  readonly nodeCertificateGraceMs?: number;
 }

@@ -25,10 +25,13 @@ export type {
 } from './autolock.ts';
 export type {
   CaMethods,
+  ConfirmRootRequest,
+  ConfirmRootResponse,
   GetRootCertificateRequest,
   GetRootCertificateResponse,
   IssueNodeCertificateRequest,
   IssueNodeCertificateResponse,
+  RenewalProof,
 } from './ca.ts';
 export type {
   Answer,
@@ -189,6 +192,8 @@ export type {
   RotateJoinTokenResponse,
   RotateNetworkKeysRequest,
   RotateNetworkKeysResponse,
+  RotateRootRequest,
+  RotateRootResponse,
   RunJobRequest,
   RunJobResponse,
   SecretObject,

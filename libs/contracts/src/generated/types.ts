@@ -307,6 +307,11 @@ export interface NodeDescription {
   readonly resolvesImages?: boolean;
   /** Its worker answers OpenTunnel. Absent: it is an older version. */
   readonly opensTunnels?: boolean;
+  /**
+   * The digest of the roots that the worker trusts, as in a join token. Empty if none of them issued its certificate.
+   * Unset if the worker is too old for root rotation.
+   */
+  readonly rootDigest?: string;
   /** Whether the worker serves read-only API sockets to tasks. */
   readonly servesApiSockets?: boolean;
 }

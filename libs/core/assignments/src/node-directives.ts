@@ -27,6 +27,7 @@ import { volumeSecrets } from './volume-secrets.ts';
  */
 export function computeDirectives(view: StoreView, nodeId: string): NodeDirectives {
   const cluster = view.cluster()?.spec;
+  const rotation = view.cluster()?.rootCa.rotation;
   const node = view.get('node', nodeId);
   const credentials = new Map<string, ServiceCredentials>();
   const keptImages = new Set<string>();
@@ -55,6 +56,7 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
     ...(cluster?.defaultLogDriver === undefined ? {} : { defaultLogDriver: cluster.defaultLogDriver }),
     measuredServices: measured.sort((a, b) => compareText(a.serviceId, b.serviceId)),
     ...(node === undefined ? {} : { role: dueRole(node) }),
+    ...(rotation?.renewingNodeIds.includes(nodeId) === true ? { rootDigest: rotation.digest } : {}),
     ...(volumes.size === 0 ? {} : { volumes: { items: [...volumes.values()].sort(compareVolumes) } }),
     ...(poolImages.size === 0 ? {} : { poolImages: { items: [...poolImages.values()] } }),
   };

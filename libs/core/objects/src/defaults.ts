@@ -71,6 +71,8 @@ export const DEFAULT_SUBNET_PREFIX_LENGTH = 20;
 export const DEFAULT_VXLAN_PORT = 7789;
 /** Swarm: 90 days. */
 export const DEFAULT_NODE_CERTIFICATE_VALIDITY_MS = 90 * 24 * 60 * 60 * 1000;
+/** How long after its certificate has expired a node can still renew it. */
+export const DEFAULT_NODE_CERTIFICATE_GRACE_MS = 30 * 24 * 60 * 60 * 1000;
 /** Kubernetes' kubelet begins and stops at 85 and 80 %; a wider gap collects less often. */
 export const DEFAULT_IMAGE_HIGH_PERCENT = 85;
 export const DEFAULT_IMAGE_LOW_PERCENT = 75;

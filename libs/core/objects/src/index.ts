@@ -57,6 +57,7 @@ export {
   DEFAULT_IMAGE_LOW_PERCENT,
   DEFAULT_IMAGE_MINIMUM_AGE_MS,
   DEFAULT_JOB_RESTART_CONDITION,
+  DEFAULT_NODE_CERTIFICATE_GRACE_MS,
   DEFAULT_NODE_CERTIFICATE_VALIDITY_MS,
   DEFAULT_NODE_DOWN_GRACE_MS,
   DEFAULT_PORT_PROTOCOL,
@@ -175,6 +176,13 @@ export {
 } from './predefined-network.ts';
 export { asPlacedNow, PresentSpec, presentPriorityOf, type Surroundings } from './present-spec.ts';
 export { deepEqual, hasHostPorts, sameApartFromPlacement, sameTaskSpec, sameTasksServe } from './spec-equality.ts';
+export {
+  computeRotationStep,
+  finishRotation,
+  hasOutdatedWorker,
+  type RotationWait,
+  rotationWaitOf,
+} from './root-rotation.ts';
 export { STACK_LABEL } from './stack.ts';
 export { describeProblem, describeProblems, type SpecProblem } from './validation/spec-problem.ts';
 export {

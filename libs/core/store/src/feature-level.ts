@@ -32,6 +32,9 @@ export const LEVEL_OF_COPIES = 5;
 /** From this level on there may be volumes. */
 export const LEVEL_OF_VOLUMES = 6;
 
+/** From this level on the root can be rotated, and the grace period of certificates can be set. */
+export const LEVEL_OF_ROOT_ROTATION = 7;
+
 /** From this level on there may be image names. */
 export const LEVEL_OF_IMAGE_NAMES = 7;
 

@@ -13,6 +13,7 @@ export {
   LEVEL_OF_COPIES,
   LEVEL_OF_PATCHES,
   LEVEL_OF_USERS,
+  LEVEL_OF_ROOT_ROTATION,
   LEVEL_OF_VOLUMES,
   mustSupportLevel,
 } from './feature-level.ts';

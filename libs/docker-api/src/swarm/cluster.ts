@@ -26,6 +26,7 @@ import {
   word,
 } from './go-json.ts';
 import { formatMeta } from './meta.ts';
+import { formatTlsInfo, type IssuerOf } from './tls-info.ts';
 
 const MISSED_HEARTBEATS = DEFAULT_NODE_DOWN_GRACE_MS / DEFAULT_HEARTBEAT_PERIOD_MS;
 
@@ -44,7 +45,7 @@ export function swarmLocked(): DockerError {
 }
 
 /** Without the join tokens, as /info shows it. */
-export function formatCluster(cluster: Cluster, raft: RaftSettings): object {
+export function formatCluster(cluster: Cluster, raft: RaftSettings, issuerOf?: IssuerOf): object {
   const { spec } = cluster;
   const log = spec.defaultLogDriver;
   return {
@@ -55,12 +56,18 @@ export function formatCluster(cluster: Cluster, raft: RaftSettings): object {
       Orchestration: { TaskHistoryRetentionLimit: spec.taskHistoryLimit },
       Raft: raft,
       Dispatcher: { HeartbeatPeriod: nanoseconds(spec.heartbeatPeriodMs) },
-      CAConfig: { NodeCertExpiry: nanoseconds(spec.nodeCertificateValidityMs) },
+      CAConfig: {
+        NodeCertExpiry: nanoseconds(spec.nodeCertificateValidityMs),
+        ForceRotate: cluster.rootCa.rotationCount,
+      },
       TaskDefaults: { LogDriver: log && { Name: log.name, Options: omitEmpty(log.options) } },
       EncryptionConfig: { AutoLockManagers: cluster.autolock?.enabled === true },
     },
-    TLSInfo: { TrustRoot: cluster.rootCa.certificate },
-    RootRotationInProgress: false,
+    TLSInfo: {
+      ...formatTlsInfo((cluster.rootCa.rotation ?? cluster.rootCa).certificate, issuerOf),
+      TrustRoot: cluster.rootCa.certificate,
+    },
+    RootRotationInProgress: cluster.rootCa.rotation !== undefined,
     DefaultAddrPool: spec.addressPools,
     SubnetSize: spec.subnetPrefixLength,
     DataPathPort: spec.vxlanPort,
@@ -75,9 +82,13 @@ const CA_CONFIG = mapped(
     SigningCAKey: text,
     ForceRotate: uint64,
   }),
-  ({ NodeCertExpiry, ...rotation }) => {
-    if (omitBlank(rotation) === undefined) return NodeCertExpiry;
-    throw new DockerError(501, 'Skep cannot rotate its root CA or use an external CA yet.');
+  ({ NodeCertExpiry, ForceRotate, ...external }) => {
+    if (omitBlank(external) === undefined) return { NodeCertExpiry, ForceRotate };
+    throw new DockerError(
+      501,
+      'Skep cannot use an external CA or a root that you supply. Run "docker swarm ca --rotate" without ' +
+        '--ca-cert, --ca-key and --external-ca to have it generate one.',
+    );
   },
 );
 
@@ -131,7 +142,7 @@ function clusterChange(raft: RaftSettings): Decoder<ClusterUpdate> {
           current.nodeDownGraceMs >= 2 * heartbeatPeriodMs
             ? current.nodeDownGraceMs
             : MISSED_HEARTBEATS * heartbeatPeriodMs,
-        nodeCertificateValidityMs: given.CAConfig || current.nodeCertificateValidityMs,
+        nodeCertificateValidityMs: given.CAConfig.NodeCertExpiry || current.nodeCertificateValidityMs,
         defaultLogDriver:
           log === undefined ? current.defaultLogDriver : omitBlank({ name: log.Name, options: log.Options }),
       });
@@ -144,6 +155,12 @@ function clusterChange(raft: RaftSettings): Decoder<ClusterUpdate> {
 export function parseClusterUpdate(body: unknown, raft: RaftSettings): Parsed<ClusterUpdate> {
   const reading = new Reading();
   return { value: readBody(clusterChange(raft), body, reading), warnings: reading.warnings };
+}
+
+/** Whether the body of POST /swarm/update asks for a new root: it has set ForceRotate to another number. */
+export function asksForRotation(body: unknown, { rootCa }: Cluster): boolean {
+  const { ForceRotate } = readBody(SWARM_SPEC, body, new Reading()).CAConfig;
+  return ForceRotate !== 0 && ForceRotate !== rootCa.rotationCount;
 }
 
 /** What POST /swarm/init asks for. */

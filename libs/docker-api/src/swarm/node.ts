@@ -14,6 +14,7 @@ import {
 } from './go-json.ts';
 import { checkFilterValues, formatMeta, matchesAny, matchesCommon } from './meta.ts';
 import { formatResources } from './task-spec.ts';
+import { formatTlsInfo, type IssuerOf } from './tls-info.ts';
 
 export const NODE_FILTERS = ['id', 'label', 'membership', 'name', 'node.label', 'role'];
 
@@ -23,12 +24,12 @@ const MACHINE_NAMES = new Map([
   ['arm64', 'aarch64'],
 ]);
 
-export function formatNode(node: Node, trustRoot: string): object {
+export function formatNode(node: Node, trustRoot: string, issuerOf?: IssuerOf): object {
   const { spec, description, status, manager } = node;
   return {
     ...formatMeta(node),
     Spec: { Labels: spec.labels, Role: spec.role, Availability: spec.availability },
-    Description: { ...formatDescription(description), TLSInfo: { TrustRoot: trustRoot } },
+    Description: { ...formatDescription(description), TLSInfo: formatTlsInfo(trustRoot, issuerOf) },
     Status: {
       State: status.state,
       Message: omitEmpty(status.message),

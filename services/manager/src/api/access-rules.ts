@@ -27,7 +27,7 @@ const OPERATOR_RULES = Object.fromEntries(
 
 /** The rule of every RPC that a manager serves, by service and method. An RPC that is not listed is refused. */
 export const ACCESS_RULES: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> = {
-  Ca: { getRootCertificate: 'anyone', issueNodeCertificate: 'anyone' },
+  Ca: { getRootCertificate: 'anyone', issueNodeCertificate: 'anyone', confirmRoot: 'raft-peer' },
   Health: { check: 'anyone' },
   Dispatcher: { session: 'node' },
   LogBroker: { listenSubscriptions: 'node', publishLogs: 'node' },

@@ -13,6 +13,7 @@ import { networkHandlers } from './networks/networks.ts';
 import { nodeRoleHandlers } from './cluster/node-roles.ts';
 import { nodeHandlers } from './cluster/nodes.ts';
 import { planHandlers } from './plans/plans.ts';
+import { rootRotationHandlers } from './cluster/root-rotation.ts';
 import { secretHandlers } from './files/secrets.ts';
 import { serviceUpdateHandlers } from './services/service-updates.ts';
 import { serviceHandlers } from './services/services.ts';
@@ -44,6 +45,7 @@ export function createControlHandlers(dependencies: ControlDependencies): RpcHan
     ...volumeHandlers(access, dependencies),
     ...clusterHandlers(access, dependencies),
     ...autolockHandlers(access, dependencies),
+    ...rootRotationHandlers(access, dependencies),
     ...watchHandlers(access, dependencies),
     ...backupHandlers(access, dependencies),
   };

@@ -92,6 +92,7 @@ export const OPERATOR_METHODS: MethodTable = {
     updateAutolock: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
     getUnlockKey: { effect: 'read', runs: 'here', object: 'cluster', role: 'admin', isAudited: true },
     confirmUnlockKey: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
+    rotateRoot: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
     watch: { effect: 'read', runs: 'here', object: 'cluster', role: 'viewer' },
     getManagerStatus: { effect: 'read', runs: 'here', object: 'cluster', role: 'viewer' },
     backUpCluster: { effect: 'read', runs: 'here', object: 'cluster', role: 'admin', isAudited: true },

@@ -23,6 +23,9 @@ import { Admission } from '../dispatcher/admission.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { newNode } from './bootstrap.ts';
 import { certify } from './certify.ts';
+import { provenNode } from './proven-node.ts';
+import { rootCaChange } from './root-rotator.ts';
+import { serverRootsOf } from './trust.ts';
 
 /** However patient the caller: it comes back by itself. */
 const PROPOSAL_DEADLINE_MS_MAX = 5_000;
@@ -46,9 +49,25 @@ export interface CaDependencies {
 export function createCaHandlers(dependencies: CaDependencies): RpcHandlers<CaMethods> {
   const authority = new CertificateAuthority(dependencies);
   return {
-    getRootCertificate: async () => ({ certificate: authority.cluster().rootCa.certificate }),
+    getRootCertificate: async () => {
+      const { certificate, rotation } = authority.cluster().rootCa;
+      return { certificate, ...(rotation === undefined ? {} : { nextCertificate: rotation.certificate }) };
+    },
+    confirmRoot: async ({ digest }, { caller }) => {
+      if (caller.kind === 'certificate') await recordSwitch(dependencies.store, caller.nodeId, digest);
+      return {};
+    },
     issueNodeCertificate: (request, context) => authority.issue(request, context),
   };
+}
+
+/** Records on the leader that a manager has switched to the new root. It repeats this until it sees the record. */
+export async function recordSwitch(store: ReplicatedStore, nodeId: string, digest: string): Promise<void> {
+  const cluster = store.view.cluster();
+  const before = cluster?.rootCa.rotation;
+  if (cluster === undefined || before?.digest !== digest || before.switchedManagerIds.includes(nodeId)) return;
+  const rotation = { ...before, switchedManagerIds: [...before.switchedManagerIds, nodeId] };
+  await store.propose(rootCaChange(cluster, { ...cluster.rootCa, rotation }), { deadlineMs: PROPOSAL_DEADLINE_MS_MAX });
 }
 
 class CertificateAuthority {
@@ -76,6 +95,11 @@ class CertificateAuthority {
     }
     if (request.token !== '') return this.admitInTurn(request, context);
     if (context.caller.kind === 'certificate') return this.renew(request, context.caller, context);
+    const { proof, certificateRequest: requestPem } = request;
+    if (proof !== undefined) {
+      const nowMs = this.dependencies.clock.wallTimeMs();
+      return this.renew(request, provenNode(this.cluster(), { proof, requestPem, nowMs }), context);
+    }
     throw new RpcError(
       'invalid-argument',
       'The request has neither a join token nor a valid node certificate. ' +
@@ -174,7 +198,7 @@ class CertificateAuthority {
       return {
         ...subject,
         certificate,
-        rootCertificate: cluster.rootCa.certificate,
+        rootCertificate: serverRootsOf(cluster),
         managerAddresses: managerAddresses.filter((it) => it !== ''),
       };
     } catch (error) {

@@ -1,16 +1,18 @@
 import type { Cluster } from '@skep/contracts';
 import type { CertificateSubject, Signer } from '@skep/ports';
+import { chainOf, signingRootOf } from './trust.ts';
 
 /**
- * Signs a node's certificate with the root of its cluster, valid from `nowMs` on for as long as the cluster's settings
- * say. Rejects as Signer.issue does.
+ * Signs a node's certificate, valid from `nowMs` for as long as the cluster's settings say, and appends the chain to
+ * earlier roots. Rejects as Signer.issue does.
  */
-export function certify(
+export async function certify(
   signer: Signer,
-  { rootCa, spec }: Cluster,
+  cluster: Cluster,
   request: { readonly requestPem: string; readonly subject: CertificateSubject; readonly nowMs: number },
 ): Promise<string> {
   const { requestPem, subject, nowMs } = request;
-  const root = { certificatePem: rootCa.certificate, privateKeyPem: rootCa.privateKey };
-  return signer.issue(root, requestPem, subject, { nowMs, durationMs: spec.nodeCertificateValidityMs });
+  const validity = { nowMs, durationMs: cluster.spec.nodeCertificateValidityMs };
+  const root = { ...signingRootOf(cluster), crossSignedPem: cluster.rootCa.rotation?.crossSignedCertificate };
+  return (await signer.issue(root, requestPem, subject, validity)) + chainOf(cluster);
 }

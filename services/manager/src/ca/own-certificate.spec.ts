@@ -42,6 +42,7 @@ async function aManager() {
     const end = new AbortController();
     const certificate = new OwnCertificate({
       store,
+      leaderClient: () => undefined,
       credentials,
       stateDirectory,
       signer,

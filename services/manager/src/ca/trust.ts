@@ -3,7 +3,7 @@ import type { KeyAndCertificate } from '@skep/ports';
 
 type WithRoot = Pick<Cluster, 'rootCa'>;
 
-/** The root that signs now: the new one from the start of a rotation. A server must reissue its leaf when it changes. */
+/** The root that signs now: the new one from the start of a rotation. A server must then reissue its leaf. */
 export function signingRootOf({ rootCa }: WithRoot): KeyAndCertificate {
   const { certificate, privateKey } = rootCa.rotation ?? rootCa;
   return { certificatePem: certificate, privateKeyPem: privateKey };
@@ -22,7 +22,12 @@ export function nodeRootsOf({ rootCa }: WithRoot): string {
 
 /** PEM of the roots under which a manager accepts users. It includes retired roots, so it must never admit a node. */
 export function clientRootsOf(cluster: WithRoot): string {
-  return nodeRootsOf(cluster) + (cluster.rootCa.retired?.items ?? []).map((root) => root.certificate).join('');
+  return nodeRootsOf(cluster) + retiredRootsOf(cluster);
+}
+
+/** PEM of the former roots. */
+export function retiredRootsOf({ rootCa }: WithRoot): string {
+  return (rootCa.retired?.items ?? []).map((root) => root.certificate).join('');
 }
 
 /** PEM of the roots that a node needs to verify every manager. It is stored with each new certificate. */

@@ -6,6 +6,7 @@ import { type Clock, type Logger, type Random, RpcError, type Signer } from '@sk
 import type { Store } from '@skep/store';
 import { newNode } from '../ca/bootstrap.ts';
 import { certify } from '../ca/certify.ts';
+import { serverRootsOf } from '../ca/trust.ts';
 import { type LocalAddress, resolveAddresses } from '../local-node/addresses.ts';
 import { RECEIVED_SNAPSHOT_BYTES_MAX } from '../raft-node/limits.ts';
 import type { Joined } from '../raft-node/membership.ts';
@@ -49,7 +50,7 @@ export async function restoreCluster(
   const formerManagerIds = adoptBackup(store, { node, index, atMs: nowMs });
   const state: NodeState = {
     settings: { ...subject, managerAddresses: [addresses.advertiseAddress], ...addresses },
-    certificates: { rootCertificatePem: cluster.rootCa.certificate, certificatePem, privateKeyPem },
+    certificates: { rootCertificatePem: serverRootsOf(cluster), certificatePem, privateKeyPem },
   };
   // What an attempt that was cut off has left would be in the way.
   await stateDirectory.removeIdentity();

@@ -1,6 +1,6 @@
 import { joinCluster, type JoinError } from '@skep/adapter-grpc';
 import type { NodeSettings, NodeState } from '@skep/adapter-state-dir';
-import { parseJoinToken, rootDigest } from '@skep/adapter-x509';
+import { parseJoinToken, rootDigest, splitBundle } from '@skep/adapter-x509';
 import type {
   InitRequest,
   InitResponse,
@@ -192,7 +192,9 @@ class NodeSetup {
   /** The machine has an identity: from its worker process, or from a join that was cut off after the certificate. */
   private async takeUp(state: NodeState, request: JoinRequest): Promise<JoinResponse> {
     const token = parseJoinToken(request.token);
-    const isSameCluster = token?.digest === rootDigest(state.certificates.rootCertificatePem);
+    const isSameCluster = splitBundle(state.certificates.rootCertificatePem).some(
+      (root) => rootDigest(`${root}\n`) === token?.digest,
+    );
     if (request.token !== '' && !isSameCluster) throw alreadyMember(state.settings);
     return this.serve(state);
   }

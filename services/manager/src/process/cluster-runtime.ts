@@ -37,6 +37,7 @@ import { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
 import { LockFollower } from '../autolock/lock-follower.ts';
 import { createCaHandlers } from '../ca/ca-handlers.ts';
 import { OwnCertificate } from '../ca/own-certificate.ts';
+import { createRotation, RootRotator } from '../ca/root-rotator.ts';
 import { isMemberRefusal } from '../cluster-operations/ask-to-join.ts';
 import { rememberManagers } from '../cluster-operations/known-managers.ts';
 import { refuseLostLog } from '../cluster-operations/lost-log.ts';
@@ -165,6 +166,7 @@ export class ClusterRuntime implements Runnable {
       productVersion: options.productVersion,
       askNode,
       createJoinToken: (rootPem) => createJoinToken(rootPem, random.bytes(SECRET_BYTES)),
+      createRotation: (cluster) => createRotation(signer, cluster, clock.wallTimeMs()),
       raft: {
         removeMember: (raftId, within) => removeMember(store, raftId, within),
         giveUpLeadership: () => store.giveUpLeadership(),
@@ -297,7 +299,11 @@ export class ClusterRuntime implements Runnable {
       createComponents: () => this.createLeaderParts(),
       giveUpLeadership: () => this.store.giveUpLeadership(),
     });
-    const certificate = new OwnCertificate({ ...this.options, store: this.store });
+    const certificate = new OwnCertificate({
+      ...this.options,
+      store: this.store,
+      leaderClient: () => this.leaderLink.client<CaMethods>('Ca'),
+    });
     const autolock = new LockFollower({ store: this.store, lock: this.options.stateDirectory.lock, clock, logger });
     const tlsPort = new TlsPort({ ...this.options, store: this.store });
     try {
@@ -401,7 +407,17 @@ export class ClusterRuntime implements Runnable {
       },
     };
     const containers = new ContainerController({ ...dependencies, engines: new EngineObserver(this.pool) });
-    return [...createControllers(dependencies), autoscaler, volumes, containers, staleNames, serving, brokering];
+    const rotator = new RootRotator({ ...dependencies, signer: this.options.signer });
+    return [
+      ...createControllers(dependencies),
+      rotator,
+      autoscaler,
+      volumes,
+      containers,
+      staleNames,
+      serving,
+      brokering,
+    ];
   }
 }
 

@@ -60,6 +60,11 @@ export class PeerLink {
       if (state === 'ready') this.connected();
       else if (state === 'failed' || this.isTold) this.disconnected();
     });
+    this.channel.onReplacement(() => {
+      // The old connection shows the old certificate, which the peer refuses at the end of a root rotation.
+      this.stream?.end().catch(() => undefined);
+      this.stream = undefined;
+    });
     if (this.channel.state === 'ready') this.connected();
   }
 

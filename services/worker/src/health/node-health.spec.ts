@@ -13,7 +13,7 @@ async function begin(parts: Partial<NodeHealthDependencies>) {
   const [error, onChange] = [vi.fn(), vi.fn()];
   const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error, child: () => logger };
   const validity = { fromMs: clock.wallTimeMs(), untilMs: clock.wallTimeMs() + 60_000 };
-  const usual = { checks: [], certificate: () => validity, networkFaults: () => [] };
+  const usual = { checks: [], certificate: () => validity, renewalRefusal: () => undefined, networkFaults: () => [] };
   const health = new NodeHealth({ ...usual, onChange, clock, logger, ...parts });
   const stop = new AbortController();
   const running = health.run(stop.signal);
@@ -26,6 +26,11 @@ async function begin(parts: Partial<NodeHealthDependencies>) {
 }
 
 describe('the health of a node', () => {
+  it('passes on why the managers refuse a certificate that has not expired', async () => {
+    const { health } = await begin({ renewalRefusal: () => 'It was issued by a retired root.' });
+    expect(health.faults).toMatchObject([{ kind: 'certificate refused', message: 'It was issued by a retired root.' }]);
+  });
+
   it('names an expired certificate, and logs it once', async () => {
     const { health, clock, error } = await begin({});
     expect(health.faults).toEqual([]);

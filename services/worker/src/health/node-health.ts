@@ -11,6 +11,8 @@ export interface NodeHealthDependencies {
   /** Run once a period, each with a deadline of its own. One that rejects keeps its last result. */
   readonly checks: readonly ((signal: AbortSignal) => Promise<NodeFault | undefined>)[];
   readonly certificate: () => Validity;
+  /** Why the managers refuse to renew the certificate, with the remedy. */
+  readonly renewalRefusal: () => string | undefined;
   readonly networkFaults: () => readonly string[];
   readonly onChange: () => void;
   readonly clock: Clock;
@@ -69,9 +71,15 @@ export class NodeHealth implements Runnable {
     const validity = this.parts.certificate();
     const nowMs = this.parts.clock.wallTimeMs();
     const problem = validityProblem(validity, nowMs);
-    if (problem === undefined) return undefined;
+    const refusal = this.parts.renewalRefusal();
+    if (problem === undefined) {
+      return refusal === undefined ? undefined : { kind: 'certificate refused', message: refusal, blocksTasks: false };
+    }
     const kind = nowMs >= validity.untilMs ? 'certificate expired' : 'certificate not yet valid';
-    const remedy = 'Check the clock of the node. If it is right, run "swarmctl leave" there and join again.';
+    const remedy =
+      refusal ??
+      'Check the clock of the node, and that it can reach a manager. If the fault remains, run "swarmctl leave" ' +
+        'there and join again.';
     return { kind, message: `${problem} ${remedy}`, blocksTasks: false };
   }
 }

@@ -38,6 +38,7 @@ async function startAuthority(former?: KeyAndCertificate) {
   server.addService<CaMethods>(
     'Ca',
     {
+      confirmRoot: async () => ({}),
       getRootCertificate: async () => ({ certificate: rootCertificatePem }),
       issueNodeCertificate: async ({ certificateRequest }, { caller }) => {
         callers.push(caller.kind === 'certificate' ? `renewal by ${caller.nodeId}` : caller.kind);

@@ -1,25 +1,44 @@
 import { type NodeCredentials, RpcChannel } from '@skep/adapter-grpc';
-import type { DispatcherMethods } from '@skep/contracts';
+import type { DispatcherMethods, SessionResponse } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
 import type { DispatcherConnector, DispatcherStream } from './session-ports.ts';
 
 /** Opens sessions over gRPC: a connection of its own for each, so that ending the session ends everything. */
 export class GrpcDispatcherConnector implements DispatcherConnector {
   private readonly credentials: NodeCredentials;
+  private readonly onRefused: () => void;
 
-  constructor(credentials: NodeCredentials) {
+  /** `onRefused` is called when a manager does not accept the node's certificate. */
+  constructor(credentials: NodeCredentials, onRefused: () => void = () => {}) {
     this.credentials = credentials;
+    this.onRefused = onRefused;
   }
 
   connect(address: string): DispatcherStream {
     const channel = new RpcChannel({ address, credentials: this.credentials, keepConnected: false });
     const stream = channel.client<DispatcherMethods>('Dispatcher').session({});
+    const { rootCertificatePem } = this.credentials.identity;
+    // The manager was verified with the old root, and knows the node by a certificate that it will soon refuse.
+    const unfollow = this.credentials.onUpdate(() => {
+      if (this.credentials.identity.rootCertificatePem !== rootCertificatePem) stream.cancel();
+    });
     return {
       write: (request) => stream.write(request),
-      responses: stream.responses,
+      responses: this.noticingRefusal(stream.responses),
       cancel: () => {
+        unfollow();
         stream.cancel();
         channel.close();
       },
     };
+  }
+
+  private async *noticingRefusal(responses: AsyncIterable<SessionResponse>): AsyncIterable<SessionResponse> {
+    try {
+      yield* responses;
+    } catch (error) {
+      if (error instanceof RpcError && error.code === 'permission-denied') this.onRefused();
+      throw error;
+    }
   }
 }

@@ -1,5 +1,13 @@
 import { rmSync } from 'node:fs';
-import { buildTestImage, type ClusterNode, CURRENT_RELEASE, eventually, LabCluster, type Load } from '@skep/testing';
+import {
+  buildTestImage,
+  type ClusterNode,
+  CURRENT_RELEASE,
+  eventually,
+  LabCluster,
+  type Load,
+  releasedProgram,
+} from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterFixture, containerOf } from '../cluster-fixture.ts';
 import { cachedRelease, canBuildRelease, RELEASED_COMMIT } from './released-commit.ts';
@@ -155,8 +163,13 @@ describe.skipIf(!hasRelease)('a rolling upgrade from the release', { retry: 0 },
 
   it('has every object once all nodes are upgraded', async () => {
     await restart(last, CURRENT_RELEASE);
-    await restart(fixture.cluster.node('w2'), CURRENT_RELEASE);
     const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
+    await until('the new feature level, with w2 connected', async () => {
+      expect(await swarmctl('cluster', 'inspect', '--format', '{{.featureLevel}}')).toBe('7\n');
+      expect((await fixture.nodes()).filter(({ status }) => status.state === 'ready')).toHaveLength(2);
+    });
+    await expect(swarmctl('cluster', 'ca', '--rotate')).rejects.toThrow('the worker is too old on w2');
+    await restart(fixture.cluster.node('w2'), CURRENT_RELEASE);
     expect(await describeWorkload(swarmctl)).toMatchObject(before.workload);
     expect(await describeNodes(swarmctl)).toMatchObject(before.nodes);
   });
@@ -188,6 +201,22 @@ describe.skipIf(!hasRelease)('a rolling upgrade from the release', { retry: 0 },
     // It completes only on workers that have reconnected.
     await swarmctl('service', 'create', '--name', 'everywhere', '--mode', 'global', 'skep/web:1');
     await runningTasks(swarmctl, 'everywhere', 2);
+    expect(await containers()).toEqual(before.containers);
+  });
+
+  it("rotates the release's root twice, and still accepts a bundle from before", async () => {
+    const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
+    const { client } = fixture.cluster;
+    const asUser = (...args: string[]) =>
+      client.exec([releasedProgram('swarmctl'), ...args], { env: { SKEP_CONFIG: `${client.directory}/skep` } });
+    for (const { id, manager, status } of await fixture.nodes()) {
+      if (manager === undefined && status.address === '') await swarmctl('node', 'rm', '--force', id);
+    }
+    await swarmctl('user', 'create', 'alice', '--role', 'admin', '--output', `${client.directory}/alice.bundle`);
+    await asUser('context', 'import', 'lab', `${client.directory}/alice.bundle`);
+    await swarmctl('cluster', 'ca', '--rotate');
+    const root = await swarmctl('cluster', 'ca', '--rotate');
+    expect(await asUser('cluster', 'ca', '--context', 'lab')).toMatchObject({ code: 0, stdout: root });
     expect(await containers()).toEqual(before.containers);
   });
 });

@@ -41,6 +41,10 @@ export function addClusterUpdate(parent: Command, terminal: Terminal): void {
     .option('--heartbeat-period <duration>', 'Interval between worker heartbeats (default 1s)')
     .option('--node-down-grace <duration>', 'Time without a heartbeat before a node is marked down (default 4s)')
     .option('--certificate-validity <duration>', 'Validity period of node certificates (default 2160h, or 90 days)')
+    .option(
+      '--certificate-grace <duration>',
+      'Time in which a node can renew an expired certificate; 0 to disable (default 720h, or 30 days)',
+    )
     .option('--allow-privileged', 'Allow privileged services')
     .option('--no-allow-privileged', 'Reject privileged services; running containers are not affected')
     .option('--autolock', 'Require an unlock key to start a manager, and print the key')
@@ -79,6 +83,7 @@ const NAMES = [
   'heartbeat-period',
   'node-down-grace',
   'certificate-validity',
+  'certificate-grace',
   'allow-privileged',
   'prometheus-url',
   'log-driver',
@@ -149,6 +154,7 @@ function changeSpec(before: ClusterSpec, flags: FlagReader): ClusterSpec {
     heartbeatPeriodMs: flags.durationMs('heartbeat-period') ?? before.heartbeatPeriodMs,
     nodeDownGraceMs: flags.durationMs('node-down-grace') ?? before.nodeDownGraceMs,
     nodeCertificateValidityMs: flags.durationMs('certificate-validity') ?? before.nodeCertificateValidityMs,
+    ...present('nodeCertificateGraceMs', flags.durationMs('certificate-grace') ?? before.nodeCertificateGraceMs),
     ...present('allowPrivileged', flags.switch('allow-privileged') ?? before.allowPrivileged),
     ...present('imageCollection', changeImageCollection(before.imageCollection, flags)),
     ...present('prometheusUrl', flags.text('prometheus-url') ?? before.prometheusUrl),

@@ -7,6 +7,7 @@ import { describeCluster } from '../../output/cluster-description.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import { addClusterUnlock, addClusterUnlockKey } from './cluster-autolock.ts';
 import { addClusterBackup } from './cluster-backup.ts';
+import { addClusterCa } from './cluster-ca.ts';
 import { addClusterDataKey } from './cluster-data-key.ts';
 import { addClusterRebalance } from './cluster-rebalance.ts';
 import { addClusterRecover } from './cluster-recover.ts';
@@ -22,6 +23,7 @@ export function addCluster(program: Command, terminal: Terminal): void {
   addClusterBackup(cluster, terminal);
   addClusterRestore(cluster, terminal);
   addClusterRecover(cluster, terminal);
+  addClusterCa(cluster, terminal);
   addClusterDataKey(cluster, terminal);
   addClusterUnlock(cluster, terminal);
   addClusterUnlockKey(cluster, terminal);

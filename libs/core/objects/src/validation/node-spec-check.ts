@@ -48,6 +48,9 @@ export function validateClusterSpec(spec: ClusterSpec): readonly SpecProblem[] {
     low: NODE_CERTIFICATE_VALIDITY_MS_MIN,
     high: Number.MAX_SAFE_INTEGER,
   });
+  if (spec.nodeCertificateGraceMs !== undefined) {
+    list.integer('nodeCertificateGraceMs', spec.nodeCertificateGraceMs, { low: 0, high: Number.MAX_SAFE_INTEGER });
+  }
   checkImageCollection(list, 'imageCollection', spec.imageCollection);
   checkLogDriver(list, 'defaultLogDriver', spec.defaultLogDriver);
   checkPrometheusUrl(list, spec.prometheusUrl);

@@ -1,4 +1,4 @@
-import type { NodeAnswer, NodeInquiry } from '@skep/contracts';
+import type { Cluster, NodeAnswer, NodeInquiry, RootRotation } from '@skep/contracts';
 import type { CapturedState } from '@skep/adapter-manager-state';
 import type { Clock, Random } from '@skep/ports';
 import type { SnapshotMeta } from '@skep/raft';
@@ -25,6 +25,8 @@ export interface ControlDependencies {
   readonly productVersion: string;
   /** A fresh join token for a cluster with this root. */
   readonly createJoinToken: (rootCertificatePem: string) => string;
+  /** Makes the successor of this cluster's root. */
+  readonly createRotation: (cluster: Cluster) => Promise<RootRotation>;
   readonly raft: RaftControl;
   /** Asks a node over its session with the leader, which this manager must be. Rejects with an RpcError. */
   readonly askNode: (

@@ -6,10 +6,16 @@ import type { ManagerMember, ReplicatedStore } from '../../replicated-store.ts';
 /** The cluster as callers may see it: without its keys and join tokens. */
 export function redactCluster(cluster: Cluster): Cluster {
   const autolock = cluster.autolock && { ...cluster.autolock, unlockKey: '', pendingUnlockKey: '' };
+  const rotation = cluster.rootCa.rotation && { ...cluster.rootCa.rotation, privateKey: '' };
   return {
     ...cluster,
     ...(autolock && { autolock }),
-    rootCa: { ...cluster.rootCa, privateKey: '', joinTokens: { worker: '', manager: '' } },
+    rootCa: {
+      ...cluster.rootCa,
+      ...(rotation && { rotation }),
+      privateKey: '',
+      joinTokens: { worker: '', manager: '' },
+    },
   };
 }
 

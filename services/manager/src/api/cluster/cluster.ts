@@ -3,7 +3,7 @@ import { compareText } from '@skep/base';
 import type { Cluster, ControlMethods, JoinTokens, NodeRole, UpdateClusterRequest } from '@skep/contracts';
 import { deepEqual, validateClusterSpec } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
-import { FEATURE_LEVEL_SUPPORTED, type StoreView } from '@skep/store';
+import { FEATURE_LEVEL_SUPPORTED, featureLevelOf, LEVEL_OF_ROOT_ROTATION, type StoreView } from '@skep/store';
 import { memberOfNode } from '../../raft-node/member-choice.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseProblems, versionMismatch } from '../base/errors.ts';
@@ -111,6 +111,9 @@ function planUpdate(view: StoreView, { versionIndex, spec }: UpdateClusterReques
   const fixed = FIXED_SETTINGS.find((setting) => !deepEqual(spec[setting], before.spec[setting]));
   if (fixed !== undefined) {
     throw new RpcError('invalid-argument', `${fixed}: cannot be changed after the cluster is created. Keep its value.`);
+  }
+  if (spec.nodeCertificateGraceMs !== undefined && featureLevelOf(before) < LEVEL_OF_ROOT_ROTATION) {
+    throw new RpcError('failed-precondition', 'nodeCertificateGraceMs: cannot be set yet. Upgrade all managers first.');
   }
   if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: before };
   return {

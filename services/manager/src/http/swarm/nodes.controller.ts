@@ -1,5 +1,5 @@
 import { Controller, Delete, Get, Param, Post } from '@nestjs/common';
-import type { Node, NodeRole } from '@skep/contracts';
+import type { Node, NodeRole, RootCa } from '@skep/contracts';
 import {
   DockerError,
   formatNode,
@@ -8,11 +8,13 @@ import {
   outOfSequence,
   parseNodeUpdate,
   parseVersion,
+  rootOfNode,
 } from '@skep/docker-api';
 import { deepEqual, describeProblems, validateNodeSpec } from '@skep/objects';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about, hasCode } from './errors.ts';
+import { issuerOf } from './issuers.ts';
 import { ListWriter } from './list-writer.ts';
 import { listNodes } from './lists.ts';
 
@@ -29,18 +31,19 @@ export class NodesController {
   async list(@Call() call: DockerCall): Promise<void> {
     const matches = nodeFilter(call.filters(NODE_FILTERS));
     const nodes = await listNodes(this.backend, call);
-    const trustRoot = await this.trustRoot(call);
+    const rootCa = await this.rootCa(call);
     await this.writer.reply(
       call,
       nodes.filter(matches),
-      (node) => formatNode(node, trustRoot),
-      () => trustRoot,
+      (node) => formatNode(node, rootOfNode(node, rootCa), issuerOf),
+      (node) => rootOfNode(node, rootCa),
     );
   }
 
   @Get(':reference')
   async inspect(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    call.reply(200, formatNode(await this.get(call, reference), await this.trustRoot(call)));
+    const node = await this.get(call, reference);
+    call.reply(200, formatNode(node, rootOfNode(node, await this.rootCa(call)), issuerOf));
   }
 
   @Post(':reference/update')
@@ -89,8 +92,8 @@ export class NodesController {
     return (await about('node', reference, this.backend.api.Control.getNode({ reference }, call.context))).node;
   }
 
-  private async trustRoot(call: DockerCall): Promise<string> {
-    return (await this.backend.api.Control.getCluster({ stale: true }, call.context)).cluster.rootCa.certificate;
+  private async rootCa(call: DockerCall): Promise<RootCa> {
+    return (await this.backend.api.Control.getCluster({ stale: true }, call.context)).cluster.rootCa;
   }
 
   private changeRole(call: DockerCall, reference: string, role: NodeRole): Promise<unknown> {

@@ -1,10 +1,18 @@
 import { finished } from 'node:stream/promises';
 import { Controller, Get, Post } from '@nestjs/common';
 import { hasRole } from '@skep/access';
-import { DockerError, formatCluster, parseClusterUpdate, parseSwarmUnlock, parseVersion } from '@skep/docker-api';
+import {
+  asksForRotation,
+  DockerError,
+  formatCluster,
+  parseClusterUpdate,
+  parseSwarmUnlock,
+  parseVersion,
+} from '@skep/docker-api';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about, hasCode } from './errors.ts';
+import { issuerOf } from './issuers.ts';
 
 /** The cluster's settings, join tokens and unlock key. */
 @Controller('swarm')
@@ -17,20 +25,22 @@ export class SwarmController {
     const { cluster } = await Control.getCluster({}, call.context);
     const { tokens } = hasRole(call.principal, 'admin') ? await Control.getJoinTokens({}, call.context) : {};
     const JoinTokens = { Worker: tokens?.worker ?? '', Manager: tokens?.manager ?? '' };
-    call.reply(200, { ...formatCluster(cluster, this.backend.process.raft), JoinTokens });
+    call.reply(200, { ...formatCluster(cluster, this.backend.process.raft, issuerOf), JoinTokens });
   }
 
   @Post('update')
   async update(@Call() call: DockerCall): Promise<void> {
     const { Control } = this.backend.api;
     const versionIndex = parseVersion('swarm', call.query.get('version'));
-    const { value, warnings } = parseClusterUpdate(await call.json(), this.backend.process.raft);
+    const body = await call.json();
+    const { value, warnings } = parseClusterUpdate(body, this.backend.process.raft);
     const { cluster } = await Control.getCluster({}, call.context);
     await about(
       'swarm',
       cluster.id,
       Control.updateCluster({ versionIndex, spec: value.change(cluster.spec) }, call.context),
     );
+    if (asksForRotation(body, cluster)) await Control.rotateRoot({}, call.context);
     if (call.flag('rotateWorkerToken')) await Control.rotateJoinToken({ role: 'worker' }, call.context);
     if (call.flag('rotateManagerToken')) await Control.rotateJoinToken({ role: 'manager' }, call.context);
     const isOn = cluster.autolock?.enabled === true;

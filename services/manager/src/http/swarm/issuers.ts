@@ -1,0 +1,13 @@
+import { describeRoot } from '@skep/adapter-x509';
+import type { IssuerOf } from '@skep/docker-api';
+
+/** A list of nodes names at most two roots, thousands of times. */
+const KNOWN_MAX = 4;
+const known = new Map<string, ReturnType<IssuerOf>>();
+
+export function issuerOf(rootPem: string): ReturnType<IssuerOf> {
+  const issuer = known.get(rootPem) ?? describeRoot(rootPem);
+  if (known.size >= KNOWN_MAX) known.clear();
+  known.set(rootPem, issuer);
+  return issuer;
+}
