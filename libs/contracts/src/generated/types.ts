@@ -61,8 +61,8 @@ export interface ContainerStatus {
 /** One reason why nodes were rejected. */
 export interface PlacementReason {
   /**
-   * A stable code: not-ready, constraint, platform, plugin, volume, files, cpu, memory, pids, generic, host-port,
-   * max-replicas, network or cluster-volume. node-gone means that the task's node is not in the cluster.
+   * A stable code: not-ready, constraint, platform, plugin, volume, files, api-socket, cpu, memory, pids, generic,
+   * host-port, max-replicas, network or cluster-volume. node-gone means that the task's node is not in the cluster.
    */
   readonly code: string;
   /** The number of nodes rejected. Each node counts only for its first reason. */

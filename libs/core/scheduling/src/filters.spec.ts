@@ -102,6 +102,13 @@ describe('a task goes to a node', () => {
       taken: { description: { takesFiles: true } },
       reason: 'worker too old for secrets and configs on 1 node',
     },
+    {
+      name: 'whose worker serves API sockets, when it asks for one',
+      spec: { container: { labels: { 'com.skep.api-socket': 'true' } } },
+      refused: {},
+      taken: { description: { servesApiSockets: true } },
+      reason: 'worker too old for an API socket on 1 node',
+    },
   ])('$name', ({ spec, refused, taken, reason }) => {
     const situation = new Scenario().node('n1', refused).task('web', { task: { spec } });
     expect(situation.run()).toEqual([`web: no suitable node (${reason})`]);

@@ -35,7 +35,7 @@ export function visibleEvent(view: StoreView, principal: Principal, event: Engin
     : undefined;
 }
 
-function seesEvent(view: StoreView, principal: Principal, { Type, Actor }: EngineEvent): boolean {
+function seesEvent(view: StoreView, principal: Principal, { Type = '', Actor }: EngineEvent): boolean {
   const [id, attributes] = [Actor?.ID ?? '', Actor?.Attributes ?? {}];
   switch (Type) {
     case 'container':
