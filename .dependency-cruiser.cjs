@@ -33,9 +33,9 @@ module.exports = {
     },
     {
       name: 'http-is-an-edge',
-      comment: 'A route maps JSON and calls the operator API or the engine pool. It reads no store.',
+      comment: 'A route maps JSON and calls the operator API or the engine pool. Only access checks read the store.',
       severity: 'error',
-      from: { path: '^services/manager/src/http/', pathNot: '\\.spec\\.ts$' },
+      from: { path: '^services/manager/src/http/(?!access/|backend\\.ts)', pathNot: '\\.spec\\.ts$' },
       to: {
         path: '^(libs/core/store|services/manager/src)/',
         pathNot: '^services/manager/src/(http/|pool/|api/operator-api\\.ts)',

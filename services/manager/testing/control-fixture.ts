@@ -4,7 +4,7 @@ import { aCluster, aNetwork, aNode, anId } from '@skep/objects/testing';
 import { type CallContext, type Clock, RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
 import { SimRandom } from '@skep/testing';
 import { AccessGuard } from '../src/api/access.ts';
-import { AuditLog, type AuditLogOptions } from '../src/api/audit/audit-log.ts';
+import { AuditLog, type AuditLogOptions } from '../src/audit/audit-log.ts';
 import type { ControlDependencies } from '../src/api/base/control-dependencies.ts';
 import { createControlHandlers } from '../src/api/control-handlers.ts';
 import { createOperatorApi, type OperatorApi, type OperatorApiDependencies } from '../src/api/operator-api.ts';

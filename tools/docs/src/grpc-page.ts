@@ -8,7 +8,7 @@ const INTRODUCTION = `The package is \`skep.v1\`, and its definitions are in \`p
 Managers serve it on port 2377 with mutual TLS, and on their local socket, both with server reflection and the standard
 health service. Most clients need only [Control](#control) and [Logs](#logs). See also the
 [conventions](#typesproto) for times, sizes and defaults, and
-[who can call what](../guides/operations.md#access-control).`;
+[who can call what](access-grpc.md).`;
 
 /** Every service, message and enum, from the proto files and their comments. */
 export function grpcPage(protoDirectory: string): string {

@@ -5,7 +5,7 @@ import { type Authorise, type CallContext, type Clock, RpcError } from '@skep/po
 import type { ChangeEvent, CommitEvent } from '@skep/store';
 import { type ReplicatedStore, ReplicationError } from '../replicated-store.ts';
 import { type AccessRule, type Claim, claimsOf, refusalOf, removalMessage, ruleOf } from './access-rules.ts';
-import type { AuditLog } from './audit/audit-log.ts';
+import type { AuditLog } from '../audit/audit-log.ts';
 import { principalOf } from './identity.ts';
 
 /** How long a manager tries to catch up with the leader before it decides on a caller that its replica refuses. */

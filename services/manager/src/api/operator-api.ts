@@ -1,7 +1,7 @@
 import { mustExist } from '@skep/base';
 import type { RpcHandlers } from '@skep/ports';
 import { auditHandlers } from './audit/audit-handlers.ts';
-import type { AuditLog } from './audit/audit-log.ts';
+import type { AuditLog } from '../audit/audit-log.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
 import { StoreAccess } from './base/store-access.ts';
 import { tunnelRequester } from './cluster/tunnels.ts';

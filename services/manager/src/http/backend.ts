@@ -3,7 +3,7 @@ import { DockerError, swarmLocked, type RaftSettings } from '@skep/docker-api';
 import type { Clock, Logger, RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { AccessGuard } from '../api/access.ts';
-import type { AuditLog } from '../api/audit/audit-log.ts';
+import type { AuditLog } from '../audit/audit-log.ts';
 import type { OperatorApi } from '../api/operator-api.ts';
 import type { EnginePool } from '../pool/engine-pool.ts';
 import type { ImageSupply } from '../pool/image-supply.ts';

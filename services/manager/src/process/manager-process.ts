@@ -3,7 +3,7 @@ import { LOCKED_MESSAGE, type NodeState, type StateDirectory } from '@skep/adapt
 import type { HealthMethods, LocalNodeMethods, RecoveryMethods } from '@skep/contracts';
 import type { Clock, Logger, Random, RpcHandlers, Signer } from '@skep/ports';
 import { authoriseWithoutStore } from '../api/access.ts';
-import { withAudit } from '../api/audit/audited-handlers.ts';
+import { withAudit } from '../audit/audited-handlers.ts';
 import { OPERATOR_METHODS, type OperatorServices } from '../api/methods.ts';
 import { toLockedRpcError } from '../autolock/unlock-handlers.ts';
 import { createRecoveryHandlers } from '../cluster-operations/recovery-handlers.ts';

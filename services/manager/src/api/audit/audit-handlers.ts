@@ -2,7 +2,7 @@ import type { AuditMethods } from '@skep/contracts';
 import type { RpcHandlers } from '@skep/ports';
 import type { StoreAction } from '@skep/store';
 import type { StoreAccess } from '../base/store-access.ts';
-import type { AuditLog } from './audit-log.ts';
+import type { AuditLog } from '../../audit/audit-log.ts';
 
 /** A list shows what this manager has just recorded, unless the leader is slower than this. */
 const FLUSH_WAIT_MS = 1_000;

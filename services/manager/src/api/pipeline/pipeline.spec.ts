@@ -12,7 +12,7 @@ import {
   RecordedOutput,
 } from '../../../testing/control-fixture.ts';
 import { auditReaper } from '../../controllers/audit-reaper.ts';
-import { withAuditedJoins } from '../audit/audited-joins.ts';
+import { withAuditedJoins } from '../../audit/audited-joins.ts';
 
 const PAGE = { pageSize: 0, pageToken: '' };
 

@@ -3,7 +3,7 @@ import { type ServiceSpec, services } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import { type CallContext, RpcError, type StreamOutput } from '@skep/ports';
 import type { AccessGuard } from '../access.ts';
-import { type AuditLog, outcomeOf } from '../audit/audit-log.ts';
+import { type AuditLog, outcomeOf } from '../../audit/audit-log.ts';
 import { isNotLeader, toRpcError } from '../base/errors.ts';
 import type { ReviewedContext, WriteReview } from '../base/store-access.ts';
 import { type AnyHandler, type ForwardingOptions, LeaderRouter, type NamedMethod } from '../forwarding.ts';

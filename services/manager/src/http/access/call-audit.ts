@@ -1,4 +1,4 @@
-import type { AuditEntry } from '../../api/audit/audit-log.ts';
+import type { AuditEntry } from '../../audit/audit-log.ts';
 import type { Backend } from '../backend.ts';
 import type { CallResult, DockerCall } from '../docker-call.ts';
 import { AccessDenied } from './denial.ts';

@@ -2,9 +2,9 @@ import { FailureLimiter } from '@skep/access';
 import type { AuditRecord } from '@skep/contracts';
 import { type CallContext, type Clock, type Logger, type Random, RpcError } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_USERS } from '@skep/store';
-import type { ReplicatedStore } from '../../replicated-store.ts';
-import type { PendingRecord } from '../base/store-access.ts';
-import { callerNameOf, sourceOf } from '../identity.ts';
+import type { ReplicatedStore } from '../replicated-store.ts';
+import type { PendingRecord } from '../api/base/store-access.ts';
+import { callerNameOf, sourceOf } from '../api/identity.ts';
 
 /** Records that wait for a leader. More are only in this manager's log. */
 const QUEUED_RECORDS_MAX = 1_000;

@@ -6,7 +6,7 @@ import type { Clock, Logger, Runnable, Signer } from '@skep/ports';
 import { chainOf, clientRootsOf, signingRootOf } from '../ca/trust.ts';
 import { systemAddresses } from '../local-node/system-addresses.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
-import type { DockerServer, TlsListener } from './docker-server.ts';
+import type { DockerServer, TlsListener } from '../http/docker-server.ts';
 
 /** How often a taken port is tried again, and the machine's addresses are compared with the certificate. */
 const CHECK_PERIOD_MS = 10_000;

@@ -1,5 +1,5 @@
 import type { CallContext, RpcHandlers } from '@skep/ports';
-import { toRpcError } from '../base/errors.ts';
+import { toRpcError } from '../api/base/errors.ts';
 import { type AuditLog, outcomeOf } from './audit-log.ts';
 
 type Handler = (request: unknown, context: CallContext) => Promise<unknown>;
