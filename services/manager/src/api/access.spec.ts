@@ -124,6 +124,8 @@ function rpc(service: string, method: string): Rpc {
 const OPEN = ['Ca', 'Health'];
 const OF_NODES = ['Dispatcher', 'ImageCopies', 'LogBroker', 'TaskApi', 'Tunnels'];
 const OF_OPERATORS = ['Audit', 'Containers', 'Control', 'DockerApi', 'Engines', 'Images', 'Logs', 'Users'];
+/** The service whose callers an RPC has. */
+const groupOf = (service: string, method: string) => (method === 'confirmRoot' ? 'Raft' : service);
 
 describe('every RPC of the contract', () => {
   it('has an access rule, and every rule has an RPC', () => {
@@ -182,7 +184,8 @@ describe('every RPC of the contract', () => {
       });
       expect(actual).toEqual(
         RPCS.map(
-          ({ service, method }) => `${service}.${method} ${admitted.includes(service) ? 'admitted' : 'refused'}`,
+          ({ service, method }) =>
+            `${service}.${method} ${admitted.includes(groupOf(service, method)) ? 'admitted' : 'refused'}`,
         ),
       );
     }
