@@ -105,7 +105,7 @@ describe('users on another machine', () => {
       within('the report'),
     );
     const mounting = await as('operator', 'service', 'update', '--mount-add', 'source=outside,target=/o', 'blog_web');
-    expect(mounting).toMatchObject(denied('the volume outside, whose driver options expose its node'));
+    expect(mounting).toMatchObject(denied('root on a node'));
   });
 
   it('ends the open streams of a removed user at once', async () => {

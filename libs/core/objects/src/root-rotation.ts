@@ -1,9 +1,9 @@
 import type { JoinTokens, Node, RootCa, RootRotation } from '@skep/contracts';
 
 /** Workers that are asked to renew at one time. */
-export const ROOT_RENEWALS_MAX = 50;
+const ROOT_RENEWALS_MAX = 50;
 /** A user's bundle outlives this many rotations. */
-export const RETIRED_ROOTS_MAX = 10;
+const RETIRED_ROOTS_MAX = 10;
 
 /**
  * Why a rotation waits for a node.

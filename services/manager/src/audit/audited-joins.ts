@@ -14,7 +14,8 @@ export function withAuditedJoins(ca: RpcHandlers<CaMethods>, audit: AuditLog): R
       if (isRenewal || context.forwardedBy !== undefined) return ca.issueNodeCertificate(request, context);
       // Before the token is compared, so that guesses are limited too.
       audit.throttle(context, 'join');
-      const entry = { action: 'join', objectKind: 'node', objectName: request.hostname } as const;
+      const objectName = request.token === '' ? '(renewal of an expired certificate)' : request.hostname;
+      const entry = { action: 'join', objectKind: 'node', objectName } as const;
       try {
         const response = await ca.issueNodeCertificate(request, context);
         audit.record(context, { ...entry, outcome: 'succeeded', reason: `as ${response.role} ${response.nodeId}` });
