@@ -1,3 +1,13 @@
+export type {
+  Archive,
+  ArchiveBatch,
+  ArchivedTask,
+  ArchivedTaskQuery,
+  ArchiveEntry,
+  ArchivePosition,
+  ArchiveRange,
+  ArchiveStream,
+} from './archive.ts';
 export type { BootClock } from './boot-clock.ts';
 export type { Clock } from './clock.ts';
 export type { CommandOptions, CommandResult, CommandRunner } from './command-runner.ts';

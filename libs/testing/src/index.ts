@@ -9,6 +9,7 @@ export {
   aVolume,
   type DeepPartial,
 } from './builders.ts';
+export { type ArchiveContractCase, archiveContract, type ArchiveUnderTest } from './contracts/archive.ts';
 export type { EngineContractCase, EngineUnderTest } from './contracts/container-engine.ts';
 export { containerEngineContract } from './contracts/container-engine.ts';
 export type { FakeEngineVerb } from './fake-engine.ts';

@@ -1095,11 +1095,10 @@ export interface WatchRequest {
   readonly nodeId: string;
   /** Start with the changes after this version. Default: start now. */
   readonly sinceVersion?: number;
-  /**
-   * Without since_version: start with the retained changes made at or after this time. Removals carry no time, so those
-   * that directly precede the first such change are included.
-   */
+  /** Without since_version: start with the archived changes made at or after this time. */
   readonly sinceAtMs?: number;
+  /** With since_at_ms: at most this many past events, the newest. Default: all. */
+  readonly tail?: number;
 }
 
 export interface WatchEvent {
@@ -1123,6 +1122,10 @@ export interface WatchResponse {
    * since_at_ms when the retained changes do not reach back that far.
    */
   readonly completeSinceAtMs?: number;
+  /** When the transaction was made. Absent without events, and from a manager that is too old to send it. */
+  readonly atMs?: number;
+  /** In the first response: why the past events may be incomplete, such as an unavailable external archive. */
+  readonly warning?: string;
 }
 
 export type GetManagerStatusRequest = Readonly<Record<never, never>>;

@@ -2631,6 +2631,11 @@ export const descriptor = {
          "oneof": [
           "sinceAtMs"
          ]
+        },
+        "_tail": {
+         "oneof": [
+          "tail"
+         ]
         }
        },
        "fields": {
@@ -2675,6 +2680,13 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "tail": {
+         "type": "uint32",
+         "id": 260,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -2702,6 +2714,16 @@ export const descriptor = {
          "oneof": [
           "completeSinceAtMs"
          ]
+        },
+        "_atMs": {
+         "oneof": [
+          "atMs"
+         ]
+        },
+        "_warning": {
+         "oneof": [
+          "warning"
+         ]
         }
        },
        "fields": {
@@ -2724,6 +2746,20 @@ export const descriptor = {
         "completeSinceAtMs": {
          "type": "int64",
          "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "atMs": {
+         "type": "int64",
+         "id": 260,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "warning": {
+         "type": "string",
+         "id": 261,
          "options": {
           "proto3_optional": true
          }
@@ -10235,6 +10271,16 @@ export const descriptor = {
          "oneof": [
           "details"
          ]
+        },
+        "_taskName": {
+         "oneof": [
+          "taskName"
+         ]
+        },
+        "_stack": {
+         "oneof": [
+          "stack"
+         ]
         }
        },
        "fields": {
@@ -10265,6 +10311,20 @@ export const descriptor = {
         "details": {
          "type": "string",
          "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "taskName": {
+         "type": "string",
+         "id": 260,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "stack": {
+         "type": "string",
+         "id": 261,
          "options": {
           "proto3_optional": true
          }

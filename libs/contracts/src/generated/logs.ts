@@ -74,6 +74,10 @@ export interface LogLine {
    * Default: not requested, or the node or the leader is too old to send them.
    */
   readonly details?: string;
+  /** As in listings: "web.1". Set for lines from the archive, whose task may no longer exist. */
+  readonly taskName?: string;
+  /** The service's stack, or empty for none. Set for lines from the archive. */
+  readonly stack?: string;
 }
 
 export interface SubscribeLogsResponse {

@@ -63,6 +63,7 @@ import { TunnelBroker } from '../tunnels/tunnel-broker.ts';
 import { LeaderDuties } from './leader-duties.ts';
 import { PROPOSAL_DEADLINE_MS } from '../reconcile/propose-changes.ts';
 import { DEFAULT_LISTEN_ADDRESS } from '../local-node/addresses.ts';
+import { ArchiveHolder } from '../history/archive-holder.ts';
 import { LogBroker } from '../logs/log-broker.ts';
 import { createLogBrokerHandlers, logSubscriber } from '../logs/log-handlers.ts';
 import { GrpcRaftTransport } from '../raft-node/grpc-transport.ts';
@@ -112,6 +113,7 @@ export class ClusterRuntime implements Runnable {
   readonly nodeId: string;
   readonly guard: AccessGuard;
   readonly audit: AuditLog;
+  readonly archives = new ArchiveHolder();
   private readonly options: ClusterRuntimeOptions;
   private readonly server: RpcServer;
   private readonly leaderLink: LeaderLink;
