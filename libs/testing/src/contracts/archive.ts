@@ -6,6 +6,7 @@ const HOUR_MS = 3_600_000;
 const LIMITS = { ageMsMax: 24 * HOUR_MS, sizeBytesMax: 64 * 1024 * 1024 };
 const EVENTS: ArchiveStream = { kind: 'events' };
 const AUDIT: ArchiveStream = { kind: 'audit' };
+const TRIMMED = { timeoutMs: 5_000, what: 'the archive to drop entries' };
 const { signal } = new AbortController();
 
 export interface ArchiveUnderTest {
@@ -141,7 +142,7 @@ async function dropsOld(archive: Archive): Promise<void> {
   const atMs = Date.now() - 2 * LIMITS.ageMsMax;
   await archive.append([{ stream: EVENTS, entries: [{ ...entry(1), atMs }] }], signal);
   await archive.append([{ stream: EVENTS, entries: [entry(2)] }], signal);
-  await eventually(async () => deepEqual(await positions(archive, EVENTS), ['2-0']));
+  await eventually(async () => deepEqual(await positions(archive, EVENTS), ['2-0']), TRIMMED);
 }
 
 async function dropsOldest(given: ArchiveUnderTest): Promise<void> {
@@ -156,7 +157,7 @@ async function dropsOldest(given: ArchiveUnderTest): Promise<void> {
       const kept = await positions(archive, EVENTS);
       ok(kept.length >= 25 && kept.length <= 512, `${kept.length} KiB are kept`);
       deepEqual(kept.at(-1), '40-24');
-    });
+    }, TRIMMED);
   };
   await using(given, fill, { ...LIMITS, sizeBytesMax: 256 * 1024 });
 }
