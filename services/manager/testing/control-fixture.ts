@@ -153,6 +153,7 @@ export function operatorApiOf(
     guard: overrides.guard ?? new AccessGuard({ ...dependencies, audit }),
     leaderClient: () => undefined,
     subscribeLogs: async () => undefined,
+    watchUsage: async () => undefined,
     dialNode: async () => undefined,
     dialDockerApi: async () => undefined,
     volumeDenial: async () => undefined,

@@ -1,6 +1,6 @@
 /** One situation of the scale benchmark, in a process of its own; the result is a line of JSON at the end. */
 import { countBuffersAsHeap, SystemClock, SystemRandom } from '@skep/adapter-system';
-import { createControllers, Dispatcher } from '@skep/manager/leadership';
+import { createControllers, Dispatcher, UsageBoard } from '@skep/manager/leadership';
 import { RaftNode } from '@skep/manager/raft-node';
 import { anId } from '@skep/objects/testing';
 import type { Logger } from '@skep/ports';
@@ -59,7 +59,7 @@ const store = await RaftNode.bootstrap({
 const observer = new ScaleObserver();
 store.subscribe((commit) => observer.note(commit));
 // Nothing is measured here, and nothing scaled by it.
-const dependencies = { store, clock, random, usages: { note: () => undefined }, logger: silent };
+const dependencies = { store, clock, random, usages: new UsageBoard({ store, clock }), logger: silent };
 let dispatcher: Dispatcher;
 const nodeIds = Array.from({ length: situation.nodes }, (_, at) => anId(`n${at}x`));
 /** Filled as the run goes on: what is missing was not reached. */

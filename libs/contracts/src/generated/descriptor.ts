@@ -8407,6 +8407,23 @@ export const descriptor = {
        }
       },
       "TaskUsage": {
+       "oneofs": {
+        "_receivedBytesPerSecond": {
+         "oneof": [
+          "receivedBytesPerSecond"
+         ]
+        },
+        "_sentBytesPerSecond": {
+         "oneof": [
+          "sentBytesPerSecond"
+         ]
+        },
+        "_forStats": {
+         "oneof": [
+          "forStats"
+         ]
+        }
+       },
        "fields": {
         "taskId": {
          "type": "string",
@@ -8419,6 +8436,27 @@ export const descriptor = {
         "memoryBytes": {
          "type": "int64",
          "id": 3
+        },
+        "receivedBytesPerSecond": {
+         "type": "int64",
+         "id": 300,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "sentBytesPerSecond": {
+         "type": "int64",
+         "id": 301,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "forStats": {
+         "type": "bool",
+         "id": 302,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -8744,6 +8782,11 @@ export const descriptor = {
          "oneof": [
           "rootDigest"
          ]
+        },
+        "_usagePeriodMs": {
+         "oneof": [
+          "usagePeriodMs"
+         ]
         }
        },
        "fields": {
@@ -8789,6 +8832,13 @@ export const descriptor = {
         "rootDigest": {
          "type": "string",
          "id": 200,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "usagePeriodMs": {
+         "type": "int64",
+         "id": 300,
          "options": {
           "proto3_optional": true
          }
@@ -11263,6 +11313,185 @@ export const descriptor = {
          "rule": "repeated",
          "type": "RaftMember",
          "id": 2
+        }
+       }
+      },
+      "Usage": {
+       "methods": {
+        "WatchUsage": {
+         "requestType": "WatchUsageRequest",
+         "responseType": "WatchUsageResponse",
+         "responseStream": true
+        }
+       }
+      },
+      "UsageGrouping": {
+       "values": {
+        "USAGE_GROUPING_UNSPECIFIED": 0,
+        "USAGE_GROUPING_SERVICE": 1,
+        "USAGE_GROUPING_TASK": 2,
+        "USAGE_GROUPING_NODE": 3
+       }
+      },
+      "WatchUsageRequest": {
+       "oneofs": {
+        "_history": {
+         "oneof": [
+          "history"
+         ]
+        }
+       },
+       "fields": {
+        "grouping": {
+         "type": "UsageGrouping",
+         "id": 1
+        },
+        "services": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "nodes": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        },
+        "history": {
+         "type": "bool",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "WatchUsageResponse": {
+       "oneofs": {
+        "_continues": {
+         "oneof": [
+          "continues"
+         ]
+        },
+        "_past": {
+         "oneof": [
+          "past"
+         ]
+        }
+       },
+       "fields": {
+        "atMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "rows": {
+         "rule": "repeated",
+         "type": "UsageRow",
+         "id": 2
+        },
+        "continues": {
+         "type": "bool",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "past": {
+         "type": "bool",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "warnings": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 5
+        }
+       }
+      },
+      "UsageRow": {
+       "oneofs": {
+        "_nanoCpus": {
+         "oneof": [
+          "nanoCpus"
+         ]
+        },
+        "_memoryBytes": {
+         "oneof": [
+          "memoryBytes"
+         ]
+        },
+        "_memoryLimitBytes": {
+         "oneof": [
+          "memoryLimitBytes"
+         ]
+        },
+        "_receivedBytesPerSecond": {
+         "oneof": [
+          "receivedBytesPerSecond"
+         ]
+        },
+        "_sentBytesPerSecond": {
+         "oneof": [
+          "sentBytesPerSecond"
+         ]
+        }
+       },
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "name": {
+         "type": "string",
+         "id": 2
+        },
+        "serviceId": {
+         "type": "string",
+         "id": 3
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 4
+        },
+        "taskCount": {
+         "type": "uint32",
+         "id": 5
+        },
+        "nanoCpus": {
+         "type": "int64",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "memoryBytes": {
+         "type": "int64",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "memoryLimitBytes": {
+         "type": "int64",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "receivedBytesPerSecond": {
+         "type": "int64",
+         "id": 9,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "sentBytesPerSecond": {
+         "type": "int64",
+         "id": 10,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -30,11 +30,16 @@ export interface TaskUsage {
   readonly nanoCpus: number;
   /** Current memory usage, excluding reclaimable page cache. */
   readonly memoryBytes: number;
+  /** Averages over all interfaces but loopback. Unset if unknown, as for a task on the host's network. */
+  readonly receivedBytesPerSecond?: number;
+  readonly sentBytesPerSecond?: number;
+  /** The sample answers `usage_period_ms`. Otherwise it answers `measured_services`, and is for the autoscaler. */
+  readonly forStats?: boolean;
 }
 
 /**
- * Samples of the running tasks of `measured_services`, sent once in each period, at most 1,000 in a message. They are
- * never stored, so a new leader waits for the next ones.
+ * Samples of running tasks, sent once in each period, at most 1,000 in a message. They are never stored, so a new
+ * leader waits for the next ones.
  */
 export interface ResourceUsageReport {
   readonly usages: readonly TaskUsage[];
@@ -197,6 +202,8 @@ export interface NodeDirectives {
   readonly poolImages?: PoolImages;
   /** During a root rotation: the worker must renew its certificate unless it already reports this `root_digest`. */
   readonly rootDigest?: string;
+  /** How often to report the usage of all running tasks. If unset, only `measured_services` are reported. */
+  readonly usagePeriodMs?: number;
 }
 
 export interface PoolImages {

@@ -46,6 +46,7 @@ export const enums = {
   ServingStatus: {"serving":"SERVING_STATUS_SERVING","not-serving":"SERVING_STATUS_NOT_SERVING"},
   LogStream: {"stdout":"LOG_STREAM_STDOUT","stderr":"LOG_STREAM_STDERR"},
   EntryKind: {"normal":"ENTRY_KIND_NORMAL","conf-change":"ENTRY_KIND_CONF_CHANGE","empty":"ENTRY_KIND_EMPTY"},
+  UsageGrouping: {"service":"USAGE_GROUPING_SERVICE","task":"USAGE_GROUPING_TASK","node":"USAGE_GROUPING_NODE"},
   UserRole: {"viewer":"USER_ROLE_VIEWER","operator":"USER_ROLE_OPERATOR","admin":"USER_ROLE_ADMIN"},
 } as const satisfies Readonly<Record<string, EnumTable>>;
 
@@ -410,7 +411,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   NodeUnstageVolumeRequest: {"fields":[]},
   NodeUnstageVolumeResponse: {"fields":[]},
   SessionRequest: {"union":{"register":{"field":"register","message":"Register"},"heartbeat":{"field":"heartbeat","message":"Heartbeat"},"task-statuses":{"field":"taskStatuses","message":"TaskStatusBatch"},"network-acknowledgement":{"field":"networkAcknowledgement","message":"NetworkAcknowledgement"},"description-changed":{"field":"descriptionChanged","message":"DescriptionChanged"},"container-attachments":{"field":"containerAttachments","message":"ContainerAttachmentReport"},"node-answer":{"field":"nodeAnswer","message":"NodeAnswer"},"resource-usage":{"field":"resourceUsage","message":"ResourceUsageReport"}}},
-  TaskUsage: {"fields":[]},
+  TaskUsage: {"fields":[{"field":"receivedBytesPerSecond","holder":"one","optional":true},{"field":"sentBytesPerSecond","holder":"one","optional":true},{"field":"forStats","holder":"one","optional":true}]},
   ResourceUsageReport: {"fields":[{"field":"usages","holder":"list","message":"TaskUsage","required":false}]},
   Register: {"fields":[{"field":"description","holder":"one","message":"NodeDescription","required":true},{"field":"ipv6Address","holder":"one","optional":true},{"field":"takesNetworkChanges","holder":"one","optional":true},{"field":"heldAssignments","holder":"one","message":"HeldAssignments","required":false},{"field":"heldNetworkState","holder":"one","message":"HeldNetworkState","required":false},{"field":"heldFiles","holder":"one","message":"HeldFiles","required":false},{"field":"takesAssignmentParts","holder":"one","optional":true}]},
   HeldFiles: {"fields":[]},
@@ -429,7 +430,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   Registered: {"fields":[]},
   HeartbeatAcknowledgement: {"fields":[{"field":"asOfIndex","holder":"one","optional":true}]},
   ManagersChanged: {"fields":[]},
-  NodeDirectives: {"fields":[{"field":"credentials","holder":"list","message":"ServiceCredentials","required":false},{"field":"imageCollection","holder":"one","message":"ImageCollection","required":true},{"field":"defaultLogDriver","holder":"one","message":"LogDriver","required":false},{"field":"measuredServices","holder":"list","message":"MeasuredService","required":false},{"field":"role","holder":"one","enum":"NodeRole","required":false},{"field":"volumes","holder":"one","message":"NodeVolumes","required":false},{"field":"poolImages","holder":"one","message":"PoolImages","required":false},{"field":"rootDigest","holder":"one","optional":true}]},
+  NodeDirectives: {"fields":[{"field":"credentials","holder":"list","message":"ServiceCredentials","required":false},{"field":"imageCollection","holder":"one","message":"ImageCollection","required":true},{"field":"defaultLogDriver","holder":"one","message":"LogDriver","required":false},{"field":"measuredServices","holder":"list","message":"MeasuredService","required":false},{"field":"role","holder":"one","enum":"NodeRole","required":false},{"field":"volumes","holder":"one","message":"NodeVolumes","required":false},{"field":"poolImages","holder":"one","message":"PoolImages","required":false},{"field":"rootDigest","holder":"one","optional":true},{"field":"usagePeriodMs","holder":"one","optional":true}]},
   PoolImages: {"fields":[{"field":"items","holder":"list","message":"PoolImage","required":false}]},
   PoolImage: {"fields":[]},
   NodeFiles: {"fields":[{"field":"contents","holder":"list","message":"FileContent","required":false}]},
@@ -536,6 +537,9 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   RaftMember: {"fields":[]},
   JoinRaftRequest: {"fields":[]},
   JoinRaftResponse: {"fields":[{"field":"members","holder":"list","message":"RaftMember","required":false}]},
+  WatchUsageRequest: {"fields":[{"field":"grouping","holder":"one","enum":"UsageGrouping","required":true},{"field":"history","holder":"one","optional":true}]},
+  WatchUsageResponse: {"fields":[{"field":"rows","holder":"list","message":"UsageRow","required":false},{"field":"continues","holder":"one","optional":true},{"field":"past","holder":"one","optional":true}]},
+  UsageRow: {"fields":[{"field":"nanoCpus","holder":"one","optional":true},{"field":"memoryBytes","holder":"one","optional":true},{"field":"memoryLimitBytes","holder":"one","optional":true},{"field":"receivedBytesPerSecond","holder":"one","optional":true},{"field":"sentBytesPerSecond","holder":"one","optional":true}]},
   UserSpec: {"fields":[{"field":"annotations","holder":"one","message":"Annotations","required":true},{"field":"role","holder":"one","enum":"UserRole","required":true},{"field":"expiresAtMs","holder":"one","optional":true}]},
   User: {"fields":[{"field":"meta","holder":"one","message":"Meta","required":true},{"field":"spec","holder":"one","message":"UserSpec","required":true}]},
   UserCredentials: {"fields":[]},
@@ -575,5 +579,6 @@ export const services: Readonly<Record<string, ServiceShape>> = {
   LocalNode: {"init":{"path":"/skep.v1.LocalNode/Init","request":"InitRequest","response":"InitResponse","requestStream":false,"responseStream":false},"join":{"path":"/skep.v1.LocalNode/Join","request":"JoinRequest","response":"JoinResponse","requestStream":false,"responseStream":false},"leave":{"path":"/skep.v1.LocalNode/Leave","request":"LeaveRequest","response":"LeaveResponse","requestStream":false,"responseStream":false},"rejoin":{"path":"/skep.v1.LocalNode/Rejoin","request":"RejoinRequest","response":"RejoinResponse","requestStream":false,"responseStream":false},"getLocalStatus":{"path":"/skep.v1.LocalNode/GetLocalStatus","request":"GetLocalStatusRequest","response":"GetLocalStatusResponse","requestStream":false,"responseStream":false},"startManager":{"path":"/skep.v1.LocalNode/StartManager","request":"StartManagerRequest","response":"StartManagerResponse","requestStream":false,"responseStream":false},"unlock":{"path":"/skep.v1.LocalNode/Unlock","request":"UnlockRequest","response":"UnlockResponse","requestStream":false,"responseStream":false},"getNodeKey":{"path":"/skep.v1.LocalNode/GetNodeKey","request":"GetNodeKeyRequest","response":"GetNodeKeyResponse","requestStream":false,"responseStream":false}},
   Raft: {"deliver":{"path":"/skep.v1.Raft/Deliver","request":"DeliverRequest","response":"DeliverResponse","requestStream":true,"responseStream":false},"sendSnapshot":{"path":"/skep.v1.Raft/SendSnapshot","request":"SendSnapshotRequest","response":"SendSnapshotResponse","requestStream":true,"responseStream":false}},
   RaftMembership: {"joinRaft":{"path":"/skep.v1.RaftMembership/JoinRaft","request":"JoinRaftRequest","response":"JoinRaftResponse","requestStream":false,"responseStream":false}},
+  Usage: {"watchUsage":{"path":"/skep.v1.Usage/WatchUsage","request":"WatchUsageRequest","response":"WatchUsageResponse","requestStream":false,"responseStream":true}},
   Users: {"createUser":{"path":"/skep.v1.Users/CreateUser","request":"CreateUserRequest","response":"CreateUserResponse","requestStream":false,"responseStream":false},"listUsers":{"path":"/skep.v1.Users/ListUsers","request":"ListUsersRequest","response":"ListUsersResponse","requestStream":false,"responseStream":false},"updateUser":{"path":"/skep.v1.Users/UpdateUser","request":"UpdateUserRequest","response":"UpdateUserResponse","requestStream":false,"responseStream":false},"removeUser":{"path":"/skep.v1.Users/RemoveUser","request":"RemoveUserRequest","response":"RemoveUserResponse","requestStream":false,"responseStream":false},"getCaller":{"path":"/skep.v1.Users/GetCaller","request":"GetCallerRequest","response":"GetCallerResponse","requestStream":false,"responseStream":false}},
 };

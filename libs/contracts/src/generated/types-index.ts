@@ -571,6 +571,13 @@ export type {
   VolumeTopology,
 } from './types.ts';
 export type {
+  UsageGrouping,
+  UsageMethods,
+  UsageRow,
+  WatchUsageRequest,
+  WatchUsageResponse,
+} from './usage.ts';
+export type {
   CreateUserRequest,
   CreateUserResponse,
   GetCallerRequest,

@@ -6,6 +6,7 @@ import type {
   EnginesMethods,
   ImagesMethods,
   LogsMethods,
+  UsageMethods,
   UserRole,
   UsersMethods,
 } from '@skep/contracts';
@@ -19,6 +20,7 @@ export interface OperatorServices {
   readonly Engines: EnginesMethods;
   readonly DockerApi: DockerApiMethods;
   readonly Containers: ContainersMethods;
+  readonly Usage: UsageMethods;
   readonly Users: UsersMethods;
   readonly Audit: AuditMethods;
 }
@@ -123,6 +125,10 @@ export const OPERATOR_METHODS: MethodTable = {
     setImageName: { effect: 'write', runs: 'leader', object: 'image', role: 'admin' },
     removeImageName: { effect: 'write', runs: 'leader', object: 'image', role: 'admin' },
     listImageNames: { effect: 'read', runs: 'here', object: 'image', role: 'viewer' },
+  },
+  Usage: {
+    // Only the leader has the workers' samples. The handler leaves other stacks' tasks out before it sums.
+    watchUsage: { effect: 'read', runs: 'leader', object: 'task', role: 'viewer' },
   },
   Users: {
     createUser: { effect: 'write', runs: 'leader', object: 'user', role: 'admin' },

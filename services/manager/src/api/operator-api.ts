@@ -24,6 +24,8 @@ export interface OperatorApiDependencies
   readonly audit: AuditLog;
   /** Serves a log subscription on the leader. */
   readonly subscribeLogs: OperatorApi['Logs']['subscribeLogs'];
+  /** Serves the usage of tasks on the leader. */
+  readonly watchUsage: OperatorApi['Usage']['watchUsage'];
   /** Relays a byte stream to a node. */
   readonly dialNode: OperatorApi['Engines']['dialNode'];
   readonly dialDockerApi: OperatorApi['DockerApi']['dialDockerApi'];
@@ -38,6 +40,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
   const useCases: OperatorApi = {
     Control: createControlHandlers(dependencies),
     Containers: createContainerHandlers(dependencies),
+    Usage: { watchUsage: dependencies.watchUsage },
     Users: userHandlers(access, dependencies),
     Audit: auditHandlers(access, dependencies.audit),
     Logs: { subscribeLogs: dependencies.subscribeLogs },
@@ -57,6 +60,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
   return {
     Control: wrapService('Control'),
     Containers: wrapService('Containers'),
+    Usage: wrapService('Usage'),
     Users: wrapService('Users'),
     Audit: wrapService('Audit'),
     Logs: wrapService('Logs'),

@@ -63,7 +63,7 @@ export interface DispatcherDependencies {
   readonly random: Random;
   readonly logger: Logger;
   /** Where measures of containers go. */
-  readonly usages: Pick<UsageBoard, 'note'>;
+  readonly usages: Pick<UsageBoard, 'note' | 'periodMs' | 'onPeriodChange'>;
 }
 
 interface LiveSession {
@@ -125,6 +125,9 @@ export class Dispatcher implements Runnable {
     const { store, clock, logger } = this.dependencies;
     await proposeChanges(store, computeTakeover(store.view, clock.wallTimeMs()), logger);
     const unsubscribe = store.subscribe((commit) => this.follow(commit));
+    this.dependencies.usages.onPeriodChange(() => {
+      for (const nodeId of this.sessions.keys()) this.network.notifySoon(nodeId, 'directives');
+    });
     try {
       this.exposures.begin();
       this.survey = timeSliced(this.network.initialSync(), { clock, signal });
@@ -235,6 +238,7 @@ export class Dispatcher implements Runnable {
       takesAssignmentParts: register.takesAssignmentParts === true,
       retainedFileIds: description.takesFiles === true ? (heldFiles?.fileIds ?? []) : undefined,
       networkLack: (parts) => (held === undefined ? undefined : this.network.digests.changeFrom(held, parts)),
+      usagePeriodMs: () => this.dependencies.usages.periodMs,
       withheldStops: () => this.exposures.withheldStops,
       onApplied: () => this.exposures.wake(),
       random,

@@ -49,6 +49,8 @@ export interface NodeSessionOptions {
   readonly networkLack: (parts: NetworkSelection) => UnversionedNetworkChange | undefined;
   /** Tasks whose order to stop the node must not hear of yet. */
   readonly withheldStops: () => ReadonlySet<string>;
+  /** How often the node should report the usage of its tasks. */
+  readonly usagePeriodMs: () => number;
   /** Called when the node has applied a newer generation of the network model. */
   readonly onApplied: () => void;
   /** Differences between states; undefined for a worker that does not understand them. */
@@ -217,7 +219,10 @@ export class NodeSession {
   }
 
   private async writeDirectives(write: (response: SessionResponse) => Promise<void>): Promise<void> {
-    const directives = computeDirectives(this.options.view, this.nodeId);
+    const directives = {
+      ...computeDirectives(this.options.view, this.nodeId),
+      usagePeriodMs: this.options.usagePeriodMs(),
+    };
     if (this.sentDirectives !== undefined && sameDirectives(this.sentDirectives, directives)) return;
     this.sentDirectives = directives;
     await write({ kind: 'node-directives', ...directives });

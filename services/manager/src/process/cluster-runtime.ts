@@ -72,6 +72,7 @@ import type { MemberDirectory, RaftNodeOptions, SnapshotSettings } from '../raft
 import { RaftNode } from '../raft-node/raft-node.ts';
 import type { ManagerMetrics } from '../telemetry/manager-metrics.ts';
 import { VolumeController } from '../controllers/volume-controller.ts';
+import { UsageMonitor } from '../usage/usage-monitor.ts';
 import { createHealthHandlers, managerHealth } from './health.ts';
 import { LeaderLink } from './leader-link.ts';
 
@@ -119,6 +120,7 @@ export class ClusterRuntime implements Runnable {
   private readonly leaderLink: LeaderLink;
   private dispatcher: Dispatcher | undefined;
   private logBroker: LogBroker | undefined;
+  private usageMonitor: UsageMonitor | undefined;
 
   private constructor(options: ClusterRuntimeOptions, store: RaftNode, transport: GrpcRaftTransport) {
     this.options = options;
@@ -156,6 +158,7 @@ export class ClusterRuntime implements Runnable {
       signer,
       leaderClient: (service) => this.leaderLink.client(service),
       subscribeLogs: logSubscriber(logBroker),
+      watchUsage: (...call) => this.watchUsage(...call),
       dialNode: tunnels.dialNode,
       dialDockerApi: dockerApiDialer(options.dockerApi),
       volumeDenial: (...question) => findServiceVolumeDenial({ view: store.view, pool: this.pool }, ...question),
@@ -205,6 +208,26 @@ export class ClusterRuntime implements Runnable {
     this.serve<LogBrokerMethods>('LogBroker', createLogBrokerHandlers(logBroker));
     const health = createHealthHandlers(() => store);
     this.serve<HealthMethods>('Health', health);
+  }
+
+  private async watchUsage(...[request, context, out]: Parameters<OperatorApi['Usage']['watchUsage']>): Promise<void> {
+    if (this.usageMonitor === undefined) throw new RpcError('unavailable', 'The leader is not ready yet. Try again.');
+    await this.usageMonitor.watch(request, { principal: this.guard.principalOf(context), signal: context.signal, out });
+  }
+
+  private monitorUsage(usages: UsageBoard): Runnable {
+    const monitor = new UsageMonitor({ store: this.store, clock: this.options.clock, usages, selfNodeId: this.nodeId });
+    return {
+      name: monitor.name,
+      run: async (signal) => {
+        this.usageMonitor = monitor;
+        try {
+          await monitor.run(signal);
+        } finally {
+          this.usageMonitor = undefined;
+        }
+      },
+    };
   }
 
   private serveImages(): ImageSupply {
@@ -414,6 +437,7 @@ export class ClusterRuntime implements Runnable {
       ...createControllers(dependencies),
       rotator,
       autoscaler,
+      this.monitorUsage(usages),
       volumes,
       containers,
       staleNames,

@@ -33,6 +33,7 @@ function isAboutContainer({ name }: NamedMethod, request: unknown): boolean {
 function scopedTargets(view: StoreView, method: NamedMethod, request: unknown): readonly (StoredObject | undefined)[] {
   switch (method.name) {
     case 'subscribeLogs':
+    case 'watchUsage':
     case 'listTasks': {
       const { services, tasks = [] } = request as ListTasksRequest & Partial<SubscribeLogsRequest>;
       return [
