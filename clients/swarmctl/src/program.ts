@@ -47,6 +47,7 @@ const COMMANDS: CommandTable = [
   ['cluster', async () => (await import('./commands/cluster/cluster.ts')).addCluster],
   ['info', async () => (await import('./commands/cluster/info.ts')).addInfo],
   ['events', async () => (await import('./commands/events.ts')).addEvents],
+  ['stats', async () => (await import('./commands/stats.ts')).addStats],
   ['doctor', async () => (await import('./commands/doctor.ts')).addDoctor],
   ['user', async () => (await import('./commands/access/user.ts')).addUser],
   ['context', async () => (await import('./commands/access/context.ts')).addContext],

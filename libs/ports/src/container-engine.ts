@@ -220,6 +220,8 @@ export interface ContainerUsage {
   readonly cpuNanos: number;
   /** Without page cache that could be given back. */
   readonly memoryBytes: number;
+  /** Totals of all interfaces but loopback. Absent if unknown, as on the host's network. */
+  readonly traffic?: { readonly receivedBytes: number; readonly sentBytes: number };
 }
 
 /** One image of the engine. */

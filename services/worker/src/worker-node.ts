@@ -209,7 +209,7 @@ export class WorkerNode implements Runnable {
       clock,
       logger,
     });
-    metrics.followTasks(() => tasks.countByState());
+    metrics.followTasks(() => tasks.countByState(), agent.usage);
     const dataPlane: Runnable = { name: 'network-agent', run: (within) => network.run(within) };
     logger.info('worker-started', { advertiseAddress, managers: managerAddresses });
     const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket, apiSockets];

@@ -143,7 +143,8 @@ describe('a running cluster', () => {
     // Labels show only on samples, and some metrics have none without a job.
     const job = ['--name', 'once', '--mode', 'replicated-job', 'skep/web:1', 'true'];
     await cluster.mustSwarmctl(['service', 'create', '--quiet', ...job]);
-    await cluster.mustSwarmctl(['service', 'create', '--quiet', '--name', 'web', '--replicas', '2', 'skep/web:1']);
+    const web = ['--name', 'web', '--replicas', '2', '--limit-memory', '64m'];
+    await cluster.mustSwarmctl(['service', 'create', '--quiet', ...web, 'skep/web:1']);
     await fixture.running('web', 2);
     for (const [kind, nodes] of [
       ['Managers', cluster.managers],

@@ -38,6 +38,7 @@ const LISTED_COMMANDS = {
     ['cluster', 'Manage, back up and recover the cluster'],
     ['info [options]', 'Show information about this node and its cluster'],
     ['events [options]', 'Stream cluster events'],
+    ['stats [options] [service...]', 'Show live CPU, memory and network usage'],
     ['doctor', 'Diagnose node and network problems'],
   ],
   'Access commands:': [

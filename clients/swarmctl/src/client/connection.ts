@@ -12,6 +12,7 @@ import type {
   LogsMethods,
   RecoveryMethods,
   StaleRead,
+  UsageMethods,
   UsersMethods,
 } from '@skep/contracts';
 import type { RpcClient } from '@skep/ports';
@@ -36,6 +37,7 @@ export interface Connection {
   readonly recovery: RpcClient<RecoveryMethods>;
   readonly images: RpcClient<ImagesMethods>;
   readonly logs: RpcClient<LogsMethods>;
+  readonly usage: RpcClient<UsageMethods>;
   readonly users: RpcClient<UsersMethods>;
   readonly audit: RpcClient<AuditMethods>;
   readonly engines: RpcClient<EnginesMethods>;
@@ -128,6 +130,7 @@ async function withChannel<T>(
       recovery: channel.client<RecoveryMethods>('Recovery'),
       images: channel.client<ImagesMethods>('Images'),
       logs: channel.client<LogsMethods>('Logs'),
+      usage: channel.client<UsageMethods>('Usage'),
       users: channel.client<UsersMethods>('Users'),
       audit: channel.client<AuditMethods>('Audit'),
       engines: channel.client<EnginesMethods>('Engines'),

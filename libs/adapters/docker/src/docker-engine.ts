@@ -19,6 +19,7 @@ import {
 import { wholeSeconds } from './container-body.ts';
 import { createContainer } from './container-creation.ts';
 import { toInspection } from './container-inspection.ts';
+import { ContainerMeter } from './container-meter.ts';
 import { toUsage } from './container-usage.ts';
 import { EngineApi, parseReply } from './engine-api.ts';
 import { toDescription } from './engine-description.ts';
@@ -59,6 +60,7 @@ export class DockerEngine implements ContainerEngine {
   private readonly api: EngineApi;
   private readonly images: EngineImages;
   private readonly networks: EngineNetworks;
+  private readonly meter = new ContainerMeter({ inspect: this.inspect.bind(this), askEngine: this.stats.bind(this) });
   private readonly clock: Clock;
   private readonly logger: Logger | undefined;
   private readonly pullStallMs: number | undefined;
@@ -151,6 +153,7 @@ export class DockerEngine implements ContainerEngine {
   }
 
   async removeContainer(id: string, signal: AbortSignal): Promise<void> {
+    this.meter.forget(id);
     const path = `/containers/${pathSegment(id)}`;
     const deadlineMs = this.clock.monotonicMs() + CHANGE_DEADLINE_MS;
     for (;;) {
@@ -170,6 +173,10 @@ export class DockerEngine implements ContainerEngine {
   }
 
   async measureContainer(id: string, signal: AbortSignal): Promise<ContainerUsage | undefined> {
+    return await this.meter.measure(id, signal);
+  }
+
+  private async stats(id: string, signal: AbortSignal): Promise<ContainerUsage | undefined> {
     // One look: without "one-shot" the engine takes a second one a second later.
     const reply = await this.get(`/containers/${pathSegment(id)}/stats`, signal, {
       stream: 'false',

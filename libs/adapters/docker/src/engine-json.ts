@@ -88,6 +88,7 @@ export interface ContainerJson {
     readonly Dns?: readonly string[] | null;
     readonly DnsSearch?: readonly string[] | null;
     readonly DnsOptions?: readonly string[] | null;
+    readonly NetworkMode?: string;
   };
   readonly NetworkSettings?: {
     readonly Networks?: Readonly<Record<string, EndpointJson>> | null;
@@ -107,6 +108,8 @@ export interface StatsJson {
     readonly usage?: number;
     readonly stats?: { readonly inactive_file?: number; readonly total_inactive_file?: number };
   };
+  /** By interface, without loopback. Absent on the host's network. */
+  readonly networks?: Readonly<Record<string, { readonly rx_bytes?: number; readonly tx_bytes?: number }>> | null;
 }
 
 interface IpamJson {

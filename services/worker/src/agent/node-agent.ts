@@ -56,6 +56,7 @@ export interface NodeAgentDependencies
 /** The parts of a worker that obey the managers, ready to run. They stand and fall together. */
 export interface NodeAgent {
   readonly tasks: TaskExecutor;
+  readonly usage: Pick<UsageMeter, 'measureAll'>;
   readonly runnables: readonly Runnable[];
   /** Why the engine could not be used when it was last asked; undefined when it could. */
   readonly engineProblem: () => string | undefined;
@@ -108,7 +109,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
       takeDirectives: (directives) => {
         volumes.takeVolumes(directives.volumes?.items ?? []);
         tasks.takeDirectives(directives);
-        usage.follow(directives.measuredServices);
+        usage.follow(directives.measuredServices, directives.usagePeriodMs);
         parts.onDirectives(directives);
       },
       takeFiles: (sent) => tasks.takeFiles(sent),
@@ -132,6 +133,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
   });
   return {
     tasks,
+    usage,
     runnables: [tasks, guard, usage, session],
     engineProblem: () => describer.engineProblem,
     checkEngine: async (signal) => {

@@ -191,9 +191,10 @@ export class TaskExecutor implements Runnable {
 
   /** The containers of the tasks that run. */
   runningTasks(): readonly RunningTask[] {
-    return [...this.runners.values()].flatMap(({ task: { id, serviceId, status } }) => {
+    return [...this.runners.values()].flatMap(({ task }) => {
+      const { status } = task;
       const containerId = status.container?.containerId ?? '';
-      return status.state === 'running' && containerId !== '' ? [{ taskId: id, serviceId, containerId }] : [];
+      return status.state === 'running' && containerId !== '' ? [{ task, containerId }] : [];
     });
   }
 

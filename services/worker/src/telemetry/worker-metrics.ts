@@ -4,6 +4,8 @@ import type { DiskUsage } from '@skep/ports';
 import { DRIFT_KINDS, type DriftKind } from '../network/model/drift.ts';
 import type { ImageObserver } from '../images/image-collector.ts';
 import type { SessionObserver } from '../session/session-loop.ts';
+import type { UsageMeter } from '../usage/usage-meter.ts';
+import { registerTaskSeries } from './task-series.ts';
 
 /** What the engine is asked to do, as a label. */
 const CONTAINER_VERBS = [
@@ -22,7 +24,7 @@ const CONTAINER_VERBS = [
 ] as const;
 export type ContainerVerb = (typeof CONTAINER_VERBS)[number];
 
-/** Series of a worker, all under `skep_worker_`. Every label value is there from the start, at 0. */
+/** Series of a worker, under `skep_worker_` and `skep_task_`. Every fixed label value is there from the start, at 0. */
 export class WorkerMetrics implements SessionObserver, ImageObserver {
   private readonly operations: Counter<'verb' | 'outcome'>;
   private readonly durations: Histogram<'verb'>;
@@ -37,6 +39,7 @@ export class WorkerMetrics implements SessionObserver, ImageObserver {
   private readonly imagesRemoved: Counter;
   private readonly imageBytesRemoved: Counter;
   private countTasks: () => ReadonlyMap<TaskState, number> = () => new Map();
+  private usage: Pick<UsageMeter, 'measureAll'> | undefined;
   private certificateExpiresAtMs: () => number | undefined = () => undefined;
   private countFaults: () => number = () => 0;
 
@@ -114,6 +117,7 @@ export class WorkerMetrics implements SessionObserver, ImageObserver {
     });
     this.registerTasks(registry);
     this.registerHealth(registry);
+    registerTaskSeries(registry, async () => (await this.usage?.measureAll()) ?? []);
   }
 
   /** From now on the node's health is read by asking these. A machine that is no node has no certificate. */
@@ -126,8 +130,9 @@ export class WorkerMetrics implements SessionObserver, ImageObserver {
     this.drift.inc({ what });
   }
 
-  /** From now on tasks are counted by asking this. */
-  followTasks(countTasks: () => ReadonlyMap<TaskState, number>): void {
+  /** From now on tasks are counted and measured by asking these. */
+  followTasks(countTasks: () => ReadonlyMap<TaskState, number>, usage?: Pick<UsageMeter, 'measureAll'>): void {
+    this.usage = usage;
     this.countTasks = countTasks;
   }
 
