@@ -15,6 +15,7 @@ export interface CommandOptions {
   readonly input?: string;
   /** To what is asked, in turn; none: there is no terminal. */
   readonly answers?: readonly string[];
+  readonly isTty?: boolean;
   readonly interrupted?: AbortSignal;
   /** Called as it comes, for commands that end when somebody has seen enough. */
   readonly onOutput?: (texts: { readonly out: string; readonly err: string }) => void;
@@ -30,7 +31,7 @@ export async function runCommandLine(args: readonly string[], options: CommandOp
         texts[name] += decoders[name].write(Buffer.from(data));
         options.onOutput?.(texts);
       },
-      isTty: false,
+      isTty: options.isTty ?? false,
       columns: 120,
     });
   const streamOf = (name: 'out' | 'err') =>

@@ -14,6 +14,7 @@ import type {
   ServiceSpec,
   SubscribeLogsRequest,
   SubscribeLogsResponse,
+  UsageMethods,
   Task,
   UpdateServiceRequest,
   WatchResponse,
@@ -90,6 +91,7 @@ export class FakeManager {
   recovery: Partial<RpcHandlers<RecoveryMethods>> = {};
   /** What a subscription to logs is answered with; when it follows, it then stays open. */
   logResponses: readonly SubscribeLogsResponse[] = [];
+  watchUsage: RpcHandlers<UsageMethods>['watchUsage'] = async () => undefined;
   readonly logRequests: SubscribeLogsRequest[] = [];
   /** Without a digest, a tag stays as it is. */
   resolveImage: RpcHandlers<ImagesMethods>['resolveImage'] = async () => ({ digest: '', platforms: [] });
@@ -127,6 +129,7 @@ export class FakeManager {
       allow,
     );
     manager.server.addService<LogsMethods>('Logs', manager.logsHandlers(), allow);
+    manager.server.addService<UsageMethods>('Usage', { watchUsage: (...call) => manager.watchUsage(...call) }, allow);
     manager.server.addService<RecoveryMethods>('Recovery', manager.recoveryHandlers(), allow);
     await manager.server.listenUnix(`${manager.directory}/manager.sock`);
     return manager;

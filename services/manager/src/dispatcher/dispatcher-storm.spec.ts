@@ -119,7 +119,7 @@ async function aThousandNodes({ latencyMs = 0 } = {}) {
     store,
     clock,
     random,
-    usages: { note: () => undefined },
+    usages: { note: () => undefined, periodMs: 15_000, onPeriodChange: () => undefined },
     logger: silentLogger(),
   });
   const stop = new AbortController();
