@@ -9,10 +9,10 @@ const FROM_ENGINE = { cpuNanos: 1, memoryBytes: 1 };
 const USAGE = { cpuNanos: 5_000, memoryBytes: 700 };
 const TRAFFIC = { receivedBytes: 30, sentBytes: 70 };
 const NET_DEV = `Inter-|   Receive                                                |  Transmit
- face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo colls carrier compressed
-    lo:     999       1    0    0    0     0          0         0      999       1    0    0    0     0       0          0
-  eth0:      10       1    0    0    0     0          0         0       30       1    0    0    0     0       0          0
-  eth1:      20       1    0    0    0     0          0         0       40       1    0    0    0     0       0          0
+ face |bytes packets errs drop fifo frame compressed multicast|bytes packets errs drop fifo colls carrier compressed
+ lo: 999 1 0 0 0 0 0 0 999 1 0 0 0 0 0 0
+ eth0: 10 1 0 0 0 0 0 0 30 1 0 0 0 0 0 0
+ eth1: 20 1 0 0 0 0 0 0 40 1 0 0 0 0 0 0
 `;
 const V1 = {
   'proc/7/cgroup': '4:memory:/docker/abc\n2:cpu,cpuacct:/docker/abc\n0::/\n',
