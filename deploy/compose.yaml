@@ -5,6 +5,14 @@
 #   docker compose -f deploy/compose.yaml exec manager swarmctl init --advertise-addr ADDRESS-OF-THIS-MACHINE
 #   docker compose -f deploy/compose.yaml exec manager swarmctl service create --name web --publish 8080:80 nginx
 #
+# To keep full logs and a longer history in Redis, choose a password and add the "redis" profile:
+#
+#   export SKEP_REDIS_PASSWORD=$(openssl rand -hex 16)
+#   docker compose -f deploy/compose.yaml --profile redis up --detach
+#   echo "$SKEP_REDIS_PASSWORD" | docker compose -f deploy/compose.yaml exec -T manager swarmctl secret create redis -
+#   docker compose -f deploy/compose.yaml exec manager \
+#     swarmctl cluster update --archive redis://127.0.0.1 --archive-password-secret redis
+#
 # The manager and worker share one identity and form one node. Tasks run as containers on the host's engine, so they
 # keep running after "docker compose down". Remove the services with swarmctl first.
 services:
@@ -52,5 +60,28 @@ services:
       - run:/run/skep
       - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
 
+  redis:
+    profiles: [redis]
+    image: ${SKEP_REDIS_IMAGE:-redis:8}
+    # Checked here, because Compose would demand a required variable even without the profile.
+    entrypoint:
+      - sh
+      - -c
+      - >-
+        exec redis-server --bind 127.0.0.1 --dir /data --appendonly yes
+        --requirepass "$${SKEP_REDIS_PASSWORD:?is not set. Set it to a password for Redis.}"
+    # Shares the manager's loopback interface, so that no port is open to other machines.
+    network_mode: host
+    user: '999:999'
+    cap_drop: [ALL]
+    security_opt: ['no-new-privileges:true']
+    read_only: true
+    restart: unless-stopped
+    environment:
+      SKEP_REDIS_PASSWORD: ${SKEP_REDIS_PASSWORD:-}
+    volumes:
+      - redis:/data
+
 volumes:
+  redis:
   run:

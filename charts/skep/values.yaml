@@ -45,6 +45,21 @@ existingCluster:
   # Name of a Secret whose "worker" key contains the output of "swarmctl join-token --quiet worker".
   tokenSecret: ''
 
+# One Redis server for full logs and a longer history. After installing, Helm prints the commands that select it.
+redis:
+  enabled: false
+  image: redis:8
+  # Required. Name of a Secret whose "password" key contains the password for Redis.
+  passwordSecret: ''
+  storage:
+    # Volume size for the append-only file, which can grow to several times the archive's size.
+    size: 8Gi
+    # Default: the cluster's default StorageClass.
+    className: ''
+  # The archive is held in memory, and is limited to 1 GiB by default.
+  resources:
+    requests: { cpu: 100m, memory: 1536Mi }
+
 # debug, info, warn or error.
 logLevel: info
 

@@ -3,7 +3,7 @@
 {{- .Release.Name | trunc 40 | trimSuffix "-" -}}
 {{- end }}
 
-{{/* Pod selector labels. The argument contains the root context and the component: manager or worker. */}}
+{{/* Pod selector labels. The argument contains the root context and the component: manager, worker or redis. */}}
 {{- define "skep.selector" -}}
 app.kubernetes.io/name: skep
 app.kubernetes.io/instance: {{ .root.Release.Name }}

@@ -156,6 +156,7 @@ export function operatorApiOf(
     watchUsage: async () => undefined,
     dialNode: async () => undefined,
     dialDockerApi: async () => undefined,
+    findRedisProblem: async () => undefined,
     volumeDenial: async () => undefined,
     engines: { inspect: async () => ({ kind: 'silent' }) },
     isNetworkApplied: () => true,

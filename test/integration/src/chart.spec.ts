@@ -9,6 +9,7 @@ const helm = (await condaForgeProgram('helm', 'kubernetes-helm')) ?? '';
 
 const image = { registry: 'registry.example:5000' };
 const existingCluster = { managerAddresses: ['10.0.0.1:2377', 'm2.example:2377'], tokenSecret: 'skep-token' };
+const redis = { enabled: true, passwordSecret: 'redis-password' };
 
 /** Values that people give, by what they want. */
 const GIVEN = {
@@ -31,12 +32,15 @@ const GIVEN = {
       resources: {},
     },
     cluster: { addressPools: ['10.200.0.0/16', 'fd00:7::/56'] },
+    redis: { ...redis, image: 'valkey:9', storage: { size: '2Gi', className: 'fast' }, resources: {} },
     logLevel: 'debug',
     monitoring: { serviceMonitor: true, prometheusRule: true, labels: { release: 'prometheus' } },
   },
   'managers alone': { image, workers: { enabled: false }, cluster: { addressPools: [] } },
   'workers alone': { image, existingCluster },
   'no registry': {},
+  'Redis without its password': { image, redis: { enabled: true } },
+  'Redis without managers': { image, redis, existingCluster },
   'a cluster without its token': { image, existingCluster: { ...existingCluster, tokenSecret: '' } },
 } satisfies Record<string, Values>;
 type Wish = keyof typeof GIVEN;
@@ -87,6 +91,8 @@ describe.skipIf(helm === '')('the chart', () => {
   });
 
   it.each([
+    ['Redis without its password', /redis\.passwordSecret is not set/],
+    ['Redis without managers', /redis\.enabled needs the chart's own managers/],
     ['no registry', /image\.registry is not set/],
     ['a cluster without its token', /existingCluster\.tokenSecret is not set/],
   ] as const)('says what is missing: %s', (wish, message) => expect(of(wish).error).toMatch(message));
@@ -96,6 +102,17 @@ describe.skipIf(helm === '')('the chart', () => {
     expect(find('the defaults', 'DaemonSet')?.spec).toMatchObject({ template: { spec: pod } });
   });
 
+  it('starts Redis only on request, with its password from the Secret', () => {
+    const ofRedis = (wish: Wish) => of(wish).manifests.filter((one) => JSON.stringify(one).includes('-redis"'));
+    expect(ofRedis('the defaults')).toEqual([]);
+    const env = [{ name: 'REDIS_PASSWORD', valueFrom: { secretKeyRef: { name: 'redis-password', key: 'password' } } }];
+    const command = expect.arrayContaining(['--requirepass', '$(REDIS_PASSWORD)']);
+    expect(ofRedis('every value')).toMatchObject([
+      { kind: 'Service', spec: { selector: { 'app.kubernetes.io/component': 'redis' }, ports: [{ port: 6379 }] } },
+      { kind: 'StatefulSet', spec: { template: { spec: { containers: [{ image: 'valkey:9', command, env }] } } } },
+    ]);
+  });
+
   it('puts workers on every machine when their node selector is null', async () => {
     const { manifests } = await renderChart(helm, { image }, '--set', 'workers.nodeSelector=null');
     const workers = manifests.find(({ kind }) => kind === 'DaemonSet');
@@ -103,7 +120,7 @@ describe.skipIf(helm === '')('the chart', () => {
   });
 
   it('renders complete objects with any one value set to null, or names the value that is required', async () => {
-    const values = { image, monitoring: { serviceMonitor: true, prometheusRule: true } };
+    const values = { image, redis, monitoring: { serviceMonitor: true, prometheusRule: true } };
     const refused: Record<string, string> = {};
     for (const path of pathsOf(defaults)) {
       const { manifests, error } = await renderChart(helm, values, '--set', `${path}=null`);
@@ -116,6 +133,10 @@ describe.skipIf(helm === '')('the chart', () => {
       managers: 'managers.storage.size',
       'managers.storage': 'managers.storage.size',
       'managers.storage.size': 'managers.storage.size',
+      'redis.image': 'redis.image',
+      'redis.passwordSecret': 'redis.passwordSecret',
+      'redis.storage': 'redis.storage.size',
+      'redis.storage.size': 'redis.storage.size',
       'workers.dockerSocket': 'workers.dockerSocket',
       'workers.stateDirectory': 'workers.stateDirectory',
     });

@@ -12,6 +12,7 @@ import {
 } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { importBaseImage } from './base-image.ts';
+import { buildRedisImage, REDIS_IMAGE, REDIS_SERVER } from './redis/redis-image.ts';
 
 const COMPOSE_FILE = fileURLToPath(new URL('../../../deploy/compose.yaml', import.meta.url));
 
@@ -68,6 +69,8 @@ describe.each([
       SKEP_STATE_DIR: `${host().directory}/skep`,
       SKEP_SECRETS_DIR: secretsDirectory,
       SKEP_BASE_IMAGE: 'skep-base:host',
+      SKEP_REDIS_IMAGE: REDIS_IMAGE,
+      SKEP_REDIS_PASSWORD: 'a "quoted" $word',
     };
     compose = (args) =>
       mustRunCommand(['docker-compose', '--project-name', 'skep', '--file', COMPOSE_FILE, ...args], {
@@ -136,5 +139,18 @@ describe.each([
     );
     expect(nodes.trim().split('\n')).toHaveLength(2);
     expect(await running()).toEqual(before);
+  });
+
+  it.skipIf(REDIS_SERVER === '')('start a Redis with a password in the "redis" profile', async () => {
+    await host().importImage(await buildRedisImage());
+    await compose(['--profile', 'redis', 'up', '--detach']);
+    const inManager = (line: string) => compose(['exec', '-T', 'manager', 'sh', '-c', line]);
+    await inManager(`echo 'a "quoted" $word' | swarmctl secret create redis -`);
+    const update = 'swarmctl cluster update --archive redis://127.0.0.1';
+    await eventually(() => inManager(`${update} --archive-password-secret redis`), {
+      timeoutMs: 30_000,
+      what: 'the manager reaches Redis',
+    });
+    await expect(inManager(update)).rejects.toThrow(/NOAUTH/);
   });
 });

@@ -3,6 +3,7 @@ import { connect as connectSocket } from 'node:net';
 import path from 'node:path';
 import type { RpcChannel } from '@skep/adapter-grpc';
 import type {
+  ArchiveSettingsMethods,
   AuditMethods,
   ControlMethods,
   DockerApiMethods,
@@ -38,6 +39,7 @@ export interface Connection {
   readonly images: RpcClient<ImagesMethods>;
   readonly logs: RpcClient<LogsMethods>;
   readonly usage: RpcClient<UsageMethods>;
+  readonly archiveSettings: RpcClient<ArchiveSettingsMethods>;
   readonly users: RpcClient<UsersMethods>;
   readonly audit: RpcClient<AuditMethods>;
   readonly engines: RpcClient<EnginesMethods>;
@@ -131,6 +133,7 @@ async function withChannel<T>(
       images: channel.client<ImagesMethods>('Images'),
       logs: channel.client<LogsMethods>('Logs'),
       usage: channel.client<UsageMethods>('Usage'),
+      archiveSettings: channel.client<ArchiveSettingsMethods>('ArchiveSettings'),
       users: channel.client<UsersMethods>('Users'),
       audit: channel.client<AuditMethods>('Audit'),
       engines: channel.client<EnginesMethods>('Engines'),

@@ -1,8 +1,12 @@
-import { formatDuration } from '@skep/compose/values';
+import { formatBytes, formatDuration } from '@skep/compose/values';
 import type { Cluster, ClusterSpec, GetClusterResponse, GetManagerStatusResponse } from '@skep/contracts';
 import { DEFAULT_NODE_CERTIFICATE_GRACE_MS, resolveImageCollection, resolveRebalance } from '@skep/objects';
 import { capitalise } from './format.ts';
 import { renderPairs, renderTable } from './table.ts';
+
+interface ClusterFacts extends Pick<GetClusterResponse, 'cluster' | 'addressPools'> {
+  readonly archiveProblem?: string;
+}
 
 function describeImageCollection({ imageCollection }: ClusterSpec): string {
   const { highPercent, lowPercent, minimumAgeMs } = resolveImageCollection(imageCollection, undefined);
@@ -12,7 +16,7 @@ function describeImageCollection({ imageCollection }: ClusterSpec): string {
 
 /** A human-readable description of the cluster, with its managers as the responding manager sees them. */
 export function describeCluster(
-  { cluster, addressPools }: Pick<GetClusterResponse, 'cluster' | 'addressPools'>,
+  { cluster, addressPools, archiveProblem }: ClusterFacts,
   status: GetManagerStatusResponse,
   nameOf: (nodeId: string) => string,
 ): string {
@@ -32,6 +36,8 @@ export function describeCluster(
     ['Certificates', describeCertificates(cluster)],
     ['Prometheus', cluster.spec.prometheusUrl],
     ['Log driver', cluster.spec.defaultLogDriver?.name],
+    ['Archive', describeArchive(cluster)],
+    ['Archive error', archiveProblem],
     ['Answered by', `${nameOf(status.nodeId)} (${status.role}, ${status.version})`],
     ['Term', String(status.term)],
     ['Committed', String(status.commitIndex)],
@@ -45,6 +51,10 @@ export function describeCluster(
     member.raftId,
   ]);
   return `${pairs}\n${renderTable(['MANAGER', 'ADDRESS', 'ROLE', 'STATUS', 'RAFT ID'], rows)}`;
+}
+
+function describeArchive({ redisArchive: redis }: Cluster): string | undefined {
+  return redis && `${redis.url}, up to ${formatBytes(redis.maxSizeBytes)} for ${formatDuration(redis.maxAgeMs)}`;
 }
 
 function describeCertificates({ spec, rootCa }: Cluster): string {

@@ -7,6 +7,143 @@ export const descriptor = {
    "nested": {
     "v1": {
      "nested": {
+      "ArchiveSettings": {
+       "methods": {
+        "UpdateArchive": {
+         "requestType": "UpdateArchiveRequest",
+         "responseType": "UpdateArchiveResponse"
+        },
+        "CheckArchive": {
+         "requestType": "CheckArchiveRequest",
+         "responseType": "CheckArchiveResponse"
+        }
+       }
+      },
+      "RedisArchiveSettings": {
+       "fields": {
+        "url": {
+         "type": "string",
+         "id": 1
+        },
+        "passwordSecretId": {
+         "type": "string",
+         "id": 2
+        },
+        "sentinelPasswordSecretId": {
+         "type": "string",
+         "id": 3
+        },
+        "caConfigId": {
+         "type": "string",
+         "id": 4
+        },
+        "maxAgeMs": {
+         "type": "int64",
+         "id": 5
+        },
+        "maxSizeBytes": {
+         "type": "int64",
+         "id": 6
+        }
+       }
+      },
+      "UpdateArchiveRequest": {
+       "oneofs": {
+        "_url": {
+         "oneof": [
+          "url"
+         ]
+        },
+        "_passwordSecret": {
+         "oneof": [
+          "passwordSecret"
+         ]
+        },
+        "_sentinelPasswordSecret": {
+         "oneof": [
+          "sentinelPasswordSecret"
+         ]
+        },
+        "_caConfig": {
+         "oneof": [
+          "caConfig"
+         ]
+        },
+        "_maxAgeMs": {
+         "oneof": [
+          "maxAgeMs"
+         ]
+        },
+        "_maxSizeBytes": {
+         "oneof": [
+          "maxSizeBytes"
+         ]
+        }
+       },
+       "fields": {
+        "url": {
+         "type": "string",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "passwordSecret": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "sentinelPasswordSecret": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "caConfig": {
+         "type": "string",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "maxAgeMs": {
+         "type": "int64",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "maxSizeBytes": {
+         "type": "int64",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "UpdateArchiveResponse": {
+       "fields": {
+        "redis": {
+         "type": "RedisArchiveSettings",
+         "id": 1
+        }
+       }
+      },
+      "CheckArchiveRequest": {
+       "fields": {}
+      },
+      "CheckArchiveResponse": {
+       "fields": {
+        "problem": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
       "Audit": {
        "methods": {
         "ListAuditRecords": {
@@ -4064,6 +4201,10 @@ export const descriptor = {
         "autolock": {
          "type": "Autolock",
          "id": 180
+        },
+        "redisArchive": {
+         "type": "RedisArchiveSettings",
+         "id": 280
         }
        }
       },

@@ -1,5 +1,6 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
+import type { RedisArchiveSettings } from './archive_settings.ts';
 import type { Autolock } from './autolock.ts';
 import type { ClusterSpec, ConfigSpec, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec, TaskSpec } from './specs.ts';
 import type { AddressBlock, ContainerAttachment, Endpoint, GenericResources, Ipv6Subnet, ManagerStatus, Meta, NetworkAttachment, NodeDescription, NodeRole, NodeStatus, PortConfig, RegistryCredentials, TaskState, TaskStatus, TaskVolumes, UpdateStatus } from './types.ts';
@@ -365,4 +366,6 @@ export interface Cluster {
   readonly rebalanceRequestedAtMs?: number;
   /** Unset while autolock is off. */
   readonly autolock?: Autolock;
+  /** Unset while the archive is embedded. */
+  readonly redisArchive?: RedisArchiveSettings;
 }

@@ -1,6 +1,14 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 export type {
+  ArchiveSettingsMethods,
+  CheckArchiveRequest,
+  CheckArchiveResponse,
+  RedisArchiveSettings,
+  UpdateArchiveRequest,
+  UpdateArchiveResponse,
+} from './archive_settings.ts';
+export type {
   AppendAuditRecordsRequest,
   AppendAuditRecordsResponse,
   AuditMethods,

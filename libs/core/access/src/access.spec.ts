@@ -1,5 +1,5 @@
 import { differenceOf, formerVersions, STACK_LABEL } from '@skep/objects';
-import { aNetwork, aNode, aService, aTask } from '@skep/objects/testing';
+import { aCluster, aNetwork, aNode, aService, aTask } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import {
@@ -178,4 +178,30 @@ it.each([
   expect(validateUserSpec({ annotations: annotations(name), role, stacks })).toEqual([
     expect.stringContaining(problem),
   ]);
+});
+
+describe("the archive's password", () => {
+  const mounting = service('shop', secrets('loose'));
+  const denial = (principal, kind, object, before = []) => {
+    const store = Store.of(1, [
+      { kind: 'cluster', object: { ...aCluster(), redisArchive: { passwordSecretId: 'loose' } } },
+      { kind: 'secret', object: secret('loose') },
+      ...before.map((stored) => ({ kind, object: stored })),
+    ]);
+    return computeChangeDenial(store, principal, { preconditions: [], actions: [{ action: 'update', kind, object }] });
+  };
+
+  it('can be given to a service or a volume only by an admin', () => {
+    const spec = { annotations: annotations('data'), group: '', secrets: { items: { key: 'loose' } } };
+    expect(denial(operator, 'service', mounting)).toContain("archive's secret");
+    expect(denial(operator, 'volume', { id: 'data', spec })).toContain("archive's secret");
+    expect(denial(admin, 'service', mounting)).toBeUndefined();
+  });
+
+  it('lets an operator restart the service that has it, but not change what it runs', () => {
+    const restarted = service('shop', secrets('loose'), { forceUpdate: 9 });
+    expect(denial(operator, 'service', restarted, [mounting])).toBeUndefined();
+    const changed = service('shop', { ...secrets('loose'), image: 'other' });
+    expect(denial(operator, 'service', changed, [mounting])).toContain("archive's secret");
+  });
 });

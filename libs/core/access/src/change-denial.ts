@@ -1,5 +1,5 @@
 import type { Mount, Service, ServiceSpec, Volume } from '@skep/contracts';
-import { asksForApiSocket, deepEqual, STACK_LABEL } from '@skep/objects';
+import { asksForApiSocket, deepEqual, isArchiveFile, STACK_LABEL } from '@skep/objects';
 import { type Change, nameOf, type StoreAction, type StoredObject, type StoreView } from '@skep/store';
 import { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
 import { inheritedRootAccessOf, rootAccessOf } from './root-access.ts';
@@ -40,30 +40,47 @@ function actionDenial(view: StoreView, principal: Principal, action: StoreAction
     roleDenial(principal, OPERATOR_KINDS.includes(kind) ? 'operator' : 'admin', `Changing a ${kind}`) ??
     firstOf(versions, (object) => objectDenial(view, principal, { kind, object } as StoredObject));
   if (denial !== undefined || action.action === 'remove') return denial;
-  if (action.kind === 'volume') return volumeDenial(view, principal, action.object);
+  if (action.kind === 'volume') {
+    const secrets = Object.values(action.object.spec.secrets?.items ?? {});
+    return archiveSecretDenial(view, principal, secrets) ?? volumeDenial(view, principal, action.object);
+  }
   if (action.kind !== 'service') return undefined;
   const previous = (before as Service | undefined)?.spec;
   return (
-    rootDenial(view, principal, action.object.spec, previous) ??
+    privilegeDenial(view, principal, action.object.spec, previous) ??
     referenceDenial(view, principal, action.object, previous)
   );
 }
 
 /** Scaling or restarting what an admin has deployed runs nothing new. */
-function rootDenial(
+function privilegeDenial(
   view: StoreView,
   principal: Principal,
   spec: ServiceSpec,
   previous: ServiceSpec | undefined,
 ): string | undefined {
+  const secrets = (spec.task.container.files?.secrets ?? []).map(({ source }) => source);
+  const denial = rootDenial(view, principal, spec) ?? archiveSecretDenial(view, principal, secrets);
+  if (denial === undefined || previous === undefined) return denial;
+  const { mode, task } = previous;
+  const isSame = deepEqual({ ...spec, mode, task: { ...spec.task, forceUpdate: task.forceUpdate } }, previous);
+  return isSame ? undefined : denial;
+}
+
+/** With the archive's password, one could read and change the audit records and every stack's logs. */
+function archiveSecretDenial(view: StoreView, principal: Principal, references: readonly string[]): string | undefined {
+  return firstOf(references, (reference) => {
+    const secret = view.get('secret', reference) ?? view.byName('secret', reference);
+    if (secret === undefined || !isArchiveFile(view.cluster(), secret.id)) return undefined;
+    return roleDenial(principal, 'admin', `Using the archive's secret "${secret.spec.annotations.name}"`);
+  });
+}
+
+function rootDenial(view: StoreView, principal: Principal, spec: ServiceSpec): string | undefined {
   const own = rootAccessOf(spec.task);
   const access = own.length > 0 ? own : inheritedRootAccessOf(view, spec.task);
   const seesOtherStacks = principal.stacks.length > 0 && asksForApiSocket(spec.task.container);
   if (access.length === 0 && !seesOtherStacks) return undefined;
-  if (previous !== undefined) {
-    const { mode, task } = previous;
-    if (deepEqual({ ...spec, mode, task: { ...spec.task, forceUpdate: task.forceUpdate } }, previous)) return undefined;
-  }
   if (access.length === 0) {
     const problem = `The service "${spec.annotations.name}" has an API socket, which shows every stack`;
     return `${problem}, and ${principal.name} is limited to stacks. Remove it, or ask an admin.`;

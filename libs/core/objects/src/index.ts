@@ -214,3 +214,11 @@ export { watchOf } from './watch-request.ts';
 export { groupOfMount, usesSecret, validateVolumeSpec } from './validation/volume-spec-check.ts';
 export { STARTUP_DOMAIN, withoutStartupDns, withStartupDns } from './startup-dns.ts';
 export { API_SOCKET_LABEL, asksForApiSocket, withApiSocket } from './api-socket.ts';
+export {
+  DEFAULT_REDIS_RETENTION,
+  EMBEDDED_ARCHIVE,
+  isArchiveFile,
+  parseRedisUrl,
+  type RedisAddress,
+  validateRedisArchive,
+} from './redis-archive.ts';

@@ -47,6 +47,9 @@ export const LEVEL_OF_USERS = 7;
 /** From this level on the cluster may have an unlock key. */
 export const LEVEL_OF_AUTOLOCK = 7;
 
+/** From this level on the archive may be in Redis. */
+export const LEVEL_OF_REDIS_ARCHIVE = 7;
+
 /** From this level on a service may ask for an API socket, which an older scheduler would overlook. */
 export const LEVEL_OF_API_SOCKETS = 7;
 

@@ -1,21 +1,24 @@
-import type { Service, Volume } from '@skep/contracts';
-import { containerFilesOf, usesSecret } from '@skep/objects';
+import type { Cluster, Service, Volume } from '@skep/contracts';
+import { containerFilesOf, isArchiveFile, usesSecret } from '@skep/objects';
 import type { ObjectKind, StoreView } from './types.ts';
 
 /**
- * A service whose tasks could not start without the secret or config, or a volume whose plugin needs the secret;
- * undefined for every other kind. Looked for when a removal is applied, and not only before it is proposed: something
- * may have come to use it in between.
+ * A service whose tasks could not start without the secret or config, a volume whose plugin needs the secret, or the
+ * cluster if its archive does; undefined for every other kind. Looked for when a removal is applied, and not only
+ * before it is proposed: something may have come to use it in between.
  */
 export function userOfFile(
-  view: Pick<StoreView, 'list'>,
+  view: Pick<StoreView, 'list' | 'cluster'>,
   kind: ObjectKind,
   id: string,
 ):
   | { readonly kind: 'service'; readonly object: Service }
   | { readonly kind: 'volume'; readonly object: Volume }
+  | { readonly kind: 'cluster'; readonly object: Cluster }
   | undefined {
   if (kind !== 'secret' && kind !== 'config') return undefined;
+  const cluster = view.cluster();
+  if (cluster !== undefined && isArchiveFile(cluster, id)) return { kind: 'cluster', object: cluster };
   const service = view.list('service').find(({ spec }) => {
     return containerFilesOf(spec.task.container).some((file) => file.id === id);
   });

@@ -1,4 +1,5 @@
 import type {
+  ArchiveSettingsMethods,
   AuditMethods,
   ContainersMethods,
   ControlMethods,
@@ -21,6 +22,7 @@ export interface OperatorServices {
   readonly DockerApi: DockerApiMethods;
   readonly Containers: ContainersMethods;
   readonly Usage: UsageMethods;
+  readonly ArchiveSettings: ArchiveSettingsMethods;
   readonly Users: UsersMethods;
   readonly Audit: AuditMethods;
 }
@@ -129,6 +131,10 @@ export const OPERATOR_METHODS: MethodTable = {
   Usage: {
     // Only the leader has the workers' samples. The handler leaves other stacks' tasks out before it sums.
     watchUsage: { effect: 'read', runs: 'leader', object: 'task', role: 'viewer' },
+  },
+  ArchiveSettings: {
+    updateArchive: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
+    checkArchive: { effect: 'read', runs: 'here', object: 'cluster', role: 'viewer' },
   },
   Users: {
     createUser: { effect: 'write', runs: 'leader', object: 'user', role: 'admin' },

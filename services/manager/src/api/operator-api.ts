@@ -4,6 +4,7 @@ import { auditHandlers } from './audit/audit-handlers.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
 import { StoreAccess } from './base/store-access.ts';
+import { type ArchiveSettingsDependencies, archiveSettingsHandlers } from './cluster/archive-settings.ts';
 import { tunnelRequester } from './cluster/tunnels.ts';
 import { type ContainerDependencies, createContainerHandlers } from './containers/container-handlers.ts';
 import { createControlHandlers } from './control-handlers.ts';
@@ -18,6 +19,7 @@ export type OperatorApi = { readonly [S in keyof OperatorServices]: RpcHandlers<
 
 export interface OperatorApiDependencies
   extends ControlDependencies,
+    ArchiveSettingsDependencies,
     ContainerDependencies,
     UserDependencies,
     PipelineDependencies {
@@ -41,6 +43,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Control: createControlHandlers(dependencies),
     Containers: createContainerHandlers(dependencies),
     Usage: { watchUsage: dependencies.watchUsage },
+    ArchiveSettings: archiveSettingsHandlers(access, dependencies),
     Users: userHandlers(access, dependencies),
     Audit: auditHandlers(access, dependencies.audit),
     Logs: { subscribeLogs: dependencies.subscribeLogs },
@@ -61,6 +64,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Control: wrapService('Control'),
     Containers: wrapService('Containers'),
     Usage: wrapService('Usage'),
+    ArchiveSettings: wrapService('ArchiveSettings'),
     Users: wrapService('Users'),
     Audit: wrapService('Audit'),
     Logs: wrapService('Logs'),

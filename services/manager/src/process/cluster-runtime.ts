@@ -64,6 +64,7 @@ import { LeaderDuties } from './leader-duties.ts';
 import { PROPOSAL_DEADLINE_MS } from '../reconcile/propose-changes.ts';
 import { DEFAULT_LISTEN_ADDRESS } from '../local-node/addresses.ts';
 import { ArchiveHolder } from '../history/archive-holder.ts';
+import { findRedisProblem, RedisFollower } from '../history/redis-follower.ts';
 import { LogBroker } from '../logs/log-broker.ts';
 import { createLogBrokerHandlers, logSubscriber } from '../logs/log-handlers.ts';
 import { GrpcRaftTransport } from '../raft-node/grpc-transport.ts';
@@ -161,6 +162,7 @@ export class ClusterRuntime implements Runnable {
       watchUsage: (...call) => this.watchUsage(...call),
       dialNode: tunnels.dialNode,
       dialDockerApi: dockerApiDialer(options.dockerApi),
+      findRedisProblem: (settings, signal) => findRedisProblem(store.view, settings, signal),
       volumeDenial: (...question) => findServiceVolumeDenial({ view: store.view, pool: this.pool }, ...question),
       engines: new EngineObserver(this.pool),
       isNetworkApplied: () => this.dispatcher?.isNetworkApplied ?? true,
@@ -330,9 +332,10 @@ export class ClusterRuntime implements Runnable {
       leaderClient: () => this.leaderLink.client<CaMethods>('Ca'),
     });
     const autolock = new LockFollower({ store: this.store, lock: this.options.stateDirectory.lock, clock, logger });
+    const redis = new RedisFollower(this.store, this.archives);
     const tlsPort = new TlsPort({ ...this.options, store: this.store });
     try {
-      const parts = [this.store, this.onceInitialised(duties), autolock, certificate, tlsPort];
+      const parts = [this.store, redis, this.onceInitialised(duties), autolock, certificate, tlsPort];
       await new RunnableGroup('cluster', parts, logger).run(signal);
     } finally {
       unfollow();

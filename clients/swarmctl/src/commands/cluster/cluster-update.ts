@@ -19,6 +19,7 @@ import { changeLogDriver } from '../../spec/node-access.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
+import { addArchiveFlags, readArchiveFlags } from './cluster-archive.ts';
 import { setAutolock } from './cluster-autolock.ts';
 
 /** `swarmctl cluster update` */
@@ -53,12 +54,14 @@ export function addClusterUpdate(parent: Command, terminal: Terminal): void {
     .option('--log-driver <name>', "Default log driver for tasks; '' for the engine's default")
     .addOption(repeatable('--log-opt <NAME=VALUE>', 'Log driver option'));
   addImageCollectionFlags(command);
+  addArchiveFlags(command);
   addHostFlag(command);
   command.addHelpText('after', EXAMPLES);
   command.action(async (flags: Readonly<Record<string, unknown>>) => {
     const reader = new FlagReader(flags, 'update');
     const autolock = reader.switch('autolock');
-    if (!reader.hasAny(NAMES) && autolock === undefined) {
+    const archive = readArchiveFlags(reader);
+    if (!reader.hasAny(NAMES) && autolock === undefined && archive === undefined) {
       throw new CliError(
         'usage',
         'No setting was specified. See "swarmctl cluster update --help" for the available flags.',
@@ -66,6 +69,8 @@ export function addClusterUpdate(parent: Command, terminal: Terminal): void {
     }
     warn(terminal, ...malformedLogOptions(reader));
     await withConnection(addressFor(command, terminal), async (connection) => {
+      // First, because it is the most likely to be refused.
+      if (archive !== undefined) await connection.archiveSettings.updateArchive(archive, READ);
       if (reader.hasAny(NAMES)) await update(connection, reader);
       if (autolock !== undefined) await setAutolock(connection, terminal, autolock);
       printLine(terminal.out, 'Updated.');
@@ -103,6 +108,7 @@ Examples:
   swarmctl cluster update --image-high 80 --image-low 70
   swarmctl cluster update --log-driver local --log-opt max-size=10m
   swarmctl cluster update --prometheus-url http://prometheus.example.com:9090
+  swarmctl cluster update --archive redis://redis.example.com --archive-password-secret redis-password
   swarmctl cluster update --allow-privileged`;
 
 /** Adds the image cleanup flags, for the cluster or for one node. */

@@ -5,6 +5,7 @@ import { addInspectFlags, type InspectFlags, printInspection } from '../../outpu
 import { listNodes, nodeNamer, READ } from '../../client/listing.ts';
 import { describeCluster } from '../../output/cluster-description.ts';
 import type { Terminal } from '../../cli/terminal.ts';
+import { checkArchive } from './cluster-archive.ts';
 import { addClusterUnlock, addClusterUnlockKey } from './cluster-autolock.ts';
 import { addClusterBackup } from './cluster-backup.ts';
 import { addClusterCa } from './cluster-ca.ts';
@@ -34,18 +35,20 @@ function addClusterInspect(parent: Command, terminal: Terminal): void {
   addInspectFlags(command);
   addHostFlag(command);
   command.action(async (flags: InspectFlags) => {
-    await withConnection(addressFor(command, terminal), async ({ control }) => {
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const { control } = connection;
       const [{ cluster, addressPools }, status, { nodes }] = await Promise.all([
         control.getCluster({}, READ),
         control.getManagerStatus({}, READ),
         listNodes(control),
       ]);
+      const archive = await checkArchive(connection, cluster);
       await printInspection(
         terminal.out,
         flags,
         {
-          objects: [{ ...cluster, managerStatus: status, addressPools }],
-          pretty: () => [describeCluster({ cluster, addressPools }, status, nodeNamer(nodes))],
+          objects: [{ ...cluster, managerStatus: status, addressPools, ...archive }],
+          pretty: () => [describeCluster({ cluster, addressPools, ...archive }, status, nodeNamer(nodes))],
         },
         control,
       );

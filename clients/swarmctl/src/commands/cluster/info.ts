@@ -8,6 +8,7 @@ import { describeCluster } from '../../output/cluster-description.ts';
 import { checkFormat, printJson } from '../../output/format.ts';
 import { renderPairs } from '../../output/table.ts';
 import type { Terminal } from '../../cli/terminal.ts';
+import { checkArchive } from './cluster-archive.ts';
 
 /** `swarmctl info`, which also works on a worker and on a machine that is in no cluster. */
 export function addInfo(program: Command, terminal: Terminal): void {
@@ -53,14 +54,16 @@ function describeNode(status: GetLocalStatusResponse): string {
   ]);
 }
 
-async function readCluster({ control }: Connection): Promise<{ cluster: unknown; description: string }> {
+async function readCluster(connection: Connection): Promise<{ cluster: unknown; description: string }> {
+  const { control } = connection;
   const [{ cluster, addressPools }, managerStatus, { nodes }] = await Promise.all([
     control.getCluster({}, READ),
     control.getManagerStatus({}, READ),
     listNodes(control),
   ]);
+  const archive = await checkArchive(connection, cluster);
   return {
-    cluster: { ...cluster, managerStatus, addressPools },
-    description: describeCluster({ cluster, addressPools }, managerStatus, nodeNamer(nodes)),
+    cluster: { ...cluster, managerStatus, addressPools, ...archive },
+    description: describeCluster({ cluster, addressPools, ...archive }, managerStatus, nodeNamer(nodes)),
   };
 }

@@ -2,6 +2,7 @@ import {
   deepEqual,
   type FileKind,
   findTemplateProblem,
+  isArchiveFile,
   TEMPLATE_EXPECTED,
   usesSecret,
   validateFileAnnotations,
@@ -108,10 +109,16 @@ function nameServices(names: readonly string[]): string {
   return `${names.length === 1 ? 'service' : 'services'} ${named}${more > 0 ? ` and ${more} more` : ''}`;
 }
 
-/** Refused while services or volumes use it: the store checks again when the removal is applied. */
+/** Refused while services, volumes or the archive use it: the store checks again when the removal is applied. */
 export function planFileRemoval(view: StoreView, kind: FileKind, file: File<FileKind>): WritePlan<string> {
   const { id, meta, spec } = file;
   const name = `The ${kind} "${spec.annotations.name}"`;
+  if (isArchiveFile(view.cluster(), id)) {
+    throw new RpcError(
+      'failed-precondition',
+      `${name} is in use by the archive in Redis. Replace it with "swarmctl cluster update" first.`,
+    );
+  }
   const users = servicesWithFile(view, id);
   if (users.length > 0) {
     throw new RpcError(

@@ -1,0 +1,1 @@
+export { checkRedis, RedisArchive, type RedisArchiveOptions } from './redis-archive.ts';
