@@ -11,6 +11,8 @@ import { freePort, redisCli, relayTo, startRedis, testDirectory } from './redis/
 
 const { signal } = new AbortController();
 const EVENTS = { kind: 'events' };
+/** As the guide recommends. */
+const ACL = '~skep:* +@read +@write +@scripting +@connection -@dangerous +cluster|slots';
 const MIB = 1024 * 1024;
 
 const optionsOf = (url, others = {}) => ({
@@ -87,8 +89,7 @@ describe.skipIf(REDIS_SERVER === '')('the archive contract, on Redis in a contai
 
 describe.skipIf(REDIS_SERVER === '')('the Redis archive', () => {
   it('works as an ACL user in its own database, and says what is wrong with a login', async () => {
-    const acl = '~skep:* +@read +@write +@scripting +@connection -@dangerous';
-    const { port } = await startRedis(['requirepass other', `user skep on >hunter2 ${acl}`, 'user idle on >hunter2']);
+    const { port } = await startRedis(['requirepass other', `user skep on >hunter2 ${ACL}`, 'user idle on >hunter2']);
     const password = 'hunter2';
     for (const { run } of archiveContract) await runContractCase(run, `redis://skep@127.0.0.1:${port}/3`, { password });
     await check(`redis://skep@127.0.0.1:${port}/3`, { password });
@@ -193,6 +194,23 @@ describe.skipIf(REDIS_SERVER === '')('the Redis archive', () => {
     expect(await majors(archive)).toEqual([1, 2]);
   });
 
+  it('leaves a primary that Sentinel has replaced while it is alive, and closes every connection', async () => {
+    const primary = await startRedis(['repl-diskless-sync-delay 0']);
+    const replica = await startRedis([`replicaof 127.0.0.1 ${primary.port}`]);
+    await soon('replication', async () => (await redisCli(replica.port, 'role')).includes('connected'));
+    const { port } = await startRedis([`sentinel monitor main 127.0.0.1 ${primary.port} 1`], { isSentinel: true });
+    const subscribers = async () => (await redisCli(port, 'client', 'list')).match(/ sub=1 /g)?.length ?? 0;
+    const archive = open(`redis+sentinel://127.0.0.1:${port}/main`);
+    await add(archive, 1);
+    await soon('the subscription', async () => (await subscribers()) === 1);
+    await soon('the failover', async () => (await redisCli(port, 'sentinel', 'failover', 'main')) === 'OK');
+    await soon('the end of the first connection', async () => (await subscribers()) === 0);
+    await add(archive, 2);
+    expect(await redisCli(replica.port, 'xlen', 'skep:{c1}:events')).toBe('2');
+    await archive.close();
+    await soon('the end of the second connection', async () => (await subscribers()) === 0);
+  });
+
   it('keeps the contract on Redis Cluster over TLS, whichever node has its slot', async () => {
     const { lines, ca, cli } = await tlsSettings();
     const ports = [];
@@ -211,6 +229,8 @@ describe.skipIf(REDIS_SERVER === '')('the Redis archive', () => {
       await add(open(url, { ...login, clusterId }), 1);
       expect(await on(ports[index], 'xlen', `skep:{${clusterId}}:events`)).toBe('1');
     }
+    await on(ports[0], 'acl', 'setuser', 'skep', 'on', '>hunter2', ...ACL.split(' '));
+    await check(`rediss+cluster://skep@127.0.0.1:${ports[0]}`, { ca, password: 'hunter2', clusterId: 'b' });
     await expect(check(url, { ca, password: 'wrong' })).rejects.toThrow(/WRONGPASS/);
     const asStandalone = check(`rediss://127.0.0.1:${ports[0]}`, { ...login, clusterId: 'a' });
     await expect(asStandalone).rejects.toThrow(/use redis\+cluster/);

@@ -12,7 +12,7 @@ const URL_LENGTH_MAX = 2_048;
 const REDIS_PORT = 6379;
 const SENTINEL_PORT = 26_379;
 
-export interface RedisHost {
+interface RedisHost {
   readonly host: string;
   readonly port: number;
 }

@@ -123,7 +123,18 @@ function rpc(service: string, method: string): Rpc {
 
 const OPEN = ['Ca', 'Health'];
 const OF_NODES = ['Dispatcher', 'ImageCopies', 'LogBroker', 'TaskApi', 'Tunnels'];
-const OF_OPERATORS = ['ArchiveSettings', 'Audit', 'Containers', 'Control', 'DockerApi', 'Engines', 'Images', 'Logs', 'Usage', 'Users'];
+const OF_OPERATORS = [
+  'ArchiveSettings',
+  'Audit',
+  'Containers',
+  'Control',
+  'DockerApi',
+  'Engines',
+  'Images',
+  'Logs',
+  'Usage',
+  'Users',
+];
 /** The service whose callers an RPC has. */
 const groupOf = (service: string, method: string) => (method === 'confirmRoot' ? 'Raft' : service);
 
