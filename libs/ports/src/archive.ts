@@ -72,3 +72,8 @@ export interface Archive {
   /** Releases files and connections. Never rejects. */
   close(): Promise<void>;
 }
+
+/** Negative when `one` comes first. */
+export function comparePositions(one: ArchivePosition, other: ArchivePosition): number {
+  return one[0] - other[0] || one[1] - other[1];
+}

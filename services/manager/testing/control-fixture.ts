@@ -106,6 +106,7 @@ export function controlFixture(): ControlFixture {
     },
     selfNodeId: anId('self'),
     productVersion: '1.2.3',
+    history: { embedded: { read: async () => [], findTasks: async () => [] }, external: undefined },
     raft: {
       removeMember: async (raftId) => store.setMembers(store.members().filter((member) => member.raftId !== raftId)),
       giveUpLeadership: async () => {

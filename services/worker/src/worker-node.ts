@@ -7,7 +7,7 @@ import { IprouteHost, ProcessCommandRunner, ShellCommandRunner } from '@skep/ada
 import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
 import { RunnableGroup, SystemBootClock } from '@skep/adapter-system';
 import { type Validity, validityOf } from '@skep/adapter-x509';
-import type { ImageCopiesMethods, LogBrokerMethods, NetworkState } from '@skep/contracts';
+import type { ImageCopiesMethods, LogBrokerMethods, NetworkState, TaskOutputMethods } from '@skep/contracts';
 import type { Clock, ContainerEngine, EngineDiagnostics, Logger, Random, Runnable, Signer } from '@skep/ports';
 import { createNodeAgent, type NodeAgent, type NodeAgentDependencies } from './agent/node-agent.ts';
 import { diagnoseNode } from './doctor/node-doctor.ts';
@@ -18,6 +18,7 @@ import { hostOf, ipv6AddressBeside, sourceAddressTowards } from './identity/adve
 import { CertificateRenewal } from './identity/certificate-renewal.ts';
 import { noticingLeader } from './logs/leader-notice.ts';
 import { LogAgent } from './logs/log-agent.ts';
+import { OutputShipper } from './logs/output-shipper.ts';
 import { ImageCollector } from './images/image-collector.ts';
 import { ImageFetcher } from './images/image-fetcher.ts';
 import { ImageRecord } from './images/image-record.ts';
@@ -120,7 +121,8 @@ export class WorkerNode implements Runnable {
     await images.load();
     const fetcher = createImageFetcher(images, credentials);
     const { plugins, volumes } = createVolumeMounts(this.parts);
-    const logs = this.createLogAgent(credentials);
+    const outputs = new OutputShipper({ engine, clock, logger, observer: metrics });
+    const logs = this.createLogAgent(credentials, outputs);
     const gate = new AttachGate(clock);
     const tunnels = new TunnelAgent({ credentials, engine, gate, dockerSocketPath: settings.dockerSocketPath });
     const dockerSocket = this.createDockerSocket(credentials);
@@ -145,6 +147,7 @@ export class WorkerNode implements Runnable {
       fetcher,
       files,
       volumes,
+      outputs,
       hooks: {
         beforeCreate: async (creation) => apiSockets.beforeCreate(await dockerSocket.redirect(creation)),
         beforeStart: async (task, containerId, within) => {
@@ -300,7 +303,7 @@ export class WorkerNode implements Runnable {
     return new ApiSockets({ files, engineSocketPath: settings.dockerSocketPath, dial, logger });
   }
 
-  private createLogAgent(credentials: NodeCredentials): LogAgent {
+  private createLogAgent(credentials: NodeCredentials, outputs: OutputShipper): LogAgent {
     const { engine, clock, random, logger } = this.parts;
     return new LogAgent({
       engine,
@@ -309,7 +312,11 @@ export class WorkerNode implements Runnable {
       logger,
       connect: (address) => {
         const channel = new RpcChannel({ address, credentials, keepConnected: false });
-        return { client: channel.client<LogBrokerMethods>('LogBroker'), close: () => channel.close() };
+        return {
+          client: channel.client<LogBrokerMethods>('LogBroker'),
+          shipOutput: (signal) => outputs.serve(channel.client<TaskOutputMethods>('TaskOutput'), signal),
+          close: () => channel.close(),
+        };
       },
     });
   }

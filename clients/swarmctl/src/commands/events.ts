@@ -144,6 +144,7 @@ async function follow({ control, request, since, flags, terminal, signal }: Foll
       const wanted = sinceVersion === undefined ? { ...request, ...since } : { ...request, sinceVersion };
       for await (const response of control.watch(wanted, { signal })) {
         if (!hasBegun) warnOfGap(since, response, terminal);
+        if (response.warning !== undefined) warn(terminal, `${response.warning}.`);
         hasBegun = true;
         isResuming = false;
         lines.push(...linesOf(response, flags));
@@ -169,9 +170,9 @@ function isLost(error: unknown): boolean {
   return isFailedCall(error) && (failedWith(error, 'unavailable') || failedWith(error, 'deadline-exceeded'));
 }
 
-function linesOf({ events, versionIndex }: WatchResponse, { format }: EventsFlags): readonly string[] {
+function linesOf({ events, versionIndex, atMs }: WatchResponse, { format }: EventsFlags): readonly string[] {
   return events.map(({ action, object: { kind, object } }) => {
-    if (format === 'json') return JSON.stringify({ version: versionIndex, action, kind, object });
+    if (format === 'json') return JSON.stringify({ version: versionIndex, atMs, action, kind, object });
     const columns = [String(versionIndex).padEnd(10), action.padEnd(8), kind.padEnd(8), object.id];
     return `${columns.join('  ')}  ${nameOf({ kind, object } as AnyObject)}`.trimEnd();
   });

@@ -47,8 +47,12 @@ export class LogNames {
     const task = await this.find(line.taskId);
     const id = this.options.noTrunc ? line.taskId : shortId(line.taskId);
     const node = await this.nodeNameOf(line.nodeId);
-    // Removed while its lines were on their way: nobody knows its slot any more.
-    if (task === undefined) return `${id}@${node}`;
+    if (task === undefined) {
+      // Removed while its lines were on their way: nobody knows its slot any more.
+      if (line.taskName === undefined) return `${id}@${node}`;
+      const name = this.options.noResolve ? line.taskName.replace(/.*(?=\.)/, line.serviceId) : line.taskName;
+      return `${name}${this.options.noTaskIds ? '' : `.${id}`}@${node}`;
+    }
     const slotWidth = this.slotWidths.get(task.serviceId) ?? 0;
     const padding = ' '.repeat(Math.max(0, slotWidth - String(task.slot).length));
     return `${taskName(task, this.options)}${this.options.noTaskIds ? '' : `.${id}`}@${node}${padding}`;

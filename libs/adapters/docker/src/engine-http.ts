@@ -6,7 +6,7 @@ const CALL_CONNECTIONS_MAX = 16;
 /** Connections held while a container uses up its grace period. */
 const STOP_CONNECTIONS_MAX = 128;
 /** Connections that stay open: events, logs, pulls. */
-const STREAM_CONNECTIONS_MAX = 256;
+const STREAM_CONNECTIONS_MAX = 512;
 /** A reply past this size is not from an engine in its senses. */
 const REPLY_BYTES_MAX = 64 * 1024 * 1024;
 

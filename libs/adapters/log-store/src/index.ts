@@ -12,3 +12,4 @@ export type { LogStoreOptions } from './log-store-options.ts';
 export { SegmentedLogStore } from './segmented-log-store.ts';
 export { readSnapshotData } from './snapshot-file.ts';
 export type { SnapshotFile } from './snapshot-file.ts';
+export { EmbeddedArchive } from './archive/embedded-archive.ts';

@@ -42,7 +42,7 @@ export interface AuditRecord {
 export interface ListAuditRecordsRequest {
   /** Only this user's records. */
   readonly user?: string;
-  /** Only records from this time on. */
+  /** Only records from this time on, including archived ones that the store no longer has. */
   readonly sinceAtMs?: number;
   /** From the previous page; empty for the first. */
   readonly pageToken: string;
@@ -56,6 +56,8 @@ export interface ListAuditRecordsResponse {
   readonly nextPageToken: string;
   /** Present in the answer to a stale read. */
   readonly staleRead?: StaleRead;
+  /** Why archived records may be missing. */
+  readonly warning?: string;
 }
 
 export interface AppendAuditRecordsRequest {

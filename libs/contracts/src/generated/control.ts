@@ -1124,7 +1124,7 @@ export interface WatchResponse {
   readonly completeSinceAtMs?: number;
   /** When the transaction was made. Absent without events, and from a manager that is too old to send it. */
   readonly atMs?: number;
-  /** In the first response: why the past events may be incomplete, such as an unavailable external archive. */
+  /** Why the past events may be incomplete, such as an unavailable external archive. */
   readonly warning?: string;
 }
 

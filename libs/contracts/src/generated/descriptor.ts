@@ -260,6 +260,13 @@ export const descriptor = {
        }
       },
       "ListAuditRecordsResponse": {
+       "oneofs": {
+        "_warning": {
+         "oneof": [
+          "warning"
+         ]
+        }
+       },
        "fields": {
         "records": {
          "rule": "repeated",
@@ -273,6 +280,13 @@ export const descriptor = {
         "staleRead": {
          "type": "StaleRead",
          "id": 3
+        },
+        "warning": {
+         "type": "string",
+         "id": 260,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -10355,6 +10369,172 @@ export const descriptor = {
         "reason": {
          "type": "string",
          "id": 2
+        }
+       }
+      },
+      "TaskOutput": {
+       "methods": {
+        "WatchArchiveMode": {
+         "requestType": "WatchArchiveModeRequest",
+         "responseType": "WatchArchiveModeResponse",
+         "responseStream": true
+        },
+        "GetOutputPosition": {
+         "requestType": "GetOutputPositionRequest",
+         "responseType": "GetOutputPositionResponse"
+        },
+        "AppendOutput": {
+         "requestType": "AppendOutputRequest",
+         "responseType": "AppendOutputResponse"
+        }
+       }
+      },
+      "OutputCopies": {
+       "methods": {
+        "WatchOutputs": {
+         "requestType": "WatchOutputsRequest",
+         "responseType": "WatchOutputsResponse",
+         "responseStream": true
+        },
+        "GetOutput": {
+         "requestType": "GetOutputRequest",
+         "responseType": "GetOutputResponse"
+        }
+       }
+      },
+      "OutputLine": {
+       "fields": {
+        "positionMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "positionCount": {
+         "type": "uint32",
+         "id": 2
+        },
+        "timestampMs": {
+         "type": "int64",
+         "id": 3
+        },
+        "stream": {
+         "type": "LogStream",
+         "id": 4
+        },
+        "data": {
+         "type": "bytes",
+         "id": 5
+        },
+        "details": {
+         "type": "string",
+         "id": 6
+        }
+       }
+      },
+      "WatchArchiveModeRequest": {
+       "fields": {}
+      },
+      "WatchArchiveModeResponse": {
+       "fields": {
+        "keepsFullLogs": {
+         "type": "bool",
+         "id": 1
+        }
+       }
+      },
+      "GetOutputPositionRequest": {
+       "fields": {
+        "taskId": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "GetOutputPositionResponse": {
+       "fields": {
+        "positionMs": {
+         "type": "int64",
+         "id": 1
+        }
+       }
+      },
+      "AppendOutputRequest": {
+       "fields": {
+        "taskId": {
+         "type": "string",
+         "id": 1
+        },
+        "lines": {
+         "rule": "repeated",
+         "type": "OutputLine",
+         "id": 2
+        },
+        "isLast": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "AppendOutputResponse": {
+       "fields": {}
+      },
+      "WatchOutputsRequest": {
+       "fields": {}
+      },
+      "StoredOutput": {
+       "fields": {
+        "taskId": {
+         "type": "string",
+         "id": 1
+        },
+        "atMs": {
+         "type": "int64",
+         "id": 2
+        }
+       }
+      },
+      "WatchOutputsResponse": {
+       "fields": {
+        "outputs": {
+         "rule": "repeated",
+         "type": "StoredOutput",
+         "id": 1
+        }
+       }
+      },
+      "GetOutputRequest": {
+       "fields": {
+        "taskId": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "GetOutputResponse": {
+       "fields": {
+        "taskName": {
+         "type": "string",
+         "id": 1
+        },
+        "serviceId": {
+         "type": "string",
+         "id": 2
+        },
+        "serviceName": {
+         "type": "string",
+         "id": 3
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 4
+        },
+        "stack": {
+         "type": "string",
+         "id": 5
+        },
+        "lines": {
+         "rule": "repeated",
+         "type": "OutputLine",
+         "id": 6
         }
        }
       },

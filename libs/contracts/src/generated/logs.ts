@@ -42,7 +42,10 @@ export type LogStream =
   | 'stderr';
 
 export interface SubscribeLogsRequest {
-  /** References to services and tasks. At least one of either is required. */
+  /**
+   * References to services and tasks. At least one of either is required. A removed service is found by its name or
+   * whole ID if it has archived output. An entry of `services` that matches no service may be a removed task's ID.
+   */
   readonly services: readonly string[];
   readonly tasks: readonly string[];
   /** Keep streaming new output. */

@@ -364,6 +364,22 @@ export type {
   ServingStatus,
 } from './health.ts';
 export type {
+  AppendOutputRequest,
+  AppendOutputResponse,
+  GetOutputPositionRequest,
+  GetOutputPositionResponse,
+  GetOutputRequest,
+  GetOutputResponse,
+  OutputCopiesMethods,
+  OutputLine,
+  StoredOutput,
+  TaskOutputMethods,
+  WatchArchiveModeRequest,
+  WatchArchiveModeResponse,
+  WatchOutputsRequest,
+  WatchOutputsResponse,
+} from './history.ts';
+export type {
   FetchImageRequest,
   FetchImageResponse,
   ImageCopiesMethods,

@@ -52,3 +52,4 @@ export type {
 } from './types.ts';
 export { selectWatch, type WatchSelection } from './watch-selection.ts';
 export { isWrittenAlike } from './written-alike.ts';
+export { timeOfCommit } from './commit-time.ts';

@@ -1,6 +1,7 @@
 import { assert, atOnce, inSteps, mustExist, type Steps } from '@skep/base';
 import type { Cluster, Meta, Node, Task } from '@skep/contracts';
 import { ChangeHistory } from './change-history.ts';
+import { noteCommitTime } from './commit-time.ts';
 import { emptyContents, replaceNode, replaceTask, type Tables } from './contents.ts';
 import { featureLevelOf, LEVEL_OF_HISTORY_IN_SNAPSHOTS, LEVEL_OF_PATCHES } from './feature-level.ts';
 import { StoreFormatError } from './format-error.ts';
@@ -134,6 +135,7 @@ export class Store implements StoreView {
       events.push(outcome);
     }
     const commit: CommitEvent = { versionIndex, events };
+    noteCommitTime(commit, transaction.atMs);
     this.remember(commit, sizeBytes);
     this.index = versionIndex;
     return { kind: 'applied', commit };

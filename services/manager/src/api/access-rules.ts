@@ -31,6 +31,8 @@ export const ACCESS_RULES: Readonly<Record<string, Readonly<Record<string, Acces
   Health: { check: 'anyone' },
   Dispatcher: { session: 'node' },
   LogBroker: { listenSubscriptions: 'node', publishLogs: 'node' },
+  TaskOutput: { watchArchiveMode: 'node', getOutputPosition: 'node', appendOutput: 'node' },
+  OutputCopies: { watchOutputs: 'raft-peer', getOutput: 'raft-peer' },
   Tunnels: { attachTunnel: 'node' },
   TaskApi: { dialTaskApi: 'node' },
   ImageCopies: { fetchImage: 'node' },

@@ -45,7 +45,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Usage: { watchUsage: dependencies.watchUsage },
     ArchiveSettings: archiveSettingsHandlers(access, dependencies),
     Users: userHandlers(access, dependencies),
-    Audit: auditHandlers(access, dependencies.audit),
+    Audit: auditHandlers(access, dependencies.audit, dependencies.history),
     Logs: { subscribeLogs: dependencies.subscribeLogs },
     DockerApi: { dialDockerApi: dependencies.dialDockerApi },
     Images: createImageHandlers(dependencies),

@@ -9,6 +9,8 @@ import { callerNameOf, sourceOf } from '../api/identity.ts';
 /** Records that wait for a leader. More are only in this manager's log. */
 const QUEUED_RECORDS_MAX = 1_000;
 const RETRY_PAUSE_MS = 1_000;
+/** A record's ID starts with its time, in base 36. */
+const ID_TIME_LENGTH = 9;
 const NAME_LENGTH_MAX = 200;
 const REASON_LENGTH_MAX = 400;
 
@@ -97,7 +99,8 @@ export class AuditLog {
     const { store, clock, random, selfNodeId } = this.options;
     const atMs = clock.wallTimeMs();
     this.sequence = (this.sequence + 1) % 36 ** 6;
-    const order = Math.floor(atMs).toString(36).padStart(9, '0') + this.sequence.toString(36).padStart(6, '0');
+    const order =
+      Math.floor(atMs).toString(36).padStart(ID_TIME_LENGTH, '0') + this.sequence.toString(36).padStart(6, '0');
     return {
       id: order + random.objectId().slice(order.length),
       meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 },
@@ -132,6 +135,11 @@ export class AuditLog {
     } while (this.queue.length > 0 && !signal.aborted);
     this.sending = undefined;
   }
+}
+
+/** 0 for an empty ID. */
+export function timeOfRecordId(id: string): number {
+  return Number.parseInt(id.slice(0, ID_TIME_LENGTH), 36) || 0;
 }
 
 /** The outcome of a call that threw. */

@@ -17,11 +17,12 @@ import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { affectsSelection, resolveSelection } from './log-selection.ts';
 import { LogSubscriptionStream, subscriptionIsOver } from './log-subscription.ts';
+import type { SentLines } from './subscribed-tasks.ts';
 
 /** Operators who read logs at a time. Each may hold a megabyte or two of lines in its stream. */
 export const SUBSCRIPTIONS_MAX = 64;
 /** A read barrier needs no more than a round of the log. */
-const READ_DEADLINE_MS = 10_000;
+export const READ_DEADLINE_MS = 10_000;
 
 export interface LogBrokerDependencies {
   readonly store: ReplicatedStore;
@@ -70,11 +71,12 @@ export class LogBroker implements Runnable {
     }
   }
 
-  /** Serves one operator. */
+  /** Serves one operator, who already has the `archived` lines. */
   async subscribe(
     request: SubscribeLogsRequest,
     context: CallContext,
     out: StreamOutput<SubscribeLogsResponse>,
+    archived: ReadonlyMap<string, SentLines> = new Map(),
   ): Promise<void> {
     const { store, clock, random, logger } = this.dependencies;
     this.mustRun();
@@ -96,7 +98,7 @@ export class LogBroker implements Runnable {
         isListening: (nodeId) => this.listeners.has(nodeId),
         notify: (nodeId) => this.listeners.get(nodeId)?.subscriptionIds.mark(id),
       },
-      { id, selection, request },
+      { id, selection, request, archived },
     );
     this.subscriptions.set(id, subscription);
     logger.debug('log-subscription-opened', { subscriptionId: id, follow: request.follow });

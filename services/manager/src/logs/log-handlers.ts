@@ -1,10 +1,22 @@
 import type { LogBrokerMethods, LogsMethods } from '@skep/contracts';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import type { LogBroker } from './log-broker.ts';
+import { HistoryReader, type HistorySources } from '../history/history-reader.ts';
+import type { ReplicatedStore } from '../replicated-store.ts';
+import { ArchivedLogs } from './archived-logs.ts';
+import { type LogBroker, READ_DEADLINE_MS } from './log-broker.ts';
 
 /** The use case behind Logs.SubscribeLogs. `broker` is undefined unless this manager leads. */
-export function logSubscriber(broker: () => LogBroker | undefined): RpcHandlers<LogsMethods>['subscribeLogs'] {
-  return (request, context, out) => mustLead(broker()).subscribe(request, context, out);
+export function logSubscriber(
+  broker: () => LogBroker | undefined,
+  store: ReplicatedStore,
+  history: HistorySources,
+): RpcHandlers<LogsMethods>['subscribeLogs'] {
+  return async (request, context, out) => {
+    const leading = mustLead(broker());
+    await store.readBarrier({ deadlineMs: READ_DEADLINE_MS });
+    const logs = new ArchivedLogs(store.view, new HistoryReader(history, context.signal), request, out);
+    await logs.run((live, liveOut, archived) => leading.subscribe(live, context, liveOut, archived));
+  };
 }
 
 /** Handlers for nodes: only the leader has a use for them. */

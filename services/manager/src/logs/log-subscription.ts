@@ -9,7 +9,7 @@ import type {
 import { type CallContext, type Clock, RpcError, type StreamOutput } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { LogSelection } from './log-selection.ts';
-import { SubscribedTasks } from './subscribed-tasks.ts';
+import { type SentLines, SubscribedTasks } from './subscribed-tasks.ts';
 
 /**
  * A node that has not begun to send for so long is left out with a warning. A worker finds the leader again within a
@@ -64,13 +64,14 @@ export class LogSubscriptionStream {
       readonly id: string;
       readonly selection: LogSelection;
       readonly request: SubscribeLogsRequest;
+      readonly archived: ReadonlyMap<string, SentLines>;
     },
   ) {
     this.parts = parts;
     this.id = options.id;
     this.selection = options.selection;
     this.follow = options.request.follow;
-    this.wanted = new SubscribedTasks(parts.view, options.selection, options.request);
+    this.wanted = new SubscribedTasks(parts.view, options.selection, options.request, options.archived);
   }
 
   /** Nodes that were told of it. */

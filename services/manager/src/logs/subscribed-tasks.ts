@@ -2,17 +2,21 @@ import type { LogTask, PublishedLine, SubscribeLogsRequest } from '@skep/contrac
 import type { StoreView } from '@skep/store';
 import { hasLog, isMissing, isSilent, type LogSelection, selectedTasks, taskName } from './log-selection.ts';
 
+/** How much of a task's log the operator has. */
+export interface SentLines {
+  isFinished: boolean;
+  /** The newest line that went to the operator, and how many of the same millisecond did. 0: none yet. */
+  lastAtMs: number;
+  lastCount: number;
+}
+
 /** A task whose log is read for a subscription. */
-interface WantedTask {
+interface WantedTask extends SentLines {
   readonly taskId: string;
   readonly serviceId: string;
   readonly nodeId: string;
   /** Began while the operator was following: read from its beginning. */
   readonly isLate: boolean;
-  isFinished: boolean;
-  /** The newest line that went to the operator, and how many of the same millisecond did. 0: none yet. */
-  lastAtMs: number;
-  lastCount: number;
 }
 
 /**
@@ -23,11 +27,19 @@ export class SubscribedTasks {
   private readonly view: StoreView;
   private readonly selection: LogSelection;
   private readonly request: SubscribeLogsRequest;
+  /** What was sent from the archive before. */
+  private readonly archived: ReadonlyMap<string, SentLines>;
   private readonly tasks = new Map<string, WantedTask>();
   private isFirstLook = true;
 
-  constructor(view: StoreView, selection: LogSelection, request: SubscribeLogsRequest) {
+  constructor(
+    view: StoreView,
+    selection: LogSelection,
+    request: SubscribeLogsRequest,
+    archived: ReadonlyMap<string, SentLines>,
+  ) {
     this.view = view;
+    this.archived = archived;
     this.selection = selection;
     this.request = request;
   }
@@ -120,6 +132,7 @@ export class SubscribedTasks {
   private want(taskId: string, serviceId: string, nodeId: string): void {
     if (this.tasks.has(taskId)) return;
     const isLate = !this.isFirstLook;
-    this.tasks.set(taskId, { taskId, serviceId, nodeId, isLate, isFinished: false, lastAtMs: 0, lastCount: 0 });
+    const sent = this.archived.get(taskId) ?? { isFinished: false, lastAtMs: 0, lastCount: 0 };
+    this.tasks.set(taskId, { taskId, serviceId, nodeId, isLate, ...sent });
   }
 }

@@ -9,10 +9,12 @@ import type {
   HealthMethods,
   ImageCopiesMethods,
   LogBrokerMethods,
+  OutputCopiesMethods,
   RaftMembershipMethods,
   RaftMethods,
   Task,
   TaskApiMethods,
+  TaskOutputMethods,
   TunnelsMethods,
 } from '@skep/contracts';
 import {
@@ -65,6 +67,7 @@ import { PROPOSAL_DEADLINE_MS } from '../reconcile/propose-changes.ts';
 import { DEFAULT_LISTEN_ADDRESS } from '../local-node/addresses.ts';
 import { ArchiveHolder } from '../history/archive-holder.ts';
 import { findRedisProblem, RedisFollower } from '../history/redis-follower.ts';
+import { History } from '../history/history.ts';
 import { LogBroker } from '../logs/log-broker.ts';
 import { createLogBrokerHandlers, logSubscriber } from '../logs/log-handlers.ts';
 import { GrpcRaftTransport } from '../raft-node/grpc-transport.ts';
@@ -119,6 +122,7 @@ export class ClusterRuntime implements Runnable {
   private readonly options: ClusterRuntimeOptions;
   private readonly server: RpcServer;
   private readonly leaderLink: LeaderLink;
+  private readonly history: History;
   private dispatcher: Dispatcher | undefined;
   private logBroker: LogBroker | undefined;
   private usageMonitor: UsageMonitor | undefined;
@@ -141,6 +145,8 @@ export class ClusterRuntime implements Runnable {
       selfNodeId: this.nodeId,
       append: (records, signal) => this.api.Audit.appendAuditRecords({ records }, ownCall(signal)),
     });
+    const { archives } = this;
+    this.history = new History({ ...options, store, archives, selfNodeId: this.nodeId, observer: options.metrics });
     this.guard = new AccessGuard({ store, clock, audit: this.audit });
     // A tunnel is this manager's own; whoever uses it was authorised before.
     const tunnels = new TunnelBroker({
@@ -158,7 +164,8 @@ export class ClusterRuntime implements Runnable {
       audit: this.audit,
       signer,
       leaderClient: (service) => this.leaderLink.client(service),
-      subscribeLogs: logSubscriber(logBroker),
+      subscribeLogs: logSubscriber(logBroker, store, this.history),
+      history: this.history,
       watchUsage: (...call) => this.watchUsage(...call),
       dialNode: tunnels.dialNode,
       dialDockerApi: dockerApiDialer(options.dockerApi),
@@ -208,6 +215,8 @@ export class ClusterRuntime implements Runnable {
     const dispatcher = createDispatcherHandlers(store, () => this.dispatcher);
     this.serve<DispatcherMethods>('Dispatcher', dispatcher);
     this.serve<LogBrokerMethods>('LogBroker', createLogBrokerHandlers(logBroker));
+    this.serve<TaskOutputMethods>('TaskOutput', this.history.intake.handlers());
+    this.serve<OutputCopiesMethods>('OutputCopies', this.history.copies.handlers());
     const health = createHealthHandlers(() => store);
     this.serve<HealthMethods>('Health', health);
   }
@@ -335,7 +344,7 @@ export class ClusterRuntime implements Runnable {
     const redis = new RedisFollower(this.store, this.archives);
     const tlsPort = new TlsPort({ ...this.options, store: this.store });
     try {
-      const parts = [this.store, redis, this.onceInitialised(duties), autolock, certificate, tlsPort];
+      const parts = [this.store, redis, this.onceInitialised(duties), this.history, autolock, certificate, tlsPort];
       await new RunnableGroup('cluster', parts, logger).run(signal);
     } finally {
       unfollow();

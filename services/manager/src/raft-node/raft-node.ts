@@ -38,6 +38,8 @@ import { openSealedDirectory } from './sealed-log-store.ts';
 export class RaftNode implements ReplicatedStore, Runnable {
   readonly name = 'raft';
   readonly raftId: RaftId;
+  /** Awaited while the previous data key is still on disk, for other files that it encrypts. */
+  onDataKeyRotated: () => Promise<void> = () => Promise.resolve();
   private readonly options: RaftNodeOptions;
   private readonly observer: RaftObserver;
   private readonly member: RecoveredMember;
@@ -194,6 +196,7 @@ export class RaftNode implements ReplicatedStore, Runnable {
     const keyCheck = keyCheckOf(dataKey);
     await logStore.rotateDataKey(dataKey);
     options.logger.info('data-key-rotated', { keyCheck: Buffer.from(keyCheck).toString('hex') });
+    await this.onDataKeyRotated();
     await loop.snapshots.saveNow();
     return { keyCheck, filesOfEarlierKeys: await logStore.filesOfEarlierKeys() };
   }

@@ -3,17 +3,18 @@ import { Counter, Gauge, Histogram, LATENCY_BUCKETS_SECONDS, type Registry } fro
 import { inSteps, raise, type Steps } from '@skep/base';
 import { type AutoscaleOutcome, enums, type VolumeDeed } from '@skep/contracts';
 import { isJob } from '@skep/objects';
-import type { Clock } from '@skep/ports';
+import type { ArchiveStream, Clock } from '@skep/ports';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import type { AutoscaleObserver } from '../controllers/autoscaling/autoscaler.ts';
 import { taskCounts } from '../api/base/service-status.ts';
+import type { ArchiveObserver } from '../history/archive-feeds.ts';
 import { timeSliced } from '../reconcile/time-slice.ts';
 import type { RaftObserver } from '../raft-node/options.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { VolumeObserver } from '../controllers/volume-controller.ts';
 
 /** Series of a manager, all under `skep_`. Gauges are read from the store when they are scraped. */
-export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeObserver {
+export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeObserver, ArchiveObserver {
   private readonly clock: Clock;
   private readonly proposals: Histogram;
   private readonly logWrites: Histogram;
@@ -24,6 +25,7 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
   private readonly autoscaling: Counter<'outcome'>;
   private readonly autoscaleQueries: Counter<'outcome'>;
   private readonly volumeCalls: Counter<'deed' | 'outcome'>;
+  private readonly archiveDrops: Counter<'kind'>;
   private readonly registry: Registry;
 
   constructor(registry: Registry, clock: Clock) {
@@ -79,6 +81,17 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
     for (const deed of Object.keys(enums.VolumeDeed)) {
       for (const outcome of ['ok', 'failed']) this.volumeCalls.inc({ deed, outcome }, 0);
     }
+    this.archiveDrops = new Counter({
+      name: 'skep_archive_dropped_total',
+      help: 'Events, audit records and log lines that did not reach an archive, by kind.',
+      labelNames: ['kind'],
+      registers: [registry],
+    });
+    for (const kind of ['events', 'audit', 'logs']) this.archiveDrops.inc({ kind }, 0);
+  }
+
+  observeArchiveDrop(kind: ArchiveStream['kind'], count: number): void {
+    this.archiveDrops.inc({ kind }, count);
   }
 
   observeAutoscaling(outcome: AutoscaleOutcome): void {

@@ -16,7 +16,7 @@ import type { WakeSignal } from '../wake-signal.ts';
 export interface NodeAgentDependencies
   extends Pick<
       TaskExecutorDependencies,
-      'identity' | 'images' | 'fetcher' | 'hasProcess' | 'signalProcess' | 'diagnostics' | 'hooks'
+      'identity' | 'images' | 'fetcher' | 'hasProcess' | 'signalProcess' | 'diagnostics' | 'hooks' | 'outputs'
     >,
     Pick<NodeDescriberOptions, 'hostname' | 'genericResources' | 'sysctl'>,
     Pick<
@@ -80,6 +80,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
     network,
     diagnostics: parts.diagnostics,
     hooks: parts.hooks,
+    outputs: parts.outputs,
     reporter,
     file: parts.assignmentFile,
     identity,

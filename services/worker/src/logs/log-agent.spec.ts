@@ -153,7 +153,11 @@ beforeEach(async () => {
     logger: silent,
     connect: (address) => {
       const channel = new RpcChannel({ address, keepConnected: false });
-      return { client: channel.client<LogBrokerMethods>('LogBroker'), close: () => channel.close() };
+      return {
+        client: channel.client<LogBrokerMethods>('LogBroker'),
+        shipOutput: async () => undefined,
+        close: () => channel.close(),
+      };
     },
   });
   stop = new AbortController();

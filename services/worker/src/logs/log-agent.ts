@@ -19,6 +19,8 @@ const IDLE_MS = 60_000;
 /** A connection to the leader's broker. */
 export interface LogBrokerLink {
   readonly client: RpcClient<LogBrokerMethods>;
+  /** Sends output to the archive over this connection until the signal aborts. */
+  shipOutput(signal: AbortSignal): Promise<void>;
   close(): void;
 }
 
@@ -88,7 +90,8 @@ export class LogAgent implements Runnable {
   private async listen(address: string, signal: AbortSignal): Promise<void> {
     const link = this.parts.connect(address);
     const publications = new Map<string, LogPublication>();
-    const running = new Set<Promise<void>>();
+    const over = new AbortController();
+    const running = new Set([link.shipOutput(over.signal)]);
     try {
       for await (const response of link.client.listenSubscriptions({}, { signal })) {
         this.backOff.reset();
@@ -98,6 +101,7 @@ export class LogAgent implements Runnable {
         running.add(run);
       }
     } finally {
+      over.abort();
       for (const publication of publications.values()) publication.close();
       await Promise.all(running);
       link.close();

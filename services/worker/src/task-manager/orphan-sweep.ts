@@ -1,11 +1,13 @@
 import { DEFAULT_STOP_GRACE_PERIOD_MS } from '@skep/objects';
 import type { ContainerEngine, ContainerInspection, Logger } from '@skep/ports';
+import type { OutputCapture } from '../logs/output-shipper.ts';
 import type { NetworkAgent } from '../network/model/network-agent.ts';
 import { NODE_ID_LABEL, TASK_ID_LABEL } from './container-creation.ts';
 
 export interface OrphanSweepDependencies {
   readonly engine: ContainerEngine;
   readonly network: NetworkAgent;
+  readonly outputs?: OutputCapture | undefined;
   readonly logger: Logger;
   readonly nodeId: string;
   /** Checked again just before each removal, because assignments keep changing. */
@@ -34,5 +36,6 @@ async function removeIfOrphan(
   logger.info('orphan-removed', { taskId, containerId: container.id, name: container.name });
   await engine.stopContainer(container.id, DEFAULT_STOP_GRACE_PERIOD_MS, signal);
   network.taskStopped(taskId);
+  await parts.outputs?.beforeRemove(taskId, container);
   await engine.removeContainer(container.id, signal);
 }

@@ -32,6 +32,7 @@ export interface TaskExecutorDependencies {
   readonly network: NetworkAgent;
   readonly diagnostics?: TaskRunnerDependencies['diagnostics'];
   readonly hooks?: TaskRunnerDependencies['hooks'];
+  readonly outputs?: TaskRunnerDependencies['outputs'];
   readonly reporter: Reporter;
   readonly file: Pick<AssignmentFile, 'load' | 'save'>;
   readonly identity: WorkerIdentity;
@@ -91,6 +92,7 @@ export class TaskExecutor implements Runnable {
       volumes,
       diagnostics: parts.diagnostics,
       hooks: parts.hooks,
+      outputs: parts.outputs,
       partitionedMs: parts.partitionedMs,
       hasProcess: parts.hasProcess,
       signalProcess: parts.signalProcess,
@@ -298,13 +300,13 @@ export class TaskExecutor implements Runnable {
   }
 
   private async sweep(signal: AbortSignal): Promise<void> {
-    const { engine, network, files, logger, identity } = this.parts;
+    const { engine, network, files, outputs, logger, identity } = this.parts;
     const isAssigned = (taskId: string): boolean => this.wanted.has(taskId) || this.runners.has(taskId);
     while (!signal.aborted) {
       await this.sweepWake.wait(RESYNC_PERIOD_MS, signal);
       if (signal.aborted || !this.hasFullSet) continue;
       try {
-        await sweepOrphans({ engine, network, logger, nodeId: identity.nodeId, isAssigned }, signal);
+        await sweepOrphans({ engine, network, outputs, logger, nodeId: identity.nodeId, isAssigned }, signal);
         files.sweep(isAssigned);
       } catch (error) {
         if (!signal.aborted) logger.warn('orphan-sweep-failed', { error: String(error) });

@@ -218,6 +218,7 @@ export class TaskRunner {
       container = this.takeEnd() ?? (await findContainer(this.parts, this.assigned, containerId, signal));
       if (container?.status === 'running') this.seen = container;
       this.absence.end();
+      this.parts.outputs?.note(this.taskId, container);
     } catch (error) {
       if (signal.aborted) return 0;
       this.absence.begin(error);
@@ -295,6 +296,7 @@ export class TaskRunner {
       case 'start': {
         if (container === undefined) return { kind: 'observed', container: undefined };
         const started = await startContainer(parts, assigned, container, signals);
+        parts.outputs?.note(this.taskId, started);
         if (started?.status === 'running') this.attachedRun = runOf(started);
         return { kind: 'observed', container: this.toFacts(started) };
       }
@@ -304,10 +306,13 @@ export class TaskRunner {
         const probeOutput = await findProbeOutput(parts, container, signals.process);
         await stopContainer(parts, assigned, container, signals);
         const stopped = await findContainer(parts, assigned, container.id, signals.process);
+        parts.outputs?.note(this.taskId, stopped);
         return { kind: 'stopped', container: this.toFacts(stopped), probeOutput };
       }
       case 'remove': {
-        if (container !== undefined) await parts.engine.removeContainer(container.id, signals.process);
+        if (container === undefined) return { kind: 'removed' };
+        await parts.outputs?.beforeRemove(this.taskId, container);
+        await parts.engine.removeContainer(container.id, signals.process);
         return { kind: 'removed' };
       }
       case 'wait':

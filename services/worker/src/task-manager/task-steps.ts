@@ -15,6 +15,7 @@ import {
   type FileOwner,
   type MountedFile,
 } from '@skep/ports';
+import type { OutputCapture } from '../logs/output-shipper.ts';
 import type { ImageFetcher } from '../images/image-fetcher.ts';
 import type { ImageRecord } from '../images/image-record.ts';
 import type { NetworkAgent, TaskNetworking } from '../network/model/network-agent.ts';
@@ -58,6 +59,7 @@ export interface TaskStepDependencies {
     readonly remove: (taskId: string) => void;
   };
   readonly hooks?: TaskHooks | undefined;
+  readonly outputs?: OutputCapture | undefined;
   /** Bounds the pulls that run at a time. */
   readonly pulls: Permits;
   /** Bounds the creations and starts that run at a time. */

@@ -3,6 +3,7 @@ import { enums, type NetworkState, type TaskState } from '@skep/contracts';
 import type { DiskUsage } from '@skep/ports';
 import { DRIFT_KINDS, type DriftKind } from '../network/model/drift.ts';
 import type { ImageObserver } from '../images/image-collector.ts';
+import type { OutputObserver } from '../logs/last-outputs.ts';
 import type { SessionObserver } from '../session/session-loop.ts';
 import type { UsageMeter } from '../usage/usage-meter.ts';
 import { registerTaskSeries } from './task-series.ts';
@@ -25,7 +26,7 @@ const CONTAINER_VERBS = [
 export type ContainerVerb = (typeof CONTAINER_VERBS)[number];
 
 /** Series of a worker, under `skep_worker_` and `skep_task_`. Every fixed label value is there from the start, at 0. */
-export class WorkerMetrics implements SessionObserver, ImageObserver {
+export class WorkerMetrics implements SessionObserver, OutputObserver, ImageObserver {
   private readonly operations: Counter<'verb' | 'outcome'>;
   private readonly durations: Histogram<'verb'>;
   private readonly sessionConnected: Gauge;
@@ -36,6 +37,7 @@ export class WorkerMetrics implements SessionObserver, ImageObserver {
   private readonly virtualIpBackends: Gauge<'network' | 'service'>;
   private readonly diskUsed: Gauge;
   private readonly diskSize: Gauge;
+  private readonly outputDrops: Counter;
   private readonly imagesRemoved: Counter;
   private readonly imageBytesRemoved: Counter;
   private countTasks: () => ReadonlyMap<TaskState, number> = () => new Map();
@@ -105,6 +107,11 @@ export class WorkerMetrics implements SessionObserver, ImageObserver {
       help: "Size of the disk that holds the engine's images.",
       registers,
     });
+    this.outputDrops = new Counter({
+      name: 'skep_worker_archive_dropped_total',
+      help: 'Ended tasks whose last output did not reach the archive.',
+      registers,
+    });
     this.imagesRemoved = new Counter({
       name: `${images}s_removed_total`,
       help: 'Images removed because the disk was too full.',
@@ -118,6 +125,10 @@ export class WorkerMetrics implements SessionObserver, ImageObserver {
     this.registerTasks(registry);
     this.registerHealth(registry);
     registerTaskSeries(registry, async () => (await this.usage?.measureAll()) ?? []);
+  }
+
+  observeOutputDrop(): void {
+    this.outputDrops.inc();
   }
 
   /** From now on the node's health is read by asking these. A machine that is no node has no certificate. */

@@ -2,6 +2,7 @@ import type { AuditRecord } from '@skep/contracts';
 import { READ, readPages } from '@skep/deploy/control';
 import type { Command } from 'commander';
 import type { Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { checkFormat, printJson } from '../../output/format.ts';
@@ -28,7 +29,7 @@ export function addAudit(program: Command, terminal: Terminal): void {
     .command('audit')
     .description('Show who changed what, and what was denied')
     .option('--user <name>', 'Only show the records of this user')
-    .option('--since <when>', 'Only show records since a duration (24h, 7d) or a timestamp')
+    .option('--since <when>', 'Show records since a duration (24h, 7d) or a timestamp, including archived ones')
     .option('--format <format>', 'Output format: table or json')
     .addHelpText('after', HELP);
   addHostFlag(command);
@@ -44,6 +45,7 @@ export function addAudit(program: Command, terminal: Terminal): void {
       readPages((pageToken) => audit.listAuditRecords({ ...selection, pageToken }, READ)),
     );
     for (const { staleRead } of pages) if (staleRead !== undefined) endpoint.onStaleRead?.(staleRead);
+    for (const warning of new Set(pages.flatMap((page) => page.warning ?? []))) warn(terminal, `${warning}.`);
     const records = pages.flatMap((page) => page.records);
     if (flags.format === 'json') printJson(terminal.out, records.map(toJson));
     else terminal.out.write(renderTable(['TIME', 'USER', 'FROM', 'ACTION', 'OBJECT', 'OUTCOME'], records.map(toRow)));

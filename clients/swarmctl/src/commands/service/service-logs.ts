@@ -34,7 +34,7 @@ export function addServiceLogs(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('logs')
     .description('Fetch the logs of services or tasks')
-    .argument('<service|task...>', 'Service names or IDs, or task IDs')
+    .argument('<service|task...>', 'Service names or IDs, or task IDs, including removed ones')
     .option('-f, --follow', 'Follow log output, including that of tasks started later')
     .option('-n, --tail <lines>', "Number of lines to show from the end of each task's log", 'all')
     .option('--since <time>', 'Show logs since a timestamp (2026-01-02T13:23:37Z) or a duration (42m)')
@@ -69,8 +69,17 @@ export function addServiceLogs(parent: Command, terminal: Terminal): void {
         { stdout: terminal.out, stderr: terminal.err },
         { timestamps: flags.timestamps === true, prefixOf: (line) => names.prefixOf(line), isFinite: !range.follow },
       );
-      const request = { ...range, services: found.services.map(({ id }) => id), tasks: found.taskIds };
-      await printAll(connection, request, printer, terminal);
+      const services = [...found.services.map(({ id }) => id), ...found.unknown];
+      await printAll(connection, { ...range, services, tasks: found.taskIds }, printer, terminal).catch(
+        (error: unknown) => {
+          const missing = found.unknown.find((reference) => String(error).includes(`"${reference}"`));
+          if (missing === undefined || !failedWith(error, 'not-found')) throw error;
+          throw new CliError(
+            'failed',
+            `No service or task "${missing}" was found. List services with "swarmctl service ls".`,
+          );
+        },
+      );
     });
   });
 }
@@ -110,32 +119,23 @@ async function printAll(
   });
 }
 
-/** Each reference as a service, else as a task. */
+/** Each reference as a service, else as a task. The manager looks for the unknown ones in the archive. */
 async function resolve(
   control: Connection['control'],
   references: readonly string[],
-): Promise<{ readonly services: readonly Service[]; readonly taskIds: readonly string[] }> {
-  const services: Service[] = [];
-  const taskIds: string[] = [];
+): Promise<{ readonly services: Service[]; readonly taskIds: string[]; readonly unknown: string[] }> {
+  const found = { services: [] as Service[], taskIds: [] as string[], unknown: [] as string[] };
   for (const reference of references) {
-    try {
-      services.push((await control.getService({ reference }, READ)).service);
-    } catch (error) {
-      if (!failedWith(error, 'not-found')) throw error;
-      taskIds.push(await taskIdOf(control, reference));
-    }
+    const service = (await control.getService({ reference }, READ).catch(unlessNotFound))?.service;
+    const task = service ? undefined : (await control.getTask({ reference }, READ).catch(unlessNotFound))?.task;
+    if (service !== undefined) found.services.push(service);
+    else if (task !== undefined) found.taskIds.push(task.id);
+    else found.unknown.push(reference);
   }
-  return { services, taskIds };
+  return found;
 }
 
-async function taskIdOf(control: Connection['control'], reference: string): Promise<string> {
-  try {
-    return (await control.getTask({ reference }, READ)).task.id;
-  } catch (error) {
-    if (!failedWith(error, 'not-found')) throw error;
-    throw new CliError(
-      'failed',
-      `No service or task "${reference}" was found. List services with "swarmctl service ls".`,
-    );
-  }
+function unlessNotFound(error: unknown): undefined {
+  if (!failedWith(error, 'not-found')) throw error;
+  return undefined;
 }

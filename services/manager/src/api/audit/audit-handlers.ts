@@ -1,24 +1,43 @@
-import type { AuditMethods } from '@skep/contracts';
+import type { AuditMethods, AuditRecord } from '@skep/contracts';
 import type { RpcHandlers } from '@skep/ports';
 import type { StoreAction } from '@skep/store';
+import { mergeById, PAGE_SIZE_MAX } from '../base/paging.ts';
 import type { StoreAccess } from '../base/store-access.ts';
-import type { AuditLog } from '../../audit/audit-log.ts';
+import { type AuditLog, timeOfRecordId } from '../../audit/audit-log.ts';
+import { HistoryReader, type HistorySources } from '../../history/history-reader.ts';
+import { readPastAuditRecords } from '../../history/past-audit-records.ts';
 
 /** A list shows what this manager has just recorded, unless the leader is slower than this. */
 const FLUSH_WAIT_MS = 1_000;
 
-export function auditHandlers(access: StoreAccess, audit: Pick<AuditLog, 'flushed'>): RpcHandlers<AuditMethods> {
+export function auditHandlers(
+  access: StoreAccess,
+  audit: Pick<AuditLog, 'flushed'>,
+  history: HistorySources,
+): RpcHandlers<AuditMethods> {
   return {
     listAuditRecords: async (request, context) => {
-      const { user, sinceAtMs = 0 } = request;
+      const { user, sinceAtMs } = request;
       await audit.flushed(FLUSH_WAIT_MS);
       const page = await access.readPage(context, { ...request, pageSize: 0 });
-      const { items, nextPageToken } = page.cut(
-        page.view.list('audit'),
-        (record) =>
-          record.atMs >= sinceAtMs && (user === undefined || record.user.toLowerCase() === user.toLowerCase()),
-      );
-      return { records: items, nextPageToken, ...access.mark(request) };
+      const accepts = (record: AuditRecord): boolean =>
+        record.id > page.lastId &&
+        record.atMs >= (sinceAtMs ?? 0) &&
+        (user === undefined || record.user.toLowerCase() === user.toLowerCase());
+      const stored = page.view.list('audit').filter(accepts);
+      const { versionIndex } = page.view;
+      const reader = new HistoryReader(history, context.signal);
+      const archived =
+        sinceAtMs === undefined
+          ? []
+          : await readPastAuditRecords(reader, {
+              sinceAtMs: Math.max(sinceAtMs, timeOfRecordId(page.lastId)),
+              accepts: (record) => accepts(record) && record.meta.versionIndex <= versionIndex,
+              limit: PAGE_SIZE_MAX + 1,
+            });
+      const { items, nextPageToken } = page.cut(mergeById([archived, stored]));
+      const warning = reader.takeWarning();
+      return { records: items, nextPageToken, ...access.mark(request), ...(warning !== '' && { warning }) };
     },
 
     appendAuditRecords: ({ records }, context) =>

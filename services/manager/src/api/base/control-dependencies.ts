@@ -2,6 +2,7 @@ import type { Cluster, NodeAnswer, NodeInquiry, RootRotation } from '@skep/contr
 import type { CapturedState } from '@skep/adapter-manager-state';
 import type { Clock, Random } from '@skep/ports';
 import type { SnapshotMeta } from '@skep/raft';
+import type { HistorySources } from '../../history/history-reader.ts';
 import type { ReplicatedStore } from '../../replicated-store.ts';
 
 /** The part of consensus that operators reach through the API. */
@@ -28,6 +29,7 @@ export interface ControlDependencies {
   /** Makes the successor of this cluster's root. */
   readonly createRotation: (cluster: Cluster) => Promise<RootRotation>;
   readonly raft: RaftControl;
+  readonly history: HistorySources;
   /** Asks a node over its session with the leader, which this manager must be. Rejects with an RpcError. */
   readonly askNode: (
     nodeId: string,

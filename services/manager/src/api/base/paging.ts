@@ -4,7 +4,7 @@ import { RpcError } from '@skep/ports';
 import { PastView, type StoreView, utf8Length } from '@skep/store';
 
 /** Objects in one answer at most. */
-const PAGE_SIZE_MAX = 1_000;
+export const PAGE_SIZE_MAX = 1_000;
 /**
  * A page holds no more of its objects, as JSON, than this, but always one. An answer may have 2 MiB on the wire, where
  * objects are shorter, and more than the objects is in it.
@@ -28,19 +28,22 @@ export interface Page<T> {
 
 /**
  * A list in pages, all of one version: the first page's is the present, and its token tells the next ones. Any manager
- * can go on with it, for as long as the changes since are held. To be used without an `await`.
+ * can go on with it, for as long as the changes since are held. `view` is to be used without an `await`.
  */
 export class PagedView {
   /** The store at the version of the list. */
   readonly view: StoreView;
+  /** Of the page before; empty for the first. */
+  readonly lastId: string;
+  private readonly versionIndex: number;
   private readonly size: number;
-  private readonly lastId: string;
 
   /** Throws RpcError: invalid-argument, or out-of-range when the version can't be seen any more. */
   constructor(present: StoreView, request: PageRequest) {
     this.size = pageSizeOf(request);
     const { versionIndex, lastId } = parseToken(request.pageToken, present.versionIndex);
     this.lastId = lastId;
+    this.versionIndex = versionIndex;
     const view = PastView.of(present, versionIndex);
     if (view === undefined) throw outOfRange(versionIndex, present);
     this.view = view;
@@ -56,7 +59,7 @@ export class PagedView {
       const last = items.at(-1);
       bytes += sizeOf(object);
       if (last !== undefined && (items.length === this.size || bytes > PAGE_BYTES_MAX)) {
-        return { items, nextPageToken: `${this.view.versionIndex}.${last.id}` };
+        return { items, nextPageToken: `${this.versionIndex}.${last.id}` };
       }
       items.push(object);
     }

@@ -1,25 +1,38 @@
 import type { ControlMethods, WatchEvent, WatchRequest, WatchResponse } from '@skep/contracts';
 import { type CallContext, RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
-import { type CommitEvent, selectWatch } from '@skep/store';
+import { type ChangeEvent, type CommitEvent, selectWatch } from '@skep/store';
+import { estimateTime } from '../../history/entry-codecs.ts';
+import { HistoryReader } from '../../history/history-reader.ts';
+import { PastEvents } from '../../history/past-events.ts';
 import type { ReplicatedStore } from '../../replicated-store.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { presentObject } from '../base/presentation.ts';
 import type { StoreAccess } from '../base/store-access.ts';
-import { watchStartAt } from './watch-start.ts';
 
 /** Commits looked at before a watcher that none of them concerns may be told how far it is. */
 const COMMITS_AT_ONCE = 64;
 
+type Marks = Partial<Omit<WatchResponse, 'events'>>;
+
 /** Changes as they are committed, on any manager. */
 export function watchHandlers(
   access: StoreAccess,
-  { store, clock }: ControlDependencies,
+  { store, clock, history }: ControlDependencies,
 ): RpcHandlers<Pick<ControlMethods, 'watch'>> {
   return {
     watch: async (request, context, out) => {
       await access.read(context);
-      const watcher = new Watcher(store, request, clock.wallTimeMs());
+      const { sinceAtMs, sinceVersion, tail } = request;
+      const isByTime = sinceAtMs !== undefined && sinceVersion === undefined;
+      if (tail !== undefined && sinceAtMs === undefined) {
+        throw new RpcError('invalid-argument', 'tail: only past events can be limited. Also set since_at_ms.');
+      }
+      const watcher = new Watcher(store, request);
       try {
+        if (isByTime) {
+          const reader = new HistoryReader(history, context.signal);
+          await watcher.replay(reader, { sinceAtMs, nowMs: clock.wallTimeMs() }, context, out);
+        } else await watcher.tell(out, []);
         await watcher.run(context, out);
       } finally {
         watcher.close();
@@ -36,22 +49,17 @@ class Watcher {
   private readonly store: ReplicatedStore;
   private readonly request: WatchRequest;
   private readonly unsubscribe: () => void;
-  private readonly completeSinceAtMs: number | undefined;
   /** Everything up to here has been looked at. */
   private position: number;
   /** The caller knows that it has everything up to here. */
   private told = 0;
   private wake: () => void = () => undefined;
 
-  constructor(store: ReplicatedStore, request: WatchRequest, nowMs: number) {
+  constructor(store: ReplicatedStore, request: WatchRequest) {
     this.store = store;
     this.request = request;
     const { versionIndex, changes } = store.view;
-    const { sinceAtMs } = request;
-    const isByTime = sinceAtMs !== undefined && request.sinceVersion === undefined;
-    const start = isByTime ? watchStartAt(store.view, sinceAtMs, nowMs) : undefined;
-    const sinceVersion = request.sinceVersion ?? start?.sinceVersion ?? versionIndex;
-    this.completeSinceAtMs = start?.completeSinceAtMs;
+    const sinceVersion = request.sinceVersion ?? versionIndex;
     if (sinceVersion > versionIndex) {
       throw new RpcError(
         'out-of-range',
@@ -69,13 +77,31 @@ class Watcher {
     this.unsubscribe = store.subscribe(() => this.wake());
   }
 
+  /** Sends the past events, up to the version at which this watcher starts. Call it before anything is awaited. */
+  async replay(
+    reader: HistoryReader,
+    { sinceAtMs, nowMs }: { readonly sinceAtMs: number; readonly nowMs: number },
+    { signal }: CallContext,
+    out: StreamOutput<WatchResponse>,
+  ): Promise<void> {
+    const past = new PastEvents(this.store.view, reader, this.request);
+    const { after, completeSinceAtMs } = await past.findStart(sinceAtMs, nowMs);
+    const warn = (): Marks => {
+      const warning = reader.takeWarning();
+      return warning === '' ? {} : { warning };
+    };
+    await this.tell(out, [], { versionIndex: after[0], completeSinceAtMs, ...warn() });
+    for await (const { versionIndex, atMs, events } of past.commitsAfter(after)) {
+      if (signal.aborted) return;
+      await this.tellAll(out, this.present(events), { versionIndex, atMs, ...warn() });
+    }
+  }
+
   /** Until the caller or the server ends it, or the caller falls behind. */
   async run({ signal }: CallContext, out: StreamOutput<WatchResponse>): Promise<void> {
     const onAbort = () => this.wake();
     signal.addEventListener('abort', onAbort);
     try {
-      const { completeSinceAtMs } = this;
-      await this.tell(out, [], completeSinceAtMs === undefined ? {} : { completeSinceAtMs });
       while (!signal.aborted) {
         const commits = this.store.view.changes.after(this.position, COMMITS_AT_ONCE);
         if (commits === undefined) throw this.fellBehind();
@@ -99,38 +125,34 @@ class Watcher {
   }
 
   private async pass(commit: CommitEvent, out: StreamOutput<WatchResponse>): Promise<void> {
-    const events = selectWatch(commit, this.request).flatMap((event) => {
+    const events = this.present(selectWatch(commit, this.request));
+    this.position = commit.versionIndex;
+    if (events.length > 0) await this.tellAll(out, events, { atMs: estimateTime(commit, 0) });
+  }
+
+  private present(events: readonly ChangeEvent[]): readonly WatchEvent[] {
+    return events.flatMap((event) => {
       const object = presentObject(event, this.store);
       return object === undefined ? [] : [{ action: event.action, object }];
     });
-    this.position = commit.versionIndex;
-    if (events.length > 0) await this.tellAll(out, events);
   }
 
   /** In as few answers as are small enough: objects may be large, and a transaction changes hundreds. */
-  private async tellAll(
-    out: StreamOutput<WatchResponse>,
-    events: readonly WatchEvent[],
-    continues = false,
-  ): Promise<void> {
+  private async tellAll(out: StreamOutput<WatchResponse>, events: readonly WatchEvent[], marks: Marks): Promise<void> {
     try {
-      await this.tell(out, events, continues ? { continues } : {});
+      await this.tell(out, events, marks);
     } catch (error) {
       const isTooLarge = error instanceof RpcError && error.code === 'resource-exhausted';
       if (!isTooLarge || events.length === 1) throw error;
       const half = Math.ceil(events.length / 2);
-      await this.tellAll(out, events.slice(0, half), true);
-      await this.tellAll(out, events.slice(half), continues);
+      await this.tellAll(out, events.slice(0, half), { ...marks, continues: true });
+      await this.tellAll(out, events.slice(half), marks);
     }
   }
 
   /** Resolves when there is room for more. Whoever stops reading is not waited for longer than its place is held. */
-  private async tell(
-    out: StreamOutput<WatchResponse>,
-    events: readonly WatchEvent[],
-    marks: Pick<WatchResponse, 'continues' | 'completeSinceAtMs'> = {},
-  ): Promise<void> {
-    this.told = this.position;
+  async tell(out: StreamOutput<WatchResponse>, events: readonly WatchEvent[], marks: Marks = {}): Promise<void> {
+    this.told = marks.versionIndex ?? this.position;
     const overtaken = this.until(() => this.position < this.store.view.changes.floor);
     await Promise.race([
       out.write({ events, versionIndex: this.position, ...marks }),

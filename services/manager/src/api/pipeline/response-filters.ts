@@ -33,10 +33,14 @@ export class Sight {
     });
   }
 
-  /** True also for a service that does not exist, such as one that a plan would create. */
-  seesService(id: string): boolean {
+  /**
+   * A service that does not exist is judged by the stack in its archived record, which is empty for none. Without such a
+   * record it is visible, like one that a plan would create.
+   */
+  seesService(id: string, archivedStack?: string): boolean {
     const object = this.view.get('service', id);
-    return object === undefined || isInScope(this.principal, stackOf(this.view, { kind: 'service', object }));
+    if (object !== undefined) return isInScope(this.principal, stackOf(this.view, { kind: 'service', object }));
+    return archivedStack === undefined || isInScope(this.principal, archivedStack);
   }
 }
 
@@ -87,7 +91,7 @@ export const RESPONSE_FILTERS: Filters = {
     subscribeLogs: (response, sight) => ({
       ...response,
       lines: response.lines
-        .filter(({ serviceId }) => sight.seesService(serviceId))
+        .filter(({ serviceId, stack }) => sight.seesService(serviceId, stack))
         .map((line) =>
           line.details === undefined || hasRole(sight.principal, 'operator') ? line : { ...line, details: '' },
         ),

@@ -1,5 +1,5 @@
 import { Controller, Get, Param } from '@nestjs/common';
-import type { SubscribeLogsRequest, TaskSpec } from '@skep/contracts';
+import type { LogLine, SubscribeLogsRequest, TaskSpec } from '@skep/contracts';
 import { formatLogFailure, formatLogLines, parseLogOptions } from '@skep/docker-api';
 import { RpcError } from '@skep/ports';
 import { Backend } from '../backend.ts';
@@ -37,13 +37,17 @@ export class LogsController {
     const { Logs } = this.backend.api;
     // Swarm leaves a service's tasks out until they run. A warning would make the client fail.
     const skipUnstarted = selection.services.length > 0;
+    // Without --raw, Docker's client asks for details, inspects each line's task, and fails if that is gone.
+    const { view } = this.backend.cluster.store;
+    const isShown = ({ taskId, taskName }: LogLine): boolean =>
+      taskName === undefined || options.request.details !== true || view.get('task', taskId) !== undefined;
     const reasons = new Set<string>();
     call.startStream(`application/vnd.docker.${tty || call.apiMinor < 42 ? 'raw' : 'multiplexed'}-stream`);
     try {
       await Logs.subscribeLogs({ ...selection, ...options.request, skipUnstarted }, call.context, {
         write: async ({ lines, warning }) => {
           if (warning !== '' && reasons.size < REASONS_MAX) reasons.add(warning);
-          const bytes = formatLogLines(lines, options, tty);
+          const bytes = formatLogLines(lines.filter(isShown), options, tty);
           if (bytes.length > 0) await call.write(bytes);
         },
       });

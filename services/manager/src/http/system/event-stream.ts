@@ -102,7 +102,7 @@ export class EventStream {
       for (const event of response.events) {
         const { kind, object } = event.object;
         if (kind === 'network') this.networks.set(engineNetworkName(object), object);
-        await this.emit(events.toLine(event, this.clock.wallTimeMs()));
+        await this.emit(events.toLine(event, response.atMs ?? this.clock.wallTimeMs()));
       }
     };
     const sinceAtMs = since === undefined ? {} : { sinceAtMs: Number(since / NANOS_PER_MS) };

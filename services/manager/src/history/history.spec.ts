@@ -1,0 +1,217 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { EmbeddedArchive, KeyRing, NodeFileSystem } from '@skep/adapter-log-store';
+import { watchOf } from '@skep/objects';
+import { anId, aService, aTask } from '@skep/objects/testing';
+import { HISTORY_EVENTS_MAX } from '@skep/store';
+import { checkParser, malformedBytes } from '@skep/testing/malformed';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { aCall, controlFixture, RecordedOutput } from '../../testing/control-fixture.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
+import { auditHandlers } from '../api/audit/audit-handlers.ts';
+import { StoreAccess } from '../api/base/store-access.ts';
+import { createControlHandlers } from '../api/control-handlers.ts';
+import { RESPONSE_FILTERS, Sight } from '../api/pipeline/response-filters.ts';
+import { ArchiveFeeds } from './archive-feeds.ts';
+import { ArchiveHolder } from './archive-holder.ts';
+import { encodeJson, encodeLine, EVENTS, parseJson, parseLine } from './entry-codecs.ts';
+import { OutputIntake } from './output-intake.ts';
+import { TaskDirectory } from './task-directory.ts';
+
+const WAIT = { timeout: 20_000, interval: 5 };
+const LINE = {
+  positionMs: 5,
+  positionCount: 0,
+  timestampMs: 5,
+  stream: 'stderr',
+  data: Buffer.from('x\n'),
+  details: 'a=b',
+};
+const cleanUps = [];
+afterEach(async () => {
+  for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
+});
+
+function setUp() {
+  const { store, clock, dependencies } = controlFixture();
+  const stop = new AbortController();
+  const { signal } = stop;
+  const openArchive = () => {
+    const directory = mkdtempSync(join(tmpdir(), 'skep-history-'));
+    const dataKeys = async () => KeyRing.of(new Uint8Array(32));
+    const limits = { ageMsMax: 1e9, sizeBytesMax: 1e8 };
+    const archive = new EmbeddedArchive({
+      fileSystem: new NodeFileSystem(),
+      directory,
+      dataKeys,
+      clock,
+      logger: silentLogger(),
+      ...limits,
+    });
+    cleanUps.push(() => archive.close().then(() => rmSync(directory, { recursive: true })));
+    return archive;
+  };
+  const history = { embedded: openArchive(), external: undefined };
+  const observer = { observeArchiveDrop: vi.fn() };
+  const parts = {
+    store,
+    clock,
+    embedded: history.embedded,
+    archives: new ArchiveHolder(),
+    logger: silentLogger(),
+    observer,
+  };
+  const running = new ArchiveFeeds(parts).run(signal);
+  cleanUps.push(() => {
+    stop.abort();
+    return running;
+  });
+  const recorded = (archive = history.embedded) =>
+    vi.waitFor(async () => {
+      clock.pass(1_000);
+      const [newest] = await archive.read(EVENTS, { newestFirst: true, limit: 1 }, signal);
+      expect(newest?.position[0]).toBe(store.view.versionIndex);
+    }, WAIT);
+  const addService = (name) =>
+    store.seed({
+      action: 'create',
+      kind: 'service',
+      object: aService({ id: anId(name), spec: { annotations: { name } } }),
+    });
+  let floodCount = 0;
+  /** Pushes everything before it out of the store's recent changes. */
+  const flood = () => {
+    const tasks = Array.from({ length: HISTORY_EVENTS_MAX }, () => aTask({ id: anId(`t${(floodCount += 1)}x`) }));
+    store.seed(...tasks.map((object) => ({ action: 'create', kind: 'task', object })));
+  };
+  const watch = (request) => {
+    const out = new RecordedOutput();
+    const { watch: run } = createControlHandlers({ ...dependencies, history });
+    void run({ ...watchOf({ kinds: ['service'] }), ...request }, aCall({ signal }), out);
+    const names = () =>
+      out.messages.flatMap(({ events }) => events.map(({ object }) => object.object.spec.annotations.name));
+    return { out, sees: (...expected) => vi.waitFor(() => expect(names()).toEqual(expected), WAIT) };
+  };
+  return { store, clock, signal, history, parts, observer, openArchive, recorded, addService, flood, watch };
+}
+
+describe('past events', { timeout: 60_000 }, () => {
+  it('continue from the archive into the store and then live, by time or by tail', async () => {
+    const { store, clock, history, recorded, addService, flood, watch } = setUp();
+    addService('old');
+    await recorded();
+    const sinceAtMs = clock.wallTimeMs();
+    addService('a');
+    addService('b');
+    await recorded();
+    const removedAtMs = clock.wallTimeMs();
+    store.seed({ action: 'remove', kind: 'service', id: anId('a') });
+    await recorded();
+    flood();
+    await recorded();
+    addService('recent');
+    expect(store.view.changes.floor).toBeGreaterThan(4);
+    history.external = { read: () => Promise.reject(new Error('down')) };
+    const [byTime, byTail] = [watch({ sinceAtMs }), watch({ sinceAtMs: 0, tail: 2 })];
+    await byTime.sees('a', 'b', 'a', 'recent');
+    await byTail.sees('a', 'recent');
+    addService('live');
+    await byTime.sees('a', 'b', 'a', 'recent', 'live');
+    expect(byTime.out.messages[0]).toMatchObject({
+      completeSinceAtMs: sinceAtMs,
+      warning: expect.stringContaining('external archive is unavailable'),
+    });
+    expect(byTime.out.messages[3]).toMatchObject({ atMs: removedAtMs, events: [{ action: 'removed' }] });
+  });
+
+  it('count and report a gap when the store forgot changes before they were archived', async () => {
+    const { clock, observer, recorded, addService, flood, watch } = setUp();
+    addService('a');
+    await recorded();
+    addService('lost');
+    const gapAtMs = clock.wallTimeMs();
+    flood();
+    addService('b');
+    await recorded();
+    const { out, sees } = watch({ sinceAtMs: 0 });
+    await sees('a', 'b');
+    expect(out.messages[0].completeSinceAtMs).toBe(gapAtMs);
+    expect(observer.observeArchiveDrop.mock.calls).toEqual([['events', 2]]);
+  });
+
+  it('reach an external archive that is chosen later', async () => {
+    const { parts, signal, history, openArchive, recorded, addService } = setUp();
+    addService('before');
+    await recorded();
+    const external = openArchive();
+    await parts.archives.use(external);
+    addService('after');
+    await recorded(external);
+    const all = (archive) => archive.read(EVENTS, { limit: 100 }, signal);
+    expect(await all(external)).toEqual(await all(history.embedded));
+  });
+});
+
+it('lists audit records that the store has dropped, page by page', async () => {
+  const { store, clock, history, recorded, addService } = setUp();
+  const ids = [];
+  let sinceAtMs = 0;
+  for (let batch = 0; batch < 5; batch += 1) {
+    clock.pass(600_000);
+    const atMs = clock.wallTimeMs();
+    if (batch === 1) sinceAtMs = atMs;
+    const made = Array.from(
+      { length: 400 },
+      (_, at) => atMs.toString(36).padStart(9, '0') + String(at).padStart(16, '0'),
+    );
+    store.seed(...made.map((id) => ({ action: 'create', kind: 'audit', object: { id, atMs, user: 'u', meta: {} } })));
+    ids.push(...made);
+  }
+  store.seed(...ids.slice(0, 1_800).map((id) => ({ action: 'remove', kind: 'audit', id })));
+  addService('last');
+  await recorded();
+  const { listAuditRecords } = auditHandlers(
+    new StoreAccess(store, clock),
+    { flushed: async () => undefined },
+    history,
+  );
+  const first = await listAuditRecords({ sinceAtMs, pageToken: '' }, aCall());
+  const second = await listAuditRecords({ sinceAtMs, pageToken: first.nextPageToken }, aCall());
+  expect([...first.records, ...second.records].map(({ id }) => id)).toEqual(ids.slice(400));
+  expect(second.nextPageToken).toBe('');
+});
+
+it("takes a removed task's output only from its node, and shows it only to its stack", async () => {
+  const { store, parts, signal, history } = setUp();
+  const tasks = new TaskDirectory(store);
+  cleanUps.push(tasks.follow());
+  const service = aService({ spec: { annotations: { labels: { 'com.docker.stack.namespace': 'shop' } } } });
+  const task = aTask({ serviceId: service.id, nodeId: 'n1' });
+  store.seed({ action: 'create', kind: 'service', object: service }, { action: 'create', kind: 'task', object: task });
+  store.seed({ action: 'remove', kind: 'service', id: service.id });
+  store.seed({ action: 'remove', kind: 'task', id: task.id });
+  const { appendOutput } = new OutputIntake({ ...parts, tasks, onStored: () => undefined }).handlers();
+  const send = (nodeId, lines) =>
+    appendOutput(
+      { taskId: task.id, lines, isLast: true },
+      aCall({ caller: { kind: 'certificate', role: 'worker', nodeId } }),
+    );
+  await expect(send('n2', [LINE])).rejects.toMatchObject({ code: 'not-found' });
+  await expect(send('n1', [LINE, LINE])).rejects.toMatchObject({ code: 'invalid-argument' });
+  await send('n1', [LINE]);
+  const lines = await history.embedded.findTasks({ service: service.id }, signal);
+  const seenBy = (...stacks) =>
+    RESPONSE_FILTERS.Logs.subscribeLogs({ lines }, new Sight(store.view, { name: 'u', role: 'viewer', stacks })).lines
+      .length;
+  expect([seenBy(), seenBy('shop'), seenBy('other')]).toEqual([1, 1, 0]);
+});
+
+it('reads the entries that it wrote, and skips malformed ones', async () => {
+  const entry = encodeLine(LINE);
+  expect(parseLine(entry)).toEqual(LINE);
+  await checkParser(malformedBytes(entry.data, encodeJson({ kind: 'task' })), (data) => [
+    parseLine({ ...entry, data }),
+    parseJson({ ...entry, data }),
+  ]);
+});

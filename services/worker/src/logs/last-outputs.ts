@@ -1,0 +1,89 @@
+import { Permits } from '@skep/adapter-system';
+import type { OutputLine } from '@skep/contracts';
+import { type ContainerEngine, EngineError, type Logger } from '@skep/ports';
+import { lineBytes, LinePositions } from './output-lines.ts';
+
+const LAST_LINES_MAX = 1_000;
+const LAST_BYTES_MAX = 128 * 1024;
+/** Output that waits for a leader. Beyond that, the oldest is dropped. */
+const QUEUED_BYTES_MAX = 16 * 1024 * 1024;
+/** A container's removal waits this long at most for the engine to return its output. */
+const CAPTURE_DEADLINE_MS = 5_000;
+const CAPTURES_MAX = 8;
+
+export interface OutputObserver {
+  /** The last output of one task will not reach the archive. */
+  observeOutputDrop(): void;
+}
+
+export interface LastOutputsDependencies {
+  readonly engine: Pick<ContainerEngine, 'logs'>;
+  readonly logger: Logger;
+  readonly observer: OutputObserver;
+}
+
+/** Reads the last output of ended tasks, and holds it in memory until the leader has it. */
+export class LastOutputs {
+  private readonly parts: LastOutputsDependencies;
+  private readonly onQueued: () => void;
+  private readonly permits = new Permits(CAPTURES_MAX);
+  private readonly queue = new Map<string, { readonly lines: readonly OutputLine[]; readonly bytes: number }>();
+  private queuedBytes = 0;
+
+  constructor(parts: LastOutputsDependencies, onQueued: () => void) {
+    this.parts = parts;
+    this.onQueued = onQueued;
+  }
+
+  /** Never rejects. False when another attempt might succeed. */
+  async capture(taskId: string, containerId: string): Promise<boolean> {
+    const signal = AbortSignal.timeout(CAPTURE_DEADLINE_MS);
+    try {
+      const output = await this.permits.hold(signal, () => this.read(containerId, signal));
+      if (output.lines.length > 0) this.enqueue(taskId, output);
+      return true;
+    } catch (error) {
+      this.parts.logger.debug('last-output-not-read', { taskId, error: String(error) });
+      // A log driver such as "none" has nothing to read.
+      return !signal.aborted && error instanceof EngineError && error.retry !== 'temporary';
+    }
+  }
+
+  /** Oldest first. */
+  *waiting(): Generator<readonly [taskId: string, lines: readonly OutputLine[]]> {
+    for (const [taskId, { lines }] of this.queue) yield [taskId, lines];
+  }
+
+  remove(taskId: string): void {
+    this.queuedBytes -= this.queue.get(taskId)?.bytes ?? 0;
+    this.queue.delete(taskId);
+  }
+
+  private async read(containerId: string, signal: AbortSignal): Promise<{ lines: OutputLine[]; bytes: number }> {
+    const positions = new LinePositions();
+    const lines: OutputLine[] = [];
+    let bytes = 0;
+    const options = { follow: false, tail: LAST_LINES_MAX, details: true };
+    for await (const piece of this.parts.engine.logs(containerId, options, signal)) {
+      // A copy, or the line would keep the whole buffer that it was read into.
+      const line = positions.next({ ...piece, data: Uint8Array.from(piece.data) });
+      lines.push(line);
+      bytes += lineBytes(line);
+      while (bytes > LAST_BYTES_MAX) bytes -= lineBytes(lines.shift() ?? line);
+    }
+    signal.throwIfAborted();
+    return { lines, bytes };
+  }
+
+  private enqueue(taskId: string, output: { readonly lines: readonly OutputLine[]; readonly bytes: number }): void {
+    this.remove(taskId);
+    this.queue.set(taskId, output);
+    this.queuedBytes += output.bytes;
+    for (const oldest of this.queue.keys()) {
+      if (this.queuedBytes <= QUEUED_BYTES_MAX) break;
+      this.remove(oldest);
+      this.parts.observer.observeOutputDrop();
+    }
+    this.onQueued();
+  }
+}
