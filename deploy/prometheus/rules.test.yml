@@ -523,6 +523,24 @@ tests:
           - labels: 'ALERTS{alertname="SkepEngineCallsFail", alertstate="firing", severity="warning", instance="w1:9324", verb="start"}'
             value: 1
 
+  - name: history that did not reach the archive
+    interval: 1m
+    input_series:
+      - series: 'skep_archive_dropped_total{job="skep-manager", instance="m1:9323", kind="logs"}'
+        values: '0x20 40x20'
+      - series: 'skep_archive_dropped_total{job="skep-manager", instance="m2:9323", kind="logs"}'
+        values: '7x40'
+      - series: 'skep_worker_archive_dropped_total{job="skep-worker", instance="w1:9324"}'
+        values: '0x20 1x20'
+    promql_expr_test:
+      - expr: ALERTS{alertname="SkepArchiveDrops", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: 'ALERTS{alertname="SkepArchiveDrops", alertstate="firing", severity="warning", instance="m1:9323"}'
+            value: 1
+          - labels: 'ALERTS{alertname="SkepArchiveDrops", alertstate="firing", severity="warning", instance="w1:9324"}'
+            value: 1
+
   - name: a full network, an exhausted pool and an overlapping route, as reported by the leader
     interval: 1m
     input_series:

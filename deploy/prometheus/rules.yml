@@ -279,6 +279,14 @@ groups:
         annotations:
           summary: The virtual IP of service {{ $labels.service }} in network {{ $labels.network }} has no backends.
           description: The service has running tasks, but no worker routes traffic to them. Check the worker logs.
+      - alert: SkepArchiveDrops
+        expr: >-
+          sum by (instance) (increase(skep_archive_dropped_total[15m])) > 0
+          or sum by (instance) (increase(skep_worker_archive_dropped_total[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Events, audit records or task output on {{ $labels.instance }} did not reach the archive.
+          description: Check the external archive, the managers' disks, and the node's connection to the leader.
       - alert: SkepEngineCallsFail
         expr: >-
           sum by (instance, verb) (rate(skep_worker_container_operations_total{outcome="failed"}[5m]))
