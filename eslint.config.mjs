@@ -22,7 +22,7 @@ export default tseslint.config(
     ignores: ['**/dist', '**/node_modules', '.nx'],
   },
   {
-    files: ['**/*.{ts,mjs,cjs}'],
+    files: ['**/*.{ts,tsx,mjs,cjs}'],
     extends: [...tseslint.configs.recommendedTypeChecked],
     plugins: { '@nx': nx },
     languageOptions: { parserOptions: { project: 'tsconfig.eslint.json', tsconfigRootDir: import.meta.dirname } },
@@ -104,6 +104,7 @@ export default tseslint.config(
                 'type:core',
                 'type:port',
                 'type:adapter',
+                'type:format',
                 'type:contracts',
                 'type:testing',
                 'type:app',
@@ -167,6 +168,17 @@ export default tseslint.config(
         },
         { selector: 'ExportAllDeclaration[exportKind="value"]', message: 'List what is exported, by name.' },
         { selector: 'TSEnumDeclaration', message: 'Use a union of string literals.' },
+      ],
+    },
+  },
+  {
+    // The page runs in a browser, and shows users' text only as text.
+    files: ['clients/dashboard/src/**'],
+    languageOptions: { parserOptions: { project: 'clients/dashboard/tsconfig.json' } },
+    rules: {
+      'no-restricted-syntax': [
+        'error',
+        { selector: "JSXAttribute[name.name='dangerouslySetInnerHTML']", message: 'Render text, never HTML.' },
       ],
     },
   },

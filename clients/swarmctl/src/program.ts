@@ -52,6 +52,7 @@ const COMMANDS: CommandTable = [
   ['user', async () => (await import('./commands/access/user.ts')).addUser],
   ['context', async () => (await import('./commands/access/context.ts')).addContext],
   ['audit', async () => (await import('./commands/access/audit.ts')).addAudit],
+  ['dashboard', async () => (await import('./commands/access/dashboard.ts')).addDashboard],
   ['version', async () => addVersion],
 ];
 

@@ -6,7 +6,8 @@ import type { Rpc, RpcShape } from '@skep/contracts';
  * - user: a user's certificate under the cluster's root. The store has yet to confirm its fingerprint.
  * - task: a task on its read-only API socket.
  * - internal: a manager that acts for itself.
- * - local: someone on this machine who may open the unix socket, which is root alone.
+ * - local: someone on this machine who may open the unix socket, which is root alone. With an address, a browser that
+ *   logged in with a link from that socket.
  * - anonymous: anyone else, also with an expired or foreign certificate.
  */
 export type Caller =
@@ -26,7 +27,7 @@ export type Caller =
     }
   | { readonly kind: 'task'; readonly taskId: string }
   | { readonly kind: 'internal' }
-  | { readonly kind: 'local' }
+  | { readonly kind: 'local'; readonly address?: string }
   | { readonly kind: 'anonymous' };
 
 /** The context of a call, passed to its handler. */

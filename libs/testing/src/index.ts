@@ -52,3 +52,4 @@ export { LoopClock } from './loop-clock.ts';
 export { SimRandom } from './simulation/sim-random.ts';
 export { VirtualClock } from './virtual-clock.ts';
 export { smallestMessage } from './smallest-message.ts';
+export { chromiumOn } from './lab/lab-browser.ts';

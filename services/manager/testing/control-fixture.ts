@@ -147,10 +147,12 @@ export function operatorApiOf(
   const audit = auditLogOf(dependencies, (records) =>
     api.Audit.appendAuditRecords({ records }, aCall({ caller: { kind: 'internal' } })),
   );
-  const api = createOperatorApi({
+  const api: OperatorApi = createOperatorApi({
     ...dependencies,
     audit,
     signer: new X509Signer(),
+    openTlsPort: async () => '10.0.0.1:2376',
+    replaceSession: (request) => api.Dashboard.replaceSession(request, aCall({ caller: { kind: 'internal' } })),
     guard: overrides.guard ?? new AccessGuard({ ...dependencies, audit }),
     leaderClient: () => undefined,
     subscribeLogs: async () => undefined,

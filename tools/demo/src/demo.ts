@@ -8,6 +8,7 @@ import {
   runCommand,
   type WebAnswer,
 } from '@skep/testing';
+import { offerDashboard } from './dashboard.ts';
 
 /** How long the cluster may take to mend what the demo breaks; the promises are shorter. */
 const RECOVERY_TIMEOUT_MS = 60_000;
@@ -55,7 +56,7 @@ export async function runDemo(options: { readonly keep: boolean }): Promise<void
     if (outcome === 'interrupted') return;
     heading(`Done in ${Math.round((performance.now() - startedAtMs) / 1000)} s`);
     tryNext(cluster, options.keep);
-    if (options.keep) await interrupted;
+    if (options.keep) await offerDashboard(cluster, interrupted);
   } finally {
     await cluster.destroy();
     console.log('Everything was removed.');

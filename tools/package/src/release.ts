@@ -3,6 +3,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeF
 import path from 'node:path';
 import { build, type BuildOptions, type Plugin } from 'esbuild';
 import { DEPLOY, MANIFEST, ROOT } from './checkout.ts';
+import { bundleDashboard } from './dashboard.ts';
 import { addNode } from './node-runtime.ts';
 import { thirdPartyNotices } from './notices.ts';
 
@@ -86,7 +87,9 @@ export async function buildRelease(release: string): Promise<void> {
 /** Returns the files that went into the bundles. */
 async function bundlePrograms(outdir: string): Promise<string[]> {
   const inputs = await Promise.all([
-    bundle('services/manager', { outdir, entryNames: 'manager' }),
+    // Split, so that the Docker API, the dashboard and Redis are loaded only when they are used.
+    bundle('services/manager', { outdir, entryNames: 'manager', splitting: true, chunkNames: 'manager-[hash]' }),
+    bundleDashboard(path.join(outdir, 'dashboard')),
     // Split, so that it answers DNS queries before most of it is loaded.
     bundle('services/worker', { outdir, entryNames: 'worker', splitting: true, chunkNames: 'worker-[hash]' }),
     bundle('clients/skep-inspect', { outdir, entryNames: 'inspect' }),

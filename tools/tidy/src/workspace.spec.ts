@@ -79,7 +79,7 @@ describe('every source file', () => {
   });
 
   it('keeps to the line width, unless a URL alone is too long for it', () => {
-    const code = globSync(['**/*.{ts,mjs,cjs}', '.*.cjs'], {
+    const code = globSync(['**/*.{ts,tsx,mjs,cjs}', '.*.cjs'], {
       cwd: root,
       exclude: ['**/node_modules', '**/dist', '**/generated'],
     });

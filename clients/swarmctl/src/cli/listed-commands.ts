@@ -45,6 +45,7 @@ const LISTED_COMMANDS = {
     ['user', 'Manage users and their roles'],
     ['context', 'Manage connections to clusters'],
     ['audit [options]', 'Show who changed what, and what was denied'],
+    ['dashboard [options]', 'Print a one-time login link for the web dashboard'],
   ],
   [OWN_GROUP]: [
     ['version [options]', 'Show the swarmctl and manager versions'],

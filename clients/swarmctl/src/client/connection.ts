@@ -6,6 +6,7 @@ import type {
   ArchiveSettingsMethods,
   AuditMethods,
   ControlMethods,
+  DashboardMethods,
   DockerApiMethods,
   EnginesMethods,
   ImagesMethods,
@@ -41,6 +42,7 @@ export interface Connection {
   readonly usage: RpcClient<UsageMethods>;
   readonly archiveSettings: RpcClient<ArchiveSettingsMethods>;
   readonly users: RpcClient<UsersMethods>;
+  readonly dashboard: RpcClient<DashboardMethods>;
   readonly audit: RpcClient<AuditMethods>;
   readonly engines: RpcClient<EnginesMethods>;
   readonly dockerApi: RpcClient<DockerApiMethods>;
@@ -135,6 +137,7 @@ async function withChannel<T>(
       usage: channel.client<UsageMethods>('Usage'),
       archiveSettings: channel.client<ArchiveSettingsMethods>('ArchiveSettings'),
       users: channel.client<UsersMethods>('Users'),
+      dashboard: channel.client<DashboardMethods>('Dashboard'),
       audit: channel.client<AuditMethods>('Audit'),
       engines: channel.client<EnginesMethods>('Engines'),
       dockerApi: channel.client<DockerApiMethods>('DockerApi'),

@@ -1,6 +1,7 @@
 import type { Environment } from '@skep/compose/values';
-import type { Platform, RegistryCredentials, ResolveImageResponse, ServiceSpec } from '@skep/contracts';
-import { emptyPlacement, parseImageReference, registryOf } from '@skep/objects';
+import type { RegistryCredentials, ResolveImageResponse, ServiceSpec } from '@skep/contracts';
+import { pinImage } from '@skep/deploy/control';
+import { parseImageReference, registryOf } from '@skep/objects';
 import type { Command } from 'commander';
 import { failedWith } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
@@ -65,8 +66,8 @@ export async function resolveSpecImage(
   const found =
     (await askEngine(named, terminal.environment).catch(noted)) ??
     (await askCluster({ image: named, serviceName: spec.annotations.name }, flags, resolvers).catch(noted));
-  if (found !== undefined) return withImage(spec, `${named}@${found.digest}`, found.platforms);
-  const kept = keepDigest(spec, named, before);
+  const kept = pinImage(spec, named, found, before);
+  if (found !== undefined) return kept;
   const effect =
     kept === spec ? 'A node that already has this tag will not pull it again.' : 'The service keeps its digest.';
   if (reasons.length > 0) printLine(terminal.err, `Cannot pin ${image} to a digest: ${reasons.join('; ')}. ${effect}`);
@@ -101,27 +102,6 @@ async function askCluster(
   const credentials = registryAuth === undefined ? {} : { credentials: { registry, registryAuth } };
   const found = await connection.images.resolveImage({ ...wanted, ...credentials }, READ);
   return found.digest === '' ? undefined : found;
-}
-
-/** The digest a service has already stays when the registry can't say whether there is a newer one. */
-function keepDigest(spec: ServiceSpec, named: string, before: ServiceSpec | undefined): ServiceSpec {
-  const kept = before?.task.container.image ?? '';
-  if (!kept.startsWith(`${named}@`)) return spec;
-  return withImage(spec, kept, before?.task.placement?.platforms ?? []);
-}
-
-function withImage(spec: ServiceSpec, image: string, platforms: readonly Platform[]): ServiceSpec {
-  const { task } = spec;
-  const placement = task.placement ?? emptyPlacement();
-  const isPlain = task.placement === undefined && platforms.length === 0;
-  return {
-    ...spec,
-    task: {
-      ...task,
-      container: { ...task.container, image },
-      ...(isPlain ? {} : { placement: { ...placement, platforms } }),
-    },
-  };
 }
 
 /** Undefined when there is no engine to ask. */

@@ -100,8 +100,9 @@ function fieldsOf(caller: Caller): readonly string[] {
       return [caller.userId, caller.fingerprint, caller.address];
     case 'task':
       return [caller.taskId];
-    case 'internal':
     case 'local':
+      return caller.address === undefined ? [] : [caller.address];
+    case 'internal':
     case 'anonymous':
       return [];
     default:
@@ -115,6 +116,7 @@ function decodeCaller(text: string): Caller | undefined {
   if (fields.includes('')) return undefined;
   if (fields.length === 0 && (kind === 'local' || kind === 'anonymous' || kind === 'internal')) return { kind };
   if (fields.length === 1 && kind === 'task') return { kind, taskId: first };
+  if (fields.length === 1 && kind === 'local') return { kind, address: first };
   if (fields.length !== 3) return undefined;
   if (kind === 'user') return { kind, userId: first, fingerprint: second, address: third };
   if (kind !== 'certificate' || (first !== 'worker' && first !== 'manager')) return undefined;

@@ -8501,6 +8501,87 @@ export const descriptor = {
       "NodeUnstageVolumeResponse": {
        "fields": {}
       },
+      "Dashboard": {
+       "methods": {
+        "CreateLoginLink": {
+         "requestType": "CreateLoginLinkRequest",
+         "responseType": "CreateLoginLinkResponse"
+        },
+        "ReplaceSession": {
+         "requestType": "ReplaceSessionRequest",
+         "responseType": "ReplaceSessionResponse"
+        }
+       }
+      },
+      "DashboardSession": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "meta": {
+         "type": "Meta",
+         "id": 2,
+         "options": {}
+        },
+        "userId": {
+         "type": "string",
+         "id": 3
+        },
+        "certificateFingerprint": {
+         "type": "string",
+         "id": 4
+        },
+        "expiresAtMs": {
+         "type": "int64",
+         "id": 5
+        },
+        "origin": {
+         "type": "string",
+         "id": 6
+        }
+       }
+      },
+      "CreateLoginLinkRequest": {
+       "fields": {}
+      },
+      "CreateLoginLinkResponse": {
+       "fields": {
+        "url": {
+         "type": "string",
+         "id": 1
+        },
+        "expiresAtMs": {
+         "type": "int64",
+         "id": 2
+        }
+       }
+      },
+      "ReplaceSessionRequest": {
+       "oneofs": {
+        "_removedId": {
+         "oneof": [
+          "removedId"
+         ]
+        }
+       },
+       "fields": {
+        "removedId": {
+         "type": "string",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "added": {
+         "type": "DashboardSession",
+         "id": 2
+        }
+       }
+      },
+      "ReplaceSessionResponse": {
+       "fields": {}
+      },
       "Dispatcher": {
        "methods": {
         "Session": {

@@ -279,6 +279,14 @@ export type {
   NodeUnstageVolumeResponse,
 } from './csi.ts';
 export type {
+  CreateLoginLinkRequest,
+  CreateLoginLinkResponse,
+  DashboardMethods,
+  DashboardSession,
+  ReplaceSessionRequest,
+  ReplaceSessionResponse,
+} from './dashboard.ts';
+export type {
   AssignmentChange,
   AssignmentSet,
   Balancing,

@@ -124,6 +124,7 @@ export class NetworkModelCache {
       case 'pin':
       case 'user':
       case 'audit':
+      case 'session':
       case 'secret':
       case 'config':
       case 'image':

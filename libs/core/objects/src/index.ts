@@ -222,3 +222,4 @@ export {
   type RedisAddress,
   validateRedisArchive,
 } from './redis-archive.ts';
+export { changedFields } from './changed-fields.ts';

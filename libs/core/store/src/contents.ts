@@ -36,6 +36,7 @@ export function emptyContents(): Contents {
       pin: new ObjectTable(),
       user: new ObjectTable((user) => user.spec.annotations.name),
       audit: new ObjectTable(),
+      session: new ObjectTable(),
     },
     tasksByService: new GroupedObjects<Task>((task) => task.serviceId),
     tasksByNode: new GroupedObjects<Task>((task) => (task.nodeId === '' ? undefined : task.nodeId)),

@@ -11,7 +11,8 @@ import type { Cluster } from '@skep/contracts';
  * 4. There are secrets and configs.
  * 5. The log carries tasks that are created together as what differs from one to the next (see CopyAction).
  * 6. There are volumes.
- * 7. There are image names, records of standalone containers, volume pins, users and audit records.
+ * 7. There are image names, records of standalone containers, volume pins, users, audit records and dashboard
+ *    sessions.
  */
 export const FEATURE_LEVEL_SUPPORTED = 7;
 
@@ -41,7 +42,7 @@ export const LEVEL_OF_IMAGE_NAMES = 7;
 /** From this level on there may be records of standalone containers, and volume pins. */
 export const LEVEL_OF_CONTAINERS = 7;
 
-/** From this level on there may be users and audit records. */
+/** From this level on there may be users, audit records and dashboard sessions. */
 export const LEVEL_OF_USERS = 7;
 
 /** From this level on the cluster may have an unlock key. */

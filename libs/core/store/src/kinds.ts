@@ -17,6 +17,7 @@ export const OBJECT_KINDS: readonly ObjectKind[] = [
   'pin',
   'user',
   'audit',
+  'session',
 ];
 
 export function isObjectKind(value: unknown): value is ObjectKind {

@@ -34,6 +34,7 @@ export function nameOf({ kind, object }: StoredObject): string {
     case 'image':
     case 'pin':
     case 'audit':
+    case 'session':
       return object.id;
     case 'service':
     case 'network':
@@ -58,6 +59,7 @@ export function labelsOf({ kind, object }: StoredObject): Readonly<Record<string
     case 'image':
     case 'pin':
     case 'audit':
+    case 'session':
       return {};
     case 'service':
     case 'network':

@@ -2,6 +2,7 @@ import type {
   AuditRecord,
   Cluster,
   Config,
+  DashboardSession,
   ImageName,
   Network,
   Node,
@@ -30,6 +31,7 @@ export interface StoredObjects {
   readonly pin: VolumePin;
   readonly user: User;
   readonly audit: AuditRecord;
+  readonly session: DashboardSession;
 }
 
 export type ObjectKind = keyof StoredObjects;

@@ -11,3 +11,4 @@ export {
   listVolumes,
   readPages,
 } from './listing.ts';
+export { pinImage } from './image-pin.ts';

@@ -44,6 +44,7 @@ export const DATA_PLANE_PACKAGES: readonly string[] = [
 export const TEST_PACKAGES: readonly string[] = [
   ...DATA_PLANE_PACKAGES,
   'ca-certificates',
+  'chromium',
   'curl',
   'iputils-ping',
   'linux-libc-dev',

@@ -128,6 +128,7 @@ const OF_OPERATORS = [
   'Audit',
   'Containers',
   'Control',
+  'Dashboard',
   'DockerApi',
   'Engines',
   'Images',

@@ -50,8 +50,7 @@ export function callerNameOf(view: StoreView, caller: Caller): string {
 
 /** The caller's IP address, or `local` for a socket. For a forwarded call, that of the original caller. */
 export function sourceOf({ caller, remoteAddress }: CallContext): string {
-  if (caller.kind === 'local') return 'local';
-  const address = caller.kind === 'user' ? caller.address : remoteAddress;
+  const address = caller.kind === 'user' || caller.kind === 'local' ? (caller.address ?? 'local') : remoteAddress;
   return address
     .replace(/:\d+$/, '')
     .replace(/^\[(.*)\]$/, '$1')

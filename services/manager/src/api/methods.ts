@@ -3,6 +3,7 @@ import type {
   AuditMethods,
   ContainersMethods,
   ControlMethods,
+  DashboardMethods,
   DockerApiMethods,
   EnginesMethods,
   ImagesMethods,
@@ -25,6 +26,7 @@ export interface OperatorServices {
   readonly ArchiveSettings: ArchiveSettingsMethods;
   readonly Users: UsersMethods;
   readonly Audit: AuditMethods;
+  readonly Dashboard: DashboardMethods;
 }
 
 /** What the pipeline knows about a method. */
@@ -142,6 +144,11 @@ export const OPERATOR_METHODS: MethodTable = {
     updateUser: { effect: 'write', runs: 'leader', object: 'user', role: 'admin' },
     removeUser: { effect: 'write', runs: 'leader', object: 'user', role: 'admin' },
     getCaller: { effect: 'read', runs: 'here', object: 'user', role: 'viewer' },
+  },
+  Dashboard: {
+    // The link names the manager that took the call.
+    createLoginLink: { effect: 'read', runs: 'here', object: 'session', role: 'viewer', isAudited: true },
+    replaceSession: { effect: 'write', runs: 'leader', object: 'session', role: 'internal' },
   },
   Audit: {
     listAuditRecords: { effect: 'read', runs: 'here', object: 'audit', role: 'admin' },

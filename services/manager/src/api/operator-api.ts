@@ -12,6 +12,7 @@ import type { AnyHandler } from './forwarding.ts';
 import { createImageHandlers } from './images/image-handlers.ts';
 import { OPERATOR_METHODS, type OperatorMethod, type OperatorServices } from './methods.ts';
 import { Pipeline, type PipelineDependencies } from './pipeline/pipeline.ts';
+import { type SessionDependencies, sessionHandlers } from './sessions/session-handlers.ts';
 import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
 
 /** Everything that an operator can ask of a cluster, independent of the transport. */
@@ -22,6 +23,7 @@ export interface OperatorApiDependencies
     ArchiveSettingsDependencies,
     ContainerDependencies,
     UserDependencies,
+    SessionDependencies,
     PipelineDependencies {
   readonly audit: AuditLog;
   /** Serves a log subscription on the leader. */
@@ -46,6 +48,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     ArchiveSettings: archiveSettingsHandlers(access, dependencies),
     Users: userHandlers(access, dependencies),
     Audit: auditHandlers(access, dependencies.audit, dependencies.history),
+    Dashboard: sessionHandlers(access, dependencies),
     Logs: { subscribeLogs: dependencies.subscribeLogs },
     DockerApi: { dialDockerApi: dependencies.dialDockerApi },
     Images: createImageHandlers(dependencies),
@@ -66,6 +69,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Usage: wrapService('Usage'),
     ArchiveSettings: wrapService('ArchiveSettings'),
     Users: wrapService('Users'),
+    Dashboard: wrapService('Dashboard'),
     Audit: wrapService('Audit'),
     Logs: wrapService('Logs'),
     Images: wrapService('Images'),

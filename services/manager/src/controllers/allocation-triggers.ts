@@ -7,7 +7,7 @@ export function affectsAllocation(event: ChangeEvent): boolean {
   // What becomes of a task between its addresses and its end gives it none, and frees none.
   if (event.kind === 'task') return event.action !== 'updated' || hasEnded(event);
   if (event.kind === 'volume' || event.kind === 'image' || event.kind === 'pin') return false;
-  if (event.kind === 'user' || event.kind === 'audit') return false;
+  if (event.kind === 'user' || event.kind === 'audit' || event.kind === 'session') return false;
   // A service may be waiting for the port of a container that stops.
   if (event.kind === 'container') {
     const before = event.action === 'updated' ? event.previous : event.object;

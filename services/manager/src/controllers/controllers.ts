@@ -106,6 +106,7 @@ function servicesConcerned(event: ChangeEvent, view: StoreView, globals: GlobalS
     case 'pin':
     case 'user':
     case 'audit':
+    case 'session':
       return [];
     case 'volume':
       return [...servicesLosingVolume(view, event)];

@@ -94,6 +94,7 @@ function concernsRunningTasks(event: ChangeEvent): boolean {
     case 'pin':
     case 'user':
     case 'audit':
+    case 'session':
       return false;
   }
 }
@@ -114,6 +115,7 @@ function concernsWaitingTasks(event: ChangeEvent): boolean {
     case 'pin':
     case 'user':
     case 'audit':
+    case 'session':
     case 'cluster':
     case 'network':
     case 'secret':

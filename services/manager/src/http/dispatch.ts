@@ -10,7 +10,8 @@ import { auditCall } from './access/call-audit.ts';
 import { OpenCalls } from './access/open-calls.ts';
 import { RouteGuard } from './access/route-guard.ts';
 import { Backend } from './backend.ts';
-import { bodyTooLarge, type CallOrigin, DockerCall, JSON_BODY_BYTES_MAX, type Upgrade } from './docker-call.ts';
+import { bodyTooLarge, DockerCall, JSON_BODY_BYTES_MAX, type Upgrade } from './docker-call.ts';
+import type { Edge } from './docker-server.ts';
 import { ErrorFilter } from './error-filter.ts';
 import { isForOwnEngine } from './node-scope.ts';
 import { proxy } from './proxy.ts';
@@ -26,19 +27,11 @@ const INSPECTED_PATHS = [
   /^\/(networks|volumes|services|tasks|nodes|secrets|configs)\/(.*)$/,
 ];
 
-/** Answers one request. `upgraded` is the connection of a request with an Upgrade header. */
-export type Dispatch = (
-  request: IncomingMessage,
-  response: ServerResponse,
-  origin: CallOrigin,
-  upgraded?: Duplex,
-) => void;
-
 @Module({})
 class DockerApiModule {}
 
 /** Authenticates each request, and hands it to its route. */
-export async function createDispatch(backend: Backend): Promise<Dispatch> {
+export async function createDispatch(backend: Backend): Promise<Edge> {
   const errors = new ErrorFilter(backend.process.logger);
   const route = await createRouter(backend, errors);
   const openCalls = new OpenCalls();

@@ -1,14 +1,13 @@
-import { once } from 'node:events';
+import { addAbortListener, once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
-import type { Duplex } from 'node:stream';
+import { type Duplex, duplexPair } from 'node:stream';
 import type { SecureContextOptions, TLSSocket } from 'node:tls';
 import { prepareSocket, userOfCertificate } from '@skep/adapter-grpc';
 import { mustExist } from '@skep/base';
 import type { CallContext } from '@skep/ports';
 import type { Backend } from './backend.ts';
-import type { Dispatch } from './dispatch.ts';
 import type { CallOrigin } from './docker-call.ts';
 
 /** dockerode repeats the body of a create in the query string. The engine's own limit is the same. */
@@ -30,21 +29,30 @@ const HTTP_OPTIONS = {
   requireHostHeader: false,
 };
 
+/** On the TLS port. Browsers ask for the icon by themselves. */
+const DASHBOARD_URL = /^\/(dashboard(\/.*)?|favicon\.ico)?$/;
+
+/** Answers one request. `upgraded` is the connection of a request with an Upgrade header. */
+export type Edge = (request: IncomingMessage, response: ServerResponse, origin: CallOrigin, upgraded?: Duplex) => void;
+
 export interface TlsListener {
   /** For the connections that follow. */
   readonly setSecureContext: (context: SecureContextOptions) => void;
   readonly close: () => Promise<void>;
 }
 
-/** The listeners of this manager's Engine API. Each only establishes who is calling. */
+/** The listeners of this manager's Engine API and dashboard. Each only establishes who is calling. */
 export class DockerServer {
   private readonly backend: Backend;
   private readonly closers: (() => Promise<void>)[] = [];
   private readonly streamOrigins = new WeakMap<Duplex, CallOrigin>();
   private readonly streamServer: Server;
-  private dispatch: Promise<Dispatch> | undefined;
+  private dispatch: Promise<Edge> | undefined;
+  private dashboard: Promise<Edge> | undefined;
+  private readonly loadDashboard: () => Promise<Edge>;
 
-  constructor(backend: Backend) {
+  constructor(backend: Backend, loadDashboard: () => Promise<Edge>) {
+    this.loadDashboard = loadDashboard;
     this.backend = backend;
     this.streamServer = this.serve(createServer(HTTP_OPTIONS), (stream) =>
       mustExist(this.streamOrigins.get(stream), 'the caller of a stream'),
@@ -95,18 +103,33 @@ export class DockerServer {
     this.streamServer.emit('connection', stream);
   }
 
+  /** A connection from within this process, for the caller of `context`. It ends when that call does. */
+  dial(context: CallContext): Duplex {
+    const [near, far] = duplexPair();
+    this.accept(far, context);
+    near.once('close', () => far.destroy());
+    // What the server has finished writing can still be read.
+    far.once('close', () => far.writableFinished || near.destroy());
+    const listening = addAbortListener(context.signal, () => near.destroy());
+    return near.once('close', () => listening[Symbol.dispose]());
+  }
+
   /** Closes the unix sockets. */
   async close(): Promise<void> {
     await Promise.all(this.closers.map((close) => close()));
   }
 
+  /** Each edge costs time and memory, and many managers never get a request. */
+  private edgeOf({ url = '', socket }: IncomingMessage): Promise<Edge> {
+    if ('encrypted' in socket && DASHBOARD_URL.test(url)) return (this.dashboard ??= this.loadDashboard());
+    return (this.dispatch ??= import('./dispatch.ts').then(({ createDispatch }) => createDispatch(this.backend)));
+  }
+
   private serve(server: Server, originOf: (socket: Socket) => CallOrigin): Server {
     const answer = (request: IncomingMessage, response: ServerResponse, upgraded?: Socket): void => {
       const origin = originOf(request.socket);
-      // Nest costs time and memory, and many managers never get a request.
-      this.dispatch ??= import('./dispatch.ts').then(({ createDispatch }) => createDispatch(this.backend));
-      this.dispatch.then(
-        (dispatch) => request.socket.destroyed || dispatch(request, response, origin, upgraded),
+      this.edgeOf(request).then(
+        (edge) => request.socket.destroyed || edge(request, response, origin, upgraded),
         (error: unknown) => {
           this.backend.process.logger.error('docker-api-failed', { error });
           response.destroy();

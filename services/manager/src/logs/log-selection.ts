@@ -71,6 +71,7 @@ export function affectsSelection(event: ChangeEvent, selection: LogSelection): b
     case 'pin':
     case 'user':
     case 'audit':
+    case 'session':
     case 'cluster':
     case 'secret':
     case 'config':

@@ -123,6 +123,7 @@ export class ClusterRuntime implements Runnable {
   private readonly server: RpcServer;
   private readonly leaderLink: LeaderLink;
   private readonly history: History;
+  private readonly tlsPort: TlsPort;
   private dispatcher: Dispatcher | undefined;
   private logBroker: LogBroker | undefined;
   private usageMonitor: UsageMonitor | undefined;
@@ -159,7 +160,10 @@ export class ClusterRuntime implements Runnable {
       nodes: () => store.view.list('node'),
       dial: (target, signal) => tunnels.dial(target, signal),
     });
+    this.tlsPort = new TlsPort({ ...options, store });
     this.api = createOperatorApi({
+      openTlsPort: () => this.tlsPort.open(),
+      replaceSession: (request, signal) => this.api.Dashboard.replaceSession(request, ownCall(signal)),
       guard: this.guard,
       audit: this.audit,
       signer,
@@ -342,9 +346,8 @@ export class ClusterRuntime implements Runnable {
     });
     const autolock = new LockFollower({ store: this.store, lock: this.options.stateDirectory.lock, clock, logger });
     const redis = new RedisFollower(this.store, this.archives);
-    const tlsPort = new TlsPort({ ...this.options, store: this.store });
     try {
-      const parts = [this.store, redis, this.onceInitialised(duties), this.history, autolock, certificate, tlsPort];
+      const parts = [this.store, redis, this.onceInitialised(duties), this.history, autolock, certificate, this.tlsPort];
       await new RunnableGroup('cluster', parts, logger).run(signal);
     } finally {
       unfollow();

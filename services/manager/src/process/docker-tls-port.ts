@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
 import type { NodeState } from '@skep/adapter-state-dir';
 import type { Cluster } from '@skep/contracts';
-import type { Clock, Logger, Runnable, Signer } from '@skep/ports';
+import { type Clock, type Logger, RpcError, type Runnable, type Signer } from '@skep/ports';
 import { chainOf, clientRootsOf, signingRootOf } from '../ca/trust.ts';
 import { systemAddresses } from '../local-node/system-addresses.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
@@ -26,8 +26,8 @@ export interface TlsPortOptions {
 }
 
 /**
- * Opens the Docker API's TLS port once the cluster has a user. Docker clients verify the host name, which a node's
- * certificate lacks, so the port has a certificate of its own that exists only in memory.
+ * Opens the TLS port of the Docker API and the dashboard once the cluster has a user or a login. Their clients verify
+ * the host name, which a node's certificate lacks, so the port has a certificate of its own, only in memory.
  */
 export class TlsPort implements Runnable {
   readonly name = 'docker-api-tls';
@@ -36,6 +36,8 @@ export class TlsPort implements Runnable {
   /** Everything that the served certificate depends on. */
   private served = '';
   private hasFailed = false;
+  private isRequested = false;
+  private reconciling: Promise<void> = Promise.resolve();
 
   constructor(options: TlsPortOptions) {
     this.options = options;
@@ -47,11 +49,12 @@ export class TlsPort implements Runnable {
     const stop = (): void => changed.abort();
     signal.addEventListener('abort', stop);
     const unsubscribe = store.subscribe(({ events }) => {
-      if (events.length === 0 || events.some(({ kind }) => kind === 'user' || kind === 'cluster')) changed.abort();
+      if (events.length === 0 || events.some(({ kind }) => ['user', 'session', 'cluster'].includes(kind)))
+        changed.abort();
     });
     while (!signal.aborted) {
       changed = new AbortController();
-      await this.reconcile().catch((error: unknown) => {
+      await this.reconcileInTurn().catch((error: unknown) => {
         const remedy = 'Set --docker-api-address to a free port, or to off.';
         if (!this.hasFailed) logger.error('docker-api-tls-not-served', { address, error, remedy });
         this.hasFailed = true;
@@ -62,11 +65,30 @@ export class TlsPort implements Runnable {
     await this.listener?.close();
   }
 
+  /** Serves the port from now on, and returns the host:port at which others reach it. Rejects with RpcError. */
+  async open(): Promise<string> {
+    const { state, dockerApiAddress: address } = this.options;
+    const remedy = "Set the manager's --docker-api-address to a free port.";
+    if (address === '') throw new RpcError('failed-precondition', `This manager's TLS port is turned off. ${remedy}`);
+    this.isRequested = true;
+    await this.reconcileInTurn().catch((cause: Error) => {
+      throw new RpcError('failed-precondition', `Cannot serve ${address}: ${cause.message}. ${remedy}`, { cause });
+    });
+    const host = state.settings.advertiseAddress.replace(/:\d+$/, '');
+    return address.replace(/^(0\.0\.0\.0|\[::\])?(?=:\d+$)/, host);
+  }
+
+  private reconcileInTurn(): Promise<void> {
+    this.reconciling = this.reconciling.catch(() => undefined).then(() => this.reconcile());
+    return this.reconciling;
+  }
+
   private async reconcile(): Promise<void> {
     const { store, clock, logger, dockerApi, dockerApiAddress: address } = this.options;
     const cluster = store.view.cluster();
     if (address === '' || cluster === undefined) return;
-    if (this.listener === undefined && store.view.list('user').length === 0) return;
+    const isUsed = this.isRequested || store.view.count('user') + store.view.count('session') > 0;
+    if (this.listener === undefined && !isUsed) return;
     const hosts = this.hosts();
     const period = Math.floor(clock.wallTimeMs() / REISSUE_PERIOD_MS);
     const inputs = [signingRootOf(cluster).certificatePem, chainOf(cluster), clientRootsOf(cluster), hosts, period];

@@ -110,7 +110,10 @@ export class ManagerProcess {
         HeartbeatTick: HEARTBEAT_TICKS,
       },
     });
-    this.dockerApi = new DockerServer(backend);
+    this.dockerApi = new DockerServer(backend, async () => {
+      const { createDashboardEdge } = await import('../dashboard/dashboard-edge.ts');
+      return createDashboardEdge(backend, (context) => this.dockerApi.dial(context));
+    });
     const health = createHealthHandlers(() => membership.runtime?.store, refusal);
     this.local.addService<RecoveryMethods>(
       'Recovery',

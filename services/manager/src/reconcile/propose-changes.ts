@@ -62,7 +62,8 @@ function estimateBytes(view: StoreView, action: StoreAction): number {
     const task = action.kind === 'task' ? view.get('task', action.id) : undefined;
     return task === undefined ? 0 : estimateTaskBytes(task);
   }
-  if (action.kind === 'image' || action.kind === 'pin' || action.kind === 'audit') return 0;
+  if (action.kind === 'image' || action.kind === 'pin' || action.kind === 'audit' || action.kind === 'session')
+    return 0;
   return action.kind === 'task' ? estimateTaskBytes(action.object) : sharedBytesOf(action.object.spec);
 }
 

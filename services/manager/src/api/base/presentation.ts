@@ -80,6 +80,7 @@ export function presentObject(stored: StoredObject, store: ReplicatedStore): Any
     case 'pin':
     case 'user':
     case 'audit':
+    case 'session':
       return undefined;
   }
 }

@@ -143,9 +143,9 @@ async function mapped<T>(work: Promise<T>): Promise<T> {
 /** Throws RpcError when the store has moved past the index that the caller has seen; absent: it did not say. */
 export function refuseNewerStore(view: StoreView, checkIndex: number | undefined): void {
   if (checkIndex === undefined || view.versionIndex <= checkIndex) return;
-  // Audit records change no plan.
+  // Audit records and logins change no plan.
   const since = view.changes.after(checkIndex, Number.POSITIVE_INFINITY);
-  if (since?.every(({ events }) => events.every(({ kind }) => kind === 'audit'))) return;
+  if (since?.every(({ events }) => events.every(({ kind }) => kind === 'audit' || kind === 'session'))) return;
   throw new RpcError(
     'aborted',
     `The cluster changed after the plan was made (index ${checkIndex}, now ${view.versionIndex}). Plan again.`,

@@ -14,9 +14,8 @@ import type {
   Task,
   Volume,
 } from '@skep/contracts';
-import { compareTaskStates, deepEqual, type FileKind, isTerminal, TASK_STATE_RANK } from '@skep/objects';
+import { changedFields, compareTaskStates, deepEqual, type FileKind, isTerminal, TASK_STATE_RANK } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { changedFields } from './spec-changes.ts';
 
 /** Places listed for one service; all are counted. */
 const TASKS_LISTED_MAX = 1_000;

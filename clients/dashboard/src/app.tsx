@@ -1,0 +1,132 @@
+import { BASE_PATH } from '@skep/dashboard-model';
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { Link, Route, Router, Switch, useLocation } from 'wouter-preact';
+import { formatTime } from './components/format.ts';
+import { NotFound, Notice, Spinner } from './components/layout.tsx';
+import { hasRole, isLoaded, staleness, user } from './session/cluster.ts';
+import { loggedOutReason, logOut } from './session/login.ts';
+import { Audit } from './views/audit.tsx';
+import { Deploy } from './views/deploy.tsx';
+import { Events } from './views/events.tsx';
+import { NodePage } from './views/node/node.tsx';
+import { Nodes } from './views/node/nodes.tsx';
+import { Overview } from './views/overview.tsx';
+import { ServicePage } from './views/service/service.tsx';
+import { Services } from './views/service/services.tsx';
+import { StackPage, Stacks } from './views/stacks.tsx';
+import { TaskPage } from './views/task.tsx';
+
+const THEME_KEY = 'skep-theme';
+
+/** Each with the paths that belong to it. */
+const SECTIONS = [
+  ['/', 'Overview', /^\/$/],
+  ['/stacks', 'Stacks', /^\/(stacks|deploy)/],
+  ['/services', 'Services', /^\/(services|tasks)/],
+  ['/nodes', 'Nodes', /^\/nodes/],
+  ['/events', 'Events', /^\/events/],
+  ['/audit', 'Audit log', /^\/audit/],
+] as const;
+
+export function App(): VNode {
+  if (loggedOutReason.value !== undefined) return <LoggedOut reason={loggedOutReason.value} />;
+  return (
+    <Router base={BASE_PATH}>
+      <div class="shell">
+        <Sidebar />
+        <main>
+          <StaleBanner />
+          {isLoaded.value ? <Routes /> : <Spinner>Connecting to the cluster…</Spinner>}
+        </main>
+      </div>
+    </Router>
+  );
+}
+
+function Routes(): VNode {
+  return (
+    <Switch>
+      <Route path="/" component={Overview} />
+      <Route path="/stacks" component={Stacks} />
+      <Route path="/stacks/:name">{({ name }) => <StackPage name={name} />}</Route>
+      <Route path="/deploy" component={Deploy} />
+      <Route path="/services" component={Services} />
+      <Route path="/services/:id/:tab?">{({ id, tab }) => <ServicePage key={id} id={id} tab={tab} />}</Route>
+      <Route path="/tasks/:id/:tab?">{({ id, tab }) => <TaskPage key={id} id={id} tab={tab} />}</Route>
+      <Route path="/nodes" component={Nodes} />
+      <Route path="/nodes/:id">{({ id }) => <NodePage key={id} id={id} />}</Route>
+      <Route path="/events" component={Events} />
+      <Route path="/audit" component={Audit} />
+      <Route>
+        <NotFound what="page" />
+      </Route>
+    </Switch>
+  );
+}
+
+function Sidebar(): VNode {
+  const [location] = useLocation();
+  const [theme, setTheme] = useState(localStorage.getItem(THEME_KEY) ?? 'system');
+  useEffect(() => {
+    localStorage.setItem(THEME_KEY, theme);
+    document.documentElement.dataset['theme'] = theme;
+  }, [theme]);
+  const caller = user.value;
+  return (
+    <aside>
+      <span class="brand">Skep</span>
+      <nav aria-label="Main">
+        {SECTIONS.filter(([href]) => href !== '/audit' || hasRole('admin')).map(([href, label, paths]) => (
+          <Link key={href} href={href} aria-current={paths.test(location) ? 'page' : undefined}>
+            {label}
+          </Link>
+        ))}
+      </nav>
+      <div class="account">
+        {caller && (
+          <p>
+            <strong>{caller.name}</strong>{' '}
+            <span class="muted">
+              {caller.role}
+              {caller.stacks.length > 0 && ` of ${caller.stacks.join(', ')}`}
+            </span>
+          </p>
+        )}
+        <select aria-label="Theme" value={theme} onChange={(event) => setTheme(event.currentTarget.value)}>
+          <option value="system">Auto</option>
+          <option value="light">Light</option>
+          <option value="dark">Dark</option>
+        </select>
+        <button type="button" onClick={() => void logOut()}>
+          Log out
+        </button>
+      </div>
+    </aside>
+  );
+}
+
+function StaleBanner(): VNode | null {
+  const stale = staleness.value;
+  if (stale === undefined || !isLoaded.value) return null;
+  return (
+    <div class="stale">
+      <Notice tone="warn">
+        <strong>{stale.reason}</strong> This page shows stale data
+        {stale.sinceAtMs > 0 && ` from ${formatTime(stale.sinceAtMs)}`}.
+      </Notice>
+    </div>
+  );
+}
+
+function LoggedOut({ reason }: { readonly reason: string }): VNode {
+  return (
+    <main class="card login">
+      <span class="brand">Skep</span>
+      <h1>Log in with a link</h1>
+      {reason !== '' && <Notice tone="warn">{reason}</Notice>}
+      <p>Run this on a manager, or wherever you have a context, and open the link that it prints.</p>
+      <pre>swarmctl dashboard</pre>
+    </main>
+  );
+}

@@ -1,0 +1,46 @@
+import type { PortConfig } from '@skep/contracts';
+
+const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+const UNKNOWN = '–';
+
+export function formatBytes(bytes: number | undefined): string {
+  if (bytes === undefined) return UNKNOWN;
+  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), BYTE_UNITS.length - 1);
+  const amount = bytes / 1024 ** power;
+  return `${Number(amount.toFixed(amount < 100 && power > 0 ? 1 : 0))} ${BYTE_UNITS[power]}`;
+}
+
+export function formatRate(bytesPerSecond: number | undefined): string {
+  return bytesPerSecond === undefined ? UNKNOWN : `${formatBytes(bytesPerSecond)}/s`;
+}
+
+/** In percent of one core, as "docker stats" has it. */
+export function formatCpu(nanoCpus: number | undefined): string {
+  return nanoCpus === undefined ? UNKNOWN : `${Number((nanoCpus / 1e7).toFixed(1))}%`;
+}
+
+/** The time alone for today. */
+export function formatTime(atMs: number): string {
+  if (atMs === 0) return UNKNOWN;
+  const date = new Date(atMs);
+  const isToday = date.toDateString() === new Date().toDateString();
+  return date.toLocaleString(undefined, { timeStyle: 'medium', ...(isToday ? {} : { dateStyle: 'medium' }) });
+}
+
+export function formatPorts(ports: readonly PortConfig[]): string {
+  return ports
+    .map(({ publishedPort, targetPort, protocol = 'tcp', publishMode }) => {
+      return `${publishedPort || '*'} → ${targetPort}/${protocol}${publishMode === 'host' ? ' (host)' : ''}`;
+    })
+    .join(', ');
+}
+
+export function countOf(count: number, noun: string): string {
+  return `${count.toLocaleString()} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+const NAMES = new Intl.Collator(undefined, { numeric: true });
+
+export function byName(a: { readonly name: string }, b: { readonly name: string }): number {
+  return NAMES.compare(a.name, b.name);
+}

@@ -1,0 +1,62 @@
+import type { ServiceSummary, TaskSummary } from '@skep/dashboard-model';
+import { isTerminal } from '@skep/objects';
+import type { VNode } from 'preact';
+import { Link } from 'wouter-preact';
+import { cluster } from '../session/cluster.ts';
+import { byName, formatPorts, formatTime } from './format.ts';
+import { Empty } from './layout.tsx';
+import { NodeLink, ServiceBadge, TaskBadge } from './status.tsx';
+import { idOf, Table } from './table.tsx';
+
+export function ServiceTable({
+  services,
+  empty,
+}: {
+  readonly services: readonly ServiceSummary[];
+  readonly empty: VNode;
+}): VNode {
+  return (
+    <Table
+      rows={services.toSorted(byName)}
+      keyOf={idOf}
+      empty={empty}
+      columns={[
+        ['Service', ({ id, name }) => <Link href={`/services/${id}`}>{name}</Link>],
+        ['State', (service) => <ServiceBadge service={service} />],
+        ['Tasks', describeCounts],
+        ['Image', ({ image }) => <code>{image}</code>],
+        ['Ports', ({ ports }) => formatPorts(ports) || '–'],
+      ]}
+    />
+  );
+}
+
+export function describeCounts(service: ServiceSummary): string {
+  const { lastRun, mode } = service;
+  if (mode.endsWith('job'))
+    return lastRun ? `${lastRun.completedTasks} of ${lastRun.desiredTasks} completed` : 'not run yet';
+  const { running, desired } = cluster().countsOf(service);
+  return `${running} of ${desired}${mode === 'global' ? ' (global)' : ''}`;
+}
+
+/** Live tasks by name, then ended ones, the newest first. */
+export function TaskTable({ tasks }: { readonly tasks: readonly TaskSummary[] }): VNode {
+  const picture = cluster();
+  const named = tasks.map((task) => ({ ...task, name: picture.nameOfTask(task) }));
+  const live = named.filter(({ state }) => !isTerminal(state)).sort(byName);
+  const ended = named.filter(({ state }) => isTerminal(state)).sort((a, b) => b.atMs - a.atMs);
+  return (
+    <Table
+      rows={[...live, ...ended]}
+      keyOf={idOf}
+      empty={<Empty title="No tasks" />}
+      columns={[
+        ['Task', ({ id, name }) => <Link href={`/tasks/${id}`}>{name}</Link>],
+        ['State', (task) => <TaskBadge task={task} />],
+        ['Node', ({ nodeId }) => <NodeLink id={nodeId} />],
+        ['Since', ({ atMs }) => <time>{formatTime(atMs)}</time>],
+        ['Reason', ({ note }) => note || '–'],
+      ]}
+    />
+  );
+}

@@ -1,0 +1,95 @@
+import type { TaskState } from '@skep/contracts';
+import {
+  type NodeSummary,
+  type Problem,
+  type ServiceSummary,
+  serviceProblems,
+  type TaskSummary,
+} from '@skep/dashboard-model';
+import type { ComponentChildren, VNode } from 'preact';
+import { Link } from 'wouter-preact';
+import { cluster } from '../session/cluster.ts';
+import { useFirst } from './layout.tsx';
+
+const PROBLEMS_AT_ONCE = 8;
+
+export type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'idle';
+
+const TASK_TONES: Partial<Record<TaskState, Tone>> = {
+  running: 'good',
+  pending: 'warn',
+  failed: 'bad',
+  rejected: 'bad',
+  orphaned: 'bad',
+  complete: 'idle',
+  shutdown: 'idle',
+  remove: 'idle',
+};
+
+export function toneOfTask({ state, desiredState }: TaskSummary): Tone {
+  const isStopping = state === 'running' && (desiredState === 'shutdown' || desiredState === 'remove');
+  return isStopping ? 'idle' : (TASK_TONES[state] ?? 'busy');
+}
+
+export function Badge({ tone, children }: { readonly tone: Tone; readonly children: ComponentChildren }): VNode {
+  return <span class={`badge ${tone}`}>{children}</span>;
+}
+
+export function TaskBadge({ task }: { readonly task: TaskSummary }): VNode {
+  const tone = toneOfTask(task);
+  return <Badge tone={tone}>{task.state === 'running' && tone === 'idle' ? 'stopping' : task.state}</Badge>;
+}
+
+export function NodeBadge({ node: { state, availability, hasWorker } }: { readonly node: NodeSummary }): VNode {
+  if (!hasWorker) return <Badge tone="idle">no worker</Badge>;
+  if (state !== 'ready') return <Badge tone={state === 'down' ? 'bad' : 'warn'}>{state}</Badge>;
+  return availability === 'active' ? <Badge tone="good">ready</Badge> : <Badge tone="idle">{availability}</Badge>;
+}
+
+export function ServiceBadge({ service }: { readonly service: ServiceSummary }): VNode {
+  const [problem] = serviceProblems(cluster(), service);
+  const { update, lastRun, mode, replicas } = service;
+  if (update?.state === 'updating') return <Badge tone="busy">updating</Badge>;
+  if (update?.state === 'rollback-started') return <Badge tone="busy">rolling back</Badge>;
+  if (update?.state === 'canary') return <Badge tone="busy">canary</Badge>;
+  if (problem?.severity === 'error') return <Badge tone="bad">{mode.endsWith('job') ? 'failed' : 'down'}</Badge>;
+  if (problem !== undefined)
+    return <Badge tone="warn">{update?.state.endsWith('paused') ? 'paused' : 'degraded'}</Badge>;
+  if (mode.endsWith('job'))
+    return <Badge tone={lastRun?.state === 'running' ? 'busy' : 'idle'}>{lastRun?.state ?? 'scheduled'}</Badge>;
+  return replicas === 0 ? <Badge tone="idle">stopped</Badge> : <Badge tone="good">healthy</Badge>;
+}
+
+export function NodeLink({ id }: { readonly id: string }): VNode {
+  return id === '' ? <>–</> : <Link href={`/nodes/${id}`}>{cluster().nameOfNode(id)}</Link>;
+}
+
+/** `isLinked` is false on the page of the problems' own subject. */
+export function Problems({
+  problems,
+  isLinked = true,
+}: {
+  readonly problems: readonly Problem[];
+  readonly isLinked?: boolean;
+}): VNode {
+  const { shown, more } = useFirst(problems, PROBLEMS_AT_ONCE, 'on-click');
+  return (
+    <>
+      <ul class="problems">
+        {shown.map(({ severity, subject, title, reason }) => (
+          <li key={title + reason} class={`notice ${severity === 'error' ? 'bad' : 'warn'}`}>
+            <strong>
+              {subject.kind === 'cluster' || !isLinked ? (
+                title
+              ) : (
+                <Link href={`/${subject.kind}s/${subject.id}`}>{title}</Link>
+              )}
+            </strong>
+            <span>{reason}</span>
+          </li>
+        ))}
+      </ul>
+      {more}
+    </>
+  );
+}

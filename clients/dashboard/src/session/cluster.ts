@@ -1,0 +1,62 @@
+import { batch, computed, effect, signal } from '@preact/signals';
+import type { GetCallerResponse, GetManagerStatusResponse, UserRole } from '@skep/contracts';
+import { ClusterPicture, type LiveFrame } from '@skep/dashboard-model';
+import { call, type CallError, openCall, socket } from './socket.ts';
+
+const ROLES: readonly UserRole[] = ['viewer', 'operator', 'admin'];
+
+/** The picture changes in place, so each change gets a new wrapper. */
+const shown = signal<{ readonly picture: ClusterPicture } | undefined>(undefined);
+const isSynced = signal(false);
+const lastCurrentAtMs = signal(0);
+
+export const managerStatus = signal<GetManagerStatusResponse | undefined>(undefined);
+export const user = signal<GetCallerResponse | undefined>(undefined);
+export const isLoaded = computed(() => shown.value !== undefined && user.value !== undefined);
+
+/** Why the page may not show the present, and since when; undefined while it does. */
+export const staleness = computed(() => {
+  const status = managerStatus.value;
+  const isConnected = socket.value !== undefined && isSynced.value && status !== undefined;
+  if (isConnected && status.leaderRaftId !== '') return undefined;
+  const reason = isConnected ? 'The cluster has no leader.' : 'Reconnecting to a manager…';
+  return { reason, sinceAtMs: lastCurrentAtMs.peek() };
+});
+
+/** A component that calls this is rendered again after each change. */
+export function cluster(): ClusterPicture {
+  return shown.value?.picture ?? new ClusterPicture();
+}
+
+export function hasRole(role: UserRole): boolean {
+  return ROLES.indexOf(user.value?.role ?? 'viewer') >= ROLES.indexOf(role);
+}
+
+export function forgetCluster(): void {
+  shown.value = user.value = managerStatus.value = undefined;
+}
+
+effect(() => {
+  isSynced.value = false;
+  const open = socket.value;
+  if (open === undefined) return undefined;
+  // The old picture stays on the screen until the new one is complete.
+  let picture = new ClusterPicture();
+  const onFrame = (frame: LiveFrame): void => {
+    if (frame.status !== undefined) {
+      if (frame.status.leaderRaftId !== '') lastCurrentAtMs.value = Date.now();
+      managerStatus.value = frame.status;
+      return;
+    }
+    if (frame.reset) picture = new ClusterPicture();
+    picture.apply(frame);
+    if (frame.reset || frame.synced) isSynced.value = frame.synced === true;
+    if (isSynced.peek()) shown.value = { picture };
+  };
+  const live = openCall('live', {}, (frame) => batch(() => onFrame(frame)));
+  // The stream ends when the user's rights change. A new connection starts everything with the new ones.
+  const reconnect = (_error?: CallError): void => open.close();
+  live.ended.then(() => reconnect(), reconnect);
+  call('getCaller', { stale: true }).then((caller) => (user.value = caller), reconnect);
+  return live.cancel;
+});

@@ -1,0 +1,80 @@
+import type { Calls } from '@skep/dashboard-model';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { call, type CallError, openCall, type RequestOf, type ResponseOf, socket } from './socket.ts';
+
+const RETRY_PAUSE_MS = 1_000;
+
+/** Neither field is set while the first answer is awaited. */
+export interface Loading<T> {
+  readonly value?: T | undefined;
+  readonly error?: string | undefined;
+}
+
+/** Loads on mount, on reconnecting, and when `key` or `revision` changes. A new revision keeps the old value meanwhile. */
+export function useLoad<T>(load: () => Promise<T>, key: string, revision: unknown = ''): Loading<T> {
+  const [state, setState] = useState<Loading<T> & { readonly key: string }>({ key });
+  const progress = useRef({ isLoading: false, next: undefined as (() => void) | undefined }).current;
+  const open = socket.value;
+  useEffect(() => {
+    if (open === undefined) return;
+    // One at a time, so that a stream of changes causes no more calls than the manager answers.
+    const start = (): void => {
+      Object.assign(progress, { isLoading: true, next: undefined });
+      void load()
+        .then(
+          (value) => setState({ key, value }),
+          ({ code, message }: CallError) => code === 'disconnected' || setState({ key, error: message }),
+        )
+        .finally(() => {
+          progress.isLoading = false;
+          progress.next?.();
+        });
+    };
+    if (progress.isLoading) progress.next = start;
+    else start();
+  }, [open, key, revision]);
+  return state.key === key ? state : {};
+}
+
+export function useCall<M extends keyof Calls>(
+  method: M,
+  request: RequestOf<M>,
+  revision?: unknown,
+): Loading<ResponseOf<M>> {
+  return useLoad(() => call(method, request), JSON.stringify(request), revision);
+}
+
+export interface Streamed<T> extends Loading<T> {
+  readonly hasEnded?: boolean;
+}
+
+/** Folds a stream's responses into a value. After a lost connection or leader it starts again, from `initial`. */
+export function useStream<M extends keyof Calls, T>(
+  method: M,
+  request: RequestOf<M>,
+  initial: T,
+  fold: (value: T, response: ResponseOf<M>) => T,
+): Streamed<T> {
+  const key = JSON.stringify(request);
+  const [state, setState] = useState<Streamed<T> & { readonly key: string }>({ key });
+  const [attempt, setAttempt] = useState(0);
+  const open = socket.value;
+  useEffect(() => {
+    if (open === undefined) return undefined;
+    let value = initial;
+    let timer = 0;
+    const stream = openCall(method, request, (response) => setState({ key, value: (value = fold(value, response)) }));
+    stream.ended.then(
+      () => setState({ key, value, hasEnded: true }),
+      ({ code, message }: CallError) => {
+        if (code === 'unavailable') timer = setTimeout(() => setAttempt(attempt + 1), RETRY_PAUSE_MS);
+        if (code !== 'disconnected') setState((before) => ({ ...(before.key === key && before), key, error: message }));
+      },
+    );
+    return () => {
+      clearTimeout(timer);
+      stream.cancel();
+    };
+  }, [open, key, attempt]);
+  return state.key === key ? state : {};
+}

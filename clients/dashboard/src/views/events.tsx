@@ -1,0 +1,58 @@
+import type { EventSummary } from '@skep/dashboard-model';
+import type { VNode } from 'preact';
+import { Link } from 'wouter-preact';
+import { useFilter, usePeriod } from '../components/filter.tsx';
+import { formatTime } from '../components/format.ts';
+import { Empty, Loaded, Notice, Page } from '../components/layout.tsx';
+import { Badge } from '../components/status.tsx';
+import { Table } from '../components/table.tsx';
+import { cluster } from '../session/cluster.ts';
+import { useStream } from '../session/hooks.ts';
+
+const KEPT_EVENTS_MAX = 2_000;
+const TONES = { created: 'good', updated: 'busy', removed: 'idle' } as const;
+
+export function Events(): VNode {
+  const { field, matches } = useFilter('Filter events');
+  const period = usePeriod();
+  const events = useStream('events', { sinceAtMs: period.sinceAtMs }, [] as readonly EventSummary[], (before, added) =>
+    [...added.toReversed(), ...before].slice(0, KEPT_EVENTS_MAX),
+  );
+  return (
+    <Page
+      title="Events"
+      actions={
+        <>
+          {field}
+          {period.field}
+        </>
+      }
+    >
+      {events.value?.length === KEPT_EVENTS_MAX && (
+        <Notice tone="warn">
+          These are the newest {KEPT_EVENTS_MAX.toLocaleString()} events. <code>swarmctl events</code> shows all.
+        </Notice>
+      )}
+      <Loaded from={events}>
+        {(all) => (
+          <Table
+            rows={all.filter(({ action, kind, name, detail }) => matches(action, kind, name, detail))}
+            empty={<Empty title={all.length === 0 ? 'No events in this period' : 'No event matches the filter'} />}
+            columns={[
+              ['Time', ({ atMs }) => <time>{formatTime(atMs)}</time>],
+              ['Event', ({ action }) => <Badge tone={TONES[action]}>{action}</Badge>],
+              ['Kind', ({ kind }) => kind],
+              ['Name', nameOf],
+              ['Details', ({ detail }) => detail || '–'],
+            ]}
+          />
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function nameOf({ kind, id, name }: EventSummary): VNode | string {
+  const { nodes, services, tasks } = cluster();
+  return nodes.has(id) || services.has(id) || tasks.has(id) ? <Link href={`/${kind}s/${id}`}>{name}</Link> : name;
+}

@@ -1,0 +1,115 @@
+import type { NodeSpec } from '@skep/contracts';
+import { nodeProblems, type NodeSummary } from '@skep/dashboard-model';
+import type { VNode } from 'preact';
+import { Action } from '../../components/action.tsx';
+import { countOf, formatBytes } from '../../components/format.ts';
+import { Facts, Loaded, NotFound, Page, Section } from '../../components/layout.tsx';
+import { TaskTable } from '../../components/lists.tsx';
+import { Plan } from '../../components/plan.tsx';
+import { NodeBadge, Problems } from '../../components/status.tsx';
+import { UsageCharts } from '../../components/usage.tsx';
+import { cluster, hasRole } from '../../session/cluster.ts';
+import { useCall } from '../../session/hooks.ts';
+import { call, withFreshRead } from '../../session/socket.ts';
+import { Doctor } from './doctor.tsx';
+import { labelsOf } from './nodes.tsx';
+
+export function NodePage({ id }: { readonly id: string }): VNode {
+  const picture = cluster();
+  const node = picture.nodes.get(id);
+  if (node === undefined) return <NotFound what="node" />;
+  const labels = labelsOf(node);
+  return (
+    <Page
+      title={node.name}
+      parent={['/nodes', 'Nodes']}
+      status={<NodeBadge node={node} />}
+      actions={hasRole('admin') && <NodeActions node={node} />}
+    >
+      <Problems problems={nodeProblems(node)} isLinked={false} />
+      <Facts
+        facts={[
+          ['Role', node.role],
+          ['Address', node.address],
+          [
+            'Capacity',
+            node.hasWorker ? `${countOf(node.nanoCpus / 1e9, 'core')}, ${formatBytes(node.memoryBytes)}` : '',
+          ],
+          ['Docker Engine', node.engine],
+          ['Labels', labels.length === 0 ? '' : <pre>{labels.join('\n')}</pre>],
+        ]}
+      />
+      {node.hasWorker && (
+        <>
+          <UsageCharts id={id} request={{ grouping: 'node', services: [], nodes: [id], history: true }} />
+          <Doctor nodeIds={[id]} />
+          <Section title="Tasks">
+            <TaskTable tasks={picture.tasksOnNode(id)} />
+          </Section>
+        </>
+      )}
+    </Page>
+  );
+}
+
+function NodeActions({ node }: { readonly node: NodeSummary }): VNode {
+  const { id, name, availability } = node;
+  const saveLabels = async (form: FormData): Promise<void> =>
+    changeSpec(id, { labels: parseLabels(form.get('labels') as string) });
+  return (
+    <>
+      <Action label="Set labels" title={`Labels of ${name}`} run={saveLabels}>
+        <label>
+          One NAME=VALUE on each line
+          <textarea
+            name="labels"
+            rows={6}
+            spellcheck={false}
+            autocapitalize="off"
+            defaultValue={labelsOf(node).join('\n')}
+          />
+        </label>
+      </Action>
+      {availability !== 'active' && (
+        <Action label="Activate" title={`Activate ${name}?`} run={() => changeSpec(id, { availability: 'active' })}>
+          <p>The node gets new tasks again.</p>
+        </Action>
+      )}
+      {availability !== 'drain' && (
+        <Action
+          label="Drain"
+          title={`Drain ${name}?`}
+          tone="danger"
+          run={() => changeSpec(id, { availability: 'drain' })}
+        >
+          <DrainPreview id={id} />
+        </Action>
+      )}
+    </>
+  );
+}
+
+function DrainPreview({ id }: { readonly id: string }): VNode {
+  const plan = useCall('planChanges', {
+    changes: [{ kind: 'node-availability', reference: id, availability: 'drain' }],
+  });
+  return <Loaded from={plan}>{(value) => <Plan plan={value} nothing="No task would move" />}</Loaded>;
+}
+
+function parseLabels(text: string): Readonly<Record<string, string>> {
+  const lines = text.split('\n').map((line) => line.trim());
+  const pairs = lines.filter(Boolean).map((line) => {
+    const [name = '', ...value] = line.split('=');
+    return [name.trim(), value.join('=').trim()] as const;
+  });
+  const repeated = pairs.find(([name], index) => pairs.findIndex(([other]) => other === name) !== index);
+  if (repeated !== undefined) throw new Error(`The label "${repeated[0]}" is given twice. Remove one of the lines.`);
+  return Object.fromEntries(pairs);
+}
+
+function changeSpec(nodeId: string, change: Partial<NodeSpec>): Promise<void> {
+  return withFreshRead(async () => {
+    const { meta, spec } = (await call('getNode', { reference: nodeId })).node;
+    await call('updateNode', { nodeId, versionIndex: meta.versionIndex, spec: { ...spec, ...change } });
+  });
+}

@@ -1,0 +1,167 @@
+import { computeProblems, nodeProblems, type NodeSummary, quorumOf } from '@skep/dashboard-model';
+import { isTerminal } from '@skep/objects';
+import type { ComponentChildren, VNode } from 'preact';
+import { Link } from 'wouter-preact';
+import { useFilter } from '../components/filter.tsx';
+import { byName, countOf } from '../components/format.ts';
+import { Empty, Notice, Page, Section, useFirst } from '../components/layout.tsx';
+import { NodeBadge, Problems, toneOfTask } from '../components/status.tsx';
+import { cluster, managerStatus } from '../session/cluster.ts';
+
+const NODES_AT_ONCE = 48;
+/** Up to this many tasks of a node are shown by name, and more as squares. */
+const NAMED_TASKS_MAX = 12;
+const SQUARES_MAX = 120;
+/** A task that failed stays on the map this long. */
+const FAILURE_SHOWN_MS = 5 * 60_000;
+const LEGEND = [
+  ['good', 'running'],
+  ['busy', 'starting'],
+  ['bad', 'failed'],
+  ['idle', 'stopping'],
+] as const;
+
+export function Overview(): VNode {
+  return (
+    <Page title="Overview">
+      <ClusterProblems />
+      <div class="tiles">
+        <Quorum />
+        <Totals />
+      </div>
+      <NodeMap />
+    </Page>
+  );
+}
+
+function ClusterProblems(): VNode {
+  const problems = computeProblems(cluster(), managerStatus.value);
+  if (problems.length === 0) return <Notice tone="good">No problems. Every service runs all of its tasks.</Notice>;
+  return (
+    <Section title="Problems">
+      <Problems problems={problems} />
+    </Section>
+  );
+}
+
+function Tile({ title, value, children }: { title: string; value: string; children: ComponentChildren }): VNode {
+  return (
+    <div class="card tile" role="group" aria-label={title}>
+      <span class="muted">{title}</span>
+      <strong>{value}</strong>
+      <span class="muted">{children}</span>
+    </div>
+  );
+}
+
+function Quorum(): VNode | null {
+  const status = managerStatus.value;
+  if (status === undefined) return null;
+  const { reachable, voters, needed } = quorumOf(status);
+  const leader = status.members.find(({ raftId }) => raftId === status.leaderRaftId);
+  return (
+    <Tile title="Quorum" value={`${reachable} of ${voters}`}>
+      {leader === undefined ? 'no leader' : `${cluster().nameOfNode(leader.nodeId)} leads`}, {needed} needed
+    </Tile>
+  );
+}
+
+function Totals(): VNode {
+  const picture = cluster();
+  const workers = [...picture.nodes.values()].filter(({ hasWorker }) => hasWorker);
+  const services = [...picture.services.values()];
+  const counts = services.map((service) => picture.countsOf(service));
+  const sum = (key: 'running' | 'desired'): string =>
+    counts.reduce((total, one) => total + one[key], 0).toLocaleString();
+  const ready = workers.filter(({ state }) => state === 'ready').length;
+  const stacks = new Set(services.map(({ stack }) => stack).filter(Boolean));
+  return (
+    <>
+      <Tile title="Workers" value={`${ready.toLocaleString()} of ${workers.length.toLocaleString()}`}>
+        ready
+      </Tile>
+      <Tile title="Services" value={services.length.toLocaleString()}>
+        {countOf(stacks.size, 'stack')}
+      </Tile>
+      <Tile title="Tasks" value={`${sum('running')} of ${sum('desired')}`}>
+        running
+      </Tile>
+    </>
+  );
+}
+
+function NodeMap(): VNode {
+  const picture = cluster();
+  const { field, matches } = useFilter('Filter by node or service');
+  const servicesOn = (id: string): string[] =>
+    picture.tasksOnNode(id).map(({ serviceId }) => picture.services.get(serviceId)?.name ?? '');
+  const rank = (node: NodeSummary): number => (nodeProblems(node).length > 0 ? 0 : node.hasWorker ? 1 : 2);
+  const nodes = [...picture.nodes.values()]
+    .filter(({ id, name }) => matches(name) || matches(name, ...servicesOn(id)))
+    .sort((a, b) => rank(a) - rank(b) || byName(a, b));
+  const { shown, more } = useFirst(nodes, NODES_AT_ONCE);
+  const legend = (
+    <div class="toolbar">
+      <ul class="legend">
+        {LEGEND.map(([tone, label]) => (
+          <li key={tone} class={tone}>
+            {label}
+          </li>
+        ))}
+      </ul>
+      {field}
+    </div>
+  );
+  return (
+    <Section title="Nodes" actions={legend}>
+      {nodes.length === 0 && <Empty title="No node matches the filter" />}
+      <div class="map">
+        {shown.map((node) => (
+          <NodeCard key={node.id} node={node} />
+        ))}
+      </div>
+      {more}
+    </Section>
+  );
+}
+
+function NodeCard({ node }: { readonly node: NodeSummary }): VNode {
+  const picture = cluster();
+  const tasks = picture
+    .tasksOnNode(node.id)
+    .filter(
+      (task) => !isTerminal(task.state) || (toneOfTask(task) === 'bad' && task.atMs > Date.now() - FAILURE_SHOWN_MS),
+    )
+    .map((task) => ({ ...task, name: picture.nameOfTask(task) }))
+    .sort(byName);
+  const isNamed = tasks.length <= NAMED_TASKS_MAX;
+  return (
+    <article class="card node" aria-label={node.name}>
+      <div class="title">
+        <Link href={`/nodes/${node.id}`}>{node.name}</Link>
+        <span class="muted">{node.role}</span>
+        <NodeBadge node={node} />
+      </div>
+      <div class={isNamed ? 'chips' : 'squares'}>
+        {tasks.slice(0, SQUARES_MAX).map((task) => {
+          const label = `${task.name}: ${task.state}`;
+          // Squares are too many to tab through. The node's own page lists them.
+          return (
+            <Link
+              key={task.id}
+              href={`/tasks/${task.id}`}
+              class={toneOfTask(task)}
+              title={label}
+              aria-label={label}
+              tabIndex={isNamed ? 0 : -1}
+            >
+              {isNamed ? task.name : ''}
+            </Link>
+          );
+        })}
+        {tasks.length > SQUARES_MAX && <span class="muted">+{tasks.length - SQUARES_MAX}</span>}
+        {tasks.length === 0 && <span class="muted">No tasks</span>}
+      </div>
+    </article>
+  );
+}

@@ -1,0 +1,141 @@
+import type { GetServiceResponse, UpdateState } from '@skep/contracts';
+import { serviceProblems, type ServiceSummary } from '@skep/dashboard-model';
+import type { VNode } from 'preact';
+import { Link } from 'wouter-preact';
+import { formatBytes, formatCpu, formatPorts } from '../../components/format.ts';
+import { Facts, Loaded, NotFound, Notice, Page, Section, Tabs } from '../../components/layout.tsx';
+import { describeCounts, TaskTable } from '../../components/lists.tsx';
+import { Logs } from '../../components/logs.tsx';
+import { Problems, ServiceBadge } from '../../components/status.tsx';
+import { UsageCharts } from '../../components/usage.tsx';
+import { cluster, hasRole } from '../../session/cluster.ts';
+import { useCall } from '../../session/hooks.ts';
+import { RolloutActions, ServiceActions } from './actions.tsx';
+import { Versions } from './versions.tsx';
+
+const ROLLOUT_TITLES: Partial<Record<UpdateState, string>> = {
+  updating: 'Updating',
+  canary: 'Canaries are running',
+  paused: 'The update is paused',
+  'rollback-started': 'Rolling back',
+  'rollback-paused': 'The rollback is paused',
+};
+
+interface ServiceProps {
+  readonly id: string;
+  readonly tab: string | undefined;
+}
+
+export function ServicePage({ id, tab }: ServiceProps): VNode {
+  const { services } = cluster();
+  const service = services.get(id) ?? [...services.values()].find(({ name }) => name === id);
+  return service === undefined ? <NotFound what="service" /> : <Service service={service} id={id} tab={tab} />;
+}
+
+function Service({ service, id, tab }: ServiceProps & { readonly service: ServiceSummary }): VNode {
+  const tasks = cluster().tasksOfService(service.id);
+  const lastChangeAtMs = tasks.reduce((newest, { atMs }) => Math.max(newest, atMs), 0);
+  const details = useCall(
+    'getService',
+    { reference: service.id, stale: true },
+    `${service.versionIndex} ${lastChangeAtMs}`,
+  );
+  const base = `/services/${id}`;
+  return (
+    <Page
+      title={service.name}
+      parent={['/services', 'Services']}
+      status={<ServiceBadge service={service} />}
+      actions={hasRole('operator') && <ServiceActions service={service} />}
+    >
+      <Problems problems={serviceProblems(cluster(), service)} isLinked={false} />
+      <Rollout service={service} details={details.value} />
+      <Tabs
+        tabs={[
+          [base, 'Tasks'],
+          [`${base}/logs`, 'Logs'],
+          [`${base}/versions`, 'Versions'],
+          [`${base}/settings`, 'Settings'],
+        ]}
+      />
+      {tab === undefined && (
+        <>
+          <Facts
+            facts={[
+              ['Tasks', describeCounts(service)],
+              ['Image', <code>{service.image}</code>],
+              ['Ports', formatPorts(service.ports)],
+              [
+                'Stack',
+                service.stack && <Link href={`/stacks/${encodeURIComponent(service.stack)}`}>{service.stack}</Link>,
+              ],
+            ]}
+          />
+          <UsageCharts
+            id={service.id}
+            request={{ grouping: 'service', services: [service.id], nodes: [], history: true }}
+          />
+          <Section title="Tasks">
+            <TaskTable tasks={tasks} />
+          </Section>
+        </>
+      )}
+      {tab === 'logs' && <Logs name={service.name} selection={{ services: [service.id], tasks: [] }} />}
+      {tab === 'versions' && <Loaded from={details}>{(found) => <Versions service={found.service} />}</Loaded>}
+      {tab === 'settings' && <Loaded from={details}>{(found) => <Settings {...found} />}</Loaded>}
+    </Page>
+  );
+}
+
+function Rollout({
+  service,
+  details,
+}: {
+  service: ServiceSummary;
+  details: GetServiceResponse | undefined;
+}): VNode | null {
+  const { update } = service;
+  if (update?.state === 'rollback-completed')
+    return <Notice tone="warn">The last update was rolled back. {update.message}</Notice>;
+  const title = update && ROLLOUT_TITLES[update.state];
+  if (update === undefined || title === undefined) return null;
+  const { updatedTasks = 0, desiredTasks = cluster().countsOf(service).desired } = details?.status ?? {};
+  return (
+    <section class="card rollout" aria-label="Rollout">
+      <div>
+        <strong>{title}</strong>{' '}
+        <span class="muted">
+          {updatedTasks} of {desiredTasks} tasks updated
+        </span>
+        <progress aria-label="Tasks updated" max={desiredTasks} value={updatedTasks} />
+        <span class="muted">{update.message}</span>
+      </div>
+      {hasRole('operator') && <RolloutActions service={service} state={update.state} />}
+    </section>
+  );
+}
+
+function Settings({ service: { spec, endpoint } }: GetServiceResponse): VNode {
+  const { container, resources, placement } = spec.task;
+  const lines = (texts: readonly string[]): VNode | string => (texts.length === 0 ? '' : <pre>{texts.join('\n')}</pre>);
+  const amounts = ({ nanoCpus = 0, memoryBytes = 0 } = {}): string =>
+    [nanoCpus && `${formatCpu(nanoCpus)} CPU`, memoryBytes && formatBytes(memoryBytes)].filter(Boolean).join(', ');
+  const files = [...(container.files?.secrets ?? []), ...(container.files?.configs ?? [])];
+  return (
+    <Facts
+      isList
+      facts={[
+        ['Image', lines([container.image])],
+        ['Command', lines([[...container.command, ...container.args].join(' ')].filter(Boolean))],
+        ['Environment', lines(container.env)],
+        ['Mounts', lines(container.mounts.map(({ type, source, target }) => `${source || type} → ${target}`))],
+        ['Secrets and configs', lines(files.map(({ name, target }) => `${name} → ${target}`))],
+        ['Virtual IPs', lines(endpoint.virtualIps.map(({ address }) => address))],
+        ['Limits', amounts(resources?.limits)],
+        ['Reservations', amounts(resources?.reservations)],
+        ['Constraints', lines(placement?.constraints ?? [])],
+        ['Labels', lines(Object.entries(spec.annotations.labels).map((pair) => pair.join('=')))],
+      ]}
+    />
+  );
+}

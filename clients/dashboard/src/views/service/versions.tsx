@@ -1,0 +1,50 @@
+import type { Service } from '@skep/contracts';
+import { changedFields, formerVersions } from '@skep/objects';
+import type { VNode } from 'preact';
+import { Action } from '../../components/action.tsx';
+import { formatTime } from '../../components/format.ts';
+import { Diff } from '../../components/plan.tsx';
+import { Badge } from '../../components/status.tsx';
+import { hasRole } from '../../session/cluster.ts';
+import { call } from '../../session/socket.ts';
+
+/** The retained versions, each with what it changed. */
+export function Versions({ service }: { readonly service: Service }): VNode {
+  const { id, spec, history, meta } = service;
+  const former = formerVersions(service);
+  const current = { version: 1, sinceAtMs: meta.createdAtMs, ...history, spec };
+  return (
+    <ul class="card entries">
+      {[current, ...former].map(({ version, sinceAtMs, rolledBackTo, spec: own }, index) => {
+        const older = former[index];
+        const fields = older === undefined ? [] : changedFields(older.spec, own);
+        const origin = version === 1 ? 'The service was created.' : 'The previous version is no longer retained.';
+        return (
+          <li key={version} aria-label={`Version ${version}`}>
+            <div class="title">
+              <strong>Version {version}</strong>
+              {index === 0 && <Badge tone="good">current</Badge>}
+              <span class="muted">
+                {formatTime(sinceAtMs)}
+                {rolledBackTo !== undefined && `, a rollback to version ${rolledBackTo}`}
+              </span>
+              {index > 0 && hasRole('operator') && (
+                <Action
+                  label="Restore"
+                  title={`Roll back to version ${version}?`}
+                  run={() => call('rollBackService', { reference: id, toVersion: version })}
+                >
+                  <Diff fields={changedFields(spec, own)} />
+                </Action>
+              )}
+            </div>
+            <Diff fields={fields} />
+            {fields.length === 0 && (
+              <p class="muted">{older === undefined ? origin : 'Only values that you cannot see have changed.'}</p>
+            )}
+          </li>
+        );
+      })}
+    </ul>
+  );
+}

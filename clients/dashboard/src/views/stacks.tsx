@@ -1,0 +1,73 @@
+import { serviceProblems, type ServiceSummary } from '@skep/dashboard-model';
+import type { VNode } from 'preact';
+import { Link } from 'wouter-preact';
+import { byName, countOf, formatPorts } from '../components/format.ts';
+import { Empty, NotFound, Page, Section } from '../components/layout.tsx';
+import { ServiceTable } from '../components/lists.tsx';
+import { Logs } from '../components/logs.tsx';
+import { Badge, Problems } from '../components/status.tsx';
+import { Table } from '../components/table.tsx';
+import { cluster, hasRole } from '../session/cluster.ts';
+
+export function Stacks(): VNode {
+  const groups = Map.groupBy(cluster().services.values(), ({ stack }) => stack);
+  const stacks = [...groups].map(([name, services]) => ({ name, services })).filter(({ name }) => name !== '');
+  return (
+    <Page
+      title="Stacks"
+      actions={
+        hasRole('operator') && (
+          <Link href="/deploy" class="button primary">
+            Deploy a stack
+          </Link>
+        )
+      }
+    >
+      <Table
+        rows={stacks.sort(byName)}
+        keyOf={({ name }) => name}
+        empty={<Empty title="No stacks yet">A stack is the services of one Compose file.</Empty>}
+        columns={[
+          ['Stack', ({ name }) => <Link href={`/stacks/${encodeURIComponent(name)}`}>{name}</Link>],
+          ['State', ({ services }) => <StackBadge services={services} />],
+          ['Services', ({ services }) => services.length],
+          ['Ports', ({ services }) => formatPorts(services.flatMap(({ ports }) => ports)) || '–'],
+        ]}
+      />
+    </Page>
+  );
+}
+
+export function StackPage({ name }: { readonly name: string }): VNode {
+  const services = [...cluster().services.values()].filter(({ stack }) => stack === name);
+  if (services.length === 0) return <NotFound what="stack" />;
+  const update = (
+    <Link href={`/deploy?stack=${encodeURIComponent(name)}`} class="button primary">
+      Update
+    </Link>
+  );
+  return (
+    <Page
+      title={name}
+      parent={['/stacks', 'Stacks']}
+      status={<StackBadge services={services} />}
+      actions={hasRole('operator') && update}
+    >
+      <Problems problems={services.flatMap((service) => serviceProblems(cluster(), service))} />
+      <ServiceTable services={services} empty={<Empty title="No services" />} />
+      <Section title="Logs">
+        <Logs name={name} selection={{ services: services.map(({ id }) => id).sort(), tasks: [] }} />
+      </Section>
+    </Page>
+  );
+}
+
+function StackBadge({ services }: { readonly services: readonly ServiceSummary[] }): VNode {
+  const problems = services.flatMap((service) => serviceProblems(cluster(), service));
+  if (problems.length === 0) return <Badge tone="good">healthy</Badge>;
+  return (
+    <Badge tone={problems.some(({ severity }) => severity === 'error') ? 'bad' : 'warn'}>
+      {countOf(problems.length, 'problem')}
+    </Badge>
+  );
+}

@@ -1,0 +1,30 @@
+export { ClusterPicture } from './cluster-picture.ts';
+export { computeProblems, nodeProblems, type Problem, quorumOf, serviceProblems } from './problems.ts';
+export {
+  BASE_PATH,
+  type Calls,
+  type ClientFrame,
+  type EventSummary,
+  FORWARDED_METHODS,
+  HEARTBEAT_PERIOD_MS,
+  type LiveFrame,
+  LOGGED_OUT,
+  LOGIN_PATH,
+  type OwnCalls,
+  type ServerFrame,
+  SOCKET_PATH,
+  type StackFileRequest,
+  type StackOutcome,
+  SUBPROTOCOL,
+  type TerminalInput,
+  type TextLine,
+} from './protocol.ts';
+export {
+  describeObject,
+  type NodeSummary,
+  type ServiceSummary,
+  type TaskSummary,
+  toNodeSummary,
+  toServiceSummary,
+  toTaskRow,
+} from './summaries.ts';

@@ -1,0 +1,118 @@
+import type {
+  AuditMethods,
+  ChangeAction,
+  ControlMethods,
+  GetManagerStatusResponse,
+  LogLine,
+  ObjectKind,
+  PlanChangesResponse,
+  SubscribeLogsRequest,
+  UsageMethods,
+  UsersMethods,
+} from '@skep/contracts';
+import type { NodeSummary, ServiceSummary, TaskRow } from './summaries.ts';
+
+export const BASE_PATH = '/dashboard';
+export const LOGIN_PATH = `${BASE_PATH}/api/login`;
+export const SOCKET_PATH = `${BASE_PATH}/api/socket`;
+/** The WebSocket's first subprotocol. The second is the session's token. */
+export const SUBPROTOCOL = 'skep.v1';
+/** The close code for a session that has ended. */
+export const LOGGED_OUT = 4401;
+/** The `live` call sends a frame at least this often. */
+export const HEARTBEAT_PERIOD_MS = 1_000;
+
+/** The methods of the operator API that the page calls as they are, with their services. */
+export const FORWARDED_METHODS = {
+  getService: 'Control',
+  updateService: 'Control',
+  rollBackService: 'Control',
+  steerUpdate: 'Control',
+  explainTask: 'Control',
+  getTask: 'Control',
+  planChanges: 'Control',
+  getNode: 'Control',
+  updateNode: 'Control',
+  diagnoseNetwork: 'Control',
+  listAuditRecords: 'Audit',
+  getCaller: 'Users',
+  watchUsage: 'Usage',
+} as const;
+
+/** `reset` starts a full listing, which is complete at the next frame with `synced`. */
+export interface LiveFrame {
+  readonly reset?: boolean;
+  readonly synced?: boolean;
+  readonly status?: GetManagerStatusResponse;
+  readonly nodes?: readonly NodeSummary[];
+  readonly services?: readonly ServiceSummary[];
+  readonly tasks?: readonly TaskRow[];
+  readonly removedIds?: readonly string[];
+}
+
+export interface EventSummary {
+  readonly atMs: number;
+  readonly action: ChangeAction;
+  readonly kind: ObjectKind;
+  readonly id: string;
+  readonly name: string;
+  readonly detail: string;
+}
+
+export interface TextLine extends Omit<LogLine, 'data'> {
+  readonly text: string;
+}
+
+export interface StackFileRequest {
+  readonly stack: string;
+  readonly text: string;
+  /** What the file refers to, such as env files and secrets, by base name. The content is in Base64. */
+  readonly attachments: readonly { readonly name: string; readonly content: string }[];
+  readonly prune: boolean;
+  readonly pinImages: boolean;
+}
+
+/** With problems, nothing was planned or changed. */
+export interface StackOutcome {
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+  readonly plan?: PlanChangesResponse;
+}
+
+export type TerminalInput = { readonly text: string } | { readonly columns: number; readonly rows: number };
+
+/** A call answers once, or sends any number of responses and then ends. */
+interface Call<Request, Response> {
+  readonly request: Request;
+  readonly response: Response;
+}
+
+export interface OwnCalls {
+  readonly live: Call<object, LiveFrame>;
+  readonly events: Call<{ readonly sinceAtMs: number }, readonly EventSummary[]>;
+  readonly logs: Call<SubscribeLogsRequest, { readonly lines: readonly TextLine[]; readonly warning: string }>;
+  readonly planStack: Call<StackFileRequest, StackOutcome>;
+  readonly deployStack: Call<StackFileRequest, StackOutcome>;
+  /** Takes TerminalInput. `output` is in Base64, and the first response is empty. */
+  readonly terminal: Call<
+    { readonly taskId: string; readonly command: string },
+    { readonly output: string; readonly exitCode?: number }
+  >;
+  readonly logOut: Call<object, object>;
+}
+
+export type Calls = OwnCalls &
+  Pick<ControlMethods & AuditMethods & UsersMethods & UsageMethods, keyof typeof FORWARDED_METHODS>;
+
+export type ClientFrame =
+  | { readonly id: number; readonly method: keyof Calls; readonly request: unknown }
+  | { readonly id: number; readonly input: TerminalInput }
+  | { readonly id: number; readonly cancel: true };
+
+/** A frame with `end` or `error` is a call's last. */
+export interface ServerFrame {
+  readonly id: number;
+  readonly response?: unknown;
+  readonly end?: true;
+  readonly error?: { readonly code: string; readonly message: string };
+}

@@ -1,0 +1,138 @@
+import type {
+  AnyObject,
+  JobRun,
+  Node,
+  NodeAvailability,
+  NodeRole,
+  NodeState,
+  PortConfig,
+  Service,
+  ServiceMode,
+  Task,
+  TaskState,
+  UpdateStatus,
+} from '@skep/contracts';
+import { resolveReplicas, STACK_LABEL } from '@skep/objects';
+
+const NOTE_LENGTH_MAX = 400;
+
+export interface NodeSummary {
+  readonly id: string;
+  readonly name: string;
+  readonly role: NodeRole;
+  readonly availability: NodeAvailability;
+  readonly state: NodeState;
+  readonly message: string;
+  readonly address: string;
+  /** False for a manager that has never run a worker, and so is neither ready nor down. */
+  readonly hasWorker: boolean;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly nanoCpus: number;
+  readonly memoryBytes: number;
+  readonly engine: string;
+  readonly faults: readonly string[];
+}
+
+export interface ServiceSummary {
+  readonly id: string;
+  readonly name: string;
+  /** Empty outside a stack. */
+  readonly stack: string;
+  readonly image: string;
+  readonly mode: ServiceMode['kind'];
+  readonly replicas: number | undefined;
+  readonly versionIndex: number;
+  readonly update: UpdateStatus | undefined;
+  readonly lastRun: JobRun | undefined;
+  readonly ports: readonly PortConfig[];
+}
+
+export interface TaskSummary {
+  readonly id: string;
+  readonly serviceId: string;
+  readonly slot: number;
+  readonly nodeId: string;
+  readonly state: TaskState;
+  readonly desiredState: TaskState;
+  /** When it entered its state. */
+  readonly atMs: number;
+  /** Why it waits, or how it failed. */
+  readonly note: string;
+}
+
+/** A TaskSummary without its keys, which would be half of what a large cluster sends. */
+export type TaskRow = readonly [string, string, number, string, TaskState, TaskState, number, string];
+
+export function toNodeSummary({ id, spec, status, description, manager }: Node): NodeSummary {
+  const faults = (description?.faults?.items ?? []).map(({ message }) => message);
+  return {
+    id,
+    name: description?.hostname || id,
+    role: spec.role,
+    availability: spec.availability,
+    state: status.state,
+    message: status.message,
+    address: status.address || (manager?.address.replace(/:\d+$/, '') ?? ''),
+    hasWorker: status.address !== '' || manager === undefined,
+    labels: spec.labels,
+    nanoCpus: description?.resources.nanoCpus ?? 0,
+    memoryBytes: description?.resources.memoryBytes ?? 0,
+    engine: description?.engine.version ?? '',
+    faults: description?.engine.problem === undefined ? faults : [description.engine.problem, ...faults],
+  };
+}
+
+export function toServiceSummary({ id, meta, spec, updateStatus, jobStatus, endpoint }: Service): ServiceSummary {
+  return {
+    id,
+    name: spec.annotations.name,
+    stack: spec.annotations.labels[STACK_LABEL] ?? '',
+    image: spec.task.container.image.replace(/@sha256:\w+$/, ''),
+    mode: spec.mode.kind,
+    replicas: resolveReplicas(spec.mode),
+    versionIndex: meta.versionIndex,
+    update: updateStatus,
+    lastRun: jobStatus?.runs.find(({ iteration }) => iteration === jobStatus.iteration),
+    ports: endpoint.ports,
+  };
+}
+
+export function toTaskRow(task: Task): TaskRow {
+  const { id, serviceId, slot, nodeId, status, desiredState } = task;
+  return [id, serviceId, slot, nodeId, status.state, desiredState, status.timestampMs, noteOf(task)];
+}
+
+export function fromTaskRow([id, serviceId, slot, nodeId, state, desiredState, atMs, note]: TaskRow): TaskSummary {
+  return { id, serviceId, slot, nodeId, state, desiredState, atMs, note };
+}
+
+/** What a list of events says about an object. */
+export function describeObject({ kind, object }: AnyObject): { readonly name: string; readonly detail: string } {
+  switch (kind) {
+    case 'node':
+      return { name: toNodeSummary(object).name, detail: `${object.status.state}, ${object.spec.availability}` };
+    case 'task': {
+      const detail = [object.status.state, noteOf(object)].filter((text) => text !== '').join(': ');
+      return { name: object.slot === 0 ? object.serviceName : `${object.serviceName}.${object.slot}`, detail };
+    }
+    case 'service': {
+      const { name, image, replicas, update } = toServiceSummary(object);
+      const parts = [
+        image,
+        replicas === undefined ? '' : `replicas: ${replicas}`,
+        update ? `update: ${update.state}` : '',
+      ];
+      return { name, detail: parts.filter((text) => text !== '').join(', ') };
+    }
+    case 'network':
+    case 'volume':
+    case 'cluster':
+    case 'secret':
+    case 'config':
+      return { name: object.spec.annotations.name, detail: '' };
+  }
+}
+
+function noteOf({ status, holdReason }: Task): string {
+  return (status.error || holdReason || status.warning || '').slice(0, NOTE_LENGTH_MAX);
+}

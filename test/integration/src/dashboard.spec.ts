@@ -1,0 +1,347 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { chromiumOn, eventually } from '@skep/testing';
+import { chromium } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { clusterForFile, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+
+const fixture = clusterForFile('dashboard', { managers: 3, workers: 2 });
+const directory = mkdtempSync(`${tmpdir()}/skep-dashboard-`);
+/** With this set to a directory, the tests save a screenshot of each view there. */
+const SCREENSHOTS = process.env['SKEP_SCREENSHOTS'];
+const MARKUP = '<img src=x onerror=alert(1)>';
+const STACK = `services:
+  web:
+    image: skep/web:1
+    command: [sh, -c, "echo '${MARKUP}'; i=0; while sleep 1; do i=$$((i+1)); echo tick $$i; done"]
+    stop_grace_period: 0s
+    environment: { PASSWORD: hunter2 }
+    ports: ["8080:80"]
+    secrets: [key]
+    deploy:
+      replicas: 2
+      update_config: { parallelism: 0, monitor: 1s }
+      rollback_config: { parallelism: 0, monitor: 1s }
+  report:
+    image: skep/web:1
+    deploy: { placement: { constraints: [node.labels.disk == ssd] } }
+secrets:
+  key: { file: ./key.txt }
+`;
+
+let browser;
+let page;
+/** Script errors, violations of the content security policy, and dialogs that injected markup would open. */
+const complaints = [];
+const root = (...args) => fixture.cluster.mustSwarmctl(args);
+const within = (what) => ({ timeoutMs: SETTLE_TIMEOUT_MS, what });
+const see = (text, on = page) => on.getByText(text).first().waitFor();
+const link = (name, on = page) => on.getByRole('link', { name, exact: true }).first();
+const button = (name, on = page) => on.getByRole('button', { name, exact: true }).first();
+const visit = (path, on = page) => on.goto(new URL(`/dashboard${path}`, on.url()).href);
+const service = async () => JSON.parse(await root('service', 'inspect', 'shop_web'))[0];
+
+async function open(url, options = {}) {
+  const context = await browser.newContext({
+    ignoreHTTPSErrors: true,
+    viewport: { width: 1280, height: 800 },
+    ...options,
+  });
+  context.setDefaultTimeout(60_000);
+  const opened = await context.newPage();
+  opened.on('pageerror', (error) => complaints.push(error.message));
+  opened.on('dialog', (dialog) => complaints.push(`dialog: ${dialog.message()}`));
+  opened.on(
+    'console',
+    (message) => /Content.Security.Policy|Trusted/.test(message.text()) && complaints.push(message.text()),
+  );
+  await opened.goto(url.trim());
+  return opened;
+}
+
+async function confirm(name, on = page) {
+  await button(name, on.getByRole('dialog')).click();
+  await on.getByRole('dialog').waitFor({ state: 'detached' });
+}
+
+async function act(name) {
+  await button(name).click();
+  await confirm(name);
+}
+
+async function snapshot(name, on = page) {
+  if (SCREENSHOTS !== undefined) await on.screenshot({ path: `${SCREENSHOTS}/${name}.png`, fullPage: true });
+}
+
+/** Makes one call on a socket of its own, as a changed page could. */
+function rawCall(on, method, request) {
+  return on.evaluate(
+    (frame) =>
+      new Promise((resolve) => {
+        const token = localStorage.getItem('skep-session');
+        const socket = new WebSocket(`wss://${globalThis.location.host}/dashboard/api/socket`, ['skep.v1', token]);
+        socket.onopen = () => socket.send(JSON.stringify(frame));
+        socket.onmessage = ({ data }) => resolve(JSON.parse(data).error?.code ?? 'ok');
+      }),
+    { id: 1, method, request },
+  );
+}
+
+beforeAll(async () => {
+  browser = await chromium.launch({ executablePath: chromiumOn(fixture.cluster.client) });
+  page = await open(await fixture.cluster.mustSwarmctl(['dashboard'], await fixture.leader()));
+});
+afterEach(() => expect(complaints.splice(0)).toEqual([]));
+afterAll(async () => {
+  await browser?.close();
+  rmSync(directory, { recursive: true });
+});
+
+describe('the dashboard', { retry: 0 }, () => {
+  it('shows an empty cluster, and its quorum', async () => {
+    await see('No problems');
+    await see('3 of 3', page.getByRole('group', { name: 'Quorum' }));
+    expect(page.url()).not.toContain('login');
+    await link('Services').click();
+    await see('No services yet');
+    await snapshot('services-empty');
+  });
+
+  it('reports the problems of a pasted stack file, shows its plan, and deploys it', async () => {
+    await link('Stacks').click();
+    await link('Deploy a stack').click();
+    await page.getByLabel('Stack name').fill('shop');
+    await page.getByLabel('Pin images').uncheck();
+    await page.getByLabel('Compose file').fill(STACK.replace('ports', 'prots'));
+    await button('Show plan').click();
+    await see(/^compose\.yml:7:5: .*"prots"/);
+    await page.getByLabel('Compose file').fill(STACK);
+    await button('Show plan').click();
+    await see('needs the file key.txt');
+    await page
+      .getByLabel('Files that')
+      .setInputFiles({ name: 'key.txt', mimeType: 'text/plain', buffer: Buffer.from('open sesame') });
+    await page.getByText('No plan yet').waitFor();
+    await button('Show plan').click();
+    await see('1 task would find no node');
+    await see(/shop_web\.2 starts on w\d/);
+    expect(await root('service', 'ls', '--quiet')).toBe('');
+    await snapshot('deploy');
+    await button('Deploy').click();
+    await see('2 of 2');
+    await see('8080 → 80/tcp');
+    await see('tick 2');
+    await snapshot('stack');
+    await link('Stacks').click();
+    await see('1 problem');
+    await snapshot('stacks');
+  });
+
+  it('puts a pending task first, says why, and maps it once a label lets it run', async () => {
+    await link('Overview').click();
+    await see(/constraint/, page.getByRole('region', { name: 'Problems' }));
+    await link('shop_web.1: running').waitFor();
+    await snapshot('overview');
+    await link('shop_report runs 0 of 1 tasks').click();
+    await link('shop_report.1').click();
+    await see('node.labels.disk', page.getByRole('region', { name: 'Why it is pending' }));
+    await snapshot('task-pending');
+    await link('w2').click();
+    await button('Set labels').click();
+    await page.getByLabel('NAME=VALUE').fill(`disk=ssd\nnote=${MARKUP}`);
+    await confirm('Set labels');
+    await see(`note=${MARKUP}`);
+    await link('Overview').click();
+    await link('shop_report.1: running', page.getByRole('article', { name: 'w2' })).waitFor();
+    await see('No problems');
+  });
+
+  it('scales by keyboard, charts usage, and restarts', async () => {
+    await visit('/services/shop_web');
+    await page.getByRole('heading', { name: 'shop_web' }).waitFor();
+    await page.keyboard.press('Tab');
+    await page.keyboard.press('Enter');
+    await page.getByLabel('Replicas').waitFor();
+    await snapshot('scale');
+    await page.keyboard.press('ArrowUp');
+    await page.keyboard.press('Enter');
+    await see('3 of 3');
+    await see(/^[1-9][\d.]* [KM]iB$/, page.getByRole('figure', { name: 'Memory' }));
+    await page.getByRole('figure', { name: 'CPU' }).locator('canvas').waitFor();
+    await act('Restart');
+    expect((await service()).spec.task.forceUpdate).toBe(1);
+    await eventually(async () => expect((await service()).updateStatus.state).toBe('completed'), within('the restart'));
+    await snapshot('service');
+  });
+
+  it('aborts a canary, promotes another, shows the difference, and rolls back', async () => {
+    const canary = async () => {
+      await root('service', 'update', '--detach', '--update-canary', '1', '--image', 'skep/web:2', 'shop_web');
+      await see('Canaries are running');
+      await see('1 of 3 tasks updated');
+    };
+    const settled = (state, image) =>
+      eventually(async () => {
+        expect(await service()).toMatchObject({ updateStatus: { state }, spec: { task: { container: { image } } } });
+      }, within(state));
+    await link('Versions').click();
+    await canary();
+    await snapshot('versions');
+    await act('Abort');
+    await settled('rollback-completed', 'skep/web:1');
+    await canary();
+    await act('Promote');
+    await settled('completed', 'skep/web:2');
+    expect(await page.locator('.diff li').first().innerText()).toMatch(/image "?skep\/web:1"? "?skep\/web:2/);
+    await act('Roll back');
+    await settled('rollback-completed', 'skep/web:1');
+  });
+
+  it('follows, filters and downloads logs, as text', async () => {
+    await link('Logs').click();
+    const log = page.getByRole('log');
+    await see(MARKUP, log);
+    const count = await log.locator('div').count();
+    await log
+      .locator('div')
+      .nth(count + 2)
+      .waitFor();
+    await snapshot('logs');
+    await page.getByLabel('Filter lines').fill('onerror');
+    await page.reload();
+    await see(MARKUP, log);
+    expect(await log.innerText()).not.toContain('tick');
+    const [download] = await Promise.all([page.waitForEvent('download'), button('Download').click()]);
+    expect(download.suggestedFilename()).toBe('shop_web.log');
+    expect(readFileSync(await download.path(), 'utf8')).toMatch(
+      /^(\S+Z shop_web\.\d <img src=x onerror=alert\(1\)>\n)+$/,
+    );
+  });
+
+  it('opens a terminal in a task', async () => {
+    const [task] = await fixture.running('shop_web', 3);
+    await visit(`/tasks/${task.id}/terminal`);
+    await button('Connect').click();
+    await see('/ #');
+    await page.keyboard.type('cat /run/secrets/key; echo; stty size\n');
+    await see('open sesame');
+    await see(/^\d\d 1\d\d\s*$/);
+    await snapshot('terminal');
+    await page.keyboard.type('exit 7\n');
+    await see('exited with code 7');
+  });
+
+  it("shows a node's usage and doctor's findings, and drains it after a preview", async () => {
+    await link('Nodes').click();
+    await see(/MiB|KiB/);
+    await button('Run checks').click();
+    await see(/Checked 2 nodes/);
+    await snapshot('nodes');
+    await link('w1').click();
+    await page.getByRole('figure', { name: 'Memory' }).waitFor();
+    await snapshot('node');
+    await button('Drain').click();
+    await see(/shop_web\.\d moves from w1 to w2/);
+    await snapshot('drain');
+    await confirm('Drain');
+    await link('Overview').click();
+    await see('No tasks', page.getByRole('article', { name: 'w1' }));
+  });
+
+  it('lists events and audit records, and adds new ones as they happen', async () => {
+    await link('Events').click();
+    await see('ready, drain');
+    await root('network', 'create', 'pushed');
+    await see('pushed');
+    await snapshot('events');
+    await link('Audit log').click();
+    await see(fixture.cluster.client.address, page.getByRole('row', { name: /steerUpdate/ }));
+    await see(/exec/);
+    await root('network', 'rm', 'pushed');
+    await see('removeNetwork');
+    await snapshot('audit');
+  });
+
+  it('lets a viewer on a phone change nothing, and ends its session with its user', async () => {
+    const environment = { env: { SKEP_CONFIG: directory } };
+    const swarmctl = (...args) =>
+      fixture.cluster.client.exec([`${fixture.cluster.swarmctlRelease}/bin/swarmctl`, ...args], environment);
+    await root('user', 'create', 'support', '--role', 'viewer', '--output', `${directory}/support.tar`);
+    await swarmctl('context', 'import', 'support', `${directory}/support.tar`);
+    const url = (await swarmctl('--context', 'support', 'dashboard')).stdout;
+    const phone = await open(url, { viewport: { width: 375, height: 720 }, colorScheme: 'dark', isMobile: true });
+    await see('Quorum', phone);
+    const [task] = await fixture.running('shop_web', 3);
+    const views = { '/': 'Quorum', '/nodes': 'drain', '/deploy': 'needs the operator', '/audit': 'needs the admin' };
+    Object.assign(views, { '/services/shop_web': 'shop_web.1', '/services/shop_web/settings': 'PASSWORD=<redacted>' });
+    for (const [path, text] of Object.entries({ ...views, [`/tasks/${task.id}/logs`]: 'tick' })) {
+      await visit(path, phone);
+      await see(text, phone.getByRole('main'));
+      const buttons = await phone.getByRole('button').allInnerTexts();
+      expect(
+        buttons.filter((name) => name !== 'Download'),
+        path,
+      ).toEqual(['Log out']);
+      expect(await phone.evaluate(() => globalThis.document.documentElement.scrollWidth), path).toBe(375);
+      await snapshot(`phone${path.replace(task.id, '').replace(/\W+/g, '-')}`, phone);
+    }
+    const stackFile = { stack: 'mine', text: STACK, attachments: [] };
+    const attempts = {
+      rollBackService: { reference: 'shop_web' },
+      terminal: { taskId: task.id },
+      deployStack: stackFile,
+    };
+    for (const [method, request] of Object.entries(attempts)) {
+      expect(await rawCall(phone, method, request), method).toBe('permission-denied');
+    }
+    await root('user', 'rm', 'support');
+    await see('Your session has ended', phone);
+  });
+
+  it('takes a link once, and a session only from its own origin', async () => {
+    const url = await root('dashboard');
+    const first = await open(url);
+    await see('Quorum', first);
+    const second = await open(url);
+    await see('already used', second);
+    await snapshot('logged-out', second);
+    const token = await first.evaluate(() => localStorage.getItem('skep-session'));
+    const { origin } = new URL(url);
+    const statusOf = async (path, from, ...flags) => {
+      const curl = ['curl', '-sk', '-m', '2', '-o', '/dev/null', '-w', '%{http_code}', '-H', `Origin: ${from}`];
+      return (await fixture.cluster.client.exec([...curl, ...flags, `${origin}/dashboard/api/${path}`])).stdout;
+    };
+    const upgrade = ['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13']
+      .concat(`Sec-WebSocket-Key: ${'A'.repeat(22)}==`, `Sec-WebSocket-Protocol: skep.v1, ${token}`)
+      .flatMap((header) => ['-H', header]);
+    expect(await statusOf('socket', origin, ...upgrade)).toBe('101');
+    expect(await statusOf('socket', 'https://other.example', ...upgrade)).toBe('403');
+    const unused = JSON.stringify({ token: (await root('dashboard')).trim().split('=')[1] });
+    expect(await statusOf('login', 'https://other.example', '-d', unused)).toBe('403');
+    expect(await statusOf('login', origin, '-d', unused)).toBe('200');
+    await button('Log out', first).click();
+    await see('Log in with a link', first);
+    await first.evaluate((kept) => localStorage.setItem('skep-session', kept), token);
+    await first.reload();
+    await see('Your session has ended', first);
+  });
+
+  it('moves to another manager when the leader that served it is killed, and says when its data is stale', async () => {
+    await link('Overview').click();
+    const leader = await fixture.leader();
+    expect(new URL(page.url()).hostname).toBe(leader.host.address);
+    await leader.kill();
+    await see(`Manager ${leader.name} is unreachable`);
+    await page.getByText('stale data').waitFor({ state: 'detached' });
+    await root('service', 'scale', '--detach', 'shop_web=4');
+    await link('shop_web.4: running').waitFor();
+    const [follower] = await fixture.followers();
+    await follower.kill();
+    await see('The cluster has no leader.');
+    await see('This page shows stale data');
+    await page.getByLabel('Theme').selectOption('dark');
+    await snapshot('stale');
+    await follower.start();
+    await page.getByText('stale data').waitFor({ state: 'detached' });
+  });
+});
