@@ -341,6 +341,7 @@ export class FakeManager {
     return {
       subscribeLogs: async (request, { signal }, out) => {
         this.logRequests.push(request);
+        for (const reference of request.services) if (!this.services.has(reference)) this.service(reference);
         for (const response of this.logResponses) await out.write(response);
         if (request.follow && !signal.aborted) {
           await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));

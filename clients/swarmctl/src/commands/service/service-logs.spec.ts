@@ -53,6 +53,12 @@ describe('service logs', () => {
     expect(manager.logRequests).toEqual([{ services: [anId('web')], tasks: [], follow: false }]);
   });
 
+  it('names a removed task as the archive does', async () => {
+    manager.logResponses = [answer(piece(1, 'old\n', { taskId: anId('gone'), taskName: 'web.3' }))];
+    expect((await logs(['--no-task-ids', 'web'])).out).toBe('web.3@w1    | old\n');
+    expect((await logs(['--no-task-ids', '--no-resolve', 'web'])).out).toContain(`${anId('web')}.3@`);
+  });
+
   it.each([
     { args: ['--raw'], want: 'one\n' },
     { args: ['-t', '--raw'], want: '1970-01-01T00:00:01.000Z one\n' },
