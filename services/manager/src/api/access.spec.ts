@@ -122,7 +122,7 @@ function rpc(service: string, method: string): Rpc {
 }
 
 const OPEN = ['Ca', 'Health'];
-const OF_NODES = ['Dispatcher', 'ImageCopies', 'LogBroker', 'TaskApi', 'Tunnels'];
+const OF_NODES = ['Dispatcher', 'ImageCopies', 'LogBroker', 'TaskApi', 'TaskOutput', 'Tunnels'];
 const OF_OPERATORS = [
   'ArchiveSettings',
   'Audit',
@@ -137,7 +137,8 @@ const OF_OPERATORS = [
   'Users',
 ];
 /** The service whose callers an RPC has. */
-const groupOf = (service: string, method: string) => (method === 'confirmRoot' ? 'Raft' : service);
+const groupOf = (service: string, method: string) =>
+  method === 'confirmRoot' || service === 'OutputCopies' ? 'Raft' : service;
 
 describe('every RPC of the contract', () => {
   it('has an access rule, and every rule has an RPC', () => {

@@ -24,6 +24,13 @@ export interface OutputShipperDependencies extends LastOutputsDependencies {
   readonly clock: Clock;
 }
 
+interface StartedTask {
+  readonly containerId: string;
+  readonly removed: AbortController;
+  /** Present once the container has ended. */
+  captured?: Promise<boolean>;
+}
+
 /** What the task runners report. */
 export interface OutputCapture {
   /** A task's container was inspected. Undefined: it has none. */
@@ -43,7 +50,7 @@ export class OutputShipper implements OutputCapture {
   private readonly rate: RateLimit;
   private readonly followers = new Permits(FOLLOWED_MAX);
   /** The tasks whose containers have started and still exist. */
-  private readonly tasks = new Map<string, { readonly containerId: string; captured?: Promise<boolean> }>();
+  private readonly tasks = new Map<string, StartedTask>();
   /** By task: the sending of its full log. */
   private readonly shipping = new Map<string, Promise<void>>();
   /** Present while the leader takes full logs. */
@@ -58,10 +65,10 @@ export class OutputShipper implements OutputCapture {
 
   note(taskId: string, container: ContainerInspection | undefined): void {
     if (container === undefined || container.status === 'created') {
-      this.tasks.delete(taskId);
+      this.forget(taskId);
       return;
     }
-    const task = this.tasks.get(taskId) ?? { containerId: container.id };
+    const task = this.tasks.get(taskId) ?? { containerId: container.id, removed: new AbortController() };
     if (!this.tasks.has(taskId)) {
       this.tasks.set(taskId, task);
       this.startShipping(taskId);
@@ -74,7 +81,7 @@ export class OutputShipper implements OutputCapture {
     if (container.status === 'created') return;
     const isCaptured = (await this.tasks.get(taskId)?.captured) === true;
     if (!isCaptured && !(await this.lastOutputs.capture(taskId, container.id))) this.parts.observer.observeOutputDrop();
-    this.tasks.delete(taskId);
+    this.forget(taskId);
   }
 
   /** Sends to one leader until the signal aborts. Never rejects. */
@@ -83,6 +90,11 @@ export class OutputShipper implements OutputCapture {
       this.retry(signal, () => this.followMode(client, signal)),
       this.retry(signal, () => this.sendLastOutputs(client, signal)),
     ]);
+  }
+
+  private forget(taskId: string): void {
+    this.tasks.get(taskId)?.removed.abort();
+    this.tasks.delete(taskId);
   }
 
   private async retry(signal: AbortSignal, attempt: () => Promise<void>): Promise<void> {
@@ -149,9 +161,12 @@ export class OutputShipper implements OutputCapture {
   private async ship(taskId: string, client: Client, signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.parts;
     for (let task = this.tasks.get(taskId); task !== undefined && !signal.aborted; task = this.tasks.get(taskId)) {
-      const { containerId } = task;
+      const { containerId, removed } = task;
       try {
-        await this.followers.hold(signal, () => this.sendLog({ taskId, containerId }, client, signal));
+        // A removal ends only the wait for a turn: lines that were already read are still sent.
+        await this.followers.hold(AbortSignal.any([signal, removed.signal]), () =>
+          this.sendLog({ taskId, containerId }, client, signal),
+        );
         // Otherwise the engine may have restarted.
         if (task.captured !== undefined) return;
       } catch (error) {
