@@ -1,14 +1,20 @@
 import { writeFileSync } from 'node:fs';
 import { eventually, runCommand } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
-import { clusterForFile, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
-import { REDIS_SERVER } from './redis/redis-image.ts';
+import { clusterForFile } from './cluster-fixture.ts';
+import { REDIS_CLI, REDIS_SERVER } from './redis/redis-image.ts';
 
 describe.skipIf(REDIS_SERVER === '')('a cluster with its archive in Redis', () => {
   const fixture = clusterForFile('it-redis-history', { managers: 2, workers: 1 });
   const must = (line, on) => fixture.cluster.mustSwarmctl(line.split(' '), on);
   const attempt = (line, on) => fixture.cluster.swarmctl(line.split(' '), on);
-  const soon = (what, check) => eventually(check, { timeoutMs: SETTLE_TIMEOUT_MS, what, intervalMs: 500 });
+  const soon = (what, check) => eventually(check, { timeoutMs: 60_000, what, intervalMs: 500 });
+  const lines = (count) => Array.from({ length: count }, (_, index) => `${index + 1}\n`).join('');
+  const runCounter = (name, count) =>
+    fixture.cluster.mustSwarmctl([
+      ...`service create --detach --name ${name} skep/web:1 sh -c`.split(' '),
+      `trap exit TERM; seq ${count}; sleep 3600 & wait`,
+    ]);
   let redis;
 
   it('takes an address and a password only if they work', async () => {
@@ -47,11 +53,52 @@ describe.skipIf(REDIS_SERVER === '')('a cluster with its archive in Redis', () =
     expect(await must('info')).toMatch(/3 per slot[^]*redis:\/\//);
   });
 
-  it('reports a frozen Redis, and returns to the embedded archive', async () => {
+  it('has the full log of a removed service on every manager', async () => {
+    await runCounter('long', 3000);
+    await fixture.running('long', 1);
+    await must('service rm long');
+    await soon('the container goes', async () => (await fixture.cluster.workers[0].host.engine.list([])).length === 0);
+    for (const manager of fixture.cluster.managers) {
+      await soon('the log', async () => expect(await must('service logs --raw long', manager)).toBe(lines(3000)));
+    }
+  });
+
+  it('deploys while Redis is frozen, counts what is dropped, and catches up', async () => {
+    const leader = await fixture.leader();
+    const dropped = async () => {
+      const { body } = await leader.host.probe().get(`http://${leader.metricsAddress}/metrics`);
+      return Number(/^skep_archive_dropped_total\{.*kind="logs".*\} (\d+)/m.exec(body)[1]);
+    };
+    expect(await dropped()).toBe(0);
     redis.signal('SIGSTOP');
-    expect(await must('cluster inspect --pretty')).toMatch(/Archive error.*no answer/);
+    await Promise.all([runCounter('lost', 10), runCounter('kept', 2000)]);
+    await Promise.all([fixture.running('lost', 1), fixture.running('kept', 1)]);
+    await must('service rm lost');
+    await soon('the metric rises', async () => expect(await dropped()).toBe(10));
+    const [inspection, logs] = await Promise.all([
+      must('cluster inspect --pretty'),
+      attempt('service logs --raw lost'),
+    ]);
+    expect(inspection).toMatch(/Archive error.*no answer/);
+    expect(logs).toMatchObject({ stdout: lines(10), stderr: expect.stringContaining('archive is unavailable') });
+
+    redis.signal('SIGCONT');
+    const [task] = await fixture.runningTasks('kept');
+    const key = `skep:{${JSON.parse(await must('info --format json')).cluster.id}}:logs:${task.id}`;
+    const length = () => fixture.cluster.client.exec([REDIS_CLI, '-a', 'hunter2', 'xlen', key]);
+    await soon('the log arrives', async () => expect((await length()).stdout).toBe('2000\n'));
+    expect(await must('info')).not.toContain('Archive error');
+  });
+
+  it('returns to the embedded archive while Redis is down', async () => {
+    await redis.kill();
+    expect(await must('info')).toMatch(/Archive error.*ECONNREFUSED/);
     await must('cluster update --archive embedded');
     expect(await must('info')).not.toContain('redis://');
     await must('secret rm right');
+    expect(await attempt('service logs --raw long')).toMatchObject({
+      stdout: lines(3000).slice(lines(2000).length),
+      stderr: '',
+    });
   });
 });

@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { condaForgeProgram, mustRunCommand, type TarMember, type TestImage, writeTar } from '@skep/testing';
 
 /** Empty when it cannot be had, and the tests are skipped. */
 export const REDIS_SERVER = (await condaForgeProgram('redis-server', 'redis-server')) ?? '';
+export const REDIS_CLI = `${dirname(REDIS_SERVER)}/redis-cli`;
 
 export const REDIS_IMAGE = 'skep/redis:test';
 

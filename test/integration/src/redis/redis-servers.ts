@@ -3,10 +3,9 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
-import { dirname } from 'node:path';
 import { eventually, type LabHost, mustRunCommand } from '@skep/testing';
 import { onTestFinished } from 'vitest';
-import { REDIS_SERVER } from './redis-image.ts';
+import { REDIS_CLI, REDIS_SERVER } from './redis-image.ts';
 
 export interface RedisProcess {
   readonly port: number;
@@ -59,7 +58,7 @@ export async function startRedis(
 }
 
 export async function redisCli(port: number, ...args: readonly string[]): Promise<string> {
-  return (await mustRunCommand([`${dirname(REDIS_SERVER)}/redis-cli`, '-p', String(port), ...args])).trim();
+  return (await mustRunCommand([REDIS_CLI, '-p', String(port), ...args])).trim();
 }
 
 /** Makes a port of a lab host reachable on this machine's loopback interface. */
