@@ -34,8 +34,8 @@ export class Sight {
   }
 
   /**
-   * A service that does not exist is judged by the stack in its archived record, which is empty for none. Without such a
-   * record it is visible, like one that a plan would create.
+   * A service that does not exist is judged by the stack in its archived record, which is empty for none. Without such
+   * a record it is visible, like one that a plan would create.
    */
   seesService(id: string, archivedStack?: string): boolean {
     const object = this.view.get('service', id);
