@@ -347,7 +347,15 @@ export class ClusterRuntime implements Runnable {
     const autolock = new LockFollower({ store: this.store, lock: this.options.stateDirectory.lock, clock, logger });
     const redis = new RedisFollower(this.store, this.archives);
     try {
-      const parts = [this.store, redis, this.onceInitialised(duties), this.history, autolock, certificate, this.tlsPort];
+      const parts = [
+        this.store,
+        redis,
+        this.onceInitialised(duties),
+        this.history,
+        autolock,
+        certificate,
+        this.tlsPort,
+      ];
       await new RunnableGroup('cluster', parts, logger).run(signal);
     } finally {
       unfollow();

@@ -18,7 +18,12 @@ function setUp(log) {
     },
   };
   const observer = { observeOutputDrop: vi.fn() };
-  const shipper = new OutputShipper({ engine, observer, clock: LoopClock.inMemory(), logger: { debug: () => undefined } });
+  const shipper = new OutputShipper({
+    engine,
+    observer,
+    clock: LoopClock.inMemory(),
+    logger: { debug: () => undefined },
+  });
   const archive = { isDown: false, full: [], last: new Map() };
   const lead = (keepsFullLogs) => {
     const ended = new AbortController();
