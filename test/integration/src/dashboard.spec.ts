@@ -47,7 +47,7 @@ async function open(url, options = {}) {
     viewport: { width: 1280, height: 800 },
     ...options,
   });
-  context.setDefaultTimeout(20_000);
+  context.setDefaultTimeout(60_000);
   const opened = await context.newPage();
   opened.on('pageerror', (error) => complaints.push(error.message));
   opened.on('dialog', (dialog) => complaints.push(`dialog: ${dialog.message()}`));

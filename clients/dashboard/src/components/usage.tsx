@@ -58,7 +58,7 @@ export function UsageCharts({ id, request }: { readonly id: string; readonly req
           <Empty title="No usage yet">It is measured while tasks run.</Empty>
         ) : (
           <div class="charts">
-            <Chart title="CPU" samples={all} series={[['Of one core', 'nanoCpus']]} format={formatCpu} floor={1e8} />
+            <Chart title="CPU" samples={all} series={[['Used', 'nanoCpus']]} format={formatCpu} floor={1e8} />
             <Chart
               title="Memory"
               samples={all}

@@ -13,6 +13,7 @@ import { call } from '../session/socket.ts';
 
 /** Records can be stored a while after their time, and managers' clocks differ. */
 const OVERLAP_MS = 60_000;
+const LONG_ID = /\b([0-9a-f]{12})[0-9a-f]{52}\b/;
 const TONES = { succeeded: 'good', denied: 'bad', failed: 'warn' } as const;
 
 /** Pushed with the heartbeat. A new record changes it. */
@@ -54,7 +55,10 @@ function Records(): VNode {
               ['User', ({ user }) => user],
               ['From', ({ source }) => source],
               ['Action', ({ action }) => <code>{action}</code>],
-              ['Object', ({ objectKind, objectName }) => `${objectKind} ${objectName}`.trim() || '–'],
+              [
+                'Object',
+                ({ objectKind, objectName }) => `${objectKind} ${objectName.replace(LONG_ID, '$1')}`.trim() || '–',
+              ],
               [
                 'Outcome',
                 ({ outcome, reason }) => (

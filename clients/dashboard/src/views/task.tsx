@@ -1,6 +1,6 @@
 import type { TaskSummary } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
-import { formatTime } from '../components/format.ts';
+import { byName, formatTime } from '../components/format.ts';
 import { Empty, Facts, Loaded, NotFound, Notice, Page, Section, Tabs } from '../components/layout.tsx';
 import { Logs } from '../components/logs.tsx';
 import { Badge, NodeLink, TaskBadge, toneOfTask } from '../components/status.tsx';
@@ -70,12 +70,12 @@ function Placement({ task: { id, note } }: { readonly task: TaskSummary }): VNod
       <Loaded from={useCall('explainTask', { reference: id, stale: true }, note)}>
         {({ summary, nodes }) => (
           <Table
-            rows={nodes}
+            rows={nodes.map((node) => ({ ...node, name: cluster().nameOfNode(node.nodeId) })).sort(byName)}
             empty={<Empty title={summary} />}
             columns={[
               ['Node', ({ nodeId }) => <NodeLink id={nodeId} />],
               ['Verdict', ({ fits }) => <Badge tone={fits ? 'good' : 'warn'}>{fits ? 'fits' : 'ruled out'}</Badge>],
-              ['Reason', ({ reason }) => reason || '–'],
+              ['Reason', ({ reason }) => reason.replace(/ \(1\)$/, '') || '–'],
             ]}
           />
         )}

@@ -53,7 +53,7 @@ function Share({
   total: number;
   format: (value?: number) => string;
 }): VNode {
-  if (used === undefined) return <>–</>;
+  if (used === undefined || total === 0) return <>–</>;
   return (
     <span class="share">
       <progress aria-label={`${format(used)} of ${format(total)}`} max={total} value={used} />

@@ -95,8 +95,7 @@ function Rollout({
   details: GetServiceResponse | undefined;
 }): VNode | null {
   const { update } = service;
-  if (update?.state === 'rollback-completed')
-    return <Notice tone="warn">The last update was rolled back. {update.message}</Notice>;
+  if (update?.state === 'rollback-completed') return <Notice tone="warn">The last update was rolled back.</Notice>;
   const title = update && ROLLOUT_TITLES[update.state];
   if (update === undefined || title === undefined) return null;
   const { updatedTasks = 0, desiredTasks = cluster().countsOf(service).desired } = details?.status ?? {};
