@@ -23,7 +23,8 @@ services:
       dockerfile: images/manager.Dockerfile
       args:
         BASE: ${SKEP_BASE_IMAGE:-debian:13-slim}
-    # Other machines reach the manager at the address it advertises: on port 2377, and Docker clients on 2376.
+    # Other machines reach the manager at the address it advertises: on port 2377, Docker clients on 2376, and
+    # browsers on 2378.
     network_mode: host
     cap_drop: [ALL]
     security_opt: ['no-new-privileges:true']

@@ -9,5 +9,5 @@ COPY dist/release /usr/lib/skep
 ENV PATH=/usr/lib/skep/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 # The node identity and the Raft log. Without them, a restarted manager cannot resume its membership.
 VOLUME /var/lib/skep
-EXPOSE 2376 2377 9323
+EXPOSE 2376 2377 2378 9323
 ENTRYPOINT ["skep-manager"]

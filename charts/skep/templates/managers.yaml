@@ -49,6 +49,7 @@ spec:
           ports:
             - { name: cluster, containerPort: 2377 }
             - { name: docker-api, containerPort: 2376 }
+            - { name: dashboard, containerPort: 2378 }
             - { name: metrics, containerPort: 9323 }
           {{- include "skep.probes" . | nindent 10 }}
           resources: {{- (.Values.managers).resources | default dict | toYaml | nindent 12 }}
@@ -104,6 +105,7 @@ spec:
   ports:
     - { name: cluster, port: 2377, targetPort: cluster }
     - { name: docker-api, port: 2376, targetPort: docker-api }
+    - { name: dashboard, port: 2378, targetPort: dashboard }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -83,7 +83,7 @@ function shortfallReason(picture: ClusterPicture, serviceId: string): string {
 
 function managerProblems(picture: ClusterPicture, status: GetManagerStatusResponse): readonly Problem[] {
   const { reachable, voters, needed } = quorumOf(status);
-  const tally = `${reachable} of ${voters} managers answer, and ${needed} must.`;
+  const tally = `${reachable} of ${voters} managers answer, and a quorum needs ${needed}.`;
   const missing = status.members
     .filter(({ reachability }) => reachability === 'unreachable')
     .map(({ nodeId, address }): Problem => {
@@ -92,7 +92,7 @@ function managerProblems(picture: ClusterPicture, status: GetManagerStatusRespon
         severity: 'warning',
         subject: { kind: 'node', id: nodeId },
         title,
-        reason: `${address} is silent. ${tally}`,
+        reason: `No connection to ${address}. ${tally}`,
       };
     });
   if (status.leaderRaftId !== '') return missing;

@@ -27,6 +27,7 @@ async function run(settings: ManagerSettings): Promise<void> {
     socketPath: settings.socketPath,
     dockerApiSocketPath: settings.dockerApiSocketPath,
     dockerApiAddress: settings.dockerApiAddress,
+    dashboardAddress: settings.dashboardAddress,
     stateDirectory,
     signer: new X509Signer(),
     clock,

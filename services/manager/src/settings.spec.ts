@@ -10,6 +10,7 @@ describe('settings of a manager', () => {
       stateDirectory: '/a',
       dockerApiSocketPath: '/run/skep/docker-api.sock',
       dockerApiAddress: '0.0.0.0:2376',
+      dashboardAddress: '0.0.0.0:2378',
       socketPath: '/run/skep/manager.sock',
       metricsAddress: '0.0.0.0:9323',
       hostname: 'm1',

@@ -14,6 +14,8 @@ export interface ManagerSettings {
   readonly dockerApiSocketPath: string;
   /** host:port for the Docker API over TLS; empty for none. */
   readonly dockerApiAddress: string;
+  /** host:port for the dashboard; empty for none. */
+  readonly dashboardAddress: string;
   /** host:port for /metrics and /healthz. */
   readonly metricsAddress: string;
   /** This machine's name, for people. */
@@ -39,6 +41,12 @@ const OPTIONS = {
   'docker-api-address': {
     variable: 'SKEP_DOCKER_API_ADDRESS',
     fallback: '0.0.0.0:2376',
+    pattern: /^(off|.+:\d{1,5})$/,
+    expected: 'host:port, or off',
+  },
+  'dashboard-address': {
+    variable: 'SKEP_DASHBOARD_ADDRESS',
+    fallback: '0.0.0.0:2378',
     pattern: /^(off|.+:\d{1,5})$/,
     expected: 'host:port, or off',
   },
@@ -85,6 +93,7 @@ Options (each can also be set by its environment variable):
   --socket PATH            socket of the local API         (SKEP_MANAGER_SOCKET, default /run/skep/manager.sock)
   --docker-api-socket PATH socket of the Docker API        (SKEP_DOCKER_API_SOCKET, default beside --socket)
   --docker-api-address H:P Docker API over TLS, or off     (SKEP_DOCKER_API_ADDRESS, default 0.0.0.0:2376)
+  --dashboard-address H:P  dashboard over TLS, or off      (SKEP_DASHBOARD_ADDRESS, default 0.0.0.0:2378)
   --metrics-address H:P    /metrics and /healthz           (SKEP_METRICS_ADDRESS, default 0.0.0.0:9323)
   --hostname NAME          node name                       (SKEP_HOSTNAME, default the machine's hostname)
   --log-level LEVEL        debug, info, warn or error      (SKEP_LOG_LEVEL, default info)
@@ -108,6 +117,7 @@ export function parseSettings(
     socketPath: values.socket,
     dockerApiSocketPath: values['docker-api-socket'] || join(dirname(values.socket), 'docker-api.sock'),
     dockerApiAddress: values['docker-api-address'] === 'off' ? '' : values['docker-api-address'],
+    dashboardAddress: values['dashboard-address'] === 'off' ? '' : values['dashboard-address'],
     metricsAddress: values['metrics-address'],
     hostname: values.hostname,
     logLevel: values['log-level'] as LogLevel,

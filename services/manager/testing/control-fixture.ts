@@ -151,7 +151,7 @@ export function operatorApiOf(
     ...dependencies,
     audit,
     signer: new X509Signer(),
-    openTlsPort: async () => '10.0.0.1:2376',
+    openDashboardPort: async () => '10.0.0.1:2378',
     replaceSession: (request) => api.Dashboard.replaceSession(request, aCall({ caller: { kind: 'internal' } })),
     guard: overrides.guard ?? new AccessGuard({ ...dependencies, audit }),
     leaderClient: () => undefined,

@@ -3,7 +3,7 @@ import { useFirst } from './layout.tsx';
 
 const ROWS_AT_ONCE = 100;
 
-export type Column<T> = readonly [title: string, cell: (row: T) => ComponentChildren];
+type Column<T> = readonly [title: string, cell: (row: T) => ComponentChildren];
 
 interface TableProps<T> {
   readonly rows: readonly T[];

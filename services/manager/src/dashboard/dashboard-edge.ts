@@ -6,7 +6,7 @@ import { RpcError } from '@skep/ports';
 import { WebSocketServer } from 'ws';
 import { toRpcError } from '../api/base/errors.ts';
 import type { Backend } from '../http/backend.ts';
-import type { Edge } from '../http/docker-server.ts';
+import type { Edge } from '../http/listener.ts';
 import { Assets } from './assets.ts';
 import { FRAME_BYTES_MAX, PageConnection, type PageConnectionOptions } from './page-connection.ts';
 import { callerOf, Sessions, type Visitor } from './sessions.ts';
@@ -32,13 +32,13 @@ const STATUSES: Readonly<Record<string, number>> = {
 };
 
 /**
- * Serves the page, its login and its WebSocket. No cookie or client certificate counts here, so another site cannot
- * make a browser act with a user's rights.
+ * Serves the page, its login and its WebSocket. There is no cookie, so another site cannot make
+ * a browser act with a user's rights.
  */
 export async function createDashboardEdge(
   backend: Backend,
   dialDockerApi: PageConnectionOptions['dialDockerApi'],
-): Promise<Edge> {
+): Promise<Edge<string>> {
   const assets = await Assets.load();
   const sockets = new WebSocketServer({
     noServer: true,
@@ -64,7 +64,7 @@ export async function createDashboardEdge(
     });
   };
 
-  const answer = async (...[request, response, { remoteAddress }, upgraded]: Parameters<Edge>): Promise<void> => {
+  const answer = async (...[request, response, remoteAddress, upgraded]: Parameters<Edge<string>>): Promise<void> => {
     const [path = ''] = (request.url ?? '').split('?');
     const visitor = {
       origin: request.headers.origin ?? 'none',

@@ -1,5 +1,5 @@
 import { addAbortListener, once } from 'node:events';
-import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { type Duplex, duplexPair } from 'node:stream';
@@ -9,6 +9,7 @@ import { mustExist } from '@skep/base';
 import type { CallContext } from '@skep/ports';
 import type { Backend } from './backend.ts';
 import type { CallOrigin } from './docker-call.ts';
+import { closerOf, type Edge, listenOn, remoteAddressOf, serveEdge, type TlsListener } from './listener.ts';
 
 /** dockerode repeats the body of a create in the query string. The engine's own limit is the same. */
 const HEADER_BYTES_MAX = 1024 * 1024;
@@ -29,30 +30,15 @@ const HTTP_OPTIONS = {
   requireHostHeader: false,
 };
 
-/** On the TLS port. Browsers ask for the icon by themselves. */
-const DASHBOARD_URL = /^\/(dashboard(\/.*)?|favicon\.ico)?$/;
-
-/** Answers one request. `upgraded` is the connection of a request with an Upgrade header. */
-export type Edge = (request: IncomingMessage, response: ServerResponse, origin: CallOrigin, upgraded?: Duplex) => void;
-
-export interface TlsListener {
-  /** For the connections that follow. */
-  readonly setSecureContext: (context: SecureContextOptions) => void;
-  readonly close: () => Promise<void>;
-}
-
-/** The listeners of this manager's Engine API and dashboard. Each only establishes who is calling. */
+/** The listeners of this manager's Engine API. Each only establishes who is calling. */
 export class DockerServer {
   private readonly backend: Backend;
   private readonly closers: (() => Promise<void>)[] = [];
   private readonly streamOrigins = new WeakMap<Duplex, CallOrigin>();
   private readonly streamServer: Server;
   private dispatch: Promise<Edge> | undefined;
-  private dashboard: Promise<Edge> | undefined;
-  private readonly loadDashboard: () => Promise<Edge>;
 
-  constructor(backend: Backend, loadDashboard: () => Promise<Edge>) {
-    this.loadDashboard = loadDashboard;
+  constructor(backend: Backend) {
     this.backend = backend;
     this.streamServer = this.serve(createServer(HTTP_OPTIONS), (stream) =>
       mustExist(this.streamOrigins.get(stream), 'the caller of a stream'),
@@ -91,10 +77,7 @@ export class DockerServer {
     });
     server.maxConnections = TLS_CONNECTIONS_MAX;
     this.serve(server, (socket) => tlsOrigin(socket as TLSSocket, clusterId));
-    const close = closerOf(server);
-    const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
-    await once(server.listen({ host, port: Number(port) }), 'listening');
-    return { setSecureContext: (next) => server.setSecureContext(next), close };
+    return listenOn(server, address);
   }
 
   /** Serves a connection that arrived inside an RPC, for the caller of that RPC. */
@@ -119,55 +102,15 @@ export class DockerServer {
     await Promise.all(this.closers.map((close) => close()));
   }
 
-  /** Each edge costs time and memory, and many managers never get a request. */
-  private edgeOf({ url = '', socket }: IncomingMessage): Promise<Edge> {
-    if ('encrypted' in socket && DASHBOARD_URL.test(url)) return (this.dashboard ??= this.loadDashboard());
-    return (this.dispatch ??= import('./dispatch.ts').then(({ createDispatch }) => createDispatch(this.backend)));
-  }
-
   private serve(server: Server, originOf: (socket: Socket) => CallOrigin): Server {
-    const answer = (request: IncomingMessage, response: ServerResponse, upgraded?: Socket): void => {
-      const origin = originOf(request.socket);
-      this.edgeOf(request).then(
-        (edge) => request.socket.destroyed || edge(request, response, origin, upgraded),
-        (error: unknown) => {
-          this.backend.process.logger.error('docker-api-failed', { error });
-          response.destroy();
-        },
-      );
-    };
-    return server.on('request', answer).on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
-      socket.on('error', () => undefined);
-      if (head.length > 0) socket.unshift(head);
-      answer(request, responseOn(request, socket), socket);
-    });
+    const load = async (): Promise<Edge> => (await import('./dispatch.ts')).createDispatch(this.backend);
+    return serveEdge(server, () => (this.dispatch ??= load()), originOf, this.backend.process.logger);
   }
 }
 
 function tlsOrigin(socket: TLSSocket, clusterId: string): CallOrigin {
-  const host = socket.remoteFamily === 'IPv6' ? `[${socket.remoteAddress}]` : socket.remoteAddress;
-  const remoteAddress = `${host}:${socket.remotePort}`;
+  const remoteAddress = remoteAddressOf(socket);
   const certificate = socket.authorized ? socket.getPeerCertificate() : undefined;
   const user = certificate?.subject && userOfCertificate(certificate, clusterId, remoteAddress);
   return { caller: user ?? { kind: 'anonymous' }, remoteAddress, scope: 'pool' };
-}
-
-/** For the answers to an upgrade request other than 101. The connection ends with them. */
-function responseOn(request: IncomingMessage, socket: Socket): ServerResponse {
-  const response = new ServerResponse(request);
-  response.shouldKeepAlive = false;
-  response.assignSocket(socket);
-  response.once('finish', () => socket.end(() => socket.destroy()));
-  return response;
-}
-
-/** Closing ends open streams too, which would otherwise keep the process alive. */
-function closerOf(server: Server): () => Promise<void> {
-  const sockets = new Set<Socket>();
-  server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
-  return async () => {
-    const closed = once(server.close(), 'close');
-    for (const socket of sockets) socket.destroy();
-    await closed;
-  };
 }

@@ -56,8 +56,9 @@ import { EnginePool } from '../pool/engine-pool.ts';
 import { imageFetchHandlers } from '../pool/image-fetch-handlers.ts';
 import { ImageSupply } from '../pool/image-supply.ts';
 import { StaleNameSweeper } from '../pool/stale-name-sweeper.ts';
+import type { DashboardServer } from '../dashboard/dashboard-server.ts';
 import type { DockerServer } from '../http/docker-server.ts';
-import { TlsPort } from './docker-tls-port.ts';
+import { TlsPort } from './tls-port.ts';
 import { findServiceVolumeDenial } from '../pool/engine-access.ts';
 import { dockerApiDialer, taskApiHandlers } from '../tunnels/api-connections.ts';
 import { authoriseTunnel } from '../tunnels/tunnel-access.ts';
@@ -100,6 +101,8 @@ export interface ClusterRuntimeOptions {
   readonly dockerApi: () => DockerServer;
   /** host:port for the Docker API over TLS; empty for none. */
   readonly dockerApiAddress: string;
+  readonly dashboard: () => Pick<DashboardServer, 'listenTls'>;
+  readonly dashboardAddress: string;
   /** Called when this manager begins or ceases to serve. */
   readonly onHealthChange?: (isServing: boolean) => void;
 }
@@ -123,7 +126,7 @@ export class ClusterRuntime implements Runnable {
   private readonly server: RpcServer;
   private readonly leaderLink: LeaderLink;
   private readonly history: History;
-  private readonly tlsPort: TlsPort;
+  private readonly ports: Readonly<Record<'dockerApi' | 'dashboard', TlsPort>>;
   private dispatcher: Dispatcher | undefined;
   private logBroker: LogBroker | undefined;
   private usageMonitor: UsageMonitor | undefined;
@@ -160,9 +163,9 @@ export class ClusterRuntime implements Runnable {
       nodes: () => store.view.list('node'),
       dial: (target, signal) => tunnels.dial(target, signal),
     });
-    this.tlsPort = new TlsPort({ ...options, store });
+    this.ports = createTlsPorts(options, store);
     this.api = createOperatorApi({
-      openTlsPort: () => this.tlsPort.open(),
+      openDashboardPort: () => this.ports.dashboard.open(),
       replaceSession: (request, signal) => this.api.Dashboard.replaceSession(request, ownCall(signal)),
       guard: this.guard,
       audit: this.audit,
@@ -354,7 +357,7 @@ export class ClusterRuntime implements Runnable {
         this.history,
         autolock,
         certificate,
-        this.tlsPort,
+        ...Object.values(this.ports),
       ];
       await new RunnableGroup('cluster', parts, logger).run(signal);
     } finally {
@@ -468,6 +471,27 @@ export class ClusterRuntime implements Runnable {
       brokering,
     ];
   }
+}
+
+function createTlsPorts(options: ClusterRuntimeOptions, store: RaftNode): Record<'dockerApi' | 'dashboard', TlsPort> {
+  return {
+    dockerApi: new TlsPort({
+      ...options,
+      store,
+      name: 'docker-api',
+      address: options.dockerApiAddress,
+      openedBy: 'user',
+      listen: (address, clusterId, context) => options.dockerApi().listenTls(address, clusterId, context),
+    }),
+    dashboard: new TlsPort({
+      ...options,
+      store,
+      name: 'dashboard',
+      address: options.dashboardAddress,
+      openedBy: 'session',
+      listen: (address, _clusterId, context) => options.dashboard().listenTls(address, context),
+    }),
+  };
 }
 
 /** The context of a call that this manager makes for itself. */

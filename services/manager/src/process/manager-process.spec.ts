@@ -30,6 +30,7 @@ it('a manager that is stopped while it waits to be taken into its cluster ends a
   const logger = { ...silentLogger(), warn: (event: string) => event === 'raft-join-failed' && asked.resolve() };
   const manager = new ManagerProcess({
     dockerApiAddress: '',
+    dashboardAddress: '',
     dockerApiSocketPath: '/run/skep/docker-api.sock',
     socketPath: join(parent, 'manager.sock'),
     stateDirectory,

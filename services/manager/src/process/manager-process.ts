@@ -8,6 +8,7 @@ import { OPERATOR_METHODS, type OperatorServices } from '../api/methods.ts';
 import { toLockedRpcError } from '../autolock/unlock-handlers.ts';
 import { createRecoveryHandlers } from '../cluster-operations/recovery-handlers.ts';
 import { toRpcError } from '../api/base/errors.ts';
+import { DashboardServer } from '../dashboard/dashboard-server.ts';
 import { Backend } from '../http/backend.ts';
 import { DockerServer } from '../http/docker-server.ts';
 import { createLocalNodeHandlers } from '../local-node/local-node-handlers.ts';
@@ -26,6 +27,7 @@ export interface ManagerProcessOptions {
   readonly socketPath: string;
   readonly dockerApiSocketPath: string;
   readonly dockerApiAddress: string;
+  readonly dashboardAddress: string;
   readonly stateDirectory: StateDirectory;
   readonly signer: Signer;
   readonly clock: Clock;
@@ -45,6 +47,7 @@ export class ManagerProcess {
   private readonly options: ManagerProcessOptions;
   private readonly local: RpcServer;
   readonly dockerApi: DockerServer;
+  private readonly dashboard: DashboardServer;
   private readonly stop = new AbortController();
   private readonly membership: ClusterMembership;
   private setServing: ((isServing: boolean) => void) | undefined;
@@ -57,7 +60,12 @@ export class ManagerProcess {
       mapError: (error) => toLockedRpcError(error) ?? toRpcError(error),
     });
     const membership = new ClusterMembership(
-      { ...options, dockerApi: () => this.dockerApi, onHealthChange: (isServing) => this.setServing?.(isServing) },
+      {
+        ...options,
+        dockerApi: () => this.dockerApi,
+        dashboard: () => this.dashboard,
+        onHealthChange: (isServing) => this.setServing?.(isServing),
+      },
       this.stop.signal,
     );
     this.membership = membership;
@@ -110,10 +118,8 @@ export class ManagerProcess {
         HeartbeatTick: HEARTBEAT_TICKS,
       },
     });
-    this.dockerApi = new DockerServer(backend, async () => {
-      const { createDashboardEdge } = await import('../dashboard/dashboard-edge.ts');
-      return createDashboardEdge(backend, (context) => this.dockerApi.dial(context));
-    });
+    this.dockerApi = new DockerServer(backend);
+    this.dashboard = new DashboardServer(backend, this.dockerApi);
     const health = createHealthHandlers(() => membership.runtime?.store, refusal);
     this.local.addService<RecoveryMethods>(
       'Recovery',

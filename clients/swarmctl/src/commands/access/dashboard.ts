@@ -3,7 +3,6 @@ import type { Command } from 'commander';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { describeComing } from '../../output/age.ts';
 
 const HELP = `
 The page has the rights of the current user. Its certificate is signed by the cluster's root, so the browser warns until
@@ -25,6 +24,7 @@ export function addDashboard(program: Command, terminal: Terminal): void {
       dashboard.createLoginLink({}, READ),
     );
     printLine(terminal.out, link.url);
-    printLine(terminal.err, `The link works once, and expires ${describeComing(link.expiresAtMs, terminal.now())}.`);
+    const minutes = Math.round((link.expiresAtMs - terminal.now()) / 60_000);
+    printLine(terminal.err, `The link works once, and expires in ${minutes} minutes.`);
   });
 }

@@ -11,8 +11,8 @@ const SESSIONS_PER_USER_MAX = 20;
 
 export interface SessionDependencies {
   readonly clock: Clock;
-  /** Opens this manager's TLS port, and returns its host:port. Rejects with RpcError if it cannot be served. */
-  readonly openTlsPort: () => Promise<string>;
+  /** Opens this manager's dashboard port, and returns its host:port. Rejects with RpcError if it cannot be served. */
+  readonly openDashboardPort: () => Promise<string>;
   /** Calls ReplaceSession as this manager. */
   readonly replaceSession: (request: ReplaceSessionRequest, signal: AbortSignal) => Promise<unknown>;
 }
@@ -31,7 +31,7 @@ export function sessionHandlers(access: StoreAccess, dependencies: SessionDepend
           'A manager runs a version without the dashboard. Upgrade every manager.',
         );
       }
-      const address = await dependencies.openTlsPort();
+      const address = await dependencies.openDashboardPort();
       const { token, id } = createSessionToken();
       const added: DashboardSession = {
         id,

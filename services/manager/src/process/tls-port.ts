@@ -6,7 +6,7 @@ import { type Clock, type Logger, RpcError, type Runnable, type Signer } from '@
 import { chainOf, clientRootsOf, signingRootOf } from '../ca/trust.ts';
 import { systemAddresses } from '../local-node/system-addresses.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
-import type { DockerServer, TlsListener } from '../http/docker-server.ts';
+import type { TlsListener } from '../http/listener.ts';
 
 /** How often a taken port is tried again, and the machine's addresses are compared with the certificate. */
 const CHECK_PERIOD_MS = 10_000;
@@ -17,20 +17,24 @@ export interface TlsPortOptions {
   readonly store: Pick<ReplicatedStore, 'view' | 'subscribe'>;
   readonly state: NodeState;
   readonly hostname: string;
-  readonly dockerApi: () => Pick<DockerServer, 'listenTls'>;
+  /** Names the port in its setting, `--NAME-address`, and in log events. */
+  readonly name: 'docker-api' | 'dashboard';
   /** Empty for no port. */
-  readonly dockerApiAddress: string;
+  readonly address: string;
+  /** The port opens once the store has an object of this kind. */
+  readonly openedBy: 'user' | 'session';
+  readonly listen: (address: string, clusterId: string, context: SecureContextOptions) => Promise<TlsListener>;
   readonly signer: Signer;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /**
- * Opens the TLS port of the Docker API and the dashboard once the cluster has a user or a login. Their clients verify
- * the host name, which a node's certificate lacks, so the port has a certificate of its own, only in memory.
+ * Opens the HTTPS port of the Docker API or of the dashboard once somebody can log in there. Their clients verify the
+ * host name, which a node's certificate lacks, so the port has a certificate of its own, only in memory.
  */
 export class TlsPort implements Runnable {
-  readonly name = 'docker-api-tls';
+  readonly name: string;
   private readonly options: TlsPortOptions;
   private listener: TlsListener | undefined;
   /** Everything that the served certificate depends on. */
@@ -41,22 +45,22 @@ export class TlsPort implements Runnable {
 
   constructor(options: TlsPortOptions) {
     this.options = options;
+    this.name = `${options.name}-tls`;
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { store, clock, logger, dockerApiAddress: address } = this.options;
+    const { store, clock, logger, name, address, openedBy } = this.options;
     let changed = new AbortController();
     const stop = (): void => changed.abort();
     signal.addEventListener('abort', stop);
     const unsubscribe = store.subscribe(({ events }) => {
-      if (events.length === 0 || events.some(({ kind }) => ['user', 'session', 'cluster'].includes(kind)))
-        changed.abort();
+      if (events.length === 0 || events.some(({ kind }) => kind === openedBy || kind === 'cluster')) changed.abort();
     });
     while (!signal.aborted) {
       changed = new AbortController();
       await this.reconcileInTurn().catch((error: unknown) => {
-        const remedy = 'Set --docker-api-address to a free port, or to off.';
-        if (!this.hasFailed) logger.error('docker-api-tls-not-served', { address, error, remedy });
+        const remedy = `Set --${name}-address to a free port, or to off.`;
+        if (!this.hasFailed) logger.error(`${this.name}-not-served`, { address, error, remedy });
         this.hasFailed = true;
       });
       await clock.sleep(CHECK_PERIOD_MS, changed.signal);
@@ -67,9 +71,9 @@ export class TlsPort implements Runnable {
 
   /** Serves the port from now on, and returns the host:port at which others reach it. Rejects with RpcError. */
   async open(): Promise<string> {
-    const { state, dockerApiAddress: address } = this.options;
-    const remedy = "Set the manager's --docker-api-address to a free port.";
-    if (address === '') throw new RpcError('failed-precondition', `This manager's TLS port is turned off. ${remedy}`);
+    const { state, name, address } = this.options;
+    const remedy = `Set the manager's --${name}-address to a free port.`;
+    if (address === '') throw new RpcError('failed-precondition', `This manager's ${name} port is off. ${remedy}`);
     this.isRequested = true;
     await this.reconcileInTurn().catch((cause: Error) => {
       throw new RpcError('failed-precondition', `Cannot serve ${address}: ${cause.message}. ${remedy}`, { cause });
@@ -84,10 +88,10 @@ export class TlsPort implements Runnable {
   }
 
   private async reconcile(): Promise<void> {
-    const { store, clock, logger, dockerApi, dockerApiAddress: address } = this.options;
+    const { store, clock, logger, listen, address, openedBy } = this.options;
     const cluster = store.view.cluster();
     if (address === '' || cluster === undefined) return;
-    const isUsed = this.isRequested || store.view.count('user') + store.view.count('session') > 0;
+    const isUsed = this.isRequested || store.view.count(openedBy) > 0;
     if (this.listener === undefined && !isUsed) return;
     const hosts = this.hosts();
     const period = Math.floor(clock.wallTimeMs() / REISSUE_PERIOD_MS);
@@ -95,18 +99,18 @@ export class TlsPort implements Runnable {
     if (inputs.join() === this.served) return;
     const context = await this.issue(cluster, hosts);
     if (this.listener === undefined) {
-      this.listener = await dockerApi().listenTls(address, cluster.id, context);
-      logger.info('docker-api-tls-listening', { address });
+      this.listener = await listen(address, cluster.id, context);
+      logger.info(`${this.name}-listening`, { address });
     } else this.listener.setSecureContext(context);
     this.served = inputs.join();
     this.hasFailed = false;
   }
 
   private hosts(): readonly string[] {
-    const { state, hostname, dockerApiAddress } = this.options;
-    const given = [state.settings.advertiseAddress, dockerApiAddress].map((one) => one.replace(/^\[|\]?:\d+$/g, ''));
+    const { state, hostname, address: given } = this.options;
+    const named = [state.settings.advertiseAddress, given].map((one) => one.replace(/^\[|\]?:\d+$/g, ''));
     const all = [
-      ...given,
+      ...named,
       hostname,
       ...systemAddresses().map(({ address }) => address),
       'localhost',
