@@ -4,6 +4,7 @@
  */
 import { ensureDebianPackages, DATA_PLANE_PACKAGES, requireLab } from '@skep/testing';
 import { parseBenchOptions } from './bench-options.ts';
+import { benchDashboard } from './dashboard.ts';
 import { benchDockerLists } from './docker-lists.ts';
 import { benchFailover } from './failover.ts';
 import { benchLogWrites } from './log-writes.ts';
@@ -27,6 +28,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   replicas: benchReplicas,
   placements: benchPlacements,
   scale: () => benchScale(options),
+  dashboard: () => benchDashboard(options),
   failover: benchFailover,
   network: () => benchNetwork(parseBenchOptions(options)),
   programming: benchProgramming,
@@ -40,7 +42,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
 const ONLY_WHEN_ASKED: ReadonlySet<string> = new Set(['long-outage']);
 
 /** Those that need neither hosts nor a peer beside them. */
-const WITHOUT_LAB: ReadonlySet<string> = new Set(['placements', 'scale', 'snapshot']);
+const WITHOUT_LAB: ReadonlySet<string> = new Set(['placements', 'scale', 'dashboard', 'snapshot']);
 
 /** What benchmarks run beside the lab's own programs. */
 const PACKAGES = ['etcd-server', 'gcc', 'libc6-dev', 'wrk', 'haproxy', 'nginx-light', 'libnginx-mod-stream'];

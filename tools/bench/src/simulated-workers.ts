@@ -42,7 +42,7 @@ export class SimulatedWorkers {
 
   constructor(say: (node: number, request: SessionRequest) => void) {
     this.say = say;
-    setInterval(() => this.tick(), TICK_MS);
+    setInterval(() => this.tick(), TICK_MS).unref();
   }
 
   connect(node: number): void {

@@ -1,0 +1,169 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { loadavg, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { gzipSync } from 'node:zlib';
+import { CURRENT_RELEASE, findOnPath } from '@skep/testing';
+import { type Browser, chromium, type Page } from 'playwright-core';
+import { median } from './latency.ts';
+import { serviceOf } from './scale-objects.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
+
+const NODES = 1_000;
+const SERVICES = 1_000;
+const REPLICAS = 30;
+const ROUNDS = 5;
+const ROLLOUT_SERVICES = 50;
+const ROLLOUT_PARALLELISM = 10;
+const PAGE_TIMEOUT_MS = 60_000;
+const FILTER = 'input[type=search]';
+
+interface Round {
+  readonly shownMs: number;
+  readonly usableMs: number;
+  readonly scriptBytes: number;
+  readonly socketBytes: number;
+  readonly nodesMs: number;
+  readonly servicesMs: number;
+  readonly stallMs: number;
+  readonly peerMs: number;
+  readonly peerStallMs: number;
+}
+
+/** The dashboard of a large cluster in Chromium, beside `swarmctl task ls`. `--screenshot FILE` saves the overview. */
+export async function benchDashboard(args: readonly string[]): Promise<void> {
+  const { screenshot } = parseArgs({ args: [...args], options: { screenshot: { type: 'string' } } }).values;
+  const executablePath = findOnPath('chromium');
+  if (executablePath === undefined) throw new Error('chromium is not on the PATH. Install it.');
+  console.log(`\nDashboard: ${NODES} nodes, ${SERVICES} services, ${SERVICES * REPLICAS} tasks`);
+  await using directory = await mkdtempDisposable(join(tmpdir(), 'skep-dashboard-'));
+  await using cluster = await SimulatedCluster.start(directory.path);
+  await cluster.init(NODES);
+  console.log('  all workers are ready');
+  await cluster.runServices(SERVICES, REPLICAS);
+  // No node has the label that this service requires, which gives the overview a problem to show.
+  await cluster.createService(serviceOf(SERVICES, 1, true).spec);
+  console.log('  all tasks are running');
+  await using browser = await chromium.launch({ executablePath });
+  const rounds: Round[] = [];
+  while (rounds.length < ROUNDS) rounds.push(await measureRound(browser, cluster));
+  report(rounds);
+  await using page = await newPage(browser);
+  await page.goto(await cluster.swarmctl('dashboard'));
+  await overviewShown(page);
+  if (screenshot !== undefined) await page.screenshot({ path: screenshot });
+  await measureRollout(page, cluster);
+}
+
+/** Each page has its own context, and so an empty cache. */
+function newPage(browser: Browser): Promise<Page> {
+  return browser.newPage({ ignoreHTTPSErrors: true, viewport: { width: 1280, height: 800 } });
+}
+
+async function measureRound(browser: Browser, cluster: SimulatedCluster): Promise<Round> {
+  const link = await cluster.swarmctl('dashboard');
+  await using page = await newPage(browser);
+  let socketBytes = 0;
+  page.on('websocket', (socket) => {
+    socket.on('framereceived', ({ payload }) => (socketBytes += Buffer.byteLength(payload)));
+  });
+  await cluster.takeStallMs();
+  await page.goto(link, { waitUntil: 'commit' });
+  const shownMs = await overviewShown(page);
+  const type = `const field = $('${FILTER}'); field.value = 'host-${NODES - 1}'; field.dispatchEvent(new Event('input'))`;
+  const usableMs = (await paintedAfter(page, type, `$('.map').children.length === 1`)).endMs;
+  const opened = { shownMs, usableMs, socketBytes, stallMs: await cluster.takeStallMs() };
+  const scriptBytes = await page.evaluate<number>(`performance.getEntriesByType('resource')
+    .filter(({ name }) => name.endsWith('.js')).reduce((sum, entry) => sum + entry.encodedBodySize, 0)`);
+  const lists = { nodesMs: await openList(page, 'Nodes'), servicesMs: await openList(page, 'Services') };
+  await page.close();
+  await cluster.takeStallMs();
+  const startMs = performance.now();
+  const lines = (await cluster.swarmctl('task', 'ls')).split('\n').length;
+  const peerMs = performance.now() - startMs;
+  if (lines < SERVICES * REPLICAS) throw new Error(`swarmctl task ls printed only ${lines} lines`);
+  return { ...opened, ...lists, scriptBytes, peerMs, peerStallMs: await cluster.takeStallMs() };
+}
+
+/** Runs `action` in the page, and waits until `condition` holds and is painted. Times count from the navigation. */
+function paintedAfter(page: Page, action: string, condition: string): Promise<{ startMs: number; endMs: number }> {
+  return page.evaluate(`(async () => {
+    const $ = (selector) => document.querySelector(selector);
+    const startMs = performance.now();
+    ${action};
+    do {
+      if (performance.now() > startMs + ${PAGE_TIMEOUT_MS}) throw new Error('Timed out at: ' + document.body.innerText);
+      await new Promise(requestAnimationFrame);
+    } while (!(${condition}));
+    await new Promise((resolve) => setTimeout(resolve));
+    return { startMs, endMs: performance.now() };
+  })()`);
+}
+
+async function overviewShown(page: Page): Promise<number> {
+  const condition = `$('.map .node') && $('main').textContent.includes('runs 0 of 1') &&
+    $('[aria-label=Tasks] strong').textContent.startsWith((${SERVICES * REPLICAS}).toLocaleString())`;
+  return (await paintedAfter(page, '', condition)).endMs;
+}
+
+async function openList(page: Page, title: string): Promise<number> {
+  const click = `$('nav a[href$="/${title.toLowerCase()}"]').click()`;
+  const { startMs, endMs } = await paintedAfter(page, click, `$('h1').textContent === '${title}' && $('tbody tr')`);
+  return endMs - startMs;
+}
+
+async function measureRollout(page: Page, cluster: SimulatedCluster): Promise<void> {
+  await page.evaluate(`globalThis.longTasks = [];
+    new PerformanceObserver((list) => longTasks.push(...list.getEntries().map(({ duration }) => duration)))
+      .observe({ type: 'longtask' })`);
+  await cluster.takeStallMs();
+  const startMs = performance.now();
+  await cluster.rollOut(ROLLOUT_SERVICES, ROLLOUT_PARALLELISM);
+  const durationMs = performance.now() - startMs;
+  const longTasks = await page.evaluate<number[]>('longTasks');
+  const longest = longTasks.length === 0 ? '' : `, the longest ${ms(Math.max(...longTasks))}`;
+  console.log(`  rollout of ${ROLLOUT_SERVICES * REPLICAS} tasks in ${ms(durationMs)}, ${load()}`);
+  print('page tasks over 50 ms', `${longTasks.length}${longest}`);
+  print('longest manager stall', ms(await cluster.takeStallMs()));
+}
+
+function report(rounds: readonly Round[]): void {
+  const valuesOf = (key: keyof Round): number[] => rounds.map((round) => round[key]);
+  const middle = (key: keyof Round): number => median(valuesOf(key));
+  const times = (key: keyof Round): string =>
+    `${ms(middle(key))} (${ms(Math.min(...valuesOf(key)))} to ${ms(Math.max(...valuesOf(key)))})`;
+  console.log(`  median and range of ${ROUNDS} rounds, ${load()}`);
+  print('overview shown', times('shownMs'));
+  print('overview usable', times('usableMs'));
+  print('swarmctl task ls', `${times('peerMs')}, ratio ${(middle('usableMs') / middle('peerMs')).toFixed(2)}`);
+  print('longest manager stall, page', times('stallMs'));
+  print('longest manager stall, task ls', times('peerStallMs'));
+  print('nodes list', times('nodesMs'));
+  print('services list', times('servicesMs'));
+  print('compressed script', `${kB(middle('scriptBytes'))} for the overview, ${kB(allScriptBytes())} for all views`);
+  print('received on the socket', kB(middle('socketBytes')));
+}
+
+/** Compressed as the manager does it. */
+function allScriptBytes(): number {
+  return readdirSync(CURRENT_RELEASE, { recursive: true, encoding: 'utf8' })
+    .filter((path) => /\bdashboard\/assets\/.*\.js$/.test(path))
+    .reduce((sum, path) => sum + gzipSync(readFileSync(join(CURRENT_RELEASE, path))).length, 0);
+}
+
+function print(name: string, text: string): void {
+  console.log(`    ${name.padEnd(32)}${text}`);
+}
+
+function load(): string {
+  return `load average ${loadavg()[0]?.toFixed(1)}`;
+}
+
+function ms(value: number): string {
+  return `${value.toFixed(0)} ms`;
+}
+
+function kB(bytes: number): string {
+  return `${(bytes / 1_000).toFixed(0)} kB`;
+}
