@@ -1,9 +1,16 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
-import { joinCluster, NodeCredentials, RpcChannel } from '@skep/adapter-grpc';
-import { parseJoinToken, rootDigest, X509Signer } from '@skep/adapter-x509';
-import type { ControlMethods, DispatcherMethods, ServiceSpec, SessionRequest, SessionResponse } from '@skep/contracts';
+import { NodeCredentials, RpcChannel } from '@skep/adapter-grpc';
+import { X509Signer } from '@skep/adapter-x509';
+import type {
+  CaMethods,
+  ControlMethods,
+  DispatcherMethods,
+  ServiceSpec,
+  SessionRequest,
+  SessionResponse,
+} from '@skep/contracts';
 import { type DuplexStream, type RpcClient, RpcError } from '@skep/ports';
 import { eventually, mustRunCommand, releasedProgram } from '@skep/testing';
 import { descriptionOf, serviceOf } from './scale-objects.ts';
@@ -53,12 +60,9 @@ export class SimulatedCluster implements AsyncDisposable {
     await this.swarmctl('init', '--listen-addr', address, '--advertise-addr', address);
     // All workers share one event loop, which a busy machine can keep waiting.
     await this.swarmctl('cluster', 'update', '--node-down-grace', '2m');
-    const token = await this.swarmctl('join-token', '--quiet', 'worker');
-    const join = { ...CALL, managerAddresses: [address], token, signer: new X509Signer() };
+    await this.join(address, nodeCount);
     await forEachIndex(nodeCount, async (node) => {
-      const { hostname } = descriptionOf(node);
-      const { identity } = await joinCluster({ ...join, hostname, tokens: { parse: parseJoinToken, rootDigest } });
-      this.channels.set(node, new RpcChannel({ address, credentials: new NodeCredentials(identity) }));
+      await this.channels.get(node)?.whenReady(CALL);
       this.workers.connect(node);
     });
     await settle('all workers are ready', async () => {
@@ -116,6 +120,21 @@ export class SimulatedCluster implements AsyncDisposable {
     }
     this.local.close();
     if (this.manager.kill('SIGKILL')) await once(this.manager, 'exit');
+  }
+
+  /** The workers share one key and one connection for this, which saves thousands of TLS handshakes. */
+  private async join(address: string, nodeCount: number): Promise<void> {
+    const token = await this.swarmctl('join-token', '--quiet', 'worker');
+    const rootCertificatePem = await this.swarmctl('cluster', 'ca');
+    const { privateKeyPem, requestPem } = await new X509Signer().createRequest();
+    const anonymous = new RpcChannel({ address, credentials: { kind: 'anonymous', rootCertificatePem } });
+    const ca = anonymous.client<CaMethods>('Ca');
+    await forEachIndex(nodeCount, async (node) => {
+      const request = { certificateRequest: requestPem, token, hostname: descriptionOf(node).hostname };
+      const { certificate } = await ca.issueNodeCertificate(request, CALL);
+      const credentials = new NodeCredentials({ certificatePem: certificate, privateKeyPem, rootCertificatePem });
+      this.channels.set(node, new RpcChannel({ address, credentials, keepConnected: false }));
+    }).finally(() => anonymous.close());
   }
 
   private async openSession(node: number): Promise<void> {
