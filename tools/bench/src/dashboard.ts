@@ -13,7 +13,7 @@ import { SimulatedCluster } from './simulated-cluster.ts';
 const NODES = 1_000;
 const SERVICES = 1_000;
 const REPLICAS = 30;
-const ROUNDS = 5;
+const ROUNDS = 3;
 const ROLLOUT_SERVICES = 50;
 const ROLLOUT_PARALLELISM = 10;
 const PAGE_TIMEOUT_MS = 60_000;

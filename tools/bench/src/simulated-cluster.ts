@@ -76,14 +76,15 @@ export class SimulatedCluster implements AsyncDisposable {
     await this.control.createService({ spec: { ...spec, task: { ...spec.task, networks: [] } } }, CALL);
   }
 
-  /** Creates services, and waits until their tasks run. */
+  /** Only a few services start at once: a burst on a busy machine would make the workers miss their keepalives. */
   async runServices(count: number, replicas: number): Promise<void> {
     await forEachIndex(count, async (at) => {
-      await this.createService(serviceOf(at, replicas, false).spec);
-    });
-    await settle('all tasks are running', async () => {
-      const listing = await this.swarmctl('service', 'ls');
-      return listing.split(` ${replicas}/${replicas}`).length - 1 === count;
+      const { spec } = serviceOf(at, replicas, false);
+      await this.createService(spec);
+      await settle(`${spec.annotations.name} is running`, async () => {
+        const { status } = await this.control.getService({ reference: spec.annotations.name }, CALL);
+        return status.runningTasks === replicas;
+      });
     });
   }
 
@@ -158,7 +159,7 @@ async function settle(what: string, holds: () => Promise<boolean>): Promise<void
   const check = async (): Promise<void> => {
     if (!(await holds())) throw new Error('not yet');
   };
-  await eventually(check, { what, timeoutMs: SETTLE_TIMEOUT_MS, intervalMs: 2_000 });
+  await eventually(check, { what, timeoutMs: SETTLE_TIMEOUT_MS, intervalMs: 250 });
 }
 
 async function forEachIndex(count: number, work: (at: number) => Promise<void>): Promise<void> {
