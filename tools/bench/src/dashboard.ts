@@ -17,7 +17,6 @@ const ROUNDS = 3;
 const ROLLOUT_SERVICES = 50;
 const ROLLOUT_PARALLELISM = 10;
 const PAGE_TIMEOUT_MS = 60_000;
-const FILTER = 'input[type=search]';
 
 interface Round {
   readonly shownMs: number;
@@ -71,7 +70,9 @@ async function measureRound(browser: Browser, cluster: SimulatedCluster): Promis
   await cluster.takeStallMs();
   await page.goto(link, { waitUntil: 'commit' });
   const shownMs = await overviewShown(page);
-  const type = `const field = $('${FILTER}'); field.value = 'host-${NODES - 1}'; field.dispatchEvent(new Event('input'))`;
+  const type = `const field = $('input[type=search]');
+    field.value = 'host-${NODES - 1}';
+    field.dispatchEvent(new Event('input'))`;
   const usableMs = (await paintedAfter(page, type, `$('.map').children.length === 1`)).endMs;
   const opened = { shownMs, usableMs, socketBytes, stallMs: await cluster.takeStallMs() };
   const scriptBytes = await page.evaluate<number>(`performance.getEntriesByType('resource')
