@@ -71,9 +71,12 @@ export class SimulatedCluster implements AsyncDisposable {
     });
   }
 
-  /** Leaves out the networks, because one process cannot decode the network states of all workers in time. */
+  /** Uses the network none, because one process cannot decode the network states of all workers in time. */
   async createService(spec: ServiceSpec): Promise<void> {
-    await this.control.createService({ spec: { ...spec, task: { ...spec.task, networks: [] } } }, CALL);
+    await this.control.createService(
+      { spec: { ...spec, task: { ...spec.task, networks: [{ target: 'none', aliases: [] }] } } },
+      CALL,
+    );
   }
 
   /** Only a few services start at once: a burst on a busy machine would make the workers miss their keepalives. */
