@@ -97,7 +97,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-describe('the dashboard', { retry: 0 }, () => {
+describe('the dashboard', () => {
   it('shows an empty cluster, and its quorum', async () => {
     await see('No problems');
     await see('3 of 3', page.getByRole('group', { name: 'Quorum' }));

@@ -103,7 +103,7 @@ describe('third fence: lint rules for what types cannot see', () => {
 });
 
 describe('the checks', () => {
-  const code = globSync(['**/*.{ts,mjs,cjs}', '.*.cjs'], { cwd: root, exclude: ['**/node_modules', '**/dist'] });
+  const code = globSync(['**/*.{ts,tsx,mjs,cjs}', '.*.cjs'], { cwd: root, exclude: ['**/node_modules', '**/dist'] });
   const isTest = (file: string) => /\.spec\.ts$|(^|\/)testing(\/|\.ts$)|^test\//.test(file);
 
   it('lint every file of code', async () => {
@@ -118,12 +118,14 @@ describe('the checks', () => {
   });
 
   it('type-check every source file and no test', () => {
-    const checked = ['tsconfig.source.json', 'tools/tsconfig.json'].flatMap((config) => {
-      const args = [path.join(root, 'node_modules/typescript7/bin/tsc'), '--showConfig', '-p', config];
-      const shown = execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' });
-      return (JSON.parse(shown) as { files: string[] }).files.map((file) => path.join(path.dirname(config), file));
-    });
-    const sources = code.filter((file) => file.endsWith('.ts') && !file.startsWith('vitest.') && !isTest(file));
+    const checked = ['tsconfig.source.json', 'tools/tsconfig.json', 'clients/dashboard/tsconfig.json'].flatMap(
+      (config) => {
+        const args = [path.join(root, 'node_modules/typescript7/bin/tsc'), '--showConfig', '-p', config];
+        const shown = execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' });
+        return (JSON.parse(shown) as { files: string[] }).files.map((file) => path.join(path.dirname(config), file));
+      },
+    );
+    const sources = code.filter((file) => /\.tsx?$/.test(file) && !file.startsWith('vitest.') && !isTest(file));
     expect(checked.toSorted()).toEqual(sources.toSorted());
   });
 });

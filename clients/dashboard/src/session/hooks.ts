@@ -10,7 +10,7 @@ export interface Loading<T> {
   readonly error?: string | undefined;
 }
 
-/** Loads on mount, on reconnecting, and when `key` or `revision` changes. A new revision keeps the old value meanwhile. */
+/** Loads on mount, on reconnecting, and when `key` or `revision` changes. Only a new key drops the old value. */
 export function useLoad<T>(load: () => Promise<T>, key: string, revision: unknown = ''): Loading<T> {
   const [state, setState] = useState<Loading<T> & { readonly key: string }>({ key });
   const progress = useRef({ isLoading: false, next: undefined as (() => void) | undefined }).current;
