@@ -124,7 +124,7 @@ function summariseComposeService(service, project) {
     entrypoint: service.entrypoint?.length === 0 ? [''] : (service.entrypoint ?? []),
     command: service.command ?? [],
     environment: Object.entries(service.environment ?? {})
-      .flatMap(([name, value]) => (value === null ? [] : [[name, value].join('=')]))
+      .flatMap(([name, value]) => (value === null ? [] : [`${name}=${value as string}`]))
       .toSorted(),
     labels: service.labels ?? {},
     serviceLabels: deploy.labels ?? {},
