@@ -67,9 +67,10 @@ it.each([
 
 it('reports a lost quorum, and counts only voters', () => {
   const members = [member('reachable'), member('unreachable'), member('reachable', false)];
+  const tally = '1 of 2 managers answer, and a quorum needs 2.';
   expect(problemsOf({ nodes: [node()] }, { leaderRaftId: '', members })).toEqual([
-    'error: The cluster has no leader: 1 of 2 managers answer, and 2 must. Tasks keep running, but nothing can change.',
-    'warning: Manager alpha is unreachable: 10.0.0.1:2377 is silent. 1 of 2 managers answer, and 2 must.',
+    `error: The cluster has no leader: ${tally} Tasks keep running, but nothing can change.`,
+    `warning: Manager alpha is unreachable: No connection to 10.0.0.1:2377. ${tally}`,
   ]);
 });
 

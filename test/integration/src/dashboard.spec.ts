@@ -256,10 +256,20 @@ describe('the dashboard', () => {
     await snapshot('events');
     await link('Audit log').click();
     await see(fixture.cluster.client.address, page.getByRole('row', { name: /steerUpdate/ }));
-    await see(/exec/);
+    await see(/container shop_web\.\d\./, page.getByRole('row', { name: /exec/ }));
     await root('network', 'rm', 'pushed');
     await see('removeNetwork');
     await snapshot('audit');
+  });
+
+  it('shows the output of a service that was removed', async () => {
+    await root('service', 'create', '--name', 'brief', '--mode', 'replicated-job', 'skep/web:1', 'echo', 'last words');
+    await root('service', 'rm', 'brief');
+    await link('Events').click();
+    await link('brief').click();
+    await see('No such service');
+    await see('last words');
+    await snapshot('removed');
   });
 
   it('lets a viewer on a phone change nothing, and ends its session with its user', async () => {

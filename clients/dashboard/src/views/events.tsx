@@ -53,6 +53,7 @@ export function Events(): VNode {
 }
 
 function nameOf({ kind, id, name }: EventSummary): VNode | string {
-  const { nodes, services, tasks } = cluster();
-  return nodes.has(id) || services.has(id) || tasks.has(id) ? <Link href={`/${kind}s/${id}`}>{name}</Link> : name;
+  // A removed service or task still has a page, with its output.
+  const hasPage = kind === 'service' || kind === 'task' || cluster().nodes.has(id);
+  return hasPage ? <Link href={`/${kind}s/${id}`}>{name}</Link> : name;
 }

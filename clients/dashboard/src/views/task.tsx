@@ -1,7 +1,8 @@
 import type { TaskSummary } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { byName, formatTime } from '../components/format.ts';
-import { Empty, Facts, Loaded, NotFound, Notice, Page, Section, Tabs } from '../components/layout.tsx';
+import { Gone } from '../components/gone.tsx';
+import { Empty, Facts, Loaded, Notice, Page, Section, Tabs } from '../components/layout.tsx';
 import { Logs } from '../components/logs.tsx';
 import { Badge, NodeLink, TaskBadge, toneOfTask } from '../components/status.tsx';
 import { Table } from '../components/table.tsx';
@@ -13,7 +14,7 @@ import { useCall } from '../session/hooks.ts';
 export function TaskPage({ id, tab }: { readonly id: string; readonly tab: string | undefined }): VNode {
   const picture = cluster();
   const task = picture.tasks.get(id);
-  if (task === undefined) return <NotFound what="task" />;
+  if (task === undefined) return <Gone kind="task" reference={id} />;
   const name = picture.nameOfTask(task);
   const base = `/tasks/${id}`;
   const service = [`/services/${task.serviceId}`, picture.services.get(task.serviceId)?.name ?? 'Service'] as const;

@@ -9,7 +9,11 @@ import { StateDirectory } from './state-directory.ts';
 import { formatUnlockKey } from './unlock-key.ts';
 
 /** Once the steps are used up, every call that could change the disk fails, as if the process had died. */
-const crash = vi.hoisted(() => ({ stepsLeft: Infinity }));
+const crash = vi.hoisted(() => {
+  // Test files share their modules, and an earlier one may have loaded these with the real file system.
+  vi.resetModules();
+  return { stepsLeft: Infinity };
+});
 vi.mock('node:fs/promises', async (original) => {
   const real = await original();
   const counted =

@@ -8,6 +8,8 @@ import {
   BasicConstraintsExtension,
   ExtendedKeyUsage,
   ExtendedKeyUsageExtension,
+  type Extension,
+  type JsonName,
   KeyUsageFlags,
   KeyUsagesExtension,
   PemConverter,
@@ -97,25 +99,16 @@ export class X509Signer implements Signer {
     validity: { readonly nowMs: number; readonly durationMs: number },
   ): Promise<string> {
     const publicKey = await publicKeyOf(requestPem);
-    const issuer = new X509Certificate(root.certificatePem);
     const unit = UNITS[subject.role];
     const names = [unit, subject.nodeId, ...(subject.role === 'manager' ? [CA_NAME] : [])];
-    const certificate = await X509CertificateGenerator.create({
+    const certificate = await signLeaf(root, validity, {
       subject: [{ O: [subject.clusterId] }, { OU: [unit] }, { CN: [subject.nodeId] }],
-      issuer: issuer.subjectName,
       publicKey,
-      signingKey: await importKey(root.privateKeyPem),
-      signingAlgorithm: ALGORITHM,
-      notBefore: new Date(validity.nowMs - BACKDATE_MS),
-      notAfter: new Date(validity.nowMs + validity.durationMs),
       extensions: [
-        new BasicConstraintsExtension(false, undefined, true),
-        new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
         new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
         new SubjectAlternativeNameExtension(names.map((value) => ({ type: 'dns', value }))),
         ...(root.crossSignedPem === undefined ? [] : [embeddedIssuer(root.crossSignedPem)]),
         await SubjectKeyIdentifierExtension.create(publicKey),
-        await AuthorityKeyIdentifierExtension.create(issuer.publicKey),
       ],
     });
     return pem(certificate.toString('pem'));
@@ -127,22 +120,11 @@ export class X509Signer implements Signer {
     subject: { readonly userId: string; readonly clusterId: string },
     nowMs: number,
   ): Promise<{ readonly certificatePem: string; readonly fingerprint: string }> {
-    const publicKey = await importPublicKey(publicKeyPem);
-    const issuer = new X509Certificate(root.certificatePem);
-    const certificate = await X509CertificateGenerator.create({
+    const validity = { nowMs, durationMs: new X509Certificate(root.certificatePem).notAfter.getTime() - nowMs };
+    const certificate = await signLeaf(root, validity, {
       subject: [{ O: [subject.clusterId] }, { OU: [USER_UNIT] }, { CN: [subject.userId] }],
-      issuer: issuer.subjectName,
-      publicKey,
-      signingKey: await importKey(root.privateKeyPem),
-      signingAlgorithm: ALGORITHM,
-      notBefore: new Date(nowMs - BACKDATE_MS),
-      notAfter: issuer.notAfter,
-      extensions: [
-        new BasicConstraintsExtension(false, undefined, true),
-        new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
-        new ExtendedKeyUsageExtension([ExtendedKeyUsage.clientAuth]),
-        await AuthorityKeyIdentifierExtension.create(issuer.publicKey),
-      ],
+      publicKey: await importPublicKey(publicKeyPem),
+      extensions: [new ExtendedKeyUsageExtension([ExtendedKeyUsage.clientAuth])],
     });
     const fingerprint = Buffer.from(await certificate.getThumbprint('SHA-256')).toString('hex');
     return { certificatePem: pem(certificate.toString('pem')), fingerprint };
@@ -154,21 +136,12 @@ export class X509Signer implements Signer {
     hosts: readonly string[],
     validity: { readonly nowMs: number; readonly durationMs: number },
   ): Promise<string> {
-    const issuer = new X509Certificate(root.certificatePem);
-    const certificate = await X509CertificateGenerator.create({
-      subject: [{ CN: ['skep-docker-api'] }],
-      issuer: issuer.subjectName,
+    const certificate = await signLeaf(root, validity, {
+      subject: [{ CN: ['skep-https'] }],
       publicKey: await publicKeyOf(requestPem),
-      signingKey: await importKey(root.privateKeyPem),
-      signingAlgorithm: ALGORITHM,
-      notBefore: new Date(validity.nowMs - BACKDATE_MS),
-      notAfter: new Date(validity.nowMs + validity.durationMs),
       extensions: [
-        new BasicConstraintsExtension(false, undefined, true),
-        new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
         new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth]),
         new SubjectAlternativeNameExtension(hosts.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }))),
-        await AuthorityKeyIdentifierExtension.create(issuer.publicKey),
       ],
     });
     return pem(certificate.toString('pem'));
@@ -194,6 +167,33 @@ export class X509Signer implements Signer {
 function embeddedIssuer(certificatePem: string): AuthorityInfoAccessExtension {
   const base64 = new X509Certificate(certificatePem).toString('base64');
   return new AuthorityInfoAccessExtension({ caIssuers: [`data:application/pkix-cert;base64,${base64}`] });
+}
+
+/** A certificate that cannot sign others. */
+async function signLeaf(
+  root: KeyAndCertificate,
+  { nowMs, durationMs }: { readonly nowMs: number; readonly durationMs: number },
+  leaf: {
+    readonly subject: JsonName;
+    readonly publicKey: webcrypto.CryptoKey;
+    readonly extensions: readonly Extension[];
+  },
+): Promise<X509Certificate> {
+  const issuer = new X509Certificate(root.certificatePem);
+  return X509CertificateGenerator.create({
+    ...leaf,
+    issuer: issuer.subjectName,
+    signingKey: await importKey(root.privateKeyPem),
+    signingAlgorithm: ALGORITHM,
+    notBefore: new Date(nowMs - BACKDATE_MS),
+    notAfter: new Date(nowMs + durationMs),
+    extensions: [
+      new BasicConstraintsExtension(false, undefined, true),
+      new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
+      ...leaf.extensions,
+      await AuthorityKeyIdentifierExtension.create(issuer.publicKey),
+    ],
+  });
 }
 
 async function publicKeyOf(requestPem: string): Promise<webcrypto.CryptoKey> {

@@ -1,4 +1,4 @@
-import { compareText, mustExist } from '@skep/base';
+import { compareText, evictOldest, mustExist } from '@skep/base';
 import { spreadValueOf } from '@skep/objects';
 import { BucketOrder } from './bucket-order.ts';
 import { type Filter, passesAll } from './filters.ts';
@@ -168,10 +168,7 @@ export class NodeClasses {
       }
     }
     this.byKey.set(key, found);
-    if (this.byKey.size > CLASSES_MAX) {
-      const [oldest] = this.byKey.keys();
-      if (oldest !== undefined) this.byKey.delete(oldest);
-    }
+    evictOldest(this.byKey, CLASSES_MAX);
     return found;
   }
 

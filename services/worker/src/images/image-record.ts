@@ -1,5 +1,6 @@
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { evictOldest } from '@skep/base';
 import type { PoolImage } from '@skep/contracts';
 import { deepEqual, listedImageName } from '@skep/objects';
 import type { PulledImage } from '@skep/task-machine';
@@ -49,10 +50,7 @@ export class ImageRecord {
   notePulled(image: PulledImage): void {
     this.images.delete(image.reference);
     this.images.set(image.reference, image);
-    for (const oldest of this.images.keys()) {
-      if (this.images.size <= IMAGES_MAX) break;
-      this.images.delete(oldest);
-    }
+    evictOldest(this.images, IMAGES_MAX);
     this.isChanged = true;
   }
 

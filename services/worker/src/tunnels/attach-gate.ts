@@ -1,3 +1,4 @@
+import { evictOldest } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import type { Clock } from '@skep/ports';
 
@@ -28,8 +29,7 @@ export class AttachGate {
   private gateOf(containerId: string): AbortController {
     const gate = this.attached.get(containerId) ?? new AbortController();
     this.attached.set(containerId, gate);
-    const [oldest] = this.attached.keys();
-    if (this.attached.size > REMEMBERED_MAX && oldest !== undefined) this.attached.delete(oldest);
+    evictOldest(this.attached, REMEMBERED_MAX);
     return gate;
   }
 }

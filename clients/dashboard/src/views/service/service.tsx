@@ -3,7 +3,8 @@ import { serviceProblems, type ServiceSummary } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { formatBytes, formatCpu, formatPorts } from '../../components/format.ts';
-import { Facts, Loaded, NotFound, Notice, Page, Section, Tabs } from '../../components/layout.tsx';
+import { Gone } from '../../components/gone.tsx';
+import { Facts, Loaded, Notice, Page, Section, Tabs } from '../../components/layout.tsx';
 import { describeCounts, TaskTable } from '../../components/lists.tsx';
 import { Logs } from '../../components/logs.tsx';
 import { Problems, ServiceBadge } from '../../components/status.tsx';
@@ -29,7 +30,11 @@ interface ServiceProps {
 export function ServicePage({ id, tab }: ServiceProps): VNode {
   const { services } = cluster();
   const service = services.get(id) ?? [...services.values()].find(({ name }) => name === id);
-  return service === undefined ? <NotFound what="service" /> : <Service service={service} id={id} tab={tab} />;
+  return service === undefined ? (
+    <Gone kind="service" reference={id} />
+  ) : (
+    <Service service={service} id={id} tab={tab} />
+  );
 }
 
 function Service({ service, id, tab }: ServiceProps & { readonly service: ServiceSummary }): VNode {

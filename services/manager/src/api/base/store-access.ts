@@ -32,6 +32,8 @@ export interface WriteReview {
   readonly authorise: (view: StoreView, change: Change) => void;
   /** The call's audit record; undefined if it needs none, or has one. */
   readonly prepareRecord: () => PendingRecord | undefined;
+  /** The store already was as the call wanted it. */
+  readonly noteUnchanged: () => void;
 }
 
 /** A record that is stored in the same transaction as the write that it describes. */
@@ -100,7 +102,10 @@ export class StoreAccess {
     };
     const early = this.store.leadership().isReadyLeader ? attempt(() => plan(this.store.view)) : undefined;
     const planned = early?.kind === 'change' ? early : plan(await this.read(context));
-    if (planned.kind === 'unchanged') return planned.result;
+    if (planned.kind === 'unchanged') {
+      context.review?.noteUnchanged();
+      return planned.result;
+    }
     const record = context.review?.prepareRecord();
     const change = { ...planned.change, actions: [...planned.change.actions, ...(record?.actions ?? [])] };
     const outcome = await mapped(this.store.propose(change, { deadlineMs: this.deadlineMs(context) }));

@@ -56,6 +56,14 @@ describe('the audit log', () => {
     expect(await records()).toMatchObject([{ outcome: 'failed', reason: 'invalid-argument' }]);
   });
 
+  it('tells a write that changed nothing from one that did', async () => {
+    const { api, call, records } = clusterWith({ role: 'operator' });
+    const { service } = await api.Control.createService({ spec: specWith({}) }, call());
+    const { id: serviceId, meta, spec } = service;
+    await api.Control.updateService({ serviceId, versionIndex: meta.versionIndex, spec }, call());
+    expect((await records()).map(({ reason }) => reason)).toEqual(['', 'nothing changed']);
+  });
+
   it('stores nothing while an older manager could not read it', async () => {
     const { api, records } = clusterWith({ role: 'operator' }, 6);
     await api.Control.createService({ spec: specWith({}) }, aCall());

@@ -107,13 +107,14 @@ export class Pipeline {
         objectKind: method.object,
         objectName: targetOf(store.view, method, request).name,
       };
-      const state = { isRecorded: !isAudited };
+      const state = { isRecorded: !isAudited, reason: '' };
       const recordSuccess = (): void => {
-        if (!state.isRecorded) audit.record(context, { ...entry, outcome: 'succeeded' });
+        if (!state.isRecorded) audit.record(context, { ...entry, outcome: 'succeeded', reason: state.reason });
         state.isRecorded = true;
       };
       const review: WriteReview = {
         authorise: (view, change) => deny(computeChangeDenial(view, guard.principalOf(context), change)),
+        noteUnchanged: () => (state.reason = 'nothing changed'),
         prepareRecord: () => {
           if (state.isRecorded) return undefined;
           const record = audit.prepare(context, { ...entry, outcome: 'succeeded' });

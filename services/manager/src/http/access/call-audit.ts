@@ -1,3 +1,4 @@
+import type { StoreView } from '@skep/store';
 import type { AuditEntry } from '../../audit/audit-log.ts';
 import type { Backend } from '../backend.ts';
 import type { CallResult, DockerCall } from '../docker-call.ts';
@@ -18,7 +19,16 @@ export function recordResult(
   result: CallResult,
 ): void {
   const [objectKind = ''] = action.split('.');
-  backend.process.active()?.audit.record(context, { action, objectKind, objectName, ...outcomeOf(result) });
+  const cluster = backend.process.active();
+  const name = (objectKind === 'container' && cluster && taskNameOf(cluster.store.view, objectName)) || objectName;
+  cluster?.audit.record(context, { action, objectKind, objectName: name, ...outcomeOf(result) });
+}
+
+/** A container's ID means nothing to a reader once the container is gone. */
+function taskNameOf(view: StoreView, containerId: string): string | undefined {
+  if (!/^[0-9a-f]{64}$/.test(containerId)) return undefined;
+  const task = view.list('task').find(({ status }) => status.container?.containerId === containerId);
+  return task && `${task.serviceName}.${task.slot || task.nodeId}.${task.id}`;
 }
 
 /** Error messages of engines can quote the request, so a failure is recorded with its status only. */

@@ -1,3 +1,4 @@
+import { evictOldest } from '@skep/base';
 import { Injectable } from '@nestjs/common';
 import { containerScopeDenial, hasRole, rootAccessDenial } from '@skep/access';
 import type { StandaloneContainer } from '@skep/contracts';
@@ -120,8 +121,7 @@ export class ContainerLocator {
 
   remember(engine: NodeEngine, id: string): Located {
     this.nodeIds.set(id, engine.nodeId);
-    const [oldest] = this.nodeIds.keys();
-    if (this.nodeIds.size > REMEMBERED_MAX && oldest !== undefined) this.nodeIds.delete(oldest);
+    evictOldest(this.nodeIds, REMEMBERED_MAX);
     return { engine, id };
   }
 
