@@ -12,6 +12,10 @@ import { decodeBundle, encodeBundle } from './context/bundle.ts';
 import { parseTemplate } from './output/template.ts';
 import { readRegistryAuth } from './registry/docker-config.ts';
 
+// Test files share their modules. This one needs its own, and must leave none with the mock behind.
+vi.hoisted(() => vi.resetModules());
+afterAll(() => void vi.resetModules());
+
 // The real cost would take minutes.
 vi.mock('node:crypto', async (original) => {
   const real = await original();
@@ -23,7 +27,7 @@ vi.mock('node:crypto', async (original) => {
 const directory = mkdtempSync(`${tmpdir()}/skep-malformed-`);
 afterAll(() => rmSync(directory, { recursive: true }));
 
-it('refuses a damaged backup, or reads what was written', { timeout: 60_000 }, async () => {
+it('refuses a damaged backup, or reads what was written', async () => {
   const file = `${directory}/backup`;
   const data = Buffer.from('the state');
   const end = { kind: 'end', sizeBytes: data.length, digest: createHash('sha256').update(data).digest() };

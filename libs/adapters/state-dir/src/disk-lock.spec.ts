@@ -83,7 +83,7 @@ describe('a crash at any step', () => {
     ['locking', undefined, NEW],
     ['rotating the key', OLD, NEW],
     ['removing the lock', OLD, undefined],
-  ])('of %s leaves a manager that opens and finishes', { timeout: 60_000 }, async (_name, from, to) => {
+  ])('of %s leaves a manager that opens and finishes', async (_name, from, to) => {
     let steps = 0;
     for (let hasCrashed = true; hasCrashed; steps += 1) {
       const state = await createManager(from);
