@@ -180,7 +180,9 @@ describe.skipIf(DOCKER === undefined)('users of the Docker API', () => {
     await succeeds(docker('viewer', 'info'));
     await succeeds(docker('viewer', 'service logs shop_web'));
     await succeeds(docker('operator', `exec ${task} echo hunter2`));
-    const reads = [`inspect ${task}`, 'service inspect shop_web', 'events --since 10m --until 0s'];
+    // The CLI rounds a relative time down to the second, which could leave out the exec.
+    const events = `events --since 10m --until ${new Date().toISOString()}`;
+    const reads = [`inspect ${task}`, 'service inspect shop_web', events];
     for (const line of reads) {
       expect(await succeeds(docker('operator', line)), line).toContain('hunter2');
       expect(await succeeds(docker('viewer', line)), line).not.toContain('hunter2');
