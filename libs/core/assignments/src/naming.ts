@@ -1,5 +1,13 @@
 import type { EndpointNames, Node, Service, ServiceNaming, Task } from '@skep/contracts';
-import { expandTemplate, resolvePort, STACK_LABEL, TemplateError, templateContextOf } from '@skep/objects';
+import {
+  expandTemplate,
+  fullTaskName,
+  resolvePort,
+  STACK_LABEL,
+  TemplateError,
+  taskName,
+  templateContextOf,
+} from '@skep/objects';
 
 /** The engine names a container's host by this many characters of its id, unless the spec has a host name. */
 const SHORT_ID_LENGTH = 12;
@@ -15,9 +23,8 @@ export function namingOf(service: Service): ServiceNaming | undefined {
 
 /** The names of one task: its slot, its host name and its container's short id. */
 export function namesOfTask(task: Task, node: Node | undefined): EndpointNames {
-  const own = `${task.serviceName}.${task.slot === 0 ? task.nodeId : task.slot}`;
   const shortId = shortContainerIdOf(task);
-  const names = [own, hostnameOf(task, `${own}.${task.id}`, node), shortId].filter((name) => name !== '');
+  const names = [taskName(task), hostnameOf(task, node), shortId].filter((name) => name !== '');
   const isStarted = hasStarted(task) && node?.status.state !== 'down';
   return { serviceId: task.serviceId, names, ...(isStarted ? { started: true } : {}) };
 }
@@ -33,12 +40,12 @@ export function hasStarted({ status: { state } }: Task): boolean {
 }
 
 /** The host name that the worker gives the container; empty when the spec has none. */
-function hostnameOf(task: Task, taskName: string, node: Node | undefined): string {
+function hostnameOf(task: Task, node: Node | undefined): string {
   const { hostname } = task.spec.container;
   if (hostname === '') return '';
   const description = node?.description ?? { hostname: '', platform: { os: '', architecture: '' } };
   try {
-    return expandTemplate(hostname, templateContextOf(task, taskName, description));
+    return expandTemplate(hostname, templateContextOf(task, fullTaskName(task), description));
   } catch (error) {
     // The worker rejects the task with the same error.
     if (error instanceof TemplateError) return '';

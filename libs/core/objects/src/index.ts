@@ -185,6 +185,7 @@ export {
 } from './root-rotation.ts';
 export { STACK_LABEL } from './stack.ts';
 export { describeProblem, describeProblems, type SpecProblem } from './validation/spec-problem.ts';
+export { fullTaskName, taskName } from './task-names.ts';
 export {
   agentMayWrite,
   canAdvance,

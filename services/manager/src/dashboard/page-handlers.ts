@@ -25,9 +25,9 @@ const OWN_HANDLERS: { readonly [M in Exclude<keyof OwnCalls, 'logOut'>]: PageHan
     api.Control.watch(checked<WatchRequest>('WatchRequest', { ...watchOf({}), sinceAtMs, tail: EVENTS_MAX }), context, {
       write: ({ events, atMs }) =>
         send(
-          events.map(({ action, object: any }) => {
-            const { kind, object } = any;
-            return { atMs: atMs ?? object.meta.updatedAtMs, action, kind, id: object.id, ...describeObject(any) };
+          events.map(({ action, object: changed }) => {
+            const { kind, object } = changed;
+            return { atMs: atMs ?? object.meta.updatedAtMs, action, kind, id: object.id, ...describeObject(changed) };
           }),
         ),
     }),

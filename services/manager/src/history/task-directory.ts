@@ -1,8 +1,8 @@
 import { stackOf } from '@skep/access';
 import type { Task } from '@skep/contracts';
+import { taskName } from '@skep/objects';
 import type { ArchivedTask } from '@skep/ports';
 import type { CommitEvent } from '@skep/store';
-import { taskName } from '../logs/log-selection.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 
 /** Of each, tasks and services. Enough for all tasks of a large cluster to be removed at once. */

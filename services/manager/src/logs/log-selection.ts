@@ -81,8 +81,3 @@ export function affectsSelection(event: ChangeEvent, selection: LogSelection): b
       return assertNever(event, 'change event');
   }
 }
-
-/** As in listings: web.1, or web.NODEID for a task of a global service. */
-export function taskName(task: Task): string {
-  return `${task.serviceName}.${task.slot === 0 ? task.nodeId : task.slot}`;
-}

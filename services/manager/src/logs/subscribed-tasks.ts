@@ -1,6 +1,7 @@
 import type { LogTask, PublishedLine, SubscribeLogsRequest } from '@skep/contracts';
+import { taskName } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { hasLog, isMissing, isSilent, type LogSelection, selectedTasks, taskName } from './log-selection.ts';
+import { hasLog, isMissing, isSilent, type LogSelection, selectedTasks } from './log-selection.ts';
 
 /** How much of a task's log the operator has. */
 export interface SentLines {

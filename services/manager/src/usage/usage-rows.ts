@@ -1,5 +1,6 @@
 import type { Steps } from '@skep/base';
 import type { Node, Task, TaskUsage, UsageGrouping, UsageRow } from '@skep/contracts';
+import { taskName } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
 /** The figures that are summed over tasks. */
@@ -54,13 +55,14 @@ export function* computeUsageFrame(view: StoreView, selection: UsageSelection, s
   return { rows: [...sums.values()], warnings: silent.length === 0 ? [] : [silenceWarning(silent)] };
 }
 
-function newSum(grouping: UsageGrouping, { id, serviceId, serviceName, slot, nodeId }: Task, node: Node): Sum {
+function newSum(grouping: UsageGrouping, task: Task, node: Node): Sum {
+  const { id, serviceId, serviceName, nodeId } = task;
   const empty = { taskCount: 0, memoryLimitBytes: 0 };
   switch (grouping) {
     case 'service':
       return { id: serviceId, name: serviceName, serviceId, nodeId: '', ...empty };
     case 'task':
-      return { id, name: `${serviceName}.${slot === 0 ? nodeId : slot}`, serviceId, nodeId, ...empty };
+      return { id, name: taskName(task), serviceId, nodeId, ...empty };
     case 'node':
       return { id: nodeId, name: nameOf(node), serviceId: '', nodeId, ...empty };
   }

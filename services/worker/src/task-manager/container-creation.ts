@@ -7,6 +7,7 @@ import type {
   ResourceRequirements,
   Task,
 } from '@skep/contracts';
+import { fullTaskName } from '@skep/objects';
 import type { ContainerCreation, MountedFile } from '@skep/ports';
 import type { TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumeLocation } from '../volumes/volume-mounts.ts';
@@ -21,11 +22,6 @@ export const NODE_ID_LABEL = 'com.skep.node.id';
 export interface WorkerIdentity {
   readonly nodeId: string;
   readonly clusterId: string;
-}
-
-/** `<service>.<slot>.<task id>`; the node's id in place of the slot for a service with a task on every node. */
-export function taskName(task: Task): string {
-  return `${task.serviceName}.${task.slot === 0 ? task.nodeId : task.slot}.${task.id}`;
 }
 
 /** What a task's container depends on besides the task. */
@@ -48,9 +44,9 @@ export function toContainerCreation(task: Task, surroundings: CreationSurroundin
   const { networking, files, volumeLocations, hostPorts, identity, node, defaultLogDriver } = surroundings;
   const resources = withinNode(task.spec.resources, node);
   const logDriver = task.spec.logDriver ?? defaultLogDriver;
-  const spec = withVolumes(task, volumeLocations, fillInTemplates(task, taskName(task), node));
+  const spec = withVolumes(task, volumeLocations, fillInTemplates(task, fullTaskName(task), node));
   return {
-    name: taskName(task),
+    name: fullTaskName(task),
     spec,
     files,
     ...(resources === undefined ? {} : { resources }),
@@ -103,7 +99,7 @@ function taskLabels(task: Task, identity: WorkerIdentity): Record<string, string
   return {
     'com.docker.swarm.task': '',
     [TASK_ID_LABEL]: task.id,
-    'com.docker.swarm.task.name': taskName(task),
+    'com.docker.swarm.task.name': fullTaskName(task),
     'com.docker.swarm.node.id': identity.nodeId,
     'com.docker.swarm.service.id': task.serviceId,
     'com.docker.swarm.service.name': task.serviceName,

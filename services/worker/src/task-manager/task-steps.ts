@@ -1,6 +1,7 @@
 import type { Permits } from '@skep/adapter-system';
 import type { LogDriver, Task } from '@skep/contracts';
 import {
+  fullTaskName,
   type PredefinedNetwork,
   predefinedNetworkOf,
   resolveStopGracePeriodMs,
@@ -20,7 +21,7 @@ import type { ImageFetcher } from '../images/image-fetcher.ts';
 import type { ImageRecord } from '../images/image-record.ts';
 import type { NetworkAgent, TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
-import { TASK_ID_LABEL, taskName, toContainerCreation, type WorkerIdentity } from './container-creation.ts';
+import { TASK_ID_LABEL, toContainerCreation, type WorkerIdentity } from './container-creation.ts';
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';
 
 /** Features of a real node that take part in creating and starting a container. */
@@ -79,7 +80,7 @@ export async function findContainer(
   containerId: string,
   signal: AbortSignal,
 ): Promise<ContainerInspection | undefined> {
-  const found = await parts.engine.inspectContainer(containerId === '' ? taskName(task) : containerId, signal);
+  const found = await parts.engine.inspectContainer(containerId === '' ? fullTaskName(task) : containerId, signal);
   if (found?.labels[TASK_ID_LABEL] === task.id) return found;
   if (containerId !== '') return undefined;
   // Made by an earlier life of this process, and renamed since by somebody else.
@@ -183,7 +184,7 @@ export async function createContainer(parts: TaskStepDependencies, task: Task, s
 /** What of the task's spec does not apply on this node; empty when all does. */
 export async function findWarning(parts: TaskStepDependencies, task: Task, signal: AbortSignal): Promise<string> {
   if (parts.diagnostics === undefined || !task.spec.container.mounts.some(({ volume }) => volume)) return '';
-  const { mounts } = fillInTemplates(task, taskName(task), await parts.describeNode(signal));
+  const { mounts } = fillInTemplates(task, fullTaskName(task), await parts.describeNode(signal));
   return (await parts.diagnostics.volumeWarnings(mounts, signal)).join('; ');
 }
 
@@ -205,7 +206,7 @@ async function writeFiles(
   if (task.spec.container.files === undefined) return [];
   const node = await parts.describeNode(signals.step);
   const root = await parts.engine.containerRoot(signals.step);
-  return await parts.files.write(task, templateContextOf(task, taskName(task), node), root);
+  return await parts.files.write(task, templateContextOf(task, fullTaskName(task), node), root);
 }
 
 /** For a task that the network agent has nothing to do with. */

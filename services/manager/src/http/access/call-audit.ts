@@ -1,3 +1,4 @@
+import { fullTaskName } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { AuditEntry } from '../../audit/audit-log.ts';
 import type { Backend } from '../backend.ts';
@@ -28,7 +29,7 @@ export function recordResult(
 function taskNameOf(view: StoreView, containerId: string): string | undefined {
   if (!/^[0-9a-f]{64}$/.test(containerId)) return undefined;
   const task = view.list('task').find(({ status }) => status.container?.containerId === containerId);
-  return task && `${task.serviceName}.${task.slot || task.nodeId}.${task.id}`;
+  return task && fullTaskName(task);
 }
 
 /** Error messages of engines can quote the request, so a failure is recorded with its status only. */
