@@ -4,9 +4,11 @@
  */
 import { ensureDebianPackages, DATA_PLANE_PACKAGES, requireLab } from '@skep/testing';
 import { parseBenchOptions } from './bench-options.ts';
+import { benchCli } from './cli.ts';
 import { benchDashboard } from './dashboard.ts';
 import { benchDockerLists } from './docker-lists.ts';
 import { benchFailover } from './failover.ts';
+import { benchIdle } from './idle.ts';
 import { benchLogWrites } from './log-writes.ts';
 import { benchNetwork } from './network.ts';
 import { benchLongOutage, benchOutages } from './outages.ts';
@@ -26,6 +28,8 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   swarm: benchSwarm,
   'docker-lists': benchDockerLists,
   replicas: benchReplicas,
+  cli: benchCli,
+  idle: benchIdle,
   placements: benchPlacements,
   scale: () => benchScale(options),
   dashboard: () => benchDashboard(options),

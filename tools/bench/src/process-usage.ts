@@ -1,0 +1,41 @@
+import { readdirSync, readFileSync } from 'node:fs';
+
+/** USER_HZ is 100 on every architecture that Skep runs on. */
+const TICK_MS = 10;
+
+export interface ProcessUsage {
+  /** Since the start, including children that have ended. */
+  readonly cpuMs: number;
+  readonly rssBytes: number;
+  /** Like RSS, but a page that several processes map is divided among them. */
+  readonly pssBytes: number;
+}
+
+/** The usage of a process and all its descendants. */
+export function usageOfTree(pid: number): ProcessUsage {
+  const own = {
+    cpuMs: parseCpuMs(readFileSync(`/proc/${pid}/stat`, 'utf8')),
+    ...parseMemory(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8')),
+  };
+  const children = readdirSync(`/proc/${pid}/task`).flatMap(
+    (thread) => readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8').match(/\d+/g) ?? [],
+  );
+  return sumUsage([own, ...children.map((child) => usageOfTree(Number(child)))]);
+}
+
+export function sumUsage(parts: readonly ProcessUsage[]): ProcessUsage {
+  const sum = (key: keyof ProcessUsage): number => parts.reduce((total, part) => total + part[key], 0);
+  return { cpuMs: sum('cpuMs'), rssBytes: sum('rssBytes'), pssBytes: sum('pssBytes') };
+}
+
+/** Adds utime, stime, cutime and cstime, fields 14 to 17 of /proc/PID/stat (proc_pid_stat(5)). */
+export function parseCpuMs(stat: string): number {
+  const fromState = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return fromState.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0) * TICK_MS;
+}
+
+/** Reads /proc/PID/smaps_rollup. */
+export function parseMemory(rollup: string): Omit<ProcessUsage, 'cpuMs'> {
+  const bytes = (key: string): number => Number(new RegExp(`^${key}: +(\\d+) kB$`, 'm').exec(rollup)?.[1]) * 1024;
+  return { rssBytes: bytes('Rss'), pssBytes: bytes('Pss') };
+}
