@@ -1,7 +1,7 @@
-import { spawn } from 'node:child_process';
 import { createRequire } from 'node:module';
-import { isatty } from 'node:tty';
 import { suitableNode } from './node-runtime.mjs';
+
+const require = createRequire(import.meta.url);
 
 /**
  * Runs a program of the npm package: in this process if its Node.js and options fit, and otherwise in a child process.
@@ -14,7 +14,7 @@ export async function launch(name) {
   } catch (error) {
     fail(error.message);
   }
-  const { file, nodeOptions } = createRequire(import.meta.url)('../dist/release/package.json').programs[name];
+  const { file, nodeOptions } = require('../dist/release/package.json').programs[name];
   if (node !== process.execPath || !nodeOptions.every((option) => process.execArgv.includes(option))) {
     relaunch(node, nodeOptions);
     return;
@@ -22,7 +22,10 @@ export async function launch(name) {
   // A launcher that is killed cannot forward the signal, but its channel to this process closes.
   process.once('disconnect', () => process.kill(process.pid, 'SIGKILL'));
   process.channel?.unref();
-  await import(`../dist/release/programs/${file}`);
+  const program = `../dist/release/programs/${file}`;
+  // Importing CommonJS would first scan it for exports.
+  if (file.endsWith('.cjs')) require(program);
+  else await import(program);
 }
 
 /**
@@ -31,6 +34,8 @@ export async function launch(name) {
  * @param {string[]} options
  */
 function relaunch(node, options) {
+  const { spawn } = require('node:child_process');
+  const { isatty } = require('node:tty');
   const child = spawn(node, [...options, ...process.argv.slice(1)], {
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
   });

@@ -101,10 +101,18 @@ export async function buildProgram(args: readonly string[], terminal: Terminal):
   return program;
 }
 
-/** Runs one command line, without the program's own name. Resolves with the exit code; never rejects. */
-export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
+/**
+ * Runs one command line, without the program's own name. Resolves with the exit code; never rejects. `onCompleted` gets
+ * the name of a command that has succeeded, such as "service ls".
+ */
+export async function run(
+  args: readonly string[],
+  terminal: Terminal,
+  onCompleted?: (command: string) => void,
+): Promise<number> {
   try {
     const program = await buildProgram(args, terminal);
+    program.hook('postAction', (_, command) => onCompleted?.(`${command.parent?.name()} ${command.name()}`));
     await program.parseAsync(args, { from: 'user' });
     return EXIT_CODES.done;
   } catch (error) {

@@ -1,11 +1,12 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { build, type BuildOptions, type Plugin } from 'esbuild';
+import { bundle, PROTO_FOLDERS } from './bundler.ts';
 import { DEPLOY, MANIFEST, ROOT } from './checkout.ts';
 import { bundleDashboard } from './dashboard.ts';
 import { addNode } from './node-runtime.ts';
 import { thirdPartyNotices } from './notices.ts';
+import { bundleSwarmctl } from './swarmctl.ts';
 
 interface Program {
   /** The bundle, relative to programs/. */
@@ -17,41 +18,10 @@ const MANAGER_NODE_OPTIONS =
   readFileSync(path.join(DEPLOY, 'manager-node-options.txt'), 'utf8').match(/^--\S+/gm) ?? [];
 
 const PROGRAMS: Readonly<Record<string, Program>> = {
-  swarmctl: { file: 'swarmctl/main.js', nodeOptions: [] },
+  swarmctl: { file: 'swarmctl/main.cjs', nodeOptions: [] },
   'skep-manager': { file: 'manager.js', nodeOptions: MANAGER_NODE_OPTIONS },
   'skep-worker': { file: 'worker.js', nodeOptions: [] },
   'skep-inspect': { file: 'inspect.js', nodeOptions: [] },
-};
-
-/** Nest loads these packages if they are installed. The programs use none of them. */
-const UNUSED_PACKAGES = [
-  '@nestjs/microservices',
-  '@nestjs/websockets',
-  '@nestjs/platform-express',
-  '@fastify/static',
-  '@fastify/view',
-  '@fastify/multipart',
-  'class-validator',
-  'class-transformer',
-];
-
-/** Some dependencies are CommonJS, and an ES module has no "require". */
-const REQUIRE =
-  "import { createRequire as requireFor } from 'node:module'; const require = requireFor(import.meta.url);";
-
-/** These packages read .proto files from their own folders, which a bundle does not have. */
-const PROTO_FOLDERS = ['@grpc/reflection/build/proto', 'grpc-health-check/proto'];
-
-/** Their paths all have the form `__dirname/../../proto`. With this in place of `__dirname`, that is programs/proto. */
-const PROTO_BASE = "const protoBase = import.meta.dirname + '/a/b';";
-
-const PROTO_FILES: Plugin = {
-  name: 'proto-files',
-  setup(bundler) {
-    bundler.onLoad({ filter: /node_modules[\\/](@grpc[\\/]reflection|grpc-health-check)[\\/].*\.js$/ }, (module) => ({
-      contents: readFileSync(module.path, 'utf8').replaceAll('__dirname', 'protoBase'),
-    }));
-  },
 };
 
 /**
@@ -88,35 +58,25 @@ export async function buildRelease(release: string): Promise<void> {
 async function bundlePrograms(outdir: string): Promise<string[]> {
   const inputs = await Promise.all([
     // Split, so that the Docker API, the dashboard and Redis are loaded only when they are used.
-    bundle('services/manager', { outdir, entryNames: 'manager', splitting: true, chunkNames: 'manager-[hash]' }),
+    bundle('services/manager/dist/main.js', {
+      outdir,
+      entryNames: 'manager',
+      splitting: true,
+      chunkNames: 'manager-[hash]',
+    }),
     bundleDashboard(path.join(outdir, 'dashboard')),
     // Split, so that it answers DNS queries before most of it is loaded.
-    bundle('services/worker', { outdir, entryNames: 'worker', splitting: true, chunkNames: 'worker-[hash]' }),
-    bundle('clients/skep-inspect', { outdir, entryNames: 'inspect' }),
-    // Split, so that each command loads only what it needs. In a folder, since it reads its version two levels up.
-    bundle('clients/swarmctl', { outdir: path.join(outdir, 'swarmctl'), splitting: true }),
+    bundle('services/worker/dist/main.js', {
+      outdir,
+      entryNames: 'worker',
+      splitting: true,
+      chunkNames: 'worker-[hash]',
+    }),
+    bundle('clients/skep-inspect/dist/main.js', { outdir, entryNames: 'inspect' }),
+    // In a folder, since it reads its version two levels up.
+    bundleSwarmctl(path.join(outdir, 'swarmctl')),
   ]);
   return inputs.flat();
-}
-
-async function bundle(project: string, output: BuildOptions): Promise<string[]> {
-  const entry = path.join(ROOT, project, 'dist', 'main.js');
-  if (!existsSync(entry)) throw new Error(`Cannot build a release: ${entry} is missing. Run "npm run build" first.`);
-  const { metafile } = await build({
-    ...output,
-    entryPoints: [entry],
-    absWorkingDir: ROOT,
-    bundle: true,
-    platform: 'node',
-    target: 'node24',
-    format: 'esm',
-    logLevel: 'error',
-    external: UNUSED_PACKAGES,
-    banner: { js: `${REQUIRE} ${PROTO_BASE}` },
-    plugins: [PROTO_FILES],
-    metafile: true,
-  });
-  return Object.keys(metafile.inputs);
 }
 
 function addAccelerator(folder: string): void {
@@ -129,5 +89,5 @@ function addAccelerator(folder: string): void {
 
 function startScript({ file, nodeOptions }: Program): string {
   const command = ['exec "$here/node"', ...nodeOptions, `"$here/../programs/${file}"`, '"$@"'];
-  return `#!/bin/sh\nhere=$(dirname "$(readlink -f "$0")")\n${command.join(' ')}\n`;
+  return `#!/bin/sh\nscript=$(readlink -f "$0")\nhere=\${script%/*}\n${command.join(' ')}\n`;
 }

@@ -2,6 +2,7 @@ import type { Annotations } from '@skep/contracts';
 import type { Command } from 'commander';
 import { CliError } from '../cli/cli-error.ts';
 import { LIST_FORMATS, type ListFlags } from './format.ts';
+import { compareNames } from './name-order.ts';
 import { repeatable } from '../spec/service-flags.ts';
 
 /** The filters of a listing: for each name, a test of an object against the filter's value. */
@@ -59,11 +60,9 @@ export const ANNOTATED_FILTERS = {
   label: ({ spec }, given) => hasLabel(spec.annotations.labels, given),
 } satisfies Filters<Annotated>;
 
-const ORDER = new Intl.Collator('en', { numeric: true });
-
 /** Sorts by name in natural order: web-2 comes before web-10. Managers list by ID. */
 export function sortByName<T>(objects: readonly T[], nameOf: (object: T) => string): readonly T[] {
-  return objects.toSorted((a, b) => ORDER.compare(nameOf(a), nameOf(b)));
+  return objects.toSorted((a, b) => compareNames(nameOf(a), nameOf(b)));
 }
 
 export function sortAnnotated<T extends Annotated>(objects: readonly T[]): readonly T[] {

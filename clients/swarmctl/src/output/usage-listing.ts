@@ -1,10 +1,10 @@
 import { formatBytes } from '@skep/compose/values';
 import type { UsageGrouping, UsageRow } from '@skep/contracts';
 import { type Listing, shortId } from './format.ts';
+import { compareNames } from './name-order.ts';
 
 const UNKNOWN = '-';
 const NANO_CPUS_PER_PERCENT = 10_000_000;
-const NAME_ORDER = new Intl.Collator('en', { numeric: true });
 
 /** One frame of `swarmctl stats`, ordered by name. `nodeNames` are by node ID, and only tasks need them. */
 export function usageListing(
@@ -12,7 +12,7 @@ export function usageListing(
   grouping: UsageGrouping,
   nodeNames: ReadonlyMap<string, string>,
 ): Listing {
-  const rows = unordered.toSorted((a, b) => NAME_ORDER.compare(a.name, b.name) || NAME_ORDER.compare(a.id, b.id));
+  const rows = unordered.toSorted((a, b) => compareNames(a.name, b.name) || compareNames(a.id, b.id));
   const isTask = grouping === 'task';
   return {
     header: ['ID', 'NAME', isTask ? 'NODE' : 'TASKS', 'CPU', 'MEMORY', 'LIMIT', 'NET IN', 'NET OUT'],

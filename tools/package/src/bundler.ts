@@ -1,0 +1,68 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { build, type BuildOptions, type Plugin } from 'esbuild';
+import { ROOT } from './checkout.ts';
+
+/** Nest loads these packages if they are installed. The programs use none of them. */
+const UNUSED_PACKAGES = [
+  '@nestjs/microservices',
+  '@nestjs/websockets',
+  '@nestjs/platform-express',
+  '@fastify/static',
+  '@fastify/view',
+  '@fastify/multipart',
+  'class-validator',
+  'class-transformer',
+];
+
+/** Some dependencies are CommonJS, and an ES module has no "require". */
+const REQUIRE =
+  "import { createRequire as requireFor } from 'node:module'; const require = requireFor(import.meta.url);";
+
+/** These packages read .proto files from their own folders, which a bundle does not have. */
+export const PROTO_FOLDERS = ['@grpc/reflection/build/proto', 'grpc-health-check/proto'];
+
+/** Their paths all have the form `__dirname/../../proto`. With this in place of `__dirname`, that is programs/proto. */
+const PROTO_BASE = "const protoBase = import.meta.dirname + '/a/b';";
+
+const PROTO_FILES: Plugin = {
+  name: 'proto-files',
+  setup(bundler) {
+    bundler.onLoad({ filter: /node_modules[\\/](@grpc[\\/]reflection|grpc-health-check)[\\/].*\.js$/ }, (module) => ({
+      contents: readFileSync(module.path, 'utf8').replaceAll('__dirname', 'protoBase'),
+    }));
+  },
+};
+
+/**
+ * Bundles a compiled file, given relative to the checkout, as an ES module unless `output` says otherwise. Returns the
+ * files that went into the bundle.
+ */
+export async function bundle(entry: string, output: BuildOptions): Promise<string[]> {
+  const file = path.join(ROOT, entry);
+  if (!existsSync(file)) throw new Error(`Cannot build a release: ${file} is missing. Run "npm run build" first.`);
+  const { metafile } = await build({
+    ...(output.format === undefined ? { format: 'esm', banner: { js: `${REQUIRE} ${PROTO_BASE}` } } : {}),
+    ...output,
+    entryPoints: [file],
+    absWorkingDir: ROOT,
+    bundle: true,
+    platform: 'node',
+    target: 'node24',
+    logLevel: 'error',
+    external: UNUSED_PACKAGES,
+    plugins: [PROTO_FILES],
+    metafile: true,
+  });
+  for (const written of Object.keys(metafile.outputs)) escapeToAscii(path.resolve(ROOT, written));
+  return Object.keys(metafile.inputs);
+}
+
+/**
+ * V8 keeps a script's source in memory, with two bytes for every character if a single one needs them. esbuild escapes
+ * strings, but not regular expressions or comments.
+ */
+function escapeToAscii(file: string): void {
+  const escape = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/[\u0080-\uffff]/g, escape));
+}
