@@ -1,97 +1,189 @@
 import { RpcChannel } from '@skep/adapter-grpc';
 import type { ControlMethods } from '@skep/contracts';
-import { buildTestImage, type ClusterNode, eventually, LabCluster, type TestImage } from '@skep/testing';
+import {
+  buildTestImage,
+  condaForgeProgram,
+  type EngineClient,
+  eventually,
+  LabCluster,
+  mustRunCommand,
+} from '@skep/testing';
+import { ContainerStarts } from './container-starts.ts';
 import { median } from './latency.ts';
+import { waitForQuiet } from './quiet.ts';
+import { SwarmPeer } from './swarm.ts';
 
-const REPLICAS = 30;
-const ROUNDS = 3;
+const SCENARIOS: readonly Scenario[] = [
+  { replicas: 1, hasOverlay: false, rounds: 7 },
+  { replicas: 1, hasOverlay: true, rounds: 7 },
+  { replicas: 30, hasOverlay: false, rounds: 3 },
+  { replicas: 30, hasOverlay: true, rounds: 3 },
+];
+const SERVICE = 'web';
+/** Skep and Swarm share the engines, so their networks need different names and subnets. */
+const SKEP_NETWORK = ['--subnet', '10.71.0.0/24', 'skep-bench'];
+const SWARM_NETWORK = ['--subnet', '10.72.0.0/24', 'swarm-bench'];
 /** Containers a worker starts at once (services/worker); the bare engines are driven with as many. */
 const PARALLEL_PER_ENGINE = 8;
 const TIMEOUT_MS = 120_000;
+const QUIET_WAIT_MS = 5_000;
+
+interface Scenario {
+  readonly replicas: number;
+  readonly hasOverlay: boolean;
+  readonly rounds: number;
+}
+
+/** One way to start containers on the engines. */
+interface Starter {
+  readonly name: string;
+  start(scenario: Scenario): Promise<unknown>;
+  /** How many containers the system reports as running. */
+  running(): Promise<number>;
+  remove(): Promise<unknown>;
+}
+
+interface Timing {
+  readonly startedMs: number;
+  readonly reportedMs: number;
+}
 
 /**
- * From `service create --replicas 30` until all of them run, over three workers, beside the bare Engine API that
- * creates and starts ten containers on each of the same three engines with the same parallelism.
+ * From the command until its containers have started, and until they are reported as running. Skep, Docker Swarm and
+ * the bare Engine API take turns on the same three engines.
  */
 export async function benchReplicas(): Promise<void> {
-  console.log(`\nReplicas: time to start ${REPLICAS} on three engines vs. the bare Engine API, median of rounds`);
+  console.log('\nReplicas: from the command until the containers have started (and are reported), median of rounds');
+  const docker = await condaForgeProgram('docker', 'docker-cli');
+  if (docker === undefined) return;
   const image = await buildTestImage();
   const cluster = await LabCluster.create({ name: 'bench-replicas', managerCount: 3, workerCount: 3, images: [image] });
+  const channel = new RpcChannel({ address: `unix://${cluster.managers[0]?.socketPath}` });
   try {
-    const ours: number[] = [];
-    const bare: number[] = [];
-    for (let round = 0; round < ROUNDS; round += 1) {
-      ours.push(await timeService(cluster, `web${round}`, image));
-      bare.push(await timeBareEngines(cluster.workers, image));
-    }
-    const [skepMs, bareMs] = [median(ours), median(bare)];
-    console.log(
-      `  skep ${skepMs.toFixed(0)} ms   bare engines ${bareMs.toFixed(0)} ms   ratio ${(skepMs / bareMs).toFixed(2)}`,
-    );
+    const hosts = cluster.workers.map(({ host }) => host);
+    const engines = hosts.map(({ engine }) => engine);
+    (await SwarmPeer.start(hosts, 1)).close();
+    await compare(engines, [
+      await skepStarter(cluster, channel, image.reference),
+      await swarmStarter(docker, engines, image.reference),
+      bareStarter(engines, image.reference),
+    ]);
   } finally {
+    channel.close();
     await cluster.destroy();
   }
 }
 
-async function timeService(cluster: LabCluster, name: string, image: TestImage): Promise<number> {
-  const manager = cluster.managers[0];
-  const channel = new RpcChannel({ address: `unix://${manager?.socketPath}` });
+async function compare(engines: readonly EngineClient[], starters: readonly Starter[]): Promise<void> {
+  const starts = await ContainerStarts.watch(engines.map(({ socketPath }) => socketPath));
   try {
-    const control = channel.client<ControlMethods>('Control');
-    const startedAtMs = performance.now();
-    await cluster.mustSwarmctl([
-      'service',
-      'create',
-      '--detach',
-      '--name',
-      name,
-      '--replicas',
-      String(REPLICAS),
-      image.reference,
-    ]);
-    await eventually(
-      async () => {
-        const { status } = await control.getService({ reference: name }, { deadlineMs: 5_000 });
-        if (status.runningTasks < REPLICAS) throw new Error(`${status.runningTasks} run`);
-      },
-      { timeoutMs: TIMEOUT_MS, what: `${REPLICAS} replicas are running`, intervalMs: 20 },
-    );
-    const tookMs = performance.now() - startedAtMs;
-    await cluster.mustSwarmctl(['service', 'rm', name]);
-    await eventually(() => noContainers(cluster.workers), { timeoutMs: TIMEOUT_MS, what: 'the containers are gone' });
-    return tookMs;
+    for (const scenario of SCENARIOS) {
+      const timings = starters.map((): Timing[] => []);
+      for (let round = 0; round < scenario.rounds; round += 1) {
+        for (const [index, starter] of starters.entries()) {
+          timings[index]?.push(await timeStart(starter, scenario, starts));
+          await starter.remove();
+          await eventually(() => noContainers(engines), { timeoutMs: TIMEOUT_MS, what: 'the containers are gone' });
+        }
+      }
+      report(scenario, starters, timings);
+    }
   } finally {
-    channel.close();
+    starts.close();
   }
 }
 
-async function noContainers(workers: readonly ClusterNode[]): Promise<void> {
-  for (const worker of workers) {
-    const left = await worker.host.engine.list([]);
-    if (left.length > 0) throw new Error(`${left.length} on ${worker.name}`);
+async function timeStart(starter: Starter, scenario: Scenario, starts: ContainerStarts): Promise<Timing> {
+  await waitForQuiet(QUIET_WAIT_MS);
+  const beganAtMs = performance.now();
+  const [startedAtMs] = await Promise.all([
+    starts.next(scenario.replicas, AbortSignal.timeout(TIMEOUT_MS)),
+    starter.start(scenario),
+  ]);
+  await eventually(async () => (await starter.running()) === scenario.replicas, {
+    timeoutMs: TIMEOUT_MS,
+    what: `${starter.name} reports all replicas`,
+    intervalMs: 10,
+  });
+  return { startedMs: startedAtMs - beganAtMs, reportedMs: performance.now() - beganAtMs };
+}
+
+/** Each ratio is that of the first starter to the one on the line. */
+function report(scenario: Scenario, starters: readonly Starter[], timings: readonly (readonly Timing[])[]): void {
+  console.log(`  ${scenario.replicas} on ${scenario.hasOverlay ? 'an overlay network' : 'the default network'}`);
+  const column = (index: number, key: keyof Timing): string => {
+    const [ours, own] = [0, index].map((at) => median((timings[at] ?? []).map((timing) => timing[key])));
+    return `${own?.toFixed(0).padStart(6)} ms  ratio ${((ours ?? 0) / (own ?? 1)).toFixed(2)}`;
+  };
+  for (const [index, { name }] of starters.entries()) {
+    console.log(
+      `    ${name.padEnd(11)} started ${column(index, 'startedMs')}   reported ${column(index, 'reportedMs')}`,
+    );
   }
 }
 
-async function timeBareEngines(workers: readonly ClusterNode[], image: TestImage): Promise<number> {
-  const startedAtMs = performance.now();
-  const made = await Promise.all(workers.map((worker) => startMany(worker, REPLICAS / workers.length, image)));
-  const tookMs = performance.now() - startedAtMs;
-  await Promise.all(
-    workers.map((worker, index) => Promise.all((made[index] ?? []).map((id) => worker.host.engine.remove(id)))),
-  );
-  return tookMs;
+async function noContainers(engines: readonly EngineClient[]): Promise<boolean> {
+  const lists = await Promise.all(engines.map((engine) => engine.list([])));
+  return lists.flat().length === 0;
 }
 
-async function startMany(worker: ClusterNode, count: number, image: TestImage): Promise<string[]> {
-  const ids: string[] = [];
-  let left = count;
-  await Promise.all(
-    Array.from({ length: PARALLEL_PER_ENGINE }, async () => {
+/** The arguments of `service create`, which both command lines share. The image is only on the engines. */
+function createArguments({ replicas, hasOverlay }: Scenario, network: readonly string[]): string[] {
+  return [
+    ...['service', 'create', '--detach', '--no-resolve-image', '--name', SERVICE, '--replicas', String(replicas)],
+    ...(hasOverlay ? ['--network', ...network.slice(-1)] : []),
+  ];
+}
+
+async function skepStarter(cluster: LabCluster, channel: RpcChannel, image: string): Promise<Starter> {
+  const control = channel.client<ControlMethods>('Control');
+  await cluster.mustSwarmctl(['network', 'create', ...SKEP_NETWORK]);
+  return {
+    name: 'Skep',
+    start: (scenario) => cluster.mustSwarmctl([...createArguments(scenario, SKEP_NETWORK), image]),
+    running: async () => (await control.getService({ reference: SERVICE }, { deadlineMs: 5_000 })).status.runningTasks,
+    remove: () => cluster.mustSwarmctl(['service', 'rm', SERVICE]),
+  };
+}
+
+/** Swarm's virtual IPs need IPVS, which not every kernel has. DNS round robin spares it that set-up. */
+async function swarmStarter(docker: string, [leader]: readonly EngineClient[], image: string): Promise<Starter> {
+  if (leader === undefined) throw new Error('a swarm needs an engine');
+  const run = (args: readonly string[]): Promise<unknown> =>
+    mustRunCommand([docker, '--host', `unix://${leader.socketPath}`, ...args], { timeoutMs: TIMEOUT_MS });
+  await run(['network', 'create', '--driver', 'overlay', ...SWARM_NETWORK]);
+  return {
+    name: 'Swarm',
+    start: (scenario) => run([...createArguments(scenario, SWARM_NETWORK), '--endpoint-mode', 'dnsrr', image]),
+    running: async () => {
+      const services = await leader.json<{ ServiceStatus: { RunningTasks: number } }[]>('GET', '/services?status=true');
+      return services[0]?.ServiceStatus.RunningTasks ?? 0;
+    },
+    remove: () => run(['service', 'rm', SERVICE]),
+  };
+}
+
+/** The lower bound: no command line, no scheduler, and always the engine's default bridge. */
+function bareStarter(engines: readonly EngineClient[], image: string): Starter {
+  let started: (readonly [EngineClient, string])[] = [];
+  const startOn = async (engine: EngineClient, count: number): Promise<void> => {
+    let left = count;
+    const startSome = async (): Promise<void> => {
       while (left > 0) {
         left -= 1;
-        ids.push(await worker.host.engine.run({ image: image.reference }));
+        started.push([engine, await engine.run({ image })]);
       }
-    }),
-  );
-  return ids;
+    };
+    await Promise.all(Array.from({ length: PARALLEL_PER_ENGINE }, startSome));
+  };
+  return {
+    name: 'Engine API',
+    start: ({ replicas }) => {
+      started = [];
+      const shareOf = (index: number): number => Math.ceil((replicas - index) / engines.length);
+      return Promise.all(engines.map((engine, index) => startOn(engine, shareOf(index))));
+    },
+    running: () => Promise.resolve(started.length),
+    remove: () => Promise.all(started.map(([engine, id]) => engine.remove(id))),
+  };
 }
