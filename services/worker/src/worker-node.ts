@@ -396,6 +396,7 @@ function machineDescriber(parts: {
       resolvesImages: true,
       opensTunnels: true,
       servesApiSockets: true,
+      prepullsImages: true,
       ...underlay,
       ...(findings.length === 0 ? {} : { publishFindings: { findings } }),
       ...(encryption === undefined ? {} : { encryption }),

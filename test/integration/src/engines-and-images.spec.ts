@@ -146,6 +146,40 @@ describe('an image that a node lacks', () => {
     );
     await fixture.cluster.mustSwarmctl(['node', 'update', '--image-high', '100', 'w2']);
   });
+
+  it('is on every node of a service before an update stops a task, and stops none if it is missing', async () => {
+    const { cluster } = fixture;
+    await push('skep/web:2', 'ahead');
+    const [image, missing] = [`${lockedRegistry}/ahead:1`, `${registry}/missing:2`];
+    await cluster.mustSwarmctl(['service', 'create', '--name', 'ahead', '--replicas', '2', 'skep/web:1']);
+    const idsOf = (tasks) => tasks.map(({ id }) => id).sort();
+    const before = idsOf(await fixture.running('ahead', 2));
+
+    const refused = await cluster.swarmctl(['service', 'update', '--no-resolve-image', '--image', missing, 'ahead']);
+    expect(refused.code).toBe(3);
+    expect(refused.stderr).toContain(`update paused before any task was stopped: cannot pull image "${missing}"`);
+    expect(idsOf(await fixture.tasks('ahead'))).toEqual(before);
+    expect(idsOf(await fixture.running('ahead', 2))).toEqual(before);
+
+    const since = Date.now() / 1000;
+    const update = ['service', 'update', '--with-registry-auth', '--no-resolve-image', '--image', image, 'ahead'];
+    await cluster.mustSwarmctl(update, undefined, loggedIn);
+    const events = [];
+    for (const { host } of cluster.workers) {
+      const { body } = await host.engine.request('GET', `/events?since=${since}&until=${Date.now() / 1000}`);
+      events.push(
+        ...body
+          .trim()
+          .split('\n')
+          .map((line) => JSON.parse(line)),
+      );
+    }
+    const actions = events
+      .filter(({ Action, Actor }) => ['pull', 'die'].includes(Action) && Actor.Attributes.name.includes('ahead'))
+      .sort((a, b) => a.timeNano - b.timeNano);
+    expect(actions.map(({ Action }) => Action)).toEqual(['pull', 'pull', 'die', 'die']);
+    await cluster.mustSwarmctl(['service', 'rm', 'ahead']);
+  });
 });
 
 describe('a container', () => {

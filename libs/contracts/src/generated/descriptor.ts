@@ -5379,6 +5379,30 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "prepull": {
+         "type": "PrepullStatus",
+         "id": 12
+        }
+       }
+      },
+      "PrepullStatus": {
+       "fields": {
+        "orderedAtMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "done": {
+         "type": "bool",
+         "id": 2
+        },
+        "pulledBytes": {
+         "type": "uint64",
+         "id": 3
+        },
+        "error": {
+         "type": "string",
+         "id": 4
         }
        }
       },
@@ -5775,6 +5799,11 @@ export const descriptor = {
          "oneof": [
           "servesApiSockets"
          ]
+        },
+        "_prepullsImages": {
+         "oneof": [
+          "prepullsImages"
+         ]
         }
        },
        "fields": {
@@ -5871,6 +5900,13 @@ export const descriptor = {
         "servesApiSockets": {
          "type": "bool",
          "id": 220,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "prepullsImages": {
+         "type": "bool",
+         "id": 230,
          "options": {
           "proto3_optional": true
          }
@@ -6189,6 +6225,16 @@ export const descriptor = {
          "oneof": [
           "promoted"
          ]
+        },
+        "_prepulling": {
+         "oneof": [
+          "prepulling"
+         ]
+        },
+        "_prepulledAtMs": {
+         "oneof": [
+          "prepulledAtMs"
+         ]
         }
        },
        "fields": {
@@ -6221,6 +6267,20 @@ export const descriptor = {
         "promoted": {
          "type": "bool",
          "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "prepulling": {
+         "type": "bool",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "prepulledAtMs": {
+         "type": "int64",
+         "id": 8,
          "options": {
           "proto3_optional": true
          }
@@ -9078,6 +9138,39 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "prepulls": {
+         "type": "PrepullOrders",
+         "id": 310
+        }
+       }
+      },
+      "PrepullOrders": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "PrepullOrder",
+         "id": 1
+        }
+       }
+      },
+      "PrepullOrder": {
+       "fields": {
+        "taskId": {
+         "type": "string",
+         "id": 1
+        },
+        "serviceId": {
+         "type": "string",
+         "id": 2
+        },
+        "image": {
+         "type": "string",
+         "id": 3
+        },
+        "orderedAtMs": {
+         "type": "int64",
+         "id": 4
         }
        }
       },
@@ -10321,10 +10414,24 @@ export const descriptor = {
        }
       },
       "FetchImageRequest": {
+       "oneofs": {
+        "_image": {
+         "oneof": [
+          "image"
+         ]
+        }
+       },
        "fields": {
         "taskId": {
          "type": "string",
          "id": 1
+        },
+        "image": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

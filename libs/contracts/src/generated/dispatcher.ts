@@ -181,7 +181,7 @@ export interface ManagersChanged {
  * assignments that need it, and is never written to disk.
  */
 export interface NodeDirectives {
-  /** Registry credentials of the services that have a task still to be prepared on this node. */
+  /** Registry credentials of the services that have a task still to be prepared, or an image to pull, on this node. */
   readonly credentials: readonly ServiceCredentials[];
   /** Images that a service with a task on this node would need for a rollback. */
   readonly keptImages: readonly string[];
@@ -204,6 +204,22 @@ export interface NodeDirectives {
   readonly rootDigest?: string;
   /** How often to report the usage of all running tasks. If unset, only `measured_services` are reported. */
   readonly usagePeriodMs?: number;
+  /** Images to pull before an update replaces this node's tasks. Unset if there are none. */
+  readonly prepulls?: PrepullOrders;
+}
+
+export interface PrepullOrders {
+  readonly items: readonly PrepullOrder[];
+}
+
+/** An order to pull a service's new image while its old tasks still run. */
+export interface PrepullOrder {
+  /** The old task whose status reports on the pull. */
+  readonly taskId: string;
+  readonly serviceId: string;
+  readonly image: string;
+  /** When the update started or was last resumed. A new value orders a new attempt. */
+  readonly orderedAtMs: number;
 }
 
 export interface PoolImages {

@@ -81,6 +81,8 @@ export interface ListImageNamesResponse {
 
 export interface FetchImageRequest {
   readonly taskId: string;
+  /** The image of a PrepullOrder for this task. Default: the task's own image. */
+  readonly image?: string;
 }
 
 /** Progress. The stream ends without an error once the engine has the image under the task's name for it. */

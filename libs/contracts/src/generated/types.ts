@@ -107,6 +107,20 @@ export interface TaskStatus {
   readonly pulledBytes?: number;
   /** A part of the spec that is not in effect on the node, although the task runs. */
   readonly warning?: string;
+  /** The pull of the image that is to replace this task's. Set on at most one task of the service on each node. */
+  readonly prepull?: PrepullStatus;
+}
+
+/** A node's report on a PrepullOrder. */
+export interface PrepullStatus {
+  /** The order's `ordered_at_ms`. */
+  readonly orderedAtMs: number;
+  /** Whether the attempt has ended, with or without an error. */
+  readonly done: boolean;
+  /** The sum of downloaded and unpacked bytes, reported at most every 30 s. */
+  readonly pulledBytes: number;
+  /** Why the image could not be pulled. Empty if nothing is wrong. */
+  readonly error: string;
 }
 
 /** Includes the published ports that the engine chose. */
@@ -314,6 +328,8 @@ export interface NodeDescription {
   readonly rootDigest?: string;
   /** Whether the worker serves read-only API sockets to tasks. */
   readonly servesApiSockets?: boolean;
+  /** Whether the worker follows PrepullOrders. */
+  readonly prepullsImages?: boolean;
 }
 
 export interface NodeFaults {
@@ -476,6 +492,10 @@ export interface UpdateStatus {
   readonly resumedAtMs?: number;
   /** Whether the canaries were promoted. */
   readonly promoted?: boolean;
+  /** Set while nodes pull the new image and no old task has been stopped. */
+  readonly prepulling?: boolean;
+  /** When the nodes had finished that. Unset if the update did not pull in advance. */
+  readonly prepulledAtMs?: number;
 }
 
 export interface PlacementPreference {

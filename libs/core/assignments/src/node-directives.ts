@@ -4,6 +4,7 @@ import type {
   NodeDirectives,
   NodeVolume,
   PoolImage,
+  PrepullOrder,
   Service,
   ServiceCredentials,
   Task,
@@ -14,6 +15,7 @@ import {
   formerVersions,
   isTerminal,
   listedImageName,
+  prepullOrderOf,
   resolveAutoscale,
   resolveImageCollection,
 } from '@skep/objects';
@@ -22,8 +24,8 @@ import { computeAssignments, isToBePrepared } from './assignment-set.ts';
 import { volumeSecrets } from './volume-secrets.ts';
 
 /**
- * What a node needs beside its tasks. Credentials go only where a task is still to be prepared: promise 7 of the design
- * keeps secrets away from nodes without a task that needs them.
+ * What a node needs beside its tasks. Credentials go only where a task is still to be prepared or an image is to be
+ * pulled in advance, so that secrets stay away from nodes that do not need them.
  */
 export function computeDirectives(view: StoreView, nodeId: string): NodeDirectives {
   const cluster = view.cluster()?.spec;
@@ -35,8 +37,10 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
   const measured: MeasuredService[] = [];
   const volumes = new Map<string, NodeVolume>();
   const poolImages = new Map<string, PoolImage>();
+  const prepulls = new Map<string, PrepullOrder>();
   for (const task of computeAssignments(view, nodeId)) {
-    for (const image of poolImageOf(view, task)) poolImages.set(image.name, image);
+    const wanted = isToBePrepared(task) ? poolImageOf(view, task.spec.container.image) : [];
+    for (const image of wanted) poolImages.set(image.name, image);
     for (const volume of volumesOf(view, task)) volumes.set(volume.volumeId, volume);
     const service = view.get('service', task.serviceId);
     if (service === undefined) continue;
@@ -45,8 +49,13 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
       measured.push(...measurementOf(service));
     }
     serviceIds.add(service.id);
+    const prepull = prepulls.has(service.id) ? undefined : prepullOrderOf(service, task);
+    if (prepull !== undefined) {
+      prepulls.set(service.id, prepull);
+      for (const image of poolImageOf(view, prepull.image)) poolImages.set(image.name, image);
+    }
     const { registryCredentials } = service;
-    if (registryCredentials === undefined || !isToBePrepared(task)) continue;
+    if (registryCredentials === undefined || (!isToBePrepared(task) && prepull === undefined)) continue;
     credentials.set(service.id, { serviceId: service.id, credentials: registryCredentials });
   }
   return {
@@ -59,12 +68,13 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
     ...(rotation?.renewingNodeIds.includes(nodeId) === true ? { rootDigest: rotation.digest } : {}),
     ...(volumes.size === 0 ? {} : { volumes: { items: [...volumes.values()].sort(compareVolumes) } }),
     ...(poolImages.size === 0 ? {} : { poolImages: { items: [...poolImages.values()] } }),
+    ...(prepulls.size === 0 ? {} : { prepulls: { items: [...prepulls.values()] } }),
   };
 }
 
-function poolImageOf(view: StoreView, task: Task): readonly PoolImage[] {
-  if (view.count('image') === 0 || !isToBePrepared(task)) return [];
-  const known = view.get('image', listedImageName(task.spec.container.image) ?? '');
+function poolImageOf(view: StoreView, image: string): readonly PoolImage[] {
+  if (view.count('image') === 0) return [];
+  const known = view.get('image', listedImageName(image) ?? '');
   if (known === undefined || known.imageId === '') return [];
   return [{ name: known.id, imageId: known.imageId, inRegistry: known.inRegistry }];
 }

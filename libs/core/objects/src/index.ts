@@ -224,3 +224,4 @@ export {
   validateRedisArchive,
 } from './redis-archive.ts';
 export { changedFields } from './changed-fields.ts';
+export { hasFormerImage, prepullOrderOf } from './prepull.ts';

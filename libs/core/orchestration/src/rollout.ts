@@ -21,10 +21,11 @@ export class Rollout {
   readonly filled: readonly SlotCondition[];
   /** Of these, those that have nothing made from the present spec yet. */
   readonly due: readonly SlotCondition[];
+  /** When the update started or was last resumed. */
+  readonly resumedAtMs: number;
   private readonly context: ServiceContext;
   private readonly plan: PlanBuilder;
   private readonly startedAtMs: number;
-  private readonly resumedAtMs: number;
 
   constructor(context: ServiceContext, filled: readonly SlotCondition[], plan: PlanBuilder) {
     const { spec, updateStatus } = context.service;
@@ -68,6 +69,7 @@ export class Rollout {
       return undefined;
     const progressAtMs = Math.max(
       this.resumedAtMs,
+      this.context.service.updateStatus?.prepulledAtMs ?? 0,
       ...this.changedByUs()
         .filter((condition) => !this.hasFailed(condition))
         .flatMap(({ current }) => {

@@ -1,3 +1,4 @@
+import { mustExist } from '@skep/base';
 import type { Service, UpdateState, UpdateStatus } from '@skep/contracts';
 import { hasHostPorts, resolveUpdateConfig } from '@skep/objects';
 import { ChangeDraft } from './plan.ts';
@@ -12,9 +13,16 @@ export function inProgressMessage(service: Service): string {
 }
 
 /** The draft that starts an update. One that follows a completed one of the same spec needs no new promotion. */
-export function startUpdate(service: Service, now: number, message: string): ChangeDraft {
+export function startUpdate(service: Service, now: number, message: string, isPrepulling: boolean): ChangeDraft {
   const promoted = service.updateStatus === undefined ? {} : { promoted: true };
-  return withStatus(service, { state: 'updating', startedAtMs: now, message, ...promoted });
+  const stage = isPrepulling ? { prepulling: true, message: 'update in progress, pulling the new image' } : { message };
+  return withStatus(service, { state: 'updating', startedAtMs: now, ...stage, ...promoted });
+}
+
+/** The draft that lets an update replace tasks, after it has waited for nodes to pull its image. */
+export function endPrepull(service: Service, now: number): ChangeDraft {
+  const { prepulling: _, ...status } = mustExist(service.updateStatus, 'the status of an update that pulls');
+  return withStatus(service, { ...status, prepulledAtMs: now, message: inProgressMessage(service) });
 }
 
 /** The draft that says what an update under way has come to. */

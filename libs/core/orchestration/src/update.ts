@@ -3,6 +3,7 @@ import { makeTask } from './new-task.ts';
 import { OverlapRoom } from './overlap-room.ts';
 import type { SlotCondition } from './slot-step.ts';
 import type { ChangeDraft, PlanBuilder } from './plan.ts';
+import { needsPrepull, stepPrepull } from './prepull.ts';
 import { Rollout } from './rollout.ts';
 import { isRunning, isUnassigned, type ServiceContext } from './task-condition.ts';
 import { failUpdate, inProgressMessage, moveUpdate, startUpdate } from './update-status.ts';
@@ -20,6 +21,7 @@ import { failUpdate, inProgressMessage, moveUpdate, startUpdate } from './update
  *                                      failed, or ─┘  └─(resume)─ rollback-paused
  *                                      an operator
  *
+ * An update that changes the image begins by waiting for nodes to pull it (see stepPrepull).
  * A paused one waits for its user: to resume it, to abort it, or to give the service another spec.
  *
  * Returns the draft of a change of the service itself. It goes alone: whatever else rests on the service would conflict
@@ -37,12 +39,14 @@ export function stepUpdate(
   const status = service.updateStatus;
   const state = status?.state;
   if (status === undefined || (state !== 'updating' && state !== 'rollback-started' && state !== 'canary')) {
-    return rollout.due.length === 0 ? undefined : startUpdate(service, now, updatingMessage(context));
+    if (rollout.due.length === 0) return undefined;
+    return startUpdate(service, now, updatingMessage(context), needsPrepull(context, rollout));
   }
   const { config, isRollback } = rollout;
   const failure = rollout.failure();
   if (failure !== undefined) return failUpdate(service, now, config.failureAction === 'rollback', failure);
   if (state === 'canary') return undefined;
+  if (state === 'updating' && status.prepulling === true) return stepPrepull(context, rollout, plan);
   const stall = rollout.stall();
   if (stall !== undefined) return failUpdate(service, now, config.failureAction === 'rollback', stall);
   if (rollout.room > 0) {

@@ -117,7 +117,8 @@ class SchedulingRun {
     for (const task of tasks) {
       if (this.isFull) return;
       // What refuses one refuses all that follow, so the nodes are asked once.
-      const taken = refusal === undefined ? group.take((candidate) => this.place(task, candidate)) : undefined;
+      const place = (candidate: Candidate): void => this.place(task, candidate);
+      const taken = refusal === undefined ? group.take(place, this.nodeWithImage(task)) : undefined;
       if (taken !== undefined) continue;
       refusal ??= this.refusal(first, filters);
       // Nor does one that follows find anybody to displace where one did not.
@@ -125,6 +126,15 @@ class SchedulingRun {
         canMakeRoom = this.makeRoom(task, filters, this.index.candidates(), refusal);
       } else this.explain(task, refusal);
     }
+  }
+
+  /** The node of the task that an update replaces with this one, if the update had it pull the new image. */
+  private nodeWithImage({ serviceId, specVersion, replacesTaskId }: Task): Candidate | undefined {
+    if (replacesTaskId === '') return undefined;
+    const replaced = this.view.get('task', replacesTaskId);
+    if (replaced === undefined || replaced.specVersion === specVersion) return undefined;
+    const isPrepulled = this.view.get('service', serviceId)?.updateStatus?.prepulledAtMs !== undefined;
+    return isPrepulled ? this.index.candidate(replaced.nodeId) : undefined;
   }
 
   private refusal(task: Task, filters: Filters): PlacementExplanation {

@@ -1,5 +1,5 @@
 import { compareText } from '@skep/base';
-import type { Node, Task } from '@skep/contracts';
+import type { Node, Platform, Task } from '@skep/contracts';
 import { asksForApiSocket, canonicalArchitecture, meetsConstraint, parseConstraint } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { formatBytes, formatCores } from './amounts.ts';
@@ -121,25 +121,25 @@ const meetsConstraints: FilterMaker = (task) => {
   };
 };
 
+/** Whether the node has one of an image's platforms. Whatever either of them leaves open matches everything. */
+export function hasAnyPlatform(node: Node, platforms: readonly Platform[]): boolean {
+  const own = canonicalPlatform(node.description?.platform ?? { os: '', architecture: '' });
+  const matches = ({ os, architecture }: Platform): boolean =>
+    (os === '' || own.os === '' || os === own.os) &&
+    (architecture === '' || own.architecture === '' || architecture === own.architecture);
+  return platforms.length === 0 || platforms.map(canonicalPlatform).some(matches);
+}
+
+function canonicalPlatform({ os, architecture }: Platform): Platform {
+  return { os: os.toLowerCase(), architecture: canonicalArchitecture(architecture) };
+}
+
 const hasPlatform: FilterMaker = (task) => {
-  const platforms = task.spec.placement?.platforms ?? [];
-  if (platforms.length === 0) return undefined;
-  const wanted = platforms.map(({ os, architecture }) => ({
-    os: os.toLowerCase(),
-    architecture: canonicalArchitecture(architecture),
-  }));
+  const wanted = (task.spec.placement?.platforms ?? []).map(canonicalPlatform);
+  if (wanted.length === 0) return undefined;
   return {
     code: 'platform',
-    accepts: ({ node }) => {
-      // What a node has not said of itself can't rule it out, and what the image leaves open fits every node.
-      const os = node.description?.platform.os.toLowerCase() ?? '';
-      const architecture = canonicalArchitecture(node.description?.platform.architecture ?? '');
-      return wanted.some(
-        (platform) =>
-          (platform.os === '' || os === '' || platform.os === os) &&
-          (platform.architecture === '' || architecture === '' || platform.architecture === architecture),
-      );
-    },
+    accepts: ({ node }) => hasAnyPlatform(node, wanted),
     explain: (count) => `unsupported platform on ${nodes(count)}`,
     detail: () => `unsupported platform: ${wanted.map((one) => `${one.os}/${one.architecture}`).join(' or ')} required`,
   };

@@ -7,7 +7,15 @@ export {
 export { computeRebalance, type Rebalancing } from './compute-rebalance.ts';
 export { explainTask, type TaskExplanation, VERDICTS_MAX } from './explain-task.ts';
 export { explainRefusal, NODES_NAMED_MAX } from './explanation.ts';
-export { type Filter, type FilterContext, type Filters, filtersFor, passesAll, type RefusalCode } from './filters.ts';
+export {
+  type Filter,
+  type FilterContext,
+  type Filters,
+  filtersFor,
+  hasAnyPlatform,
+  passesAll,
+  type RefusalCode,
+} from './filters.ts';
 export { type ContainerDemands, type ContainerPlacement, placeContainer } from './place-container.ts';
 export { placeAllocated } from './place-allocated.ts';
 export { type Candidate, nodeFullnessPermille, type NodeUsage, reservedPermille } from './node-usage.ts';

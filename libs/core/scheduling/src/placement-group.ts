@@ -6,7 +6,7 @@ import { type Filters, nodeDemandsKey, passesAll } from './filters.ts';
 import type { NodeClass } from './node-classes.ts';
 import type { Candidate } from './node-usage.ts';
 import type { PlacementIndex } from './placement-index.ts';
-import { compareRanks, FAILURES_NOTED_MIN, type Rank } from './ranking.ts';
+import { compareRanks, FAILURES_NOTED_MIN, notedFailures, type Rank } from './ranking.ts';
 import { domainOf, type PlacementPreferences } from './preferences.ts';
 
 /** Where the search of one leaf of the tree of places has come to. */
@@ -68,16 +68,19 @@ export class PlacementGroup {
   /**
    * Takes the best node that has room and calls `place` with it, which must enter the task into the node's usage.
    * Undefined when there is none: then there is none for the tasks that follow either.
+   * `preferred` is taken instead if only its number of other services' tasks makes it worse.
    */
-  take(place: (candidate: Candidate) => void): Candidate | undefined {
+  take(place: (candidate: Candidate) => void, preferred?: Candidate): Candidate | undefined {
     const best = this.best();
     if (best === undefined) return undefined;
-    const { rank, leaf } = best;
+    const { leaf } = best;
+    const rank = (preferred && this.rankIfEqual(preferred, best.rank, leaf)) ?? best.rank;
     const { special } = this.search(leaf);
     const { candidate } = rank;
     place(candidate);
     rank.copies += 1;
     if (special.top === rank) special.settleTop();
+    else if (this.special.has(candidate.ordinal)) special.settleAll();
     else {
       this.special.set(candidate.ordinal, rank);
       special.push(rank);
@@ -102,6 +105,19 @@ export class PlacementGroup {
     const second = this.bestOf(leaf);
     special.push(rank);
     return second?.candidate;
+  }
+
+  /** The candidate's rank, if it has room and is as good for this service as `best`, which is in `leaf`. */
+  private rankIfEqual(candidate: Candidate, best: Rank, leaf: number): Rank | undefined {
+    const standing = this.nodeClass.standing(candidate.ordinal);
+    if (this.wishes.strategy === 'binpack' || standing?.leaf !== leaf) return undefined;
+    const { affinity } = mustExist(this.nodeClass.leaves[leaf]?.levels[standing.level], 'level');
+    const rank = this.special.get(candidate.ordinal) ?? { candidate, failures: 0, affinity, copies: 0 };
+    const isEqual =
+      notedFailures(rank.failures) === notedFailures(best.failures) &&
+      rank.affinity === best.affinity &&
+      rank.copies === best.copies;
+    return isEqual && passesAll(this.filters.ofRoom, candidate) ? rank : undefined;
   }
 
   private best(): { readonly rank: Rank; readonly leaf: number } | undefined {

@@ -54,6 +54,9 @@ export const LEVEL_OF_REDIS_ARCHIVE = 7;
 /** From this level on a service may ask for an API socket, which an older scheduler would overlook. */
 export const LEVEL_OF_API_SOCKETS = 7;
 
+/** From this level on an update may wait for nodes to pull its image. */
+export const LEVEL_OF_PREPULLS = 7;
+
 /** What a member supports that says nothing about it: those of the first level did not. */
 export const FEATURE_LEVEL_UNSAID = 1;
 

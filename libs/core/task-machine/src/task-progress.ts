@@ -207,6 +207,7 @@ export function moveTo(status: TaskStatus, move: Move): TaskStatus {
     ...(container === undefined ? {} : { container }),
     ...(hostPorts === undefined ? {} : { hostPorts }),
     ...(status.warning === undefined ? {} : { warning: status.warning }),
+    ...(status.prepull === undefined ? {} : { prepull: status.prepull }),
   };
 }
 

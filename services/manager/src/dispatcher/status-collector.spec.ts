@@ -20,6 +20,16 @@ function written(from: TaskState, reported: TaskStatus, nodeId = 'n1'): TaskStat
 }
 
 describe('a reported status', () => {
+  it('that only reports a pull in advance is written, and does not make the state newer', () => {
+    const store = new Store();
+    const task = aTask({ id: 't1', nodeId: 'n1', status: { ...status('running'), appliedAtMs: 40 } });
+    store.apply(1, { preconditions: [], actions: [{ action: 'create', kind: 'task', object: task }], atMs: 1 });
+    const prepull = { orderedAtMs: 7, done: true, pulledBytes: 0, error: '' };
+    const batch = new Map([['t1', { nodeId: 'n1', status: { ...status('running'), prepull } }]]);
+    const [change] = computeStatusChanges(store, batch, NOW_MS);
+    expect(change?.actions).toMatchObject([{ object: { status: { prepull, appliedAtMs: 40 } } }]);
+  });
+
   it('is written with the time at which the leader took note', () => {
     expect(written('assigned', status('starting'))).toEqual({ ...status('starting'), appliedAtMs: NOW_MS });
   });

@@ -1,5 +1,5 @@
 import type { Task, TaskStatus } from '@skep/contracts';
-import { agentMayWrite, canAdvance } from '@skep/objects';
+import { agentMayWrite, canAdvance, deepEqual } from '@skep/objects';
 import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { Change, StoreView } from '@skep/store';
 import { ALL_KEYS, DirtyKeys } from '../reconcile/dirty-keys.ts';
@@ -112,14 +112,19 @@ export function computeStatusChanges(
 function withLeaderTimes(task: Task, status: TaskStatus, nowMs: number): TaskStatus {
   const { runningSinceMs: _, ...reported } = status;
   const runningSinceMs = task.status.runningSinceMs ?? (status.state === 'running' ? nowMs : undefined);
-  return { ...reported, appliedAtMs: nowMs, ...(runningSinceMs === undefined ? {} : { runningSinceMs }) };
+  const appliedAtMs = isOwnNews(task.status, status) ? nowMs : (task.status.appliedAtMs ?? nowMs);
+  return { ...reported, appliedAtMs, ...(runningSinceMs === undefined ? {} : { runningSinceMs }) };
 }
 
 function isNews(task: Task, status: TaskStatus): boolean {
   if (!agentMayWrite(status.state)) return false;
-  if (task.status.state === status.state) {
-    const { message, error, pulledBytes } = task.status;
-    return message !== status.message || error !== status.error || pulledBytes !== status.pulledBytes;
-  }
-  return canAdvance(task.status.state, status.state);
+  if (task.status.state !== status.state) return canAdvance(task.status.state, status.state);
+  return isOwnNews(task.status, status) || !deepEqual(task.status.prepull, status.prepull);
+}
+
+/** Whether a report says something new about the task itself, and not just about a pull for its replacement. */
+function isOwnNews({ state, message, error, pulledBytes }: TaskStatus, status: TaskStatus): boolean {
+  return (
+    state !== status.state || message !== status.message || error !== status.error || pulledBytes !== status.pulledBytes
+  );
 }

@@ -1,4 +1,4 @@
-import type { ImageCopiesMethods, Task } from '@skep/contracts';
+import type { ImageCopiesMethods, Service, Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import type { EnginePool } from './engine-pool.ts';
@@ -10,18 +10,23 @@ export interface ImageFetchDependencies {
   readonly pool: Pick<EnginePool, 'engine'>;
   readonly images: Pick<ImageSupply, 'ensure'>;
   readonly taskOf: (taskId: string, context: CallContext) => Promise<Task | undefined>;
+  readonly serviceOf: (serviceId: string) => Service | undefined;
   readonly clock: Clock;
 }
 
-/** Serves the nodes' requests for images. A node gets only the images of its own tasks. */
+/** Serves the nodes' requests for images. A node gets only the images of its own tasks and of their services. */
 export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHandlers<ImageCopiesMethods> {
-  const { pool, images, taskOf, clock } = dependencies;
+  const { pool, images, taskOf, serviceOf, clock } = dependencies;
   return {
-    fetchImage: async ({ taskId }, context, out) => {
+    fetchImage: async ({ taskId, image: requested }, context, out) => {
       const { caller, signal } = context;
       const task = await taskOf(taskId, context);
       if (caller.kind !== 'certificate' || task?.nodeId !== caller.nodeId) {
         throw new RpcError('permission-denied', `Task ${taskId} is not assigned to this node.`);
+      }
+      const image = requested ?? task.spec.container.image;
+      if (image !== task.spec.container.image && image !== serviceOf(task.serviceId)?.spec.task.container.image) {
+        throw new RpcError('permission-denied', `Neither task ${taskId} nor its service uses image ${image}.`);
       }
       let dueAtMs = 0;
       const onProgress = (copiedBytes: number): void => {
@@ -30,7 +35,6 @@ export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHan
         const resume = (): void => void (dueAtMs = clock.monotonicMs() + PROGRESS_PERIOD_MS);
         out.write({ copiedBytes }).then(resume, () => undefined);
       };
-      const { image } = task.spec.container;
       try {
         if (await images.ensure(pool.engine(task.nodeId), image, { signal, onProgress, isForTask: true })) return;
       } catch (error) {

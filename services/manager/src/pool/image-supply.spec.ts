@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { aNode, aTask } from '@skep/objects/testing';
+import { aNode, aService, aTask } from '@skep/objects/testing';
 import { VirtualClock } from '@skep/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { aCall, failureOf, RecordedOutput } from '../../testing/control-fixture.ts';
@@ -142,12 +142,24 @@ it('pulls a registry image on a node of another architecture', async () => {
 it('copies an image to a node only for a task of that node', async () => {
   const { journal, ...parts } = await poolOf({ save: whole }, {});
   const task = aTask({ nodeId: '1', spec: { container: { image: 'app' } } });
-  const { fetchImage } = imageFetchHandlers({ ...parts, taskOf: async () => task });
+  const { fetchImage } = imageFetchHandlers({ ...parts, taskOf: async () => task, serviceOf: () => undefined });
   const fetchAs = (nodeId: string) => {
     const caller = { kind: 'certificate', nodeId, role: 'worker', clusterId: '' } as const;
     return fetchImage({ taskId: task.id }, aCall({ caller }), new RecordedOutput());
   };
   expect([(await failureOf(fetchAs('0'))).code, journal]).toEqual(['permission-denied', []]);
   await fetchAs('1');
+  expect(journal).toEqual(['get on 0', 'loaded whole', 'tag on 1']);
+});
+
+it("copies the image that is to replace a task's, and no other", async () => {
+  const { journal, ...parts } = await poolOf({ save: whole }, {});
+  const task = aTask({ nodeId: '1', spec: { container: { image: 'former' } } });
+  const service = aService({ spec: { task: { container: { image: 'app' } } } });
+  const { fetchImage } = imageFetchHandlers({ ...parts, taskOf: async () => task, serviceOf: () => service });
+  const caller = { kind: 'certificate', nodeId: '1', role: 'worker', clusterId: '' } as const;
+  const fetch = (image: string) => fetchImage({ taskId: task.id, image }, aCall({ caller }), new RecordedOutput());
+  expect([(await failureOf(fetch('other'))).code, journal]).toEqual(['permission-denied', []]);
+  await fetch('app');
   expect(journal).toEqual(['get on 0', 'loaded whole', 'tag on 1']);
 });

@@ -12,6 +12,7 @@ import type {
   OutputCopiesMethods,
   RaftMembershipMethods,
   RaftMethods,
+  Service,
   Task,
   TaskApiMethods,
   TaskOutputMethods,
@@ -260,7 +261,8 @@ export class ClusterRuntime implements Runnable {
     const access = new StoreAccess(this.store, clock);
     const taskOf = async (id: string, context: CallContext): Promise<Task | undefined> =>
       (await access.read(context)).get('task', id);
-    this.serve<ImageCopiesMethods>('ImageCopies', imageFetchHandlers({ pool, images, taskOf, clock }));
+    const serviceOf = (id: string): Service | undefined => this.store.view.get('service', id);
+    this.serve<ImageCopiesMethods>('ImageCopies', imageFetchHandlers({ pool, images, taskOf, serviceOf, clock }));
     return images;
   }
 

@@ -1,4 +1,4 @@
-import type { ImageCopiesMethods, PoolImage, Task } from '@skep/contracts';
+import type { FetchImageRequest, ImageCopiesMethods, PoolImage } from '@skep/contracts';
 import { listedImageName } from '@skep/objects';
 import { EngineError, type RpcClient, RpcError } from '@skep/ports';
 import type { ImageRecord } from './image-record.ts';
@@ -47,12 +47,16 @@ export class ImageFetcher {
   }
 
   /** False when the pool has no such image. Rejects with EngineError, as a pull does. */
-  async fetch(task: Task, signal: AbortSignal, onProgress: (copiedBytes: number) => void): Promise<boolean> {
-    const failure = (reason: string): string => `cannot copy image "${task.spec.container.image}": ${reason}`;
+  async fetch(
+    { taskId, image }: Required<FetchImageRequest>,
+    signal: AbortSignal,
+    onProgress: (copiedBytes: number) => void,
+  ): Promise<boolean> {
+    const failure = (reason: string): string => `cannot copy image "${image}": ${reason}`;
     if (this.managerAddress === undefined) throw new EngineError('failed', failure('no manager answers'), 'temporary');
     const connection = this.dependencies.connect(this.managerAddress);
     try {
-      for await (const { copiedBytes } of connection.client.fetchImage({ taskId: task.id }, { signal })) {
+      for await (const { copiedBytes } of connection.client.fetchImage({ taskId, image }, { signal })) {
         onProgress(copiedBytes);
       }
       return true;

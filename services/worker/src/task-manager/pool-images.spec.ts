@@ -3,10 +3,9 @@ import { tmpdir } from 'node:os';
 import { Permits } from '@skep/adapter-system';
 import { EngineError, RpcError } from '@skep/ports';
 import { expect, it, onTestFinished } from 'vitest';
-import { task } from '../../testing/executor-world.ts';
 import { ImageFetcher } from '../images/image-fetcher.ts';
 import { ImageRecord } from '../images/image-record.ts';
-import { prepareImage, type TaskStepDependencies } from './task-steps.ts';
+import { prepareImage } from './prepare-image.ts';
 
 const OWN = { name: 'app:latest', imageId: 'new', inRegistry: false };
 const PULLED = { ...OWN, inRegistry: true };
@@ -32,13 +31,7 @@ function aNode(has: { local?: string; registry?: string; pool?: string | RpcErro
   };
   const parts = { engine, fetcher, images: record, pulls: new Permits(1), nowMs: () => 0, registryAuthOf: () => '' };
   const { signal } = new AbortController();
-  const prepare = () =>
-    prepareImage(
-      parts as unknown as TaskStepDependencies,
-      task('t', {}, { image: 'app' }),
-      { process: signal, step: signal },
-      () => {},
-    );
+  const prepare = () => prepareImage(parts, { image: 'app', taskId: 't', serviceId: 's' }, signal, () => {});
   return { asked, fetcher, record, prepare };
 }
 

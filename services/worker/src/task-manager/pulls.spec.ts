@@ -92,3 +92,73 @@ describe('a task whose image is to be pulled', () => {
     expect(world.state('t1')).toBe('running');
   });
 });
+
+describe("an order to pull a service's next image", () => {
+  async function aRunningTask() {
+    const world = await World.create();
+    await world.assign(task('t1'));
+    const order = async (...items) => {
+      const orders = items.map((item) => ({ taskId: 't1', serviceId: 'service1', image: 'far:2', ...item }));
+      world.executor?.takeDirectives({ ...aDirective('login'), prepulls: { items: orders } });
+      await world.clock.settle();
+    };
+    return { world, order, report: () => world.executor?.runningTasks()[0]?.task.status.prepull };
+  }
+
+  it("is carried out once, with the service's credentials, while the task runs on", async () => {
+    const { world, order, report } = await aRunningTask();
+    world.engine.registry.add('far:2');
+    await order({ orderedAtMs: 5 });
+    expect(report()).toEqual({ orderedAtMs: 5, done: true, pulledBytes: 0, error: '' });
+    world.engine.images.delete('far:2');
+    await order({ orderedAtMs: 5 });
+    expect(world.engine.journal.filter((line) => line.startsWith('pull'))).toEqual(['pull far:2 with login']);
+  });
+
+  it('reports a refusal, and tries again for a new order', async () => {
+    const { world, order, report } = await aRunningTask();
+    await order({ orderedAtMs: 5 });
+    expect(report()).toMatchObject({ done: true, error: 'cannot pull image "far:2": not in the registry' });
+    world.engine.registry.add('far:2');
+    await order({ orderedAtMs: 9 });
+    expect(report()).toMatchObject({ orderedAtMs: 9, done: true, error: '' });
+  });
+
+  it('retries a registry that cannot be reached, and gives up in the end', async () => {
+    const { world, order, report } = await aRunningTask();
+    Object.assign(world.engine, {
+      pullImage: () => Promise.reject(new EngineError('pull-failed', 'no route', 'temporary')),
+    });
+    await order({ orderedAtMs: 5 });
+    await world.clock.advance(30_000);
+    expect(report()).toBeUndefined();
+    await world.clock.advance(1_000);
+    expect(report()).toMatchObject({ done: true, error: 'no route (gave up after 6 attempts)' });
+  });
+
+  it('does not blame the image when the engine is unavailable', async () => {
+    const { world, order, report } = await aRunningTask();
+    world.engine.failNext('pullImage', new EngineError('unavailable', 'no socket', 'temporary'));
+    await order({ orderedAtMs: 5 });
+    expect(report()).toMatchObject({ done: true, error: '' });
+  });
+
+  it('reports progress, and is cancelled when it is withdrawn', async () => {
+    const { world, order, report } = await aRunningTask();
+    let pull;
+    Object.assign(world.engine, {
+      pullImage: (_image, _auth, signal, onProgress) => {
+        pull = { signal, onProgress };
+        return new Promise((_, reject) => signal.addEventListener('abort', () => reject(new Error('cancelled'))));
+      },
+    });
+    await order({ orderedAtMs: 5 });
+    await world.clock.advance(30_000);
+    pull.onProgress(700);
+    await order();
+    expect([pull.signal.aborted, report()]).toEqual([
+      true,
+      { orderedAtMs: 5, done: false, pulledBytes: 700, error: '' },
+    ]);
+  });
+});

@@ -13,6 +13,7 @@ import { WakeSignal } from '../wake-signal.ts';
 import type { AssignmentFile } from './assignment-file.ts';
 import { TASK_ID_LABEL, type WorkerIdentity } from './container-creation.ts';
 import { sweepOrphans } from './orphan-sweep.ts';
+import { Prepuller } from './prepuller.ts';
 import { TaskRunner, type TaskRunnerDependencies } from './task-runner.ts';
 import type { ContainerNode } from './task-template.ts';
 
@@ -62,6 +63,7 @@ export class TaskExecutor implements Runnable {
   readonly name = 'task-executor';
   private readonly parts: TaskExecutorDependencies;
   private readonly runnerParts: TaskRunnerDependencies;
+  private readonly prepuller: Prepuller;
   /** The assignments, as last heard. */
   private wanted = new Map<string, Task>();
   private readonly runners = new Map<string, TaskRunner>();
@@ -106,6 +108,11 @@ export class TaskExecutor implements Runnable {
       registryAuthOf: (serviceId) => this.registryAuthOf(serviceId),
       onStatus: (taskId, status) => this.noteStatus(taskId, status),
     };
+    this.prepuller = new Prepuller({
+      ...this.runnerParts,
+      onStatus: (taskId, status) => this.runners.get(taskId)?.notePrepull(status),
+      onFailure: this.failure.reject,
+    });
     // Raced for in `run`; a failure before that must not count as unhandled.
     this.failure.promise.catch(() => undefined);
   }
@@ -123,6 +130,7 @@ export class TaskExecutor implements Runnable {
     for (const runner of this.runners.values()) {
       if (!this.wanted.has(runner.taskId)) this.unassign(runner);
     }
+    this.followPrepulls();
     this.sweepWake.raise();
     this.saveWake.raise();
   }
@@ -138,6 +146,7 @@ export class TaskExecutor implements Runnable {
       const runner = this.runners.get(taskId);
       if (runner !== undefined) this.unassign(runner);
     }
+    this.followPrepulls();
     this.saveWake.raise();
   }
 
@@ -149,6 +158,13 @@ export class TaskExecutor implements Runnable {
     const serviceIds = new Set(renewed.map(({ serviceId }) => serviceId));
     // A pull that was refused with the old ones need not wait any longer.
     for (const runner of this.runners.values()) if (serviceIds.has(runner.task.serviceId)) runner.retryNow();
+    this.followPrepulls();
+  }
+
+  /** An order can arrive before the task that is to report on it. */
+  private followPrepulls(): void {
+    const orders = (this.directives?.prepulls?.items ?? []).filter(({ taskId }) => this.runners.has(taskId));
+    if (this.signal !== undefined) this.prepuller.follow(orders, this.signal);
   }
 
   /** What is in the secrets and configs that tasks are yet to start with. */
@@ -211,6 +227,7 @@ export class TaskExecutor implements Runnable {
     const stop = new AbortController();
     this.signal = AbortSignal.any([signal, stop.signal]);
     for (const task of this.wanted.values()) this.assign(task);
+    this.followPrepulls();
     const ending = this.signal;
     const loops = [this.watchEngine(ending), this.resynchronise(ending), this.sweep(ending), this.save(ending)];
     try {

@@ -1,5 +1,5 @@
 import { AssertionError } from '@skep/base';
-import type { Task, TaskState, TaskStatus } from '@skep/contracts';
+import type { PrepullStatus, Task, TaskState, TaskStatus } from '@skep/contracts';
 import { canRaiseDesired, compareTaskStates, isTerminal, resolveStopGracePeriodMs, TemplateError } from '@skep/objects';
 import { type ContainerInspection, EngineError, type Logger } from '@skep/ports';
 import {
@@ -20,12 +20,12 @@ import {
 } from '@skep/task-machine';
 import { WakeSignal } from '../wake-signal.ts';
 import { EngineAbsence, type EngineAbsenceDependencies } from './engine-absence.ts';
+import { PULL_ATTEMPTS_MAX, PULL_NEWS_PERIOD_MS, prepareImage } from './prepare-image.ts';
 import {
   createContainer,
   findContainer,
   findProbeOutput,
   findWarning,
-  prepareImage,
   type StepSignals,
   startContainer,
   stopContainer,
@@ -34,12 +34,8 @@ import {
 
 /** Nothing to do until an order or an event comes; the executor wakes every runner much sooner than this anyway. */
 const IDLE_MS = 10 * 60_000;
-/** Pulls of one task, with growing waits: about half a minute of them. Another node may then have more luck. */
-const PULL_ATTEMPTS_MAX = 6;
 /** While the engine is away: how soon the end of a container's process is noticed. */
 const PROCESS_LOOK_MS = 1_000;
-/** Each is a write to the store; updates wait at least minutes for progress. */
-const PULL_NEWS_PERIOD_MS = 30_000;
 /** Between a signal and an end that it has brought about, beyond the grace period. */
 const STOP_MARGIN_MS = 1_000;
 /** Of a process that was killed, be it by the kernel for want of memory. */
@@ -142,6 +138,11 @@ export class TaskRunner {
       : `stopped by its node, which restarted and may have been partitioned for longer than ${limit}`;
     this.parts.logger.warn('task-fenced', { taskId: this.taskId, reason: this.fenced });
     this.takeOrder();
+  }
+
+  /** Reports on the pull of the image that is to replace this task's. */
+  notePrepull(prepull: PrepullStatus): void {
+    if (!isTerminal(this.current.state)) this.setStatus({ ...this.current, prepull });
   }
 
   /** Something may have happened to the container. */
@@ -286,7 +287,8 @@ export class TaskRunner {
     const { parts, assigned } = this;
     switch (step) {
       case 'prepare': {
-        await prepareImage(parts, assigned, signals, (pulledBytes) => this.notePull(pulledBytes));
+        const need = { image: assigned.spec.container.image, taskId: assigned.id, serviceId: assigned.serviceId };
+        await prepareImage(parts, need, signals.step, (pulledBytes) => this.notePull(pulledBytes));
         const warning = await findWarning(parts, assigned, signals.step);
         if (warning !== '' && this.failures === 0) parts.logger.warn('task-warning', { taskId: this.taskId, warning });
         const id = await createContainer(parts, assigned, signals);

@@ -9,7 +9,6 @@ import {
 } from '@skep/objects';
 import {
   type ContainerCreation,
-  type ContainerEngine,
   type ContainerInspection,
   type EngineDiagnostics,
   EngineError,
@@ -17,11 +16,10 @@ import {
   type MountedFile,
 } from '@skep/ports';
 import type { OutputCapture } from '../logs/output-shipper.ts';
-import type { ImageFetcher } from '../images/image-fetcher.ts';
-import type { ImageRecord } from '../images/image-record.ts';
 import type { NetworkAgent, TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import { TASK_ID_LABEL, toContainerCreation, type WorkerIdentity } from './container-creation.ts';
+import type { ImageDependencies } from './prepare-image.ts';
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';
 
 /** Features of a real node that take part in creating and starting a container. */
@@ -32,8 +30,7 @@ interface TaskHooks {
 }
 
 /** The dependencies of a task step, shared by all tasks of the node. */
-export interface TaskStepDependencies {
-  readonly engine: ContainerEngine;
+export interface TaskStepDependencies extends ImageDependencies {
   /** Without it, statuses have no warnings and no output of health checks. */
   readonly diagnostics?: Pick<EngineDiagnostics, 'lastProbeOutput' | 'volumeWarnings'> | undefined;
   readonly network: NetworkAgent;
@@ -41,18 +38,7 @@ export interface TaskStepDependencies {
   /** The node as containers depend on it; asks the engine only when it has not been asked yet. */
   readonly describeNode: (signal: AbortSignal) => Promise<ContainerNode>;
   readonly defaultLogDriver: () => LogDriver | undefined;
-  /**
-   * What its registry wants to know, as of now: asked at each pull, so that renewed credentials count at once.
-   * Undefined while the managers have not said it to this process.
-   */
-  readonly registryAuthOf: (serviceId: string) => string | undefined;
-  /** Told of every image that is used or was pulled. */
-  readonly images: Pick<ImageRecord, 'notePulled' | 'noteUsed'>;
-  /** Without it, images come from registries only. */
-  readonly fetcher?: Pick<ImageFetcher, 'meaningOf' | 'isCurrent' | 'noteObtained' | 'fetch'> | undefined;
   readonly volumes: Pick<VolumeMounts, 'prepare'>;
-  /** By the wall clock. */
-  readonly nowMs: () => number;
   readonly files: {
     /** Has a task's secrets and configs on this machine, and says how they are mounted. */
     readonly write: (task: Task, context: TemplateContext, root: FileOwner) => Promise<readonly MountedFile[]>;
@@ -61,8 +47,6 @@ export interface TaskStepDependencies {
   };
   readonly hooks?: TaskHooks | undefined;
   readonly outputs?: OutputCapture | undefined;
-  /** Bounds the pulls that run at a time. */
-  readonly pulls: Permits;
   /** Bounds the creations and starts that run at a time. */
   readonly changes: Permits;
 }
@@ -86,75 +70,6 @@ export async function findContainer(
   // Made by an earlier life of this process, and renamed since by somebody else.
   const [renamed] = await parts.engine.listContainers({ name: TASK_ID_LABEL, value: task.id }, signal);
   return renamed;
-}
-
-/** Told before a pull begins, with no bytes yet, and of how far it has come as often as the engine tells. */
-export type OnPull = (pulledBytes: number) => void;
-
-/** Makes sure that the task's image is here. An image that is here is used, unless the pool means another one. */
-export async function prepareImage(
-  parts: TaskStepDependencies,
-  task: Task,
-  signals: StepSignals,
-  onPull: OnPull,
-): Promise<void> {
-  const { engine, fetcher } = parts;
-  const { image } = task.spec.container;
-  const isHere = async (): Promise<boolean> => {
-    const id = await engine.findImage(image, signals.step);
-    const meant = fetcher?.meaningOf(image);
-    return id !== undefined && (meant === undefined || fetcher?.isCurrent(meant, id) === true);
-  };
-  // Before it is looked for, so that it is not taken for unused in between.
-  parts.images.noteUsed(image, parts.nowMs());
-  if (await isHere()) return;
-  onPull(0);
-  await parts.pulls.hold(signals.step, async () => {
-    // Another task may have pulled it while this one waited its turn.
-    if (await isHere()) return;
-    const meant = fetcher?.meaningOf(image);
-    const { inRegistry } = await obtainImage(parts, task, signals.step, onPull);
-    const id = await engine.findImage(image, signals.step);
-    if (id === undefined) return;
-    if (meant !== undefined) fetcher?.noteObtained(meant, id);
-    // The collector removes only what a registry can give back.
-    if (inRegistry) parts.images.notePulled({ reference: image, id, usedAtMs: parts.nowMs() });
-  });
-}
-
-/** A name of the pool is copied from another node. Any other is pulled, and looked for on other nodes if that fails. */
-async function obtainImage(
-  parts: TaskStepDependencies,
-  task: Task,
-  signal: AbortSignal,
-  onPull: OnPull,
-): Promise<{ readonly inRegistry: boolean }> {
-  const { image } = task.spec.container;
-  const meant = parts.fetcher?.meaningOf(image);
-  const fetch = async (): Promise<boolean> => (await parts.fetcher?.fetch(task, signal, onPull)) ?? false;
-  if (meant !== undefined && (await (meant.inRegistry ? fetch().catch(() => false) : fetch()))) return meant;
-  try {
-    await pullImage(parts, task, signal, onPull);
-    return { inRegistry: true };
-  } catch (error) {
-    const mayBeOnNode = meant === undefined && !image.includes('@') && !signal.aborted;
-    if (mayBeOnNode && (await fetch().catch(() => false))) return { inRegistry: false };
-    throw error;
-  }
-}
-
-async function pullImage(parts: TaskStepDependencies, task: Task, signal: AbortSignal, onPull: OnPull): Promise<void> {
-  const registryAuth = parts.registryAuthOf(task.serviceId);
-  try {
-    await parts.engine.pullImage(task.spec.container.image, registryAuth ?? '', signal, onPull);
-  } catch (error) {
-    const isRefused = error instanceof EngineError && error.code === 'image-not-found';
-    if (registryAuth !== undefined || !isRefused) throw error;
-    // A registry says the same of an image that is not there and of one that it shows to others only.
-    throw new EngineError('failed', `${error.message} (without credentials from the managers)`, 'temporary', {
-      cause: error,
-    });
-  }
 }
 
 /** Has the task's container, on its networks and with its volumes. Returns the container's id. */

@@ -1,0 +1,23 @@
+import type { PrepullOrder, Service, Task } from '@skep/contracts';
+import { isTerminal } from './task-state.ts';
+
+/** Whether the task is meant to run, from an image other than the one that its service has now. */
+export function hasFormerImage(service: Service, task: Task): boolean {
+  return (
+    task.desiredState === 'running' &&
+    !isTerminal(task.status.state) &&
+    task.spec.container.image !== service.spec.task.container.image
+  );
+}
+
+/** What the task's node is to pull; undefined unless the service's update waits for pulls and will replace the task. */
+export function prepullOrderOf(service: Service, task: Task): PrepullOrder | undefined {
+  const status = service.updateStatus;
+  if (status?.state !== 'updating' || status.prepulling !== true || !hasFormerImage(service, task)) return undefined;
+  return {
+    taskId: task.id,
+    serviceId: service.id,
+    image: service.spec.task.container.image,
+    orderedAtMs: status.resumedAtMs ?? status.startedAtMs,
+  };
+}

@@ -1,0 +1,76 @@
+import { AssertionError } from '@skep/base';
+import type { PrepullOrder, PrepullStatus } from '@skep/contracts';
+import { type Clock, EngineError, type Logger } from '@skep/ports';
+import { retryDelayMs } from '@skep/task-machine';
+import { type ImageDependencies, PULL_ATTEMPTS_MAX, PULL_NEWS_PERIOD_MS, prepareImage } from './prepare-image.ts';
+
+/** The error becomes part of the update's status; its beginning says what is wrong. */
+const ERROR_LENGTH_MAX = 1_000;
+
+export interface PrepullerDependencies extends ImageDependencies {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly onStatus: (taskId: string, status: PrepullStatus) => void;
+  /** A broken assertion, which ends the worker. */
+  readonly onFailure: (error: unknown) => void;
+}
+
+/** Pulls the new images of updates while the old tasks still run, and reports on each pull. */
+export class Prepuller {
+  private readonly parts: PrepullerDependencies;
+  /** By order. A finished pull stays until its order is withdrawn, so that it is not repeated. */
+  private readonly pulls = new Map<string, AbortController>();
+
+  constructor(parts: PrepullerDependencies) {
+    this.parts = parts;
+  }
+
+  /** Starts the pulls of new orders, and cancels those that are no longer ordered. */
+  follow(orders: readonly PrepullOrder[], signal: AbortSignal): void {
+    const ordered = new Map(orders.map((order) => [`${order.taskId} ${order.orderedAtMs} ${order.image}`, order]));
+    for (const [key, stop] of this.pulls) {
+      if (ordered.has(key)) continue;
+      stop.abort();
+      this.pulls.delete(key);
+    }
+    for (const [key, order] of ordered) {
+      if (this.pulls.has(key)) continue;
+      const stop = new AbortController();
+      this.pulls.set(key, stop);
+      this.pullAndReport(order, AbortSignal.any([signal, stop.signal])).catch(this.parts.onFailure);
+    }
+  }
+
+  private async pullAndReport(order: PrepullOrder, signal: AbortSignal): Promise<void> {
+    const { clock, logger, onStatus } = this.parts;
+    let status: PrepullStatus = { orderedAtMs: order.orderedAtMs, done: false, pulledBytes: 0, error: '' };
+    let reportedAtMs = clock.monotonicMs();
+    const error = await this.pull(order, signal, (pulledBytes) => {
+      if (pulledBytes <= status.pulledBytes || clock.monotonicMs() < reportedAtMs + PULL_NEWS_PERIOD_MS) return;
+      reportedAtMs = clock.monotonicMs();
+      status = { ...status, pulledBytes };
+      onStatus(order.taskId, status);
+    });
+    if (signal.aborted) return;
+    if (error !== '') logger.warn('prepull-failed', { serviceId: order.serviceId, image: order.image, error });
+    onStatus(order.taskId, { ...status, done: true, error: error.slice(0, ERROR_LENGTH_MAX) });
+  }
+
+  /** Returns why the image cannot be pulled. Empty on success, and for a failure that says nothing about the image. */
+  private async pull(order: PrepullOrder, signal: AbortSignal, onPull: (bytes: number) => void): Promise<string> {
+    for (let attempt = 1; !signal.aborted; attempt += 1) {
+      try {
+        await prepareImage(this.parts, order, signal, onPull);
+        return '';
+      } catch (error) {
+        if (error instanceof AssertionError) throw error;
+        if (!(error instanceof EngineError)) return '';
+        if (error.retry === 'terminal') return error.message;
+        if (error.code !== 'pull-failed') return '';
+        if (attempt === PULL_ATTEMPTS_MAX) return `${error.message} (gave up after ${attempt} attempts)`;
+      }
+      await this.parts.clock.sleep(retryDelayMs(attempt), signal);
+    }
+    return '';
+  }
+}
