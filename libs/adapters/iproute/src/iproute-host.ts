@@ -3,7 +3,7 @@ import { readFile, readlink, writeFile } from 'node:fs/promises';
 import { CommandError, type CommandResult, type CommandRunner } from '@skep/ports';
 import { type ChainRule, commentsIn, deletionsFor } from './chain-rules.ts';
 import { type ConnectionMatch, conntrackWords, matchesAmong } from './connections.ts';
-import { countWaiting, parseListeners } from './listeners.ts';
+import { countTcpSockets, countWaiting, parseListeners } from './listeners.ts';
 import type {
   ContainerDevice,
   ForwardingEntry,
@@ -277,8 +277,11 @@ export class IprouteHost {
     if (result.code !== 0 && !(await this.hasEnded(pid))) throw failureOf('ss --kill', result);
   }
 
-  /** Sockets of this network namespace that take connections or datagrams by IPv4, or by IPv6. */
-  async listeners(family: 'ipv4' | 'ipv6' = 'ipv4'): Promise<Listener[]> {
+  /**
+   * Sockets of this network namespace that take connections or datagrams in these families. It is expensive: to list a
+   * namespace's TCP sockets, the kernel scans a hash table of all namespaces whose size grows with the machine's memory.
+   */
+  async listeners(families: readonly ('ipv4' | 'ipv6')[] = ['ipv4']): Promise<Listener[]> {
     const tables = [
       ['tcp', 'tcp'],
       ['tcp', 'tcp6'],
@@ -286,9 +289,10 @@ export class IprouteHost {
       ['udp', 'udp6'],
     ] as const;
     const found = await Promise.all(
-      tables.map(async ([protocol, file]) =>
-        parseListeners(protocol, await readOrEmpty(`/proc/self/net/${file}`), family),
-      ),
+      tables.map(async ([protocol, file]) => {
+        const table = await readOrEmpty(`/proc/self/net/${file}`);
+        return families.flatMap((family) => parseListeners(protocol, table, family));
+      }),
     );
     return found.flat();
   }
@@ -305,6 +309,12 @@ export class IprouteHost {
   async waitingConnections(pid: number): Promise<number> {
     const tables = await Promise.all(['tcp', 'tcp6'].map((file) => readOrEmpty(`/proc/${pid}/net/${file}`)));
     return tables.reduce((sum, table) => sum + countWaiting(table), 0);
+  }
+
+  /** The number of TCP sockets in the network namespace of a process, which is cheap to read; 0 when it is gone. */
+  async tcpSocketCount(pid: number): Promise<number> {
+    const files = await Promise.all(['sockstat', 'sockstat6'].map((file) => readOrEmpty(`/proc/${pid}/net/${file}`)));
+    return countTcpSockets(files.join('\n'));
   }
 
   /**

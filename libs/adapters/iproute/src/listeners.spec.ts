@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { countWaiting, parseListeners } from './listeners.ts';
+import { countTcpSockets, countWaiting, parseListeners } from './listeners.ts';
 
 const HEAD = '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode';
 
@@ -64,4 +64,9 @@ describe('countWaiting', () => {
     ].join('\n');
     expect(countWaiting(table)).toBe(4);
   });
+});
+
+it('counts the TCP sockets of both families, and none for a process that is gone', () => {
+  const statistics = ['sockets: used 9', 'TCP: inuse 2 orphan 0 tw 7 alloc 40 mem 1', 'UDP: inuse 1', 'TCP6: inuse 1'];
+  expect([countTcpSockets(statistics.join('\n')), countTcpSockets('')]).toEqual([3, 0]);
 });

@@ -45,6 +45,11 @@ export function countWaiting(table: string): number {
   return waiting;
 }
 
+/** The listening and connected TCP sockets that /proc/net/sockstat and sockstat6 count for their namespace. */
+export function countTcpSockets(statistics: string): number {
+  return [...statistics.matchAll(/^TCP6?: inuse (\d+)/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
+}
+
 function parseHexAddress(hex: string): string | undefined {
   if (hex.length === 8) return parseHexIpv4(hex);
   if (hex === IPV6_ANY) return '0.0.0.0';

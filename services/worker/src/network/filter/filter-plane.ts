@@ -332,7 +332,7 @@ export class FilterPlane {
       ports,
       peerIndexes: new Map(reachablePeers(pass.state).map((peer) => [peer.nodeId, peer.meshIndex])),
       localAddresses,
-      listeners: await this.host.listeners(family === IPV6 ? 'ipv6' : 'ipv4'),
+      listeners: ports.length === 0 ? [] : await this.host.listeners([family === IPV6 ? 'ipv6' : 'ipv4']),
       ownListeners: [...pass.ownListeners.filter((one) => isOf(family, one.address)), ...relays.listeners],
       addressesOfDevice: await this.addressesOfDevice(ports, family, signal),
       hasSctp: await this.host.tracksSctp(),

@@ -1,5 +1,5 @@
 import type { Clock } from '@skep/ports';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { whenListening } from './waiting-connections.ts';
 
 /** Time passes when somebody sleeps, and no other way. */
@@ -26,9 +26,12 @@ describe('a container is open to connections', () => {
     { name: 'when its health check says so', health: 'starting', listensAtMs: 300, goneAtMs: Infinity, want: 0 },
   ] as const)('$name', async ({ health, listensAtMs, goneAtMs, want }) => {
     const clock = aClock();
-    const isListening = async (): Promise<boolean | undefined> =>
-      clock.monotonicMs() >= goneAtMs ? undefined : clock.monotonicMs() >= listensAtMs;
-    await whenListening({ isListening }, clock, { pid: 7, health }, new AbortController().signal);
+    const state = () => (clock.monotonicMs() >= goneAtMs ? undefined : clock.monotonicMs() >= listensAtMs);
+    const isListening = vi.fn(async () => state());
+    // The engine's resolver has a socket from the start.
+    const tcpSocketCount = async () => (state() === undefined ? 0 : 1 + Number(state()));
+    await whenListening({ isListening, tcpSocketCount }, clock, { pid: 7, health }, new AbortController().signal);
     expect(clock.monotonicMs()).toBe(want);
+    expect(isListening.mock.calls.length).toBeLessThanOrEqual(2);
   });
 });

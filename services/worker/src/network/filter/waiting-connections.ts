@@ -35,15 +35,19 @@ export async function whenNoneWaits(
  * program starts; or when that takes too long. Nobody waits for a container without ports.
  */
 export async function whenListening(
-  host: Pick<IprouteHost, 'isListening'>,
+  host: Pick<IprouteHost, 'isListening' | 'tcpSocketCount'>,
   clock: Clock,
   { pid, health }: Pick<ContainerInspection, 'pid' | 'health'>,
   signal: AbortSignal,
 ): Promise<void> {
   if (health !== 'none') return;
   const deadlineMs = clock.monotonicMs() + LISTEN_MAX_MS;
+  let listedCount: number | undefined;
   while (!signal.aborted && clock.monotonicMs() < deadlineMs) {
-    if ((await host.isListening(pid)) !== false) return;
+    // Listing the sockets costs the kernel milliseconds or more, so it is repeated only when their number changes.
+    const count = await host.tcpSocketCount(pid);
+    if (count !== listedCount && (await host.isListening(pid)) !== false) return;
+    listedCount = count;
     await clock.sleep(CHECK_PERIOD_MS, signal);
   }
 }

@@ -20,10 +20,7 @@ export async function describeHostPortConflict(
   if (plan.kind === 'refused') return plan.reason;
   if (plan.ports.length === 0) return undefined;
   const isOnIpv6 = plan.ports.some(({ hostAddress = '' }) => hostAddress.includes(':'));
-  const holder = findHolder(plan.ports, [
-    ...(await host.listeners()),
-    ...(isOnIpv6 ? await host.listeners('ipv6') : []),
-  ]);
+  const holder = findHolder(plan.ports, await host.listeners(isOnIpv6 ? ['ipv4', 'ipv6'] : ['ipv4']));
   if (holder === undefined) return undefined;
   const who = describeOwner(await host.ownerOf(holder));
   const isEverywhere = [IPV4, IPV6].some(({ anyAddress }) => holder.address === anyAddress);

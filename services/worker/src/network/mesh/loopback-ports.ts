@@ -57,7 +57,7 @@ export class LoopbackPorts {
   async reconcile({ ipv4, ipv6 }: OpenPorts, checksDrift: boolean, signal: AbortSignal): Promise<void> {
     if (!this.host.hasIpv6 || this.isRefused) return;
     const hasAddress = (await this.host.sysctl('net/ipv6/conf/lo/disable_ipv6')) === '0';
-    const listeners = [...(await this.host.listeners('ipv4')), ...(await this.host.listeners('ipv6'))];
+    const listeners = ipv4.length === 0 ? [] : await this.host.listeners(['ipv4', 'ipv6']);
     const wanted = portsToRelay({ ipv4: hasAddress ? ipv4 : [], ipv6 }, listeners);
     await this.connections.reconcile(wanted.tcp.map(toOwnPort));
     await this.datagrams.reconcile(new Set(wanted.udp));
