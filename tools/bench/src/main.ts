@@ -2,7 +2,8 @@
  * `npm run bench [-- NAME… OPTION…]`: figures beside a peer, in one run on one machine. Not a test: nothing fails by
  * being slow. The ratios are the result; absolute figures are this machine's.
  */
-import { ensureDebianPackages, DATA_PLANE_PACKAGES, requireLab } from '@skep/testing';
+import { ensureDebianPackages, DATA_PLANE_PACKAGES, requireLab, useEngine } from '@skep/testing';
+import { benchAttachments } from './attachments.ts';
 import { parseBenchOptions } from './bench-options.ts';
 import { benchCli } from './cli.ts';
 import { benchDashboard } from './dashboard.ts';
@@ -28,6 +29,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   swarm: benchSwarm,
   'docker-lists': benchDockerLists,
   replicas: benchReplicas,
+  attachments: benchAttachments,
   cli: benchCli,
   idle: benchIdle,
   placements: benchPlacements,
@@ -78,6 +80,7 @@ if (wanted.length === 0 || wanted.some((name) => !WITHOUT_LAB.has(name))) {
     process.stderr.write(`${obstacle}\n`);
     process.exit(2);
   }
+  await useEngine();
 }
 for (const [name, run] of Object.entries(BENCHMARKS)) {
   if (wanted.includes(name) || (wanted.length === 0 && !ONLY_WHEN_ASKED.has(name))) await run();

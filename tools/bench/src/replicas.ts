@@ -14,23 +14,25 @@ import { waitForQuiet } from './quiet.ts';
 import { SwarmPeer } from './swarm.ts';
 
 const SCENARIOS: readonly Scenario[] = [
-  { replicas: 1, hasOverlay: false, rounds: 7 },
-  { replicas: 1, hasOverlay: true, rounds: 7 },
-  { replicas: 30, hasOverlay: false, rounds: 3 },
-  { replicas: 30, hasOverlay: true, rounds: 3 },
+  { name: '1, no --network', replicas: 1, rounds: 7 },
+  { name: '1, overlay new to the node', replicas: 1, network: 'new', rounds: 7 },
+  { name: '1, overlay in use on the node', replicas: 1, network: 'used', rounds: 7 },
+  { name: '30, no --network', replicas: 30, rounds: 3 },
+  { name: '30, overlay new to the nodes', replicas: 30, network: 'new', rounds: 3 },
 ];
 const SERVICE = 'web';
-/** Skep and Swarm share the engines, so their networks need different names and subnets. */
-const SKEP_NETWORK = ['--subnet', '10.71.0.0/24', 'skep-bench'];
-const SWARM_NETWORK = ['--subnet', '10.72.0.0/24', 'swarm-bench'];
+/** Keeps the network `used` on every node. */
+const RESIDENT_SERVICE = 'resident';
+const CREATE = ['service', 'create', '--detach', '--no-resolve-image'];
 /** Containers a worker starts at once (services/worker); the bare engines are driven with as many. */
 const PARALLEL_PER_ENGINE = 8;
 const TIMEOUT_MS = 120_000;
 const QUIET_WAIT_MS = 5_000;
 
 interface Scenario {
+  readonly name: string;
   readonly replicas: number;
-  readonly hasOverlay: boolean;
+  readonly network?: 'new' | 'used';
   readonly rounds: number;
 }
 
@@ -75,6 +77,10 @@ export async function benchReplicas(): Promise<void> {
 }
 
 async function compare(engines: readonly EngineClient[], starters: readonly Starter[]): Promise<void> {
+  // One of Skep and one of Swarm on each engine.
+  const onlyResidents = (): Promise<unknown> =>
+    eventually(() => haveOnlyRunning(engines, 2), { timeoutMs: TIMEOUT_MS, what: 'only the resident services run' });
+  await onlyResidents();
   const starts = await ContainerStarts.watch(engines.map(({ socketPath }) => socketPath));
   try {
     for (const scenario of SCENARIOS) {
@@ -83,7 +89,7 @@ async function compare(engines: readonly EngineClient[], starters: readonly Star
         for (const [index, starter] of starters.entries()) {
           timings[index]?.push(await timeStart(starter, scenario, starts));
           await starter.remove();
-          await eventually(() => noContainers(engines), { timeoutMs: TIMEOUT_MS, what: 'the containers are gone' });
+          await onlyResidents();
         }
       }
       report(scenario, starters, timings);
@@ -110,7 +116,7 @@ async function timeStart(starter: Starter, scenario: Scenario, starts: Container
 
 /** Each ratio is that of the first starter to the one on the line. */
 function report(scenario: Scenario, starters: readonly Starter[], timings: readonly (readonly Timing[])[]): void {
-  console.log(`  ${scenario.replicas} on ${scenario.hasOverlay ? 'an overlay network' : 'the default network'}`);
+  console.log(`  ${scenario.name}`);
   const column = (index: number, key: keyof Timing): string => {
     const [ours, own] = [0, index].map((at) => median((timings[at] ?? []).map((timing) => timing[key])));
     return `${own?.toFixed(0).padStart(6)} ms  ratio ${((ours ?? 0) / (own ?? 1)).toFixed(2)}`;
@@ -122,45 +128,64 @@ function report(scenario: Scenario, starters: readonly Starter[], timings: reado
   }
 }
 
-async function noContainers(engines: readonly EngineClient[]): Promise<boolean> {
+async function haveOnlyRunning(engines: readonly EngineClient[], count: number): Promise<boolean> {
   const lists = await Promise.all(engines.map((engine) => engine.list([])));
-  return lists.flat().length === 0;
+  return lists.every((list) => list.length === count && list.every(({ State }) => State === 'running'));
 }
 
-/** The arguments of `service create`, which both command lines share. The image is only on the engines. */
-function createArguments({ replicas, hasOverlay }: Scenario, network: readonly string[]): string[] {
-  return [
-    ...['service', 'create', '--detach', '--no-resolve-image', '--name', SERVICE, '--replicas', String(replicas)],
-    ...(hasOverlay ? ['--network', ...network.slice(-1)] : []),
-  ];
+interface Orchestrator {
+  readonly name: string;
+  /** Skep and Swarm share the engines, so their networks need different subnets: the first two bytes of these. */
+  readonly subnetPrefix: string;
+  /** The last arguments of `service create`. */
+  readonly image: readonly string[];
+  readonly run: (args: readonly string[]) => Promise<unknown>;
+  readonly running: Starter['running'];
 }
 
-async function skepStarter(cluster: LabCluster, channel: RpcChannel, image: string): Promise<Starter> {
-  const control = channel.client<ControlMethods>('Control');
-  await cluster.mustSwarmctl(['network', 'create', ...SKEP_NETWORK]);
+/** Sets up the networks and the resident service. Both command lines take the same arguments. */
+async function serviceStarter({ name, subnetPrefix, image, run, running }: Orchestrator): Promise<Starter> {
+  const on = (network: string | undefined): string[] => (network ? ['--network', `${name}-${network}`] : []);
+  for (const [index, network] of ['new', 'used'].entries()) {
+    const subnet = `${subnetPrefix}.${index}.0/24`;
+    await run(['network', 'create', '--driver', 'overlay', '--subnet', subnet, `${name}-${network}`]);
+  }
+  await run([...CREATE, '--name', RESIDENT_SERVICE, '--mode', 'global', ...on('used'), ...image]);
   return {
-    name: 'Skep',
-    start: (scenario) => cluster.mustSwarmctl([...createArguments(scenario, SKEP_NETWORK), image]),
-    running: async () => (await control.getService({ reference: SERVICE }, { deadlineMs: 5_000 })).status.runningTasks,
-    remove: () => cluster.mustSwarmctl(['service', 'rm', SERVICE]),
+    name,
+    start: ({ replicas, network }) =>
+      run([...CREATE, '--name', SERVICE, '--replicas', String(replicas), ...on(network), ...image]),
+    running,
+    remove: () => run(['service', 'rm', SERVICE]),
   };
+}
+
+function skepStarter(cluster: LabCluster, channel: RpcChannel, image: string): Promise<Starter> {
+  const control = channel.client<ControlMethods>('Control');
+  return serviceStarter({
+    name: 'skep',
+    subnetPrefix: '10.71',
+    image: [image],
+    run: (args) => cluster.mustSwarmctl(args),
+    running: async () => (await control.getService({ reference: SERVICE }, { deadlineMs: 5_000 })).status.runningTasks,
+  });
 }
 
 /** Swarm's virtual IPs need IPVS, which not every kernel has. DNS round robin spares it that set-up. */
-async function swarmStarter(docker: string, [leader]: readonly EngineClient[], image: string): Promise<Starter> {
+function swarmStarter(docker: string, [leader]: readonly EngineClient[], image: string): Promise<Starter> {
   if (leader === undefined) throw new Error('a swarm needs an engine');
-  const run = (args: readonly string[]): Promise<unknown> =>
-    mustRunCommand([docker, '--host', `unix://${leader.socketPath}`, ...args], { timeoutMs: TIMEOUT_MS });
-  await run(['network', 'create', '--driver', 'overlay', ...SWARM_NETWORK]);
-  return {
-    name: 'Swarm',
-    start: (scenario) => run([...createArguments(scenario, SWARM_NETWORK), '--endpoint-mode', 'dnsrr', image]),
+  const list = `/services?status=true&filters=${encodeURIComponent(JSON.stringify({ name: [SERVICE] }))}`;
+  return serviceStarter({
+    name: 'swarm',
+    subnetPrefix: '10.72',
+    image: ['--endpoint-mode', 'dnsrr', image],
+    run: (args) =>
+      mustRunCommand([docker, '--host', `unix://${leader.socketPath}`, ...args], { timeoutMs: TIMEOUT_MS }),
     running: async () => {
-      const services = await leader.json<{ ServiceStatus: { RunningTasks: number } }[]>('GET', '/services?status=true');
-      return services[0]?.ServiceStatus.RunningTasks ?? 0;
+      const [service] = await leader.json<{ ServiceStatus: { RunningTasks: number } }[]>('GET', list);
+      return service?.ServiceStatus.RunningTasks ?? 0;
     },
-    remove: () => run(['service', 'rm', SERVICE]),
-  };
+  });
 }
 
 /** The lower bound: no command line, no scheduler, and always the engine's default bridge. */
@@ -177,7 +202,7 @@ function bareStarter(engines: readonly EngineClient[], image: string): Starter {
     await Promise.all(Array.from({ length: PARALLEL_PER_ENGINE }, startSome));
   };
   return {
-    name: 'Engine API',
+    name: 'bare engine',
     start: ({ replicas }) => {
       started = [];
       const shareOf = (index: number): number => Math.ceil((replicas - index) / engines.length);
