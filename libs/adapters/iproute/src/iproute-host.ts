@@ -279,7 +279,7 @@ export class IprouteHost {
 
   /**
    * Sockets of this network namespace that take connections or datagrams in these families. It is expensive: to list a
-   * namespace's TCP sockets, the kernel scans a hash table of all namespaces whose size grows with the machine's memory.
+   * namespace's TCP sockets, the kernel scans a hash table of all namespaces, which grows with the machine's memory.
    */
   async listeners(families: readonly ('ipv4' | 'ipv6')[] = ['ipv4']): Promise<Listener[]> {
     const tables = [
