@@ -35,6 +35,28 @@ const PROTO_FILES: Plugin = {
 };
 
 /**
+ * Turns imports of Node's own modules into require(). An import reads every export, and the getters among them load
+ * more: `WebSocket` in node:http loads a whole HTTP client.
+ */
+const REQUIRED_BUILTINS: Plugin = {
+  name: 'required-builtins',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^node:/ }, ({ path: name, kind }) =>
+      kind === 'import-statement' ? { path: name, namespace: 'builtin' } : undefined,
+    );
+    bundler.onLoad({ filter: /^/, namespace: 'builtin' }, ({ path: name }) => ({
+      contents: `module.exports = require('${name}');`,
+    }));
+  },
+};
+
+const ES_MODULE: BuildOptions = {
+  format: 'esm',
+  banner: { js: `${REQUIRE} ${PROTO_BASE}` },
+  plugins: [PROTO_FILES, REQUIRED_BUILTINS],
+};
+
+/**
  * Bundles a compiled file, given relative to the checkout, as an ES module unless `output` says otherwise. Returns the
  * files that went into the bundle.
  */
@@ -42,7 +64,7 @@ export async function bundle(entry: string, output: BuildOptions): Promise<strin
   const file = path.join(ROOT, entry);
   if (!existsSync(file)) throw new Error(`Cannot build a release: ${file} is missing. Run "npm run build" first.`);
   const { metafile } = await build({
-    ...(output.format === undefined ? { format: 'esm', banner: { js: `${REQUIRE} ${PROTO_BASE}` } } : {}),
+    ...(output.format === 'cjs' ? {} : ES_MODULE),
     ...output,
     entryPoints: [file],
     absWorkingDir: ROOT,
@@ -51,7 +73,6 @@ export async function bundle(entry: string, output: BuildOptions): Promise<strin
     target: 'node24',
     logLevel: 'error',
     external: UNUSED_PACKAGES,
-    plugins: [PROTO_FILES],
     metafile: true,
   });
   for (const written of Object.keys(metafile.outputs)) escapeToAscii(path.resolve(ROOT, written));
