@@ -7,11 +7,7 @@ import { NodeNames } from './network/dns/node-names.ts';
 import { parseSettings, WORKER_HELP, type WorkerSettings } from './settings.ts';
 
 /** Most of the program. Each holds the process up while it is loaded, so that names wait for one of them at most. */
-const LARGE_PARTS = [
-  () => import('@skep/adapter-grpc'),
-  () => import('@skep/adapter-x509'),
-  () => import('@skep/adapter-http'),
-];
+const LARGE_PARTS = [() => import('@skep/adapter-grpc'), () => import('@skep/adapter-x509')];
 
 /** Names come first: containers have nobody else to ask, and to load the rest takes several times as long. */
 async function run(settings: WorkerSettings): Promise<void> {

@@ -1,16 +1,18 @@
 // What the released programs load, and swarmctl's code cache. Benchmarks measure what that is worth.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { LabCluster } from '@skep/testing';
+import { EngineClient, eventually, LabCluster } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { modulesRun } from './loaded-code.ts';
 
 const scratch = mkdtempSync(`${tmpdir()}/skep-loaded-`);
 const newDirectory = () => mkdtempSync(`${scratch}/`);
+const firstRun = newDirectory();
 let cluster: LabCluster;
 
 beforeAll(async () => {
-  cluster = await LabCluster.create({ name: 'loaded-code', managerCount: 1, workerCount: 1 });
+  const environment = { NODE_V8_COVERAGE: firstRun };
+  cluster = await LabCluster.create({ name: 'loaded-code', managerCount: 1, workerCount: 1, environment });
 });
 
 afterAll(async () => {
@@ -65,5 +67,40 @@ describe('swarmctl', () => {
     const repaired = await run('node', 'ls', '--quiet');
     expect(repaired.output).toBe(first.output);
     expect(repaired.inode).not.toBe(extended.inode);
+  });
+});
+
+describe('the manager and the worker', () => {
+  const OPTIONAL_PARTS = {
+    nest: /node_modules\/(@nestjs|fastify)\//,
+    dockerApi: /manager\/dist\/http\/routes\.js/,
+    dashboard: /manager\/dist\/dashboard\/dashboard-edge\.js|node_modules\/ws\//,
+    redis: /node_modules\/ioredis\//,
+  };
+
+  function optionalPartsIn(coverageDirectory: string) {
+    const modules = modulesRun(coverageDirectory);
+    return Object.entries(OPTIONAL_PARTS).flatMap(([part, files]) =>
+      modules.some((file) => files.test(file)) ? part : [],
+    );
+  }
+
+  it('load Nest, the Docker API, the dashboard and Redis only when they are used', async () => {
+    const manager = cluster.node('m1');
+    await Promise.all([manager.stop(), cluster.node('w1').stop()]);
+    expect(modulesRun(firstRun)).toEqual(
+      expect.arrayContaining(['services/manager/dist/main.js', 'services/worker/dist/run-worker.js']),
+    );
+    expect(optionalPartsIn(firstRun)).toEqual([]);
+
+    const secondRun = newDirectory();
+    await manager.start({ NODE_V8_COVERAGE: secondRun });
+    const link = await eventually(() => cluster.mustSwarmctl(['dashboard']), { timeoutMs: 30_000, what: 'a link' });
+    await new EngineClient(manager.dockerApiSocketPath).ping();
+    await manager.host.exec(['curl', '--insecure', '--noproxy', '*', /https:\S+/.exec(link)?.[0] ?? '']);
+    // Nothing listens there, but the manager needs the client to find that out.
+    await cluster.swarmctl(['cluster', 'update', '--archive', `redis://${manager.host.address}:6379`]);
+    await manager.stop();
+    expect(optionalPartsIn(secondRun)).toEqual(Object.keys(OPTIONAL_PARTS));
   });
 });

@@ -32,4 +32,18 @@ describe('the HTTP side of a process', () => {
       await server.close();
     }
   });
+
+  it('answers concurrent first requests, and refuses a port that is taken', async () => {
+    const port = await freePort();
+    const parts = { metrics: { metrics: () => Promise.resolve('') }, health: () => '' };
+    const server = await startHttpServer(`localhost:${port}`, parts);
+    try {
+      const paths = ['healthz', 'metrics', 'other'];
+      const answers = await Promise.all(paths.map((path) => fetch(`http://127.0.0.1:${port}/${path}`)));
+      expect(answers.map(({ status }) => status)).toEqual([200, 200, 404]);
+      await expect(startHttpServer(`127.0.0.1:${port}`, parts)).rejects.toThrow('EADDRINUSE');
+    } finally {
+      await server.close();
+    }
+  });
 });
