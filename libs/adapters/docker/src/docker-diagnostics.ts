@@ -1,10 +1,9 @@
-import { statfs } from 'node:fs/promises';
 import type { Mount } from '@skep/contracts';
 import type { DiskSpace, EngineDiagnostics } from '@skep/ports';
 import { EngineApi, parseReply } from './engine-api.ts';
 import { toEngineError } from './engine-failure.ts';
 import { pathSegment } from './engine-http.ts';
-import { findImageDirectory } from './image-directory.ts';
+import { ImageDisk } from './image-directory.ts';
 import { type VolumeJson, volumeWarning } from './volume-warning.ts';
 
 const CALL_DEADLINE_MS = 5_000;
@@ -17,8 +16,7 @@ interface HealthJson {
 /** Diagnostics of the engine behind a unix socket that speaks the Docker Engine API. */
 export class DockerDiagnostics implements EngineDiagnostics {
   private readonly api: EngineApi;
-  /** Kept while it works, because finding it reads all of /proc. */
-  private imageDirectory: string | undefined;
+  private readonly imageDisk = new ImageDisk();
 
   constructor(socketPath: string) {
     this.api = new EngineApi(socketPath);
@@ -29,10 +27,7 @@ export class DockerDiagnostics implements EngineDiagnostics {
   }
 
   async freeSpace(signal: AbortSignal): Promise<DiskSpace> {
-    const directory = this.imageDirectory ?? (await findImageDirectory(await this.api.info(signal)));
-    this.imageDirectory = undefined;
-    const { bavail, blocks, bsize, files, ffree } = await statfs(directory);
-    this.imageDirectory = directory;
+    const { bavail, blocks, bsize, files, ffree } = await this.imageDisk.stat(() => this.api.info(signal));
     // File systems without a fixed number of inodes, such as btrfs, report 0 of 0.
     const hasInodes = files === 0 || ffree > 0;
     return { availableBytes: hasInodes ? bavail * bsize : 0, totalBytes: blocks * bsize };

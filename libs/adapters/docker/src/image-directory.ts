@@ -1,4 +1,5 @@
-import { access, readdir, readFile, readlink } from 'node:fs/promises';
+import type { StatsFs } from 'node:fs';
+import { access, readdir, readFile, readlink, statfs } from 'node:fs/promises';
 import { EngineError } from '@skep/ports';
 import type { InfoJson } from './engine-json.ts';
 import { usesContainerdStore } from './engine-traits.ts';
@@ -15,11 +16,30 @@ interface Daemon {
   readonly openFiles: readonly string[];
 }
 
+/** The file system that holds an engine's images. */
+export class ImageDisk {
+  /** Kept while it works, because finding it reads all of /proc. */
+  private directory: string | undefined;
+
+  /** Calls `info` only if the directory has to be found. Rejects with EngineError. */
+  async stat(info: () => Promise<InfoJson>): Promise<StatsFs> {
+    // The path contains the daemon's PID, so it ends with a restart of the engine.
+    const known = this.directory === undefined ? undefined : await statfs(this.directory).catch(() => undefined);
+    if (known !== undefined) return known;
+    const directory = await findImageDirectory(await info());
+    this.directory = directory;
+    return await statfs(directory).catch((cause: Error) => {
+      const message = `cannot read the usage of the engine's disk at "${directory}": ${cause.message}`;
+      throw new EngineError('failed', message, 'terminal', { cause });
+    });
+  }
+}
+
 /**
  * A path by which this process reaches the directory that holds an engine's images. It leads through /proc/PID/root of
  * the daemon that owns them, because a worker in a container or a sandbox does not see that directory itself.
  */
-export async function findImageDirectory(info: InfoJson): Promise<string> {
+async function findImageDirectory(info: InfoJson): Promise<string> {
   const usesContainerd = usesContainerdStore(info);
   const root = usesContainerd ? await findContainerdRoot(info) : await findEngineRoot(info);
   // The layers are often on a file system of their own.

@@ -1,11 +1,10 @@
-import { statfs } from 'node:fs/promises';
 import { type DiskUsage, EngineError, type EngineImage } from '@skep/ports';
 import { type EngineApi, parseReply } from './engine-api.ts';
 import { toEngineError } from './engine-failure.ts';
 import { pathSegment } from './engine-http.ts';
 import type { ImageJson } from './engine-json.ts';
 import { usesContainerdStore } from './engine-traits.ts';
-import { findImageDirectory } from './image-directory.ts';
+import { ImageDisk } from './image-directory.ts';
 
 const CALL_DEADLINE_MS = 30_000;
 /** Many layers of a large image on a slow disk. */
@@ -14,6 +13,7 @@ const REMOVE_DEADLINE_MS = 120_000;
 /** An engine's images, and the disk they are on. */
 export class EngineImages {
   private readonly api: EngineApi;
+  private readonly disk = new ImageDisk();
 
   constructor(api: EngineApi) {
     this.api = api;
@@ -73,15 +73,9 @@ export class EngineImages {
 
   /** Of the file system that holds the images; on this machine, as the engine's socket is. */
   async diskUsage(signal: AbortSignal): Promise<DiskUsage> {
-    const directory = await findImageDirectory(await this.api.recentInfo(signal));
-    try {
-      const { blocks, bavail, bfree, bsize } = await statfs(directory);
-      // As df counts: blocks that only root may use are neither used nor available.
-      const usedBytes = (blocks - bfree) * bsize;
-      return { usedBytes, totalBytes: usedBytes + bavail * bsize };
-    } catch (cause) {
-      const message = `cannot read the usage of the engine's disk at "${directory}": ${(cause as Error).message}`;
-      throw new EngineError('failed', message, 'terminal', { cause });
-    }
+    const { blocks, bavail, bfree, bsize } = await this.disk.stat(() => this.api.recentInfo(signal));
+    // As df counts: blocks that only root may use are neither used nor available.
+    const usedBytes = (blocks - bfree) * bsize;
+    return { usedBytes, totalBytes: usedBytes + bavail * bsize };
   }
 }
