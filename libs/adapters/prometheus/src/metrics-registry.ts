@@ -1,4 +1,8 @@
 import { collectDefaultMetrics, Registry } from 'prom-client';
+import { replaceEventLoopLag } from './event-loop-lag.ts';
+
+/** prom-client's own lag sampler cannot be turned off, only slowed down. */
+const UNUSED_SAMPLER_PERIOD_MS = 24 * 60 * 60_000;
 
 /** Buckets for waits within one cluster, in seconds: from a local disk write to a slow image pull. */
 export const LATENCY_BUCKETS_SECONDS: readonly number[] = [
@@ -12,6 +16,7 @@ export const LATENCY_BUCKETS_SECONDS: readonly number[] = [
 export function createMetricsRegistry(process: 'manager' | 'worker'): Registry {
   const registry = new Registry();
   registry.setDefaultLabels({ process });
-  collectDefaultMetrics({ register: registry });
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: UNUSED_SAMPLER_PERIOD_MS });
+  replaceEventLoopLag(registry);
   return registry;
 }
