@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Clock } from '@skep/ports';
 
 /** 24.8 days. Node takes a longer delay for one millisecond. */
@@ -16,9 +15,23 @@ export class SystemClock implements Clock {
 
   async sleep(durationMs: number, signal: AbortSignal): Promise<void> {
     for (let leftMs = durationMs; ; leftMs -= DELAY_MS_MAX) {
-      // Rejects only when the signal aborts, which here is an end like any other.
-      await delay(Math.min(leftMs, DELAY_MS_MAX), undefined, { signal }).catch(() => undefined);
+      await delay(Math.min(leftMs, DELAY_MS_MAX), signal);
       if (leftMs <= DELAY_MS_MAX || signal.aborted) return;
     }
   }
+}
+
+/** The one in node:timers/promises costs several times as much, and builds an error with a stack for each abort. */
+function delay(durationMs: number, signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return Promise.resolve();
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', end);
+      resolve();
+    };
+    // Node drops the fraction, and a caller that waits for a deadline would have to sleep again.
+    const timer = setTimeout(end, Math.ceil(durationMs));
+    signal.addEventListener('abort', end);
+  });
 }

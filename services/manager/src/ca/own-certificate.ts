@@ -4,6 +4,7 @@ import { BACKDATE_MS, isIssuedBy, validityOf } from '@skep/adapter-x509';
 import type { CaMethods, Cluster, RootCa } from '@skep/contracts';
 import { dueRole } from '@skep/objects';
 import type { Clock, Logger, RpcClient, Runnable, Signer } from '@skep/ports';
+import { ALL_KEYS, DirtyKeys } from '../reconcile/dirty-keys.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { recordSwitch } from './ca-handlers.ts';
 import { certify } from './certify.ts';
@@ -14,7 +15,7 @@ const SHARE_OF_WORKER = 0.5;
 /** From here on there is no such worker, or it can't. */
 const SHARE_OF_MANAGER = 0.85;
 const LOOK_PERIOD_MS = 60_000;
-/** How often the root is checked, and a certificate that is too old: the manager may not have read its log yet. */
+/** How often a changed root is checked, and a certificate that is too old: the manager may not have read its log yet. */
 const TICK_MS = 500;
 const CONFIRMATION_DEADLINE_MS = 2_000;
 
@@ -48,8 +49,10 @@ export class OwnCertificate implements Runnable {
 
   async run(signal: AbortSignal): Promise<void> {
     const { store, clock, logger } = this.options;
-    // Without waiting for a tick: a retired root is refused from the commit that retires it.
+    const commits = new DirtyKeys();
     const unsubscribe = store.subscribe(({ events }) => {
+      commits.mark(ALL_KEYS);
+      // Without waiting for a tick: a retired root is refused from the commit that retires it.
       if (events.some(({ kind }) => kind === 'cluster')) this.applyTrust();
     });
     let lookAtMs = clock.monotonicMs();
@@ -64,6 +67,10 @@ export class OwnCertificate implements Runnable {
         if (this.usedShare < SHARE_OF_MANAGER) lookAtMs = clock.monotonicMs() + LOOK_PERIOD_MS;
       }
       await clock.sleep(TICK_MS, signal);
+      commits.take();
+      const durationMs = lookAtMs - clock.monotonicMs();
+      if (durationMs > 0 && store.view.cluster()?.rootCa === this.settled)
+        await commits.wait({ clock, durationMs }, signal);
     }
     unsubscribe();
   }

@@ -16,7 +16,7 @@ import type { CaMethods, Cluster, DispatcherMethods, RootCa } from '@skep/contra
 import { finishRotation } from '@skep/objects';
 import type { Caller } from '@skep/ports';
 import { eventually, SimRandom, VirtualClock } from '@skep/testing';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
 import { redactCluster } from '../api/base/presentation.ts';
@@ -192,6 +192,24 @@ describe('a manager that crashes during a rotation', () => {
     unsubscribe();
     return { steps, credentials, files: last().files };
   }
+
+  it('does not poll while there is no rotation, and begins one that is started later', async () => {
+    const { store, clock, cluster, setRoot } = await aCluster();
+    const sleep = vi.spyOn(clock, 'sleep');
+    const stop = new AbortController();
+    const running = new RootRotator({ store, signer, clock, random, logger }).run(stop.signal);
+    await clock.advance(60_000);
+    expect(sleep).toHaveBeenCalledTimes(1);
+
+    const { rootCa } = await started(cluster());
+    const rotation = mustExist(rootCa.rotation, 'the rotation');
+    setRoot({ ...rootCa, rotation: { ...rotation, switchedManagerIds: store.view.list('node').map(({ id }) => id) } });
+    const before = cluster().rootCa;
+    await clock.advance(500);
+    expect(cluster().rootCa).not.toEqual(before);
+    stop.abort();
+    await running;
+  });
 
   it('finishes it from every step', async () => {
     const made = await aCluster();

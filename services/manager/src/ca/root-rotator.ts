@@ -3,6 +3,7 @@ import type { Cluster, RootCa, RootRotation } from '@skep/contracts';
 import { computeRotationStep, finishRotation } from '@skep/objects';
 import type { Clock, Logger, Random, Runnable, Signer } from '@skep/ports';
 import { type Change, featureLevelOf, LEVEL_OF_ROOT_ROTATION } from '@skep/store';
+import { ALL_KEYS, DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { signingRootOf } from './trust.ts';
@@ -54,20 +55,31 @@ export class RootRotator implements Runnable {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      await this.reconcileRoot();
-      await this.parts.clock.sleep(STEP_PERIOD_MS, signal);
+    const commits = new DirtyKeys();
+    const unsubscribe = this.parts.store.subscribe(() => commits.mark(ALL_KEYS));
+    try {
+      while (!signal.aborted) {
+        commits.take();
+        const needsRetry = await this.reconcileRoot();
+        await this.parts.clock.sleep(STEP_PERIOD_MS, signal);
+        if (!needsRetry) await commits.wait(undefined, signal);
+      }
+    } finally {
+      unsubscribe();
     }
   }
 
-  private async reconcileRoot(): Promise<void> {
+  /** Takes the next step, which depends only on the store. Returns true if its proposal failed. */
+  private async reconcileRoot(): Promise<boolean> {
     const { store, logger } = this.parts;
     const cluster = store.view.cluster();
-    if (cluster === undefined || featureLevelOf(cluster) < LEVEL_OF_ROOT_ROTATION) return;
+    if (cluster === undefined || featureLevelOf(cluster) < LEVEL_OF_ROOT_ROTATION) return false;
     const { rotation } = cluster.rootCa;
     const next = rotation === undefined ? await this.withBundleCertificate(cluster) : this.step(cluster, rotation);
-    if (next === undefined || !(await proposeChanges(store, [rootCaChange(cluster, next)], logger))) return;
+    if (next === undefined) return false;
+    if (!(await proposeChanges(store, [rootCaChange(cluster, next)], logger))) return true;
     if (rotation !== undefined && next.rotation === undefined) logger.info('root-rotated', { digest: rotation.digest });
+    return false;
   }
 
   private step({ rootCa }: Cluster, rotation: RootRotation): RootCa | undefined {

@@ -140,9 +140,14 @@ export class KeyedController implements Runnable {
   private async serve(signal: AbortSignal): Promise<void> {
     let restUntilMs = 0;
     while (!signal.aborted) {
-      const durationMs = this.msUntilDue();
-      await this.dirty.wait(durationMs === undefined ? undefined : { clock: this.clock, durationMs }, signal);
-      await this.clock.sleep(Math.max(SETTLE_MS, restUntilMs - this.clock.monotonicMs()), signal);
+      const dueMs = this.msUntilDue();
+      // A key that falls due settles within this wait, so that it costs one wake-up instead of two.
+      await this.dirty.wait(
+        dueMs === undefined ? undefined : { clock: this.clock, durationMs: dueMs + SETTLE_MS },
+        signal,
+      );
+      const pauseMs = Math.max(this.dirty.isEmpty ? 0 : SETTLE_MS, restUntilMs - this.clock.monotonicMs());
+      if (pauseMs > 0) await this.clock.sleep(pauseMs, signal);
       if (signal.aborted) break;
       this.decidedMs = 0;
       await this.reconcile(signal);
