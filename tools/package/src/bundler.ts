@@ -1,4 +1,5 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { build, type BuildOptions, type Plugin } from 'esbuild';
 import { ROOT } from './checkout.ts';
@@ -41,8 +42,8 @@ const PROTO_FILES: Plugin = {
 const REQUIRED_BUILTINS: Plugin = {
   name: 'required-builtins',
   setup(bundler) {
-    bundler.onResolve({ filter: /^node:/ }, ({ path: name, kind }) =>
-      kind === 'import-statement' ? { path: name, namespace: 'builtin' } : undefined,
+    bundler.onResolve({ filter: /^[a-z]/ }, ({ path: name, kind }) =>
+      kind === 'import-statement' && isBuiltin(name) ? { path: name, namespace: 'builtin' } : undefined,
     );
     bundler.onLoad({ filter: /^/, namespace: 'builtin' }, ({ path: name }) => ({
       contents: `module.exports = require('${name}');`,
