@@ -7,8 +7,8 @@ import { type ProcessUsage, sumUsage, usageOfTree } from './process-usage.ts';
 import { SwarmPeer } from './swarm.ts';
 
 const REPLICAS = 10;
-/** V8 and Go return the memory of a burst of work only after a while. */
-const SETTLE_MS = 60_000;
+/** V8 and Go return the memory of a burst of work only after two or three minutes. */
+const SETTLE_MS = 180_000;
 /** As in deploy/prometheus/prometheus.yml. */
 const SCRAPE_PERIOD_MS = 15_000;
 /** Two minutes, so that everything that runs once a minute is counted twice. */
