@@ -1,12 +1,12 @@
 /** One situation of the scale benchmark, in a process of its own; the result is a line of JSON at the end. */
+import { writeState } from '@skep/adapter-manager-state';
 import { countBuffersAsHeap, SystemClock, SystemRandom } from '@skep/adapter-system';
 import { createControllers, Dispatcher, UsageBoard } from '@skep/manager/leadership';
-import { RaftNode } from '@skep/manager/raft-node';
 import { anId } from '@skep/objects/testing';
 import type { Logger } from '@skep/ports';
 import type { StoreAction } from '@skep/store';
 import { quantile } from './latency.ts';
-import { LONE_MEMBER, loneNode } from './lone-member.ts';
+import { startManagers } from './scale-managers.ts';
 import { SERVICES_PER_NETWORK, seedActions, serviceOf } from './scale-objects.ts';
 import { ScaleObserver } from './scale-observer.ts';
 import type { ScaleResult, ScaleScenario } from './scale-scenario.ts';
@@ -45,15 +45,12 @@ const silent: Logger = {
 const clock = new SystemClock();
 const random = new SystemRandom();
 const log = { transactions: 0, conflicts: 0, snapshots: 0 };
-const store = await RaftNode.bootstrap({
-  ...loneNode(directory, LONE_MEMBER),
-  observer: {
-    observeProposal: (_durationMs, outcome) => {
-      log[outcome === 'applied' ? 'transactions' : 'conflicts'] += 1;
-    },
-    observeSnapshot: () => {
-      log.snapshots += 1;
-    },
+const { leader: store, askFollowers } = await startManagers(directory, situation.followers, {
+  observeProposal: (_durationMs, outcome) => {
+    log[outcome === 'applied' ? 'transactions' : 'conflicts'] += 1;
+  },
+  observeSnapshot: () => {
+    log.snapshots += 1;
   },
 });
 const observer = new ScaleObserver();
@@ -137,7 +134,8 @@ async function join(): Promise<WorkerLink> {
   return workers;
 }
 
-async function place(serviceCount: number, taskCount: number): Promise<void> {
+async function place(workers: WorkerLink, serviceCount: number, taskCount: number): Promise<void> {
+  const before = await askFollowers();
   const phase = beginPhase();
   const creating = createServices(0, serviceCount, REPLICAS);
   await until(
@@ -157,6 +155,17 @@ async function place(serviceCount: number, taskCount: number): Promise<void> {
     () => Object.assign(result, { run: phase(), placeDelay: observer.takeDelay() }),
   );
   progress(`${taskCount} tasks running`);
+  const after = await askFollowers();
+  const growthOf = (name: 'cpuMs' | 'logBytes'): number =>
+    after.reduce((sum, report, at) => sum + (report[name] - (before[at]?.[name] ?? 0)) / after.length, 0);
+  let snapshotBytes = 0;
+  for await (const piece of writeState(store.captureState().state)) snapshotBytes += piece.length;
+  const taskBytes = {
+    log: growthOf('logBytes') / taskCount,
+    assignments: workers.assignmentBytes / taskCount,
+    snapshot: snapshotBytes / taskCount,
+  };
+  Object.assign(result, { followerCpuMs: growthOf('cpuMs'), taskBytes });
 }
 
 /** Services of ten, one after the other, in the full cluster. */
@@ -233,13 +242,11 @@ async function run(): Promise<void> {
   const taskCount = serviceCount * REPLICAS;
   const extraNetworks = Math.ceil(SINGLE_SERVICES / SERVICES_PER_NETWORK) + 1;
   const seeds = seedActions(nodeIds, Math.ceil(serviceCount / SERVICES_PER_NETWORK) + extraNetworks, situation.graceMs);
-  void store.run(new AbortController().signal);
-  await until('a leader', () => store.leadership().isReadyLeader);
   for (let at = 0; at < seeds.length; at += SEEDED_AT_ONCE) await write(seeds.slice(at, at + SEEDED_AT_ONCE));
   const resign = lead();
   await new Promise((resolve) => setTimeout(resolve, 100));
   const workers = await join();
-  await place(serviceCount, taskCount);
+  await place(workers, serviceCount, taskCount);
   // Late acknowledgements and network states.
   await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
   const wantedCount = taskCount + SINGLE_SERVICES * SINGLE_REPLICAS;
@@ -259,8 +266,14 @@ try {
   if (!(error instanceof OutOfTime)) throw error;
   unfinished = error.message;
 }
+const followers = await askFollowers();
+if (unfinished === '' && followers.some(({ taskCount }) => taskCount !== store.view.count('task'))) {
+  throw new Error('a follower does not have the same number of tasks as the leader');
+}
 globalThis.gc?.();
 const { rss, heapUsed } = process.memoryUsage();
 const memory = { rssMiB: rss / MIB, rssMaxMiB: process.resourceUsage().maxRSS / 1024, heapMiB: heapUsed / MIB };
 // The workers end with this process: there may be gigabytes on their way to them.
-process.stdout.write(`${JSON.stringify({ ...result, ...memory, ...log, unfinished })}\n`, () => process.exit());
+process.stdout.write(`${JSON.stringify({ ...result, ...memory, ...log, followers, unfinished })}\n`, () =>
+  process.exit(),
+);

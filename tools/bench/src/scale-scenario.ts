@@ -2,6 +2,8 @@
 export interface ScaleScenario {
   readonly nodes: number;
   readonly tasks: number;
+  /** Managers besides the leader. */
+  readonly followers: number;
   /** Constraint on one of eight pools, and replicas spread over ten zones. */
   readonly constrained: boolean;
   /** How long a node may be silent. The cluster's own default, unless the machine is too busy for that. */
@@ -21,6 +23,29 @@ export interface PhaseCost {
   readonly cpuMs: number;
 }
 
+/** One follower's totals since it started. */
+export interface FollowerReport {
+  /** How often it gave up on the leader and asked for votes. */
+  readonly elections: number;
+  /** The longest time between two messages from the leader. */
+  readonly silenceMaxMs: number;
+  /** The data of all entries that it received. */
+  readonly logBytes: number;
+  readonly snapshotsTaken: number;
+  readonly snapshotsInstalled: number;
+  readonly cpuMs: number;
+  readonly taskCount: number;
+}
+
+/** Bytes for each task, from its creation until it runs. They include its share of its service. */
+export interface TaskBytes {
+  /** 0 without followers, which count it. */
+  readonly log: number;
+  readonly assignments: number;
+  /** The whole snapshot, with nodes, networks and recent changes. */
+  readonly snapshot: number;
+}
+
 /** A run that was out of time has the figures of the phases it reached; those of the last one are of what it did. */
 export interface ScaleResult {
   /** Until all nodes that came at once were ready. */
@@ -34,6 +59,9 @@ export interface ScaleResult {
   /** From the first service until every task ran. */
   readonly run: PhaseCost;
   readonly placeDelay: LoopDelay;
+  /** The mean processor time of a follower during `run`. */
+  readonly followerCpuMs: number;
+  readonly taskBytes: TaskBytes;
   /** Services of ten, one after the other, in the full cluster; the quantiles are from create to assigned. */
   readonly single: PhaseCost;
   readonly singleP50Ms: number;
@@ -62,6 +90,7 @@ export interface ScaleTotals {
   readonly transactions: number;
   readonly conflicts: number;
   readonly snapshots: number;
+  readonly followers: readonly FollowerReport[];
   /** What there was no time for, and how far it had come; empty when all was finished. */
   readonly unfinished: string;
 }

@@ -6,15 +6,23 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { MANAGER_NODE_OPTIONS } from './manager-node-options.ts';
-import type { LoopDelay, PhaseCost, ScaleResult, ScaleScenario, ScaleTotals } from './scale-scenario.ts';
+import type {
+  FollowerReport,
+  LoopDelay,
+  PhaseCost,
+  ScaleResult,
+  ScaleScenario,
+  ScaleTotals,
+} from './scale-scenario.ts';
 
+const FOLLOWERS = 2;
 /** A run ends after this long, done or not. */
 const RUN_MINUTES = 15;
 /** With the simulated workers and what is on its way to them, a run stays within 12 GB. */
 const HEAP_MIB_MAX = 8_192;
 
 /** Nodes and tasks double from line to line; then large ones, with constraints and without. */
-const SITUATIONS: readonly ScaleScenario[] = [
+const SITUATIONS: readonly Omit<ScaleScenario, 'followers'>[] = [
   { nodes: 1_000, tasks: 15_000, constrained: false },
   { nodes: 1_000, tasks: 30_000, constrained: false },
   { nodes: 2_000, tasks: 30_000, constrained: false },
@@ -25,14 +33,15 @@ const SITUATIONS: readonly ScaleScenario[] = [
 ];
 
 /**
- * A whole leader at scale: raft with its sealed and synced log, store, controllers and dispatcher, with simulated
- * workers beside it. Every situation has a process to itself. With `--nodes` and `--tasks` only that one is run.
+ * A whole leader at scale: Raft with its encrypted and synced log, store, controllers and dispatcher. Two followers and
+ * the simulated workers run in other processes. With `--nodes` and `--tasks` only that situation is run. `--alone`
+ * leaves out the followers, which otherwise compete with the leader for the machine's cores.
  * `--grace` says how many seconds a node may be silent, for a machine that keeps simulated workers waiting; `--minutes`
  * when a run ends, finished or not.
  */
 export async function benchScale(args: readonly string[] = []): Promise<void> {
   const { situations, minutes } = readOptions(args);
-  console.log('\nScale: a leader with its log on disk, and simulated workers');
+  console.log('\nScale: managers with their logs on disk, and simulated workers');
   for (const situation of situations) report(situation, await runApart(situation, minutes));
 }
 
@@ -45,14 +54,18 @@ function readOptions(args: readonly string[]): { situations: readonly ScaleScena
       grace: { type: 'string' },
       minutes: { type: 'string', default: String(RUN_MINUTES) },
       constrained: { type: 'boolean', default: false },
+      alone: { type: 'boolean', default: false },
     },
   });
   const minutes = toCount(values.minutes, 'minutes');
-  if (values.nodes === undefined && values.tasks === undefined) return { situations: SITUATIONS, minutes };
+  const followers = values.alone ? 0 : FOLLOWERS;
+  if (values.nodes === undefined && values.tasks === undefined) {
+    return { situations: SITUATIONS.map((situation) => ({ ...situation, followers })), minutes };
+  }
   const nodes = toCount(values.nodes ?? '1000', 'nodes');
   const tasks = toCount(values.tasks ?? '30000', 'tasks');
   const grace = values.grace === undefined ? {} : { graceMs: toCount(values.grace, 'grace') * 1_000 };
-  return { situations: [{ nodes, tasks, constrained: values.constrained, ...grace }], minutes };
+  return { situations: [{ nodes, tasks, followers, constrained: values.constrained, ...grace }], minutes };
 }
 
 function toCount(text: string, name: string): number {
@@ -90,13 +103,23 @@ type Outcome = Partial<ScaleResult> & ScaleTotals;
 
 /** Lines of phases that were not reached are left out. */
 function report({ nodes, tasks, constrained }: ScaleScenario, result: Outcome): void {
-  const { placed = 0, place, lost = 0, idleShare = 0, rssMiB, rssMaxMiB, heapMiB } = result;
+  const { placed = 0, place, lost = 0, idleShare = 0, rssMiB, rssMaxMiB, heapMiB, taskBytes, followers } = result;
+  const ofFollowers = (describe: (follower: FollowerReport) => number | string): string =>
+    followers.map(describe).join(' and ');
   const perSecond = (durationMs = 1): string => ((placed / durationMs) * 1000).toFixed(0);
   const lines: readonly (readonly [name: string, isReached: unknown, text: string])[] = [
     ['joined', result.join, `${cost(result.join)}, event loop ${late(result.joinDelay)}`],
     ['placed', place, `${placed}: ${perSecond(place?.wallMs)} per second, ${perSecond(place?.cpuMs)} per CPU second`],
     ['create to assigned, all at once', place, `p50 ${ms(result.assignedP50Ms)}, p99 ${ms(result.assignedP99Ms)}`],
     ['all running', result.run, `${cost(result.run)}, event loop ${late(result.placeDelay)}`],
+    ['CPU of a follower meanwhile', followers[0] && result.followerCpuMs, ms(result.followerCpuMs)],
+    [
+      'bytes per task',
+      taskBytes,
+      Object.entries(taskBytes ?? {})
+        .map(([name, bytes]) => `${name} ${bytes.toFixed(0)}`)
+        .join(', '),
+    ],
     [
       'create to assigned, ten at a time',
       result.single,
@@ -113,6 +136,13 @@ function report({ nodes, tasks, constrained }: ScaleScenario, result: Outcome): 
     ['marked down during failover', result.takeover, `${result.takenForDown} nodes`],
     ['memory', true, `${mib(rssMiB)} resident, ${mib(rssMaxMiB)} peak, ${mib(heapMiB)} heap in use`],
     ['log', true, `${result.transactions} transactions, ${result.conflicts} conflicts, ${result.snapshots} snapshots`],
+    [
+      'snapshots of the followers',
+      followers[0],
+      ofFollowers((one) => `${one.snapshotsTaken} taken, ${one.snapshotsInstalled} installed`),
+    ],
+    ['longest silence of the leader', followers[0], ofFollowers(({ silenceMaxMs }) => ms(silenceMaxMs))],
+    ['elections that followers started', followers[0], ofFollowers(({ elections }) => elections)],
   ];
   console.log(`\n${nodes} nodes, ${tasks} tasks${constrained ? ', constraint and spread' : ''}`);
   for (const [name, isReached, text] of lines) if (isReached !== undefined) console.log(`  ${name.padEnd(36)}${text}`);

@@ -43,6 +43,8 @@ class Connection {
  * as for real, but over a few pipes: no HTTP/2 and no TLS.
  */
 export class WorkerLink {
+  /** Of all assignment messages so far. */
+  assignmentBytes = 0;
   private readonly dispatcher: () => Dispatcher;
   private readonly nodeIds: readonly string[];
   private readonly send: SendFrame;
@@ -91,7 +93,9 @@ export class WorkerLink {
     const write = async (response: SessionResponse): Promise<void> => {
       if (connection.ended.signal.aborted) return;
       if (response.kind === 'registered') clearTimeout(patience);
-      this.send(node, frameOf(response));
+      const frame = frameOf(response);
+      if (response.kind.startsWith('assignment-') && Buffer.isBuffer(frame)) this.assignmentBytes += frame.length;
+      this.send(node, frame);
       // As a stream that takes what it is given.
       await Promise.resolve();
     };

@@ -4,6 +4,7 @@ export type { Leadership, ManagerMember } from '../replicated-store.ts';
 export { ReplicationError } from '../replicated-store.ts';
 export { AppliedState } from '../raft-node/applied-state.ts';
 export type { MemberAddress } from '@skep/adapter-manager-state';
+export { GrpcRaftTransport } from '../raft-node/grpc-transport.ts';
 export { addMember, type Joined, RemovedMemberError, removeMember } from '../raft-node/membership.ts';
 export type { MemberDirectory, RaftNodeOptions } from '../raft-node/options.ts';
 export { type ProposalResult, Proposals } from '../raft-node/proposals.ts';
