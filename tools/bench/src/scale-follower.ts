@@ -54,4 +54,5 @@ async function report(): Promise<void> {
   const { user, system } = process.cpuUsage();
   const sent: FollowerReport = { ...counts, cpuMs: (user + system) / 1000, taskCount: node.view.count('task') };
   process.send?.(sent);
+  counts.silenceMaxMs = 0;
 }

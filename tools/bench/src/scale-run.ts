@@ -9,7 +9,7 @@ import { quantile } from './latency.ts';
 import { startManagers } from './scale-managers.ts';
 import { SERVICES_PER_NETWORK, seedActions, serviceOf } from './scale-objects.ts';
 import { ScaleObserver } from './scale-observer.ts';
-import type { ScaleResult, ScaleScenario } from './scale-scenario.ts';
+import type { FollowerReport, LeaderContact, ScaleResult, ScaleScenario } from './scale-scenario.ts';
 import { WorkerLink } from './worker-link.ts';
 
 const MIB = 1024 ** 2;
@@ -61,6 +61,7 @@ let dispatcher: Dispatcher;
 const nodeIds = Array.from({ length: situation.nodes }, (_, at) => anId(`n${at}x`));
 /** Filled as the run goes on: what is missing was not reached. */
 const result: Partial<ScaleResult> = {};
+const contacts: LeaderContact[] = [];
 
 function progress(text: string): void {
   const [wall, cpu] = [performance.now(), cpuMs()].map((ms) => (ms / 1000).toFixed(1).padStart(6));
@@ -122,6 +123,18 @@ function beginPhase(): () => { readonly wallMs: number; readonly cpuMs: number }
   return () => ({ wallMs: performance.now() - startedMs, cpuMs: cpuMs() - cpuBeforeMs });
 }
 
+/** Runs a phase, and notes how the followers saw it. Returns how much one of their totals grew, summed over them. */
+async function watched(phase: string, act: () => Promise<void>): Promise<(total: keyof FollowerReport) => number> {
+  const before = await askFollowers();
+  await act();
+  const after = await askFollowers();
+  const growthOf = (total: keyof FollowerReport): number =>
+    after.reduce((sum, report, at) => sum + report[total] - (before[at]?.[total] ?? 0), 0);
+  const silenceMaxMs = Math.max(...after.map((report) => report.silenceMaxMs));
+  if (after.length > 0) contacts.push({ phase, silenceMaxMs, elections: growthOf('elections') });
+  return growthOf;
+}
+
 async function join(): Promise<WorkerLink> {
   const phase = beginPhase();
   const workers = new WorkerLink(() => dispatcher, nodeIds);
@@ -134,8 +147,7 @@ async function join(): Promise<WorkerLink> {
   return workers;
 }
 
-async function place(workers: WorkerLink, serviceCount: number, taskCount: number): Promise<void> {
-  const before = await askFollowers();
+async function place(serviceCount: number, taskCount: number): Promise<void> {
   const phase = beginPhase();
   const creating = createServices(0, serviceCount, REPLICAS);
   await until(
@@ -155,17 +167,19 @@ async function place(workers: WorkerLink, serviceCount: number, taskCount: numbe
     () => Object.assign(result, { run: phase(), placeDelay: observer.takeDelay() }),
   );
   progress(`${taskCount} tasks running`);
-  const after = await askFollowers();
-  const growthOf = (name: 'cpuMs' | 'logBytes'): number =>
-    after.reduce((sum, report, at) => sum + (report[name] - (before[at]?.[name] ?? 0)) / after.length, 0);
+}
+
+async function placeAndCountBytes(workers: WorkerLink, serviceCount: number, taskCount: number): Promise<void> {
+  const growthOf = await watched('placing', () => place(serviceCount, taskCount));
+  const followerCount = Math.max(1, situation.followers);
   let snapshotBytes = 0;
   for await (const piece of writeState(store.captureState().state)) snapshotBytes += piece.length;
   const taskBytes = {
-    log: growthOf('logBytes') / taskCount,
+    log: growthOf('logBytes') / followerCount / taskCount,
     assignments: workers.assignmentBytes / taskCount,
     snapshot: snapshotBytes / taskCount,
   };
-  Object.assign(result, { followerCpuMs: growthOf('cpuMs'), taskBytes });
+  Object.assign(result, { followerCpuMs: growthOf('cpuMs') / followerCount, taskBytes });
 }
 
 /** Services of ten, one after the other, in the full cluster. */
@@ -246,17 +260,18 @@ async function run(): Promise<void> {
   const resign = lead();
   await new Promise((resolve) => setTimeout(resolve, 100));
   const workers = await join();
-  await place(workers, serviceCount, taskCount);
+  await placeAndCountBytes(workers, serviceCount, taskCount);
   // Late acknowledgements and network states.
   await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
   const wantedCount = taskCount + SINGLE_SERVICES * SINGLE_REPLICAS;
   await placeOneByOne(serviceCount, wantedCount);
   await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
   await idle();
-  await lose(workers, wantedCount);
+  await watched('losing nodes', () => lose(workers, wantedCount));
   await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
+  // Not watched: a real manager does this only once it is no longer the leader.
   await resign();
-  await takeOver();
+  await watched('taking over', takeOver);
 }
 
 let unfinished = '';
@@ -274,6 +289,6 @@ globalThis.gc?.();
 const { rss, heapUsed } = process.memoryUsage();
 const memory = { rssMiB: rss / MIB, rssMaxMiB: process.resourceUsage().maxRSS / 1024, heapMiB: heapUsed / MIB };
 // The workers end with this process: there may be gigabytes on their way to them.
-process.stdout.write(`${JSON.stringify({ ...result, ...memory, ...log, followers, unfinished })}\n`, () =>
+process.stdout.write(`${JSON.stringify({ ...result, ...memory, ...log, followers, contacts, unfinished })}\n`, () =>
   process.exit(),
 );

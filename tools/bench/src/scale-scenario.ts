@@ -27,7 +27,7 @@ export interface PhaseCost {
 export interface FollowerReport {
   /** How often it gave up on the leader and asked for votes. */
   readonly elections: number;
-  /** The longest time between two messages from the leader. */
+  /** The longest time between two messages from the leader, since the previous report. */
   readonly silenceMaxMs: number;
   /** The data of all entries that it received. */
   readonly logBytes: number;
@@ -35,6 +35,13 @@ export interface FollowerReport {
   readonly snapshotsInstalled: number;
   readonly cpuMs: number;
   readonly taskCount: number;
+}
+
+/** How the followers saw the leader during one phase. */
+export interface LeaderContact {
+  readonly phase: string;
+  readonly silenceMaxMs: number;
+  readonly elections: number;
 }
 
 /** Bytes for each task, from its creation until it runs. They include its share of its service. */
@@ -91,6 +98,8 @@ export interface ScaleTotals {
   readonly conflicts: number;
   readonly snapshots: number;
   readonly followers: readonly FollowerReport[];
+  /** Empty without followers. */
+  readonly contacts: readonly LeaderContact[];
   /** What there was no time for, and how far it had come; empty when all was finished. */
   readonly unfinished: string;
 }

@@ -6,14 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { MANAGER_NODE_OPTIONS } from './manager-node-options.ts';
-import type {
-  FollowerReport,
-  LoopDelay,
-  PhaseCost,
-  ScaleResult,
-  ScaleScenario,
-  ScaleTotals,
-} from './scale-scenario.ts';
+import type { LoopDelay, PhaseCost, ScaleResult, ScaleScenario, ScaleTotals } from './scale-scenario.ts';
 
 const FOLLOWERS = 2;
 /** A run ends after this long, done or not. */
@@ -104,8 +97,6 @@ type Outcome = Partial<ScaleResult> & ScaleTotals;
 /** Lines of phases that were not reached are left out. */
 function report({ nodes, tasks, constrained }: ScaleScenario, result: Outcome): void {
   const { placed = 0, place, lost = 0, idleShare = 0, rssMiB, rssMaxMiB, heapMiB, taskBytes, followers } = result;
-  const ofFollowers = (describe: (follower: FollowerReport) => number | string): string =>
-    followers.map(describe).join(' and ');
   const perSecond = (durationMs = 1): string => ((placed / durationMs) * 1000).toFixed(0);
   const lines: readonly (readonly [name: string, isReached: unknown, text: string])[] = [
     ['joined', result.join, `${cost(result.join)}, event loop ${late(result.joinDelay)}`],
@@ -139,10 +130,11 @@ function report({ nodes, tasks, constrained }: ScaleScenario, result: Outcome): 
     [
       'snapshots of the followers',
       followers[0],
-      ofFollowers((one) => `${one.snapshotsTaken} taken, ${one.snapshotsInstalled} installed`),
+      followers.map((one) => `${one.snapshotsTaken} taken, ${one.snapshotsInstalled} installed`).join('; '),
     ],
-    ['longest silence of the leader', followers[0], ofFollowers(({ silenceMaxMs }) => ms(silenceMaxMs))],
-    ['elections that followers started', followers[0], ofFollowers(({ elections }) => elections)],
+    ...result.contacts.map(({ phase, silenceMaxMs, elections }) => {
+      return [`followers while ${phase}`, true, `longest silence ${ms(silenceMaxMs)}, ${elections} elections`] as const;
+    }),
   ];
   console.log(`\n${nodes} nodes, ${tasks} tasks${constrained ? ', constraint and spread' : ''}`);
   for (const [name, isReached, text] of lines) if (isReached !== undefined) console.log(`  ${name.padEnd(36)}${text}`);
