@@ -9,6 +9,7 @@ import {
   LEVEL_OF_FILES,
   LEVEL_OF_COPIES,
   LEVEL_OF_PATCHES,
+  LEVEL_OF_SPEC_REFERENCES,
   LEVEL_OF_VOLUMES,
   type Precondition,
   Store,
@@ -67,7 +68,8 @@ export function makeLog(seed: number, options: { readonly entries: number; reado
   while (log.length < count) {
     const index = log.length + 1;
     if (featureLevel >= LEVEL_OF_COPIES && random.chance(0.2)) {
-      write(2, drawReplicas(index, random));
+      const canRefer = featureLevel >= LEVEL_OF_SPEC_REFERENCES && leader.count('service') > 0;
+      write(2, canRefer ? replicasOf(random.pick(leader.list('service')), index) : drawReplicas(index, random));
       continue;
     }
     const actions = Array.from({ length: random.nextInt(1, 4) }, () => drawAction(random));
@@ -90,6 +92,15 @@ function drawReplicas(index: number, random: SeededRandom): Change {
     return { action: 'create', kind: 'task', object: aTask({ id: anId(`r${index}x${slot}`), serviceName, slot }) };
   });
   return { preconditions: [], actions };
+}
+
+/** Tasks with the spec of their service, which they therefore refer to. */
+function replicasOf({ id: serviceId, meta, spec }: Service, index: number): Change {
+  const actions = [1, 2, 3].map((slot): StoreAction => {
+    const object = { ...aTask({ id: anId(`r${index}x${slot}`), serviceId, slot }), spec: spec.task };
+    return { action: 'create', kind: 'task', object };
+  });
+  return { preconditions: [{ kind: 'service', id: serviceId, versionIndex: meta.versionIndex }], actions };
 }
 
 /** An update that names the version it is based on, and so is written as a patch. */

@@ -13,8 +13,9 @@ import type { Cluster } from '@skep/contracts';
  * 6. There are volumes.
  * 7. There are image names, records of standalone containers, volume pins, users, audit records and dashboard
  *    sessions.
+ * 8. Tasks refer to their spec in the log (see InstantiateAction) and in snapshots (see SpecReferences).
  */
-export const FEATURE_LEVEL_SUPPORTED = 7;
+export const FEATURE_LEVEL_SUPPORTED = 8;
 
 /** From this level on snapshots are written in format 2. */
 export const LEVEL_OF_HISTORY_IN_SNAPSHOTS = 2;
@@ -56,6 +57,9 @@ export const LEVEL_OF_API_SOCKETS = 7;
 
 /** From this level on an update may wait for nodes to pull its image. */
 export const LEVEL_OF_PREPULLS = 7;
+
+/** From this level on a task refers to its spec, in the log and in snapshots of format 4. */
+export const LEVEL_OF_SPEC_REFERENCES = 8;
 
 /** What a member supports that says nothing about it: those of the first level did not. */
 export const FEATURE_LEVEL_UNSAID = 1;

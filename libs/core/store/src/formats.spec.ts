@@ -35,7 +35,7 @@ describe('a snapshot', () => {
   it.each<[string, readonly string[], string]>([
     ['nothing', [], 'malformed'],
     ['a header that is not JSON', ['x'], 'malformed'],
-    ['a later format', ['{"format":4}'], 'unknown-format'],
+    ['a later format', ['{"format":5}'], 'unknown-format'],
     ['a header of format 2 without its changes', ['{"format":2,"versionIndex":1,"objectCount":0}'], 'malformed'],
     [
       'changes missing',

@@ -3,6 +3,7 @@ import { applyChanges, changesOf, type PartChange } from '@skep/objects';
 import type { RetainedCommit } from './change-history.ts';
 import { parseJsonObject, StoreFormatError } from './format-error.ts';
 import { isObjectKind, OBJECT_KINDS } from './kinds.ts';
+import type { SpecReferences, WrittenObject } from './spec-references.ts';
 import type { ChangeEvent, ObjectKind, StoredObjects } from './types.ts';
 import { isWrittenAlike } from './written-alike.ts';
 
@@ -11,14 +12,15 @@ type AnyObject = StoredObjects[ObjectKind];
 /**
  * An event as it stands in a snapshot. `before` is left out where an event before it has said it, and `after` where it
  * is the object as the snapshot holds it: mostly an event is its name and nothing else. `changes`, from format 3 on,
- * stand for the `after` of an update.
+ * stand for the `after` of an update. From format 4 on, a task's first event can refer to its spec. Later ones cannot,
+ * because their lines are reused in other snapshots.
  */
 interface WrittenEvent {
   readonly action: ChangeEvent['action'];
   readonly kind: ObjectKind;
   readonly id: string;
-  readonly before: AnyObject | undefined;
-  readonly after: AnyObject | undefined;
+  readonly before: WrittenObject | undefined;
+  readonly after: WrittenObject | undefined;
   readonly changes: readonly PartChange[] | undefined;
 }
 
@@ -37,7 +39,7 @@ const innerLines = new WeakMap<RetainedCommit, string>();
 /** The lines that tell a history, oldest commit first. */
 export function* historyLines(
   commits: readonly RetainedCommit[],
-  { inPatches }: { readonly inPatches: boolean },
+  { inPatches, specs }: { readonly inPatches: boolean; readonly specs: SpecReferences | undefined },
 ): Generator<string, void, undefined> {
   const spanOf = spansOf(commits);
   for (const held of commits) {
@@ -45,7 +47,7 @@ export function* historyLines(
     const isLasting = inPatches && commit.events.every((event) => isInner(event, spanOf(event)));
     let line = isLasting ? innerLines.get(held) : undefined;
     if (line === undefined) {
-      const events = commit.events.map((event) => toWritten(event, spanOf(event), inPatches));
+      const events = commit.events.map((event) => toWritten(event, spanOf(event), inPatches, specs));
       line = JSON.stringify({ versionIndex: commit.versionIndex, sizeBytes, events });
       if (isLasting) innerLines.set(held, line);
     }
@@ -69,24 +71,33 @@ function isInner(event: ChangeEvent, { first, last }: Span): boolean {
   return event !== first && event !== last;
 }
 
-function toWritten(event: ChangeEvent, { first, last }: Span, inPatches: boolean): WrittenEvent {
+function toWritten(
+  event: ChangeEvent,
+  { first, last }: Span,
+  inPatches: boolean,
+  specs: SpecReferences | undefined,
+): WrittenEvent {
   const { action, kind, object } = event;
   const before = event === first ? beforeOf(event) : undefined;
   const isAfterKnown = action === 'removed' || event === last;
   const isPatch = !isAfterKnown && action === 'updated' && inPatches;
   const changes = isPatch ? exactChanges(event.previous, object) : undefined;
   const after = isAfterKnown || changes !== undefined ? undefined : object;
-  return { action, kind, id: object.id, before, after, changes };
+  const write = (whole: AnyObject | undefined): WrittenObject | undefined =>
+    whole !== undefined && specs !== undefined && event === first ? specs.toWritten(kind, whole) : whole;
+  return { action, kind, id: object.id, before: write(before), after: write(after), changes };
 }
 
 /** Reads the lines of a history, in order, behind the objects of its snapshot. Throws StoreFormatError. */
 export class HistoryReader {
   private readonly commits: RetainedCommit[] = [];
   private readonly presentObject: (kind: ObjectKind, id: string) => AnyObject | undefined;
+  private readonly specs: SpecReferences;
   private readonly told = new Map<string, AnyObject>();
 
-  /** `presentObject`: the one that the snapshot holds. */
-  constructor(presentObject: (kind: ObjectKind, id: string) => AnyObject | undefined) {
+  /** `presentObject`: the one that the snapshot holds. `specs` has seen the snapshot's objects by the first line. */
+  constructor(presentObject: (kind: ObjectKind, id: string) => AnyObject | undefined, specs: SpecReferences) {
+    this.specs = specs;
     this.presentObject = presentObject;
   }
 
@@ -104,11 +115,15 @@ export class HistoryReader {
     return this.commits;
   }
 
-  private eventOf({ action, kind, id, before, after, changes }: WrittenEvent): ChangeEvent {
+  private eventOf({ action, kind, id, changes, ...written }: WrittenEvent): ChangeEvent {
     if (!isObjectKind(kind)) {
       throw new StoreFormatError('unknown-kind', `A change in the snapshot has the unknown kind "${String(kind)}".`);
     }
     const key = `${kind}/${id}`;
+    const isFirst = !this.told.has(key);
+    const read = (object: WrittenObject | undefined): AnyObject | undefined =>
+      object !== undefined && isFirst ? this.specs.fromWritten(kind, object) : (object as AnyObject | undefined);
+    const [before, after] = [read(written.before), read(written.after)];
     const previous = this.told.get(key) ?? before;
     const patched = previous === undefined || changes === undefined ? undefined : applyChanges(previous, changes);
     const object = action === 'removed' ? previous : (patched ?? after ?? this.presentObject(kind, id));

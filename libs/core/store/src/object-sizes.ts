@@ -32,10 +32,15 @@ export class ObjectSizes {
    */
   findOversize(change: Change, transaction: Transaction, encoded: string): string | undefined {
     for (const [at, patch] of transaction.actions.entries()) {
-      if (patch.action !== 'patch') continue;
+      if (patch.action !== 'patch' && patch.action !== 'instantiate') continue;
       const update = change.actions[at];
-      assert(update?.action === 'update', 'a patch must stand for an update');
+      assert(update !== undefined && update.action !== 'remove', 'a shortened action must stand for a whole object');
       if (update.kind === 'task' && this.taskBytesMax(update.object) <= OBJECT_BYTES_MAX) continue;
+      if (patch.action === 'instantiate') {
+        const oversize = describeOversize(update);
+        if (oversize !== undefined) return oversize;
+        continue;
+      }
       const { versionIndex } = patch;
       const key = `${patch.kind}/${patch.id}`;
       const before = this.known.get(key);

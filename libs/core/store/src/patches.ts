@@ -1,15 +1,18 @@
 import { applyChanges, roughChangesOf } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_COPIES, LEVEL_OF_PATCHES } from './feature-level.ts';
+import { featureLevelOf, LEVEL_OF_COPIES, LEVEL_OF_PATCHES, LEVEL_OF_SPEC_REFERENCES } from './feature-level.ts';
 import type {
   Change,
   CopyAction,
+  InstantiateAction,
   ObjectKind,
   PatchAction,
+  Precondition,
   StoreAction,
   StoredObjects,
   StoreView,
   Transaction,
 } from './types.ts';
+import { isWrittenAlike } from './written-alike.ts';
 
 /** Of an object of which more parts have changed, the whole is shorter to say and quicker to read. */
 const PARTS_CHANGED_MAX = 64;
@@ -27,7 +30,10 @@ export function toTransaction(view: StoreView, change: Change, atMs: number): Tr
   const left = new Set(preconditions);
   const actions = change.actions.map((action, at) => {
     if (action.action === 'create') {
-      return (featureLevel < LEVEL_OF_COPIES ? undefined : copyOf(change.actions[at - 1], action)) ?? action;
+      const copy = featureLevel < LEVEL_OF_COPIES ? undefined : copyOf(change.actions[at - 1], action);
+      return (
+        copy ?? (featureLevel < LEVEL_OF_SPEC_REFERENCES ? undefined : instanceOf(view, action, basedOn)) ?? action
+      );
     }
     const id = action.action === 'remove' ? action.id : action.object.id;
     const precondition = basedOn.get(id)?.findLast(({ kind }) => kind === action.kind);
@@ -52,6 +58,10 @@ export function desiredObject(
   before: StoredObjects[ObjectKind] | undefined,
 ): StoredObjects[ObjectKind] | undefined {
   if (action.action === 'patch') return before && applyChanges(before, action.changes);
+  if (action.action === 'instantiate') {
+    const service = view.get('service', action.object.serviceId);
+    return service && { ...action.object, spec: service.spec.task };
+  }
   if (action.action !== 'copy') return { ...action.object };
   const model = view.get('task', action.of);
   return model && applyChanges(model, [...action.changes, { path: ['id'], value: action.id }]);
@@ -66,6 +76,21 @@ function patchOf(view: StoreView, action: StoreAction, versionIndex: number): Pa
   return changes.length > PARTS_CHANGED_MAX
     ? undefined
     : { action: 'patch', kind, id: object.id, versionIndex, changes };
+}
+
+/** `basedOn` has the preconditions of the objects that the transaction has not changed so far, by ID. */
+function instanceOf(
+  view: StoreView,
+  action: StoreAction,
+  basedOn: ReadonlyMap<string, readonly Precondition[]>,
+): InstantiateAction | undefined {
+  if (action.action !== 'create' || action.kind !== 'task') return undefined;
+  const { object: task } = action;
+  const service = view.get('service', task.serviceId);
+  const precondition = basedOn.get(task.serviceId)?.findLast(({ kind }) => kind === 'service');
+  if (service === undefined || service.meta.versionIndex !== precondition?.versionIndex) return undefined;
+  if (!isWrittenAlike(task.spec, service.spec.task)) return undefined;
+  return { action: 'instantiate', kind: 'task', object: { ...task, spec: null } };
 }
 
 function copyOf(before: StoreAction | undefined, action: StoreAction): CopyAction | undefined {

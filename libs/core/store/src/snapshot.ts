@@ -1,16 +1,26 @@
 import { parseJsonObject, StoreFormatError } from './format-error.ts';
 import { HistoryReader, historyLines } from './history-codec.ts';
 import type { RetainedCommit } from './change-history.ts';
+import { LEVEL_OF_HISTORY_IN_SNAPSHOTS, LEVEL_OF_PATCHES, LEVEL_OF_SPEC_REFERENCES } from './feature-level.ts';
 import { isObjectKind } from './kinds.ts';
+import { SpecReferences } from './spec-references.ts';
 import type { ObjectKind, StoredObject, StoredObjects } from './types.ts';
 
 /**
  * Raised when lines are written in a way that an older program would misread; all are read. Format 2, from feature
- * level 2 on, carries the newest changes as well; format 3, from level 3 on, has them in patches.
+ * level 2 on, carries the newest changes as well; format 3, from level 3 on, has them in patches; format 4, from level 8 on,
+ * has each task spec once.
  */
 const FORMAT_OF_OBJECTS = 1;
 const FORMAT_WITH_HISTORY = 2;
 const FORMAT_WITH_PATCHES = 3;
+const FORMAT_WITH_SPEC_REFERENCES = 4;
+const FORMATS: readonly unknown[] = [
+  FORMAT_OF_OBJECTS,
+  FORMAT_WITH_HISTORY,
+  FORMAT_WITH_PATCHES,
+  FORMAT_WITH_SPEC_REFERENCES,
+];
 
 /** The objects of one kind, as they were when the snapshot was taken. */
 interface KindCapture {
@@ -28,45 +38,45 @@ export class Snapshot {
   readonly versionIndex: number;
   readonly objectCount: number;
   private readonly captures: readonly KindCapture[];
-  private readonly history: CapturedHistory | undefined;
+  private readonly format: number;
+  private readonly history: History | undefined;
 
-  constructor(versionIndex: number, captures: readonly KindCapture[], history?: CapturedHistory) {
+  constructor(versionIndex: number, captures: readonly KindCapture[], history: History, featureLevel: number) {
     this.versionIndex = versionIndex;
     this.captures = captures;
-    this.history = history;
+    this.format = formatOf(featureLevel);
+    this.history = this.format >= FORMAT_WITH_HISTORY ? history : undefined;
     this.objectCount = captures.reduce((sum, capture) => sum + capture.count, 0);
   }
 
   /** The lines, without line ends, made one by one as they are asked for. To be gone through once. */
   *lines(): Generator<string, void, undefined> {
-    const { versionIndex, objectCount, history } = this;
+    const { format, versionIndex, objectCount, history } = this;
     yield JSON.stringify({
-      format: formatOf(history),
+      format,
       versionIndex,
       objectCount,
       ...(history && { changesAfter: history.floor, changeCount: history.commits.length }),
     });
+    const specs = format >= FORMAT_WITH_SPEC_REFERENCES ? new SpecReferences() : undefined;
     for (const { kind, objects } of this.captures) {
-      for (const object of objects) yield JSON.stringify({ kind, object });
+      for (const object of objects) yield JSON.stringify({ kind, object: specs?.toWritten(kind, object) ?? object });
     }
-    if (history !== undefined) yield* historyLines(history.commits, history);
+    if (history !== undefined)
+      yield* historyLines(history.commits, { inPatches: format >= FORMAT_WITH_PATCHES, specs });
   }
 }
 
-function formatOf(history: CapturedHistory | undefined): number {
-  if (history === undefined) return FORMAT_OF_OBJECTS;
-  return history.inPatches ? FORMAT_WITH_PATCHES : FORMAT_WITH_HISTORY;
+function formatOf(featureLevel: number): number {
+  if (featureLevel >= LEVEL_OF_SPEC_REFERENCES) return FORMAT_WITH_SPEC_REFERENCES;
+  if (featureLevel >= LEVEL_OF_PATCHES) return FORMAT_WITH_PATCHES;
+  return featureLevel >= LEVEL_OF_HISTORY_IN_SNAPSHOTS ? FORMAT_WITH_HISTORY : FORMAT_OF_OBJECTS;
 }
 
 /** The newest changes, and the version after which they are all there. */
 interface History {
   readonly floor: number;
   readonly commits: readonly RetainedCommit[];
-}
-
-interface CapturedHistory extends History {
-  /** Updates are written as what differs from the version before. */
-  readonly inPatches: boolean;
 }
 
 /** What a whole snapshot says besides its objects. */
@@ -96,21 +106,22 @@ interface Header {
  */
 export class SnapshotReader {
   private readonly sink: ObjectSink;
+  private readonly specs = new SpecReferences();
   private readonly changes: HistoryReader;
   private header: Header | undefined;
   private objectCount = 0;
 
   constructor(sink: ObjectSink) {
     this.sink = sink;
-    this.changes = new HistoryReader((kind, id) => sink.get(kind, id));
+    this.changes = new HistoryReader((kind, id) => sink.get(kind, id), this.specs);
   }
 
   push(line: string): void {
     if (this.header === undefined) this.header = parseHeader(line);
     else if (this.header.history === undefined || this.objectCount < this.header.objectCount) {
-      const object = parseLine(line, this.objectCount + 2);
+      const { kind, object } = parseLine(line, this.objectCount + 2);
       this.objectCount += 1;
-      this.sink.take(object);
+      this.sink.take({ kind, object: this.specs.fromWritten(kind, object) } as StoredObject);
     } else {
       this.changes.push(line);
     }
@@ -142,11 +153,11 @@ export class SnapshotReader {
 
 function parseHeader(line: string): Header {
   const { format, versionIndex, objectCount, ...rest } = parseJsonObject(line, "The snapshot's header");
-  if (format !== FORMAT_OF_OBJECTS && format !== FORMAT_WITH_HISTORY && format !== FORMAT_WITH_PATCHES) {
+  if (!FORMATS.includes(format)) {
     throw new StoreFormatError(
       'unknown-format',
       `The snapshot has format ${String(format)}, but this version reads formats ${FORMAT_OF_OBJECTS} to ` +
-        `${FORMAT_WITH_PATCHES}. Upgrade Skep to the version that wrote it.`,
+        `${FORMAT_WITH_SPEC_REFERENCES}. Upgrade Skep to the version that wrote it.`,
     );
   }
   if (!Number.isSafeInteger(versionIndex) || !Number.isSafeInteger(objectCount)) {

@@ -3,7 +3,7 @@ import type { Cluster, Meta, Node, Task } from '@skep/contracts';
 import { ChangeHistory } from './change-history.ts';
 import { noteCommitTime } from './commit-time.ts';
 import { emptyContents, replaceNode, replaceTask, type Tables } from './contents.ts';
-import { featureLevelOf, LEVEL_OF_HISTORY_IN_SNAPSHOTS, LEVEL_OF_PATCHES } from './feature-level.ts';
+import { featureLevelOf, LEVEL_OF_HISTORY_IN_SNAPSHOTS } from './feature-level.ts';
 import { StoreFormatError } from './format-error.ts';
 import { userOfFile } from './file-users.ts';
 import { OBJECT_KINDS } from './kinds.ts';
@@ -156,10 +156,8 @@ export class Store implements StoreView {
     const captures = OBJECT_KINDS.map((kind) => {
       return { kind, count: this.count(kind), objects: this.tables[kind].capture() };
     });
-    if (!this.keepsHistory) return new Snapshot(this.index, captures);
-    const { floor } = this.history;
-    const inPatches = featureLevelOf(this.cluster()) >= LEVEL_OF_PATCHES;
-    return new Snapshot(this.index, captures, { floor, commits: this.history.capture(), inPatches });
+    const history = { floor: this.history.floor, commits: this.history.capture() };
+    return new Snapshot(this.index, captures, history, featureLevelOf(this.cluster()));
   }
 
   /** Makes a store from the lines of a snapshot. Throws StoreFormatError when they are not a whole one. */
@@ -263,7 +261,7 @@ export class Store implements StoreView {
     const { kind } = action;
     const id = 'id' in action ? action.id : action.object.id;
     const before: AnyObject | undefined = this.tables[kind].get(id);
-    if (action.action === 'create' || action.action === 'copy') {
+    if (action.action === 'create' || action.action === 'copy' || action.action === 'instantiate') {
       const rival = kind === 'cluster' ? this.cluster() : before;
       if (rival !== undefined) {
         return { kind: 'conflict', objectKind: kind, id: rival.id, wanted: 0, found: rival.meta.versionIndex };
@@ -292,7 +290,7 @@ export class Store implements StoreView {
     }
     if (kind === 'task') {
       // What was made by changes has all else from the task that it was made from.
-      const isWritten = action.action === 'create' || action.action === 'update';
+      const isWritten = 'object' in action;
       this.shareParts(after as Task, { before: before as Task | undefined, isWritten });
     }
     return this.replace(kind, before, after);

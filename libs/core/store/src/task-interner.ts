@@ -19,19 +19,19 @@ export class TaskInterner {
 
   /** The task whose specification is most likely the same. */
   modelOf(task: Task): Task | undefined {
-    return this.models.get(keyOf(task));
+    return this.models.get(specVersionKey(task));
   }
 
   /** To be told of every change; either may be absent. */
   replace(before: Task | undefined, after: Task | undefined): void {
     if (after !== undefined && after.specVersion === before?.specVersion && after.serviceId === before.serviceId)
       return;
-    if (after !== undefined) this.models.set(keyOf(after), after);
-    else if (before !== undefined && this.modelOf(before)?.id === before.id) this.models.delete(keyOf(before));
+    if (after !== undefined) this.models.set(specVersionKey(after), after);
+    else if (before !== undefined && this.modelOf(before)?.id === before.id) this.models.delete(specVersionKey(before));
   }
 }
 
-function keyOf({ serviceId, specVersion }: Task): string {
+export function specVersionKey({ serviceId, specVersion }: Pick<Task, 'serviceId' | 'specVersion'>): string {
   return `${serviceId}/${specVersion}`;
 }
 

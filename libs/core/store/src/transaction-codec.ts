@@ -54,6 +54,7 @@ function checkKind(item: unknown): void {
 function checkAction(action: Readonly<Record<string, unknown>>): void {
   switch (action['action']) {
     case 'create':
+    case 'instantiate':
     case 'update': {
       const object = action['object'] as { readonly id?: unknown } | null | undefined;
       if (typeof object?.id === 'string') return;

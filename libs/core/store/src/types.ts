@@ -81,6 +81,19 @@ export interface CopyAction {
   readonly changes: readonly PartChange[];
 }
 
+/** A task whose spec is written elsewhere. The field stays, to keep the order of the fields. */
+export type TaskWithoutSpec = Omit<Task, 'spec'> & { readonly spec: null };
+
+/**
+ * Creates a task with the task spec that its service has at that moment. The leader writes it only in a transaction
+ * that is based on the service's version, so this is the spec that the leader saw.
+ */
+export interface InstantiateAction {
+  readonly action: 'instantiate';
+  readonly kind: 'task';
+  readonly object: TaskWithoutSpec;
+}
+
 /** The object must be at this version when the transaction is applied; 0: it must not exist. */
 export interface Precondition {
   readonly kind: ObjectKind;
@@ -97,7 +110,7 @@ export interface Change {
 /** A change as it stands in the log, stamped by the leader. */
 export interface Transaction {
   readonly preconditions: readonly Precondition[];
-  readonly actions: readonly (StoreAction | PatchAction | CopyAction)[];
+  readonly actions: readonly (StoreAction | PatchAction | CopyAction | InstantiateAction)[];
   /** Wall time of the leader when it proposed; becomes createdAtMs and updatedAtMs. */
   readonly atMs: number;
 }

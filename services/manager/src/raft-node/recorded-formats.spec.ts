@@ -40,7 +40,7 @@ async function copyOf(directory: string): Promise<string> {
 }
 
 describe('what programs have written', () => {
-  it.each([1, 2, 3, 4, 5, 6])('at feature level %d is read', async (featureLevel) => {
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])('at feature level %d is read', async (featureLevel) => {
     const recorded = join(TESTDATA, `level-${featureLevel}`);
     if (IS_RECORDING && !(await isThere(recorded))) {
       await recordLog(recorded, makeLog(featureLevel, { entries: 60, featureLevel }));
@@ -75,7 +75,7 @@ describe('what programs have written', () => {
       "a snapshot's objects",
       () => new StateReader().push(Buffer.from('{"format":1,"members":[]}\n{"format":9}\n')),
       StoreFormatError,
-      'The snapshot has format 9, but this version reads formats 1 to 3',
+      'The snapshot has format 9, but this version reads formats 1 to 4',
     ],
   ])('of a later format is refused with a sentence: %s', (_what, read, type, message) => {
     expect(read).toThrow(type);
@@ -93,7 +93,7 @@ describe('what programs have written', () => {
 
 describe('two processes that apply the same log', () => {
   it('come to the same bytes in another language, time zone and time', async () => {
-    const log = makeLog(7, { entries: 1_500, featureLevel: 5 });
+    const log = makeLog(7, { entries: 1_500, featureLevel: 8 });
     const directory = join(scratch, 'log');
     await recordLog(directory, log);
     const inFuture = 'data:text/javascript,const n=Date.now;Date.now=()=>n()+1e11';

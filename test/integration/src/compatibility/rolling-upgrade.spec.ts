@@ -165,7 +165,7 @@ describe.skipIf(!hasRelease)('a rolling upgrade from the release', { retry: 0 },
     await restart(last, CURRENT_RELEASE);
     const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
     await until('the new feature level, with w2 connected', async () => {
-      expect(await swarmctl('cluster', 'inspect', '--format', '{{.featureLevel}}')).toBe('7\n');
+      expect(await swarmctl('cluster', 'inspect', '--format', '{{.featureLevel}}')).toBe('8\n');
       expect((await fixture.nodes()).filter(({ status }) => status.state === 'ready')).toHaveLength(2);
     });
     await expect(swarmctl('cluster', 'ca', '--rotate')).rejects.toThrow('the worker is too old on w2');
