@@ -1,3 +1,5 @@
+import type { SentTasks } from '@skep/assignments';
+import { mustExist } from '@skep/base';
 import type { SessionRequest, SessionResponse, Task, TaskState, TaskStatus } from '@skep/contracts';
 import { compareTaskStates, isTerminal } from '@skep/objects';
 import { AssignmentTracker } from '@skep/worker/agent';
@@ -39,6 +41,7 @@ export class SimulatedWorkers {
   /** In the order in which they fall due. */
   private readonly starts: DueReport[] = [];
   private readonly stops: DueReport[] = [];
+  private spec: Task['spec'] | undefined;
 
   constructor(say: (node: number, request: SessionRequest) => void) {
     this.say = say;
@@ -81,15 +84,20 @@ export class SimulatedWorkers {
         worker.tracker.confirm(response.asOfIndex);
         planHeartbeat(worker, response.heartbeatPeriodMs);
         return;
-      case 'assignment-set':
-        worker.tracker.takeSet(response);
-        for (const task of response.tasks) this.obey(worker, task);
+      case 'assignment-set': {
+        const tasks = this.tasksOf(worker, response);
+        worker.tracker.takeSet({ ...response, tasks });
+        for (const task of tasks) this.obey(worker, task);
         return;
-      case 'assignment-change':
-        if (!worker.tracker.takeChange(response)) throw new Error(`node ${node} received an out-of-order update`);
-        for (const task of response.updated) this.obey(worker, task);
+      }
+      case 'assignment-change': {
+        const updated = this.tasksOf(worker, { tasks: response.updated, specSources: response.specSources });
+        if (!worker.tracker.takeChange({ ...response, updated }))
+          throw new Error(`node ${node} received an out-of-order update`);
+        for (const task of updated) this.obey(worker, task);
         for (const taskId of response.removedTaskIds) worker.states.delete(taskId);
         return;
+      }
       case 'network-state':
       case 'network-change':
       case 'managers-changed':
@@ -114,8 +122,15 @@ export class SimulatedWorkers {
       description: descriptionOf(node),
       advertiseAddress: addressOf(node),
       takesNetworkChanges: true,
+      takesSpecSources: true,
       ...(heldAssignments === undefined ? {} : { heldAssignments }),
     });
+  }
+
+  /** All share one spec, which nothing here reads: a real worker has a heap of its own for its tasks' specs. */
+  private tasksOf({ tracker }: SimulatedWorker, sent: SentTasks): readonly Task[] {
+    const tasks = mustExist(tracker.withSpecs(sent), 'the source of a spec');
+    return tasks.map((task) => ({ ...task, spec: (this.spec ??= task.spec) }));
   }
 
   private resendAll({ node, states }: SimulatedWorker): void {

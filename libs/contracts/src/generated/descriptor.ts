@@ -8781,6 +8781,11 @@ export const descriptor = {
          "oneof": [
           "takesAssignmentParts"
          ]
+        },
+        "_takesSpecSources": {
+         "oneof": [
+          "takesSpecSources"
+         ]
         }
        },
        "fields": {
@@ -8822,6 +8827,13 @@ export const descriptor = {
         "takesAssignmentParts": {
          "type": "bool",
          "id": 41,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "takesSpecSources": {
+         "type": "bool",
+         "id": 42,
          "options": {
           "proto3_optional": true
          }
@@ -9300,6 +9312,19 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "specSources": {
+         "type": "SpecSources",
+         "id": 5
+        }
+       }
+      },
+      "SpecSources": {
+       "fields": {
+        "taskIds": {
+         "keyType": "string",
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -9336,6 +9361,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "specSources": {
+         "type": "SpecSources",
+         "id": 6
         }
        }
       },

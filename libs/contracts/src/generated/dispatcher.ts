@@ -65,6 +65,8 @@ export interface Register {
   readonly heldFiles?: HeldFiles;
   /** Whether the worker supports AssignmentSet.continues. If not, a set must fit in one message. */
   readonly takesAssignmentParts?: boolean;
+  /** Whether the worker supports SpecSources. If not, every task is sent with its spec. */
+  readonly takesSpecSources?: boolean;
 }
 
 export interface HeldFiles {
@@ -274,6 +276,17 @@ export interface AssignmentSet {
   readonly asOfIndex?: number;
   /** The set continues in the next message, and takes effect only when complete. */
   readonly continues?: boolean;
+  /** Unset if every task has its spec. */
+  readonly specSources?: SpecSources;
+}
+
+/** Tasks that are sent with an empty spec, because the worker already has theirs. */
+export interface SpecSources {
+  /**
+   * From the ID of such a task to the ID of a task with the same spec. That task is earlier in the same message, or the
+   * worker holds it from an earlier one. It can be the task itself.
+   */
+  readonly taskIds: Readonly<Record<string, string>>;
 }
 
 /** An incremental change. A worker whose state is not `applies_to` ends the session and registers again. */
@@ -288,6 +301,8 @@ export interface AssignmentChange {
   readonly removedTaskIds: readonly string[];
   /** As in AssignmentSet. */
   readonly asOfIndex?: number;
+  /** As in AssignmentSet. */
+  readonly specSources?: SpecSources;
 }
 
 /** The full desired state of this node's data plane. Versions increase within a session. */

@@ -343,6 +343,7 @@ export type {
   ServicePort,
   SessionRequest,
   SessionResponse,
+  SpecSources,
   TaskStatusBatch,
   TaskStatusUpdate,
   TaskUsage,

@@ -35,4 +35,5 @@ export {
   toNetworkState,
   type UnversionedNetworkState,
 } from './network-state.ts';
+export { omitKnownSpecs, restoreSpecs, type SentTasks } from './spec-sources.ts';
 export { volumeSecrets } from './volume-secrets.ts';

@@ -1,4 +1,4 @@
-import type { AssignmentDifference } from '@skep/assignments';
+import { type AssignmentDifference, omitKnownSpecs } from '@skep/assignments';
 import type { AssignmentSet, SessionResponse, Task } from '@skep/contracts';
 import { estimateTaskBytes } from '@skep/store';
 
@@ -36,6 +36,14 @@ export function changeMessages(
     removedTaskIds: at === 0 ? difference.removedTaskIds : [],
     ...(at === parts.length - 1 && { asOfIndex }),
   }));
+}
+
+/** The message without the specs that it repeats, or that the worker has in its `held` tasks. */
+export function withoutKnownSpecs(message: AssignmentMessage, held: readonly Task[]): AssignmentMessage {
+  const isSet = message.kind === 'assignment-set';
+  const { tasks, specSources } = omitKnownSpecs(isSet ? message.tasks : message.updated, held);
+  if (specSources === undefined) return message;
+  return isSet ? { ...message, tasks, specSources } : { ...message, updated: tasks, specSources };
 }
 
 /** There is always one list, if only an empty one. */

@@ -80,7 +80,7 @@ class World {
       kind: 'register',
       description,
       advertiseAddress,
-      ...(nodeId === N1 ? { takesNetworkChanges: true } : {}),
+      ...(nodeId === N1 ? { takesNetworkChanges: true, takesSpecSources: true } : {}),
       ...held,
     });
     const caller = { kind: 'certificate', nodeId, role: 'worker', clusterId: 'c' } as const;
@@ -159,6 +159,33 @@ describe('secrets', () => {
     world.store.seed({ action: 'create', kind: 'task', object: aTaskWithSecret(anId('t2'), N2) });
     await world.clock.settle();
     expect(filesTold(world.end(N2))).toEqual([]);
+  });
+});
+
+describe('the spec of a task', () => {
+  const create = (name: string, nodeId: string) => {
+    const object = aTask({ id: anId(name), nodeId, serviceId: WEB, status: { state: 'assigned' } });
+    return { action: 'create', kind: 'task', object } as const;
+  };
+  const lastChange = (end: NodeEnd) => {
+    const message = end.received.findLast(({ kind }) => kind === 'assignment-change');
+    return decode('SessionResponse', encode('SessionResponse', message));
+  };
+
+  it('is left out for a worker that holds it, unless the worker is of an earlier version', async () => {
+    const world = await aWorld();
+    world.store.seed(create('t1', N1), create('t2', N2), create('t3', N2));
+    await world.clock.settle();
+    expect(lastChange(world.end(N1)).specSources).toEqual({ taskIds: { [anId('t1')]: TASK } });
+    expect(lastChange(world.end(N2)).specSources).toBeUndefined();
+    expect(lastChange(world.end(N2)).updated.map(({ spec }) => spec)).toEqual([aTask().spec, aTask().spec]);
+  });
+
+  it('is sent if the only task that had it is being removed', async () => {
+    const world = await aWorld();
+    world.store.seed({ action: 'remove', kind: 'task', id: TASK }, create('t1', N1));
+    await world.clock.settle();
+    expect(lastChange(world.end(N1))).toMatchObject({ removedTaskIds: [TASK], updated: [{ spec: aTask().spec }] });
   });
 });
 

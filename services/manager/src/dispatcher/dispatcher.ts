@@ -236,6 +236,7 @@ export class Dispatcher implements Runnable {
       networkDifferences: takesNetworkChanges === true ? this.network.differences : undefined,
       retainedAssignments: heldAssignments,
       takesAssignmentParts: register.takesAssignmentParts === true,
+      takesSpecSources: register.takesSpecSources === true,
       retainedFileIds: description.takesFiles === true ? (heldFiles?.fileIds ?? []) : undefined,
       networkLack: (parts) => (held === undefined ? undefined : this.network.digests.changeFrom(held, parts)),
       usagePeriodMs: () => this.dependencies.usages.periodMs,

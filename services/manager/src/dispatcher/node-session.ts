@@ -18,7 +18,7 @@ import type { HeldAssignments, NodeDirectives, NodeQuestion, SessionResponse, Ta
 import type { Random } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
-import { type AssignmentMessage, changeMessages, setMessages } from './assignment-messages.ts';
+import { type AssignmentMessage, changeMessages, setMessages, withoutKnownSpecs } from './assignment-messages.ts';
 import { AppliedGeneration } from './applied-generation.ts';
 import { nextHeartbeatMs } from './heartbeat-period.ts';
 import { NodeReports } from './node-reports.ts';
@@ -43,6 +43,8 @@ export interface NodeSessionOptions {
   readonly retainedAssignments: HeldAssignments | undefined;
   /** The worker understands a set of assignments that comes in several messages. */
   readonly takesAssignmentParts: boolean;
+  /** The worker understands tasks that refer to another task's spec. */
+  readonly takesSpecSources: boolean;
   /** Secrets and configs whose contents the node has; undefined for a worker that does not support them. */
   readonly retainedFileIds: readonly string[] | undefined;
   /** What the node lacks of its network state; undefined when it has to be told in full. */
@@ -243,12 +245,16 @@ export class NodeSession {
     const previous = this.sent;
     let messages: readonly AssignmentMessage[];
     let tasks = all;
+    // Tasks that the worker holds before and after these messages.
+    let kept: readonly Task[] = [];
     if (previous !== undefined) {
       tasks = this.withNetworksTold(previous.tasks, all);
       const asOfIndex = tasks.length < all.length ? this.networksAsOfIndex : view.versionIndex;
       const difference = diffAssignments(previous.tasks, tasks);
       if (isEmptyDifference(difference)) return;
       messages = changeMessages(difference, previous.results, asOfIndex);
+      const removed = new Set(difference.removedTaskIds);
+      kept = previous.tasks.filter(({ id }) => !removed.has(id));
     } else if (held !== undefined) {
       messages = changeMessages(diffRetainedAssignments(held, all), HELD_BEFORE, view.versionIndex);
     } else {
@@ -256,7 +262,9 @@ export class NodeSession {
       messages = this.options.takesAssignmentParts ? setMessages(set) : [{ kind: 'assignment-set', ...set }];
     }
     this.sent = { tasks, results: mustExist(messages.at(-1), 'the last message').resultsIn };
-    for (const message of messages) await write(message);
+    for (const message of messages) {
+      await write(this.options.takesSpecSources ? withoutKnownSpecs(message, kept) : message);
+    }
   }
 
   /** Leaves to the next round what has come since the node was told of its networks: it may not know them yet. */

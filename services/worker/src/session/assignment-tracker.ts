@@ -1,4 +1,5 @@
-import type { AssignmentChange, AssignmentSet, HeldAssignments, Task } from '@skep/contracts';
+import { restoreSpecs, type SentTasks } from '@skep/assignments';
+import type { AssignmentChange, AssignmentSet, HeldAssignments, Task, TaskSpec } from '@skep/contracts';
 
 /** A node with more is sent a full set; the contract's bound. */
 const HELD_TASKS_MAX = 10_000;
@@ -13,23 +14,28 @@ const HELD_BEFORE = 0;
 export class AssignmentTracker {
   private state: number | undefined;
   /** Tasks held, with their versions as they came. */
-  private readonly versions = new Map<string, number>();
+  private readonly tasks = new Map<string, { readonly versionIndex: number; readonly spec: TaskSpec }>();
   /** Undefined: nothing is held, or an older manager did not say. */
   private asOfIndex: number | undefined;
 
   /** What the node registers with; undefined when it needs a full set. */
   beginSession(): HeldAssignments | undefined {
-    const { asOfIndex, versions } = this;
-    const canGoOn = asOfIndex !== undefined && versions.size <= HELD_TASKS_MAX;
+    const { asOfIndex, tasks } = this;
+    const canGoOn = asOfIndex !== undefined && tasks.size <= HELD_TASKS_MAX;
     this.state = canGoOn ? HELD_BEFORE : undefined;
     if (!canGoOn) return undefined;
-    return { asOfIndex, tasks: [...versions].map(([taskId, versionIndex]) => ({ taskId, versionIndex })) };
+    return { asOfIndex, tasks: [...tasks].map(([taskId, { versionIndex }]) => ({ taskId, versionIndex })) };
+  }
+
+  /** The tasks of a message with their full specs. Undefined if it refers to a task that is not held. */
+  withSpecs(sent: SentTasks): readonly Task[] | undefined {
+    return restoreSpecs(sent, (taskId) => this.tasks.get(taskId)?.spec);
   }
 
   /** A full set replaces whatever there is. */
   takeSet(set: AssignmentSet): void {
     this.state = set.resultsIn;
-    this.versions.clear();
+    this.tasks.clear();
     this.note(set.tasks, set.asOfIndex);
   }
 
@@ -40,7 +46,7 @@ export class AssignmentTracker {
       return false;
     }
     this.state = change.resultsIn;
-    for (const taskId of change.removedTaskIds) this.versions.delete(taskId);
+    for (const taskId of change.removedTaskIds) this.tasks.delete(taskId);
     this.note(change.updated, change.asOfIndex);
     return true;
   }
@@ -51,7 +57,7 @@ export class AssignmentTracker {
   }
 
   private note(tasks: readonly Task[], asOfIndex: number | undefined): void {
-    for (const { id, meta } of tasks) this.versions.set(id, meta.versionIndex);
+    for (const { id, meta, spec } of tasks) this.tasks.set(id, { versionIndex: meta.versionIndex, spec });
     this.asOfIndex = asOfIndex;
   }
 }

@@ -41,6 +41,7 @@ async function begin(addresses = ['a:1', 'b:1']) {
   const reporter = new Reporter();
   const descriptionChanged = new WakeSignal(clock);
   const sets: string[] = [];
+  const images: string[] = [];
   const states: NetworkState[] = [];
   const remembered: string[][] = [];
   const usages: TaskUsage[] = [];
@@ -51,6 +52,7 @@ async function begin(addresses = ['a:1', 'b:1']) {
     streams,
     reporter,
     sets,
+    images,
     states,
     remembered,
     measured: (usage: TaskUsage): void => {
@@ -79,11 +81,17 @@ async function begin(addresses = ['a:1', 'b:1']) {
     },
     managers: new ManagerList(addresses),
     tasks: {
-      takeSet: (tasks) => sets.push(`set ${tasks.map((task) => task.id).join()}`),
+      takeSet: (tasks) => {
+        images.push(...tasks.map(({ spec }) => spec.container.image));
+        sets.push(`set ${tasks.map((task) => task.id).join()}`);
+      },
       takeDirectives: () => undefined,
       takeFiles: () => undefined,
       retainedFileIds: () => [],
-      takeChange: (updated, removed) => sets.push(`change ${updated.map((task) => task.id).join()} -${removed.join()}`),
+      takeChange: (updated, removed) => {
+        images.push(...updated.map(({ spec }) => spec.container.image));
+        sets.push(`change ${updated.map((task) => task.id).join()} -${removed.join()}`);
+      },
     },
     contact,
     nodeRequests: { answer: async ({ inquiry }) => ({ error: `no ${inquiry.kind}` }) },
@@ -129,6 +137,24 @@ describe('a session', () => {
     });
   });
 
+  it('gives tasks the specs that they refer to, and ends if it lacks one', async () => {
+    const world = await begin();
+    const stream = world.stream();
+    const task = (id: string, image = '') => aTask({ id, spec: { container: { image } } });
+    const change = (appliesTo: number, id: string, sourceId: string): SessionResponse => {
+      const parts = { updated: [task(id)], removedTaskIds: [], specSources: { taskIds: { [id]: sourceId } } };
+      return { kind: 'assignment-change', appliesTo, resultsIn: appliesTo + 1, ...parts };
+    };
+    const tasks = [task('a', 'web:1'), task('b')];
+    stream.say(registered());
+    stream.say({ kind: 'assignment-set', tasks, resultsIn: 1, specSources: { taskIds: { b: 'a' } } });
+    stream.say(change(1, 'c', 'b'));
+    stream.say(change(2, 'd', 'unknown'));
+    await world.clock.advance(1_000);
+    expect(world.images).toEqual(['web:1', 'web:1', 'web:1']);
+    expect(world.stream()).not.toBe(stream);
+  });
+
   it('begins with the registration and tells the statuses of all tasks once it is accepted', async () => {
     const world = await begin();
     world.reporter.report('t1', { state: 'running', timestampMs: 1, message: '', error: '' });
@@ -141,6 +167,7 @@ describe('a session', () => {
         ipv6Address: 'fd00::5',
         takesNetworkChanges: true,
         takesAssignmentParts: true,
+        takesSpecSources: true,
       },
     ]);
     world.stream().say(registered());

@@ -1,6 +1,7 @@
-import { applyNetworkChange } from '@skep/assignments';
+import { applyNetworkChange, type SentTasks } from '@skep/assignments';
 import { assertNever } from '@skep/base';
 import type {
+  AssignmentChange,
   AssignmentSet,
   HeldAssignments,
   HeldFiles,
@@ -12,6 +13,7 @@ import type {
   NodeQuestion,
   Registered,
   SessionResponse,
+  Task,
 } from '@skep/contracts';
 import type { Clock, Logger } from '@skep/ports';
 import type { Reporter } from '../reporter/reporter.ts';
@@ -182,10 +184,7 @@ export class Session {
         this.takeAssignmentSet(response);
         return;
       case 'assignment-change':
-        if (!this.parts.tracker.takeChange(response)) {
-          throw new SessionError('out-of-step', "an assignment change does not apply to this node's assignments");
-        }
-        this.parts.tasks.takeChange(response.updated, response.removedTaskIds);
+        this.takeAssignmentChange(response);
         return;
       case 'network-state':
         this.network = response;
@@ -213,11 +212,25 @@ export class Session {
 
   /** A part must not be applied alone: the tasks that it lacks would be stopped. */
   private takeAssignmentSet(part: AssignmentSet): void {
-    this.setParts.push(part.tasks);
+    this.setParts.push(this.withSpecs(part));
     if (part.continues === true) return;
     const tasks = this.setParts.splice(0).flat();
     this.parts.tracker.takeSet({ ...part, tasks });
     this.parts.tasks.takeSet(tasks);
+  }
+
+  private takeAssignmentChange(change: AssignmentChange): void {
+    const updated = this.withSpecs({ tasks: change.updated, specSources: change.specSources });
+    if (!this.parts.tracker.takeChange({ ...change, updated })) {
+      throw new SessionError('out-of-step', "an assignment change does not apply to this node's assignments");
+    }
+    this.parts.tasks.takeChange(updated, change.removedTaskIds);
+  }
+
+  private withSpecs(sent: SentTasks): readonly Task[] {
+    const tasks = this.parts.tracker.withSpecs(sent);
+    if (tasks !== undefined) return tasks;
+    throw new SessionError('out-of-step', 'an assignment refers to the spec of a task that this node does not hold');
   }
 
   private takeNetworkChange(change: NetworkChange): void {
@@ -284,6 +297,7 @@ export class Session {
       ...this.registration,
       takesNetworkChanges: true,
       takesAssignmentParts: true,
+      takesSpecSources: true,
     });
     while (!this.over.signal.aborted) {
       if (this.registered) await this.writeDue();
