@@ -39,11 +39,10 @@ process.send?.(member.options.self.address);
 const [joined] = (await once(process, 'message')) as [Joined];
 const observer = { observeSnapshot: () => void (counts.snapshotsTaken += 1) };
 const node = await RaftNode.join({ ...member.options, observer }, joined);
-member.serve();
 node.onLeadershipChange(({ role }) => {
   if (role !== 'follower') counts.elections += 1;
 });
-void node.run(new AbortController().signal);
+member.run(node);
 
 process.on('message', () => void report());
 process.send?.('running');

@@ -17,8 +17,10 @@ const POLL_MS = 10;
 export interface ScaleManagers {
   /** Runs in this process. */
   readonly leader: RaftNode;
+  /** Commits that are missing from the leader's archive. */
+  readonly droppedCommits: () => number;
   /** Resolves when every follower has applied all that the leader has committed. */
-  askFollowers(): Promise<readonly FollowerReport[]>;
+  readonly askFollowers: () => Promise<readonly FollowerReport[]>;
 }
 
 /** Starts a leader and its followers, and resolves when all are voters. The followers end with this process. */
@@ -38,8 +40,7 @@ export async function startManagers(
       ),
   }));
   const leader = await RaftNode.bootstrap({ ...member.options, observer });
-  member.serve();
-  void leader.run(new AbortController().signal);
+  member.run(leader);
   while (!leader.leadership().isReadyLeader) await sleep(POLL_MS);
   const followers: ChildProcess[] = [];
   for (let at = 0; at < followerCount; at += 1) {
@@ -56,6 +57,7 @@ export async function startManagers(
   }
   return {
     leader,
+    droppedCommits: () => member.droppedCommits(),
     askFollowers: () => Promise.all(followers.map((follower) => ask(follower, 'report') as Promise<FollowerReport>)),
   };
 }

@@ -45,7 +45,11 @@ const silent: Logger = {
 const clock = new SystemClock();
 const random = new SystemRandom();
 const log = { transactions: 0, conflicts: 0, snapshots: 0 };
-const { leader: store, askFollowers } = await startManagers(directory, situation.followers, {
+const {
+  leader: store,
+  askFollowers,
+  droppedCommits,
+} = await startManagers(directory, situation.followers, {
   observeProposal: (_durationMs, outcome) => {
     log[outcome === 'applied' ? 'transactions' : 'conflicts'] += 1;
   },
@@ -289,6 +293,7 @@ globalThis.gc?.();
 const { rss, heapUsed } = process.memoryUsage();
 const memory = { rssMiB: rss / MIB, rssMaxMiB: process.resourceUsage().maxRSS / 1024, heapMiB: heapUsed / MIB };
 // The workers end with this process: there may be gigabytes on their way to them.
-process.stdout.write(`${JSON.stringify({ ...result, ...memory, ...log, followers, contacts, unfinished })}\n`, () =>
-  process.exit(),
+process.stdout.write(
+  `${JSON.stringify({ ...result, ...memory, ...log, unarchived: droppedCommits(), followers, contacts, unfinished })}\n`,
+  () => process.exit(),
 );

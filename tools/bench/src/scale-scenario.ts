@@ -97,6 +97,8 @@ export interface ScaleTotals {
   readonly transactions: number;
   readonly conflicts: number;
   readonly snapshots: number;
+  /** Transactions that are missing from the leader's event archive. */
+  readonly unarchived: number;
   readonly followers: readonly FollowerReport[];
   /** Empty without followers. */
   readonly contacts: readonly LeaderContact[];

@@ -127,6 +127,7 @@ function report({ nodes, tasks, constrained }: ScaleScenario, result: Outcome): 
     ['marked down during failover', result.takeover, `${result.takenForDown} nodes`],
     ['memory', true, `${mib(rssMiB)} resident, ${mib(rssMaxMiB)} peak, ${mib(heapMiB)} heap in use`],
     ['log', true, `${result.transactions} transactions, ${result.conflicts} conflicts, ${result.snapshots} snapshots`],
+    ['missing from the event archive', true, `${result.unarchived} transactions`],
     [
       'snapshots of the followers',
       followers[0],

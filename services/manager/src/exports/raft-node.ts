@@ -1,5 +1,7 @@
-// What the simulator runs: the member of the consensus group, and the parts of it that its checkers look at.
+// What the simulator and the benchmarks run of every manager: the Raft member, its parts, and the archive's feed.
 export { computeLevelRaise } from '../controllers/feature-level.ts';
+export { ArchiveFeeds } from '../history/archive-feeds.ts';
+export { ArchiveHolder } from '../history/archive-holder.ts';
 export type { Leadership, ManagerMember } from '../replicated-store.ts';
 export { ReplicationError } from '../replicated-store.ts';
 export { AppliedState } from '../raft-node/applied-state.ts';
