@@ -1,8 +1,8 @@
 import { subscribe } from 'node:diagnostics_channel';
 import type { Http2Session, Http2Stream, IncomingHttpHeaders } from 'node:http2';
 
-/** The calls that carry byte streams. */
-const BULK_PATHS = new Set(['/skep.v1.Tunnels/AttachTunnel', '/skep.v1.Engines/DialNode']);
+/** The calls that carry byte streams, or Raft's entries and snapshots. */
+const BULK_PATHS = new Set(['/skep.v1.Tunnels/AttachTunnel', '/skep.v1.Engines/DialNode', '/skep.v1.Raft/Deliver']);
 
 /** HTTP/2's default. It allows 6 MB/s at a round trip of 10 ms. */
 const WINDOW_BYTES_MIN = 65_535;
@@ -15,7 +15,7 @@ const tuned = new WeakSet<Http2Session>();
 let isSubscribed = false;
 
 /**
- * Makes the receive window of every connection that carries a byte stream follow its throughput. grpc-js has no
+ * Makes the receive window of every connection that carries bulk data follow its throughput. grpc-js has no
  * option for a server's window, so the connections are found through Node's diagnostics channels.
  */
 export function tuneBulkWindows(): void {

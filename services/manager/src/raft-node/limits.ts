@@ -35,8 +35,12 @@ export const READ_ROUNDS_MAX = 16;
 /** A read round without an answer is asked again: its message or its leader was lost. */
 export const READ_RETRY_TICKS = 3;
 
-export const ENTRIES_BYTES_PER_APPEND = 512 * 1024;
-export const INFLIGHT_APPENDS_MAX = 64;
+/**
+ * A follower hears from its leader only when a whole message has arrived. This much fits HTTP/2's smallest window, so it
+ * arrives in one round trip, which can take a busy leader 200 ms. A larger entry is sent alone.
+ */
+export const ENTRIES_BYTES_PER_APPEND = 60 * 1024;
+export const INFLIGHT_APPENDS_MAX = 256;
 export const INFLIGHT_BYTES_MAX = 16 * 1024 * 1024;
 /** Applying this much takes tens of milliseconds, after which messages and ticks get their turn. */
 export const COMMITTED_BYTES_PER_READY = 1024 * 1024;

@@ -13,6 +13,7 @@ let server: RpcServer;
 let credentials: NodeCredentials;
 let address: string;
 let arrivedCount = 0;
+let batchSizes: number[] = [];
 beforeAll(async () => {
   const signer = new X509Signer();
   const root = await signer.createRoot('swarm-ca', Date.now());
@@ -22,7 +23,10 @@ beforeAll(async () => {
   credentials = new NodeCredentials({ rootCertificatePem: root.certificatePem, certificatePem, privateKeyPem });
   server = new RpcServer({ logger: silentLogger() });
   const deliver: Parameters<typeof server.addService<RaftMethods>>[1]['deliver'] = async (requests) => {
-    for await (const { messages } of requests) arrivedCount += messages.length;
+    for await (const { messages } of requests) {
+      arrivedCount += messages.length;
+      batchSizes.push(messages.length);
+    }
     return {};
   };
   const sendSnapshot = () => Promise.reject(new Error('not part of this'));
@@ -37,6 +41,7 @@ let droppedCount = 0;
 beforeEach(async () => {
   droppedCount = 0;
   arrivedCount = 0;
+  batchSizes = [];
   await new Promise<void>((onConnected) => {
     const events = { onConnected, onDisconnected: () => {}, onDropped: () => void (droppedCount += 1) };
     link = new PeerLink({ peer: 'b', address, selfAddress: 'a:2377', credentials, logger: silentLogger(), events });
@@ -58,5 +63,12 @@ describe('the queue to a member that has taken nothing yet', () => {
     expect(keptCount).toBeGreaterThan(keptMax / 2);
     expect(keptCount).toBeLessThanOrEqual(keptMax);
     await expect.poll(() => arrivedCount).toBe(keptCount);
+  });
+
+  it("is sent in batches that fit HTTP/2's default window, so that the member hears from its leader meanwhile", async () => {
+    const small = { ...append, entries: [{ ...entry, data: new Uint8Array(16 * 1024) }] };
+    for (let count = 0; count < 30; count += 1) link.push(small);
+    await expect.poll(() => arrivedCount).toBe(30);
+    expect(Math.max(...batchSizes)).toBe(3);
   });
 });

@@ -2,13 +2,14 @@ import { type ChannelCredentials, RpcChannel } from '@skep/adapter-grpc';
 import type { DeliverRequest, DeliverResponse, RaftMethods } from '@skep/contracts';
 import type { Logger, RequestStream, RpcClient } from '@skep/ports';
 import { type Message, type RaftId, totalEntryBytes } from '@skep/raft';
+import { ENTRIES_BYTES_PER_APPEND } from './limits.ts';
 
 /** What waits for one peer. More means that it takes nothing in, and raft repeats what it finds missing. */
 const QUEUE_MESSAGES_MAX = 4096;
 const QUEUE_BYTES_MAX = 32 * 1024 * 1024;
-/** What goes into one gRPC message, unless one raft message is larger: far below the limit of 4 MiB. */
+/** What goes into one gRPC message, unless one Raft message is larger. The peer reads none of a batch before its end. */
 const BATCH_MESSAGES_MAX = 256;
-const BATCH_BYTES_MAX = 1024 * 1024;
+const BATCH_BYTES_MAX = ENTRIES_BYTES_PER_APPEND;
 /** A raft message besides its entries. */
 const MESSAGE_OVERHEAD_BYTES = 128;
 
