@@ -203,5 +203,12 @@ function toArchivedEvent(event: ChangeEvent, store: ReplicatedStore): object | u
   if (event.action !== 'updated') return archived;
   const before = { kind: event.kind, object: event.previous } as StoredObject;
   const isAlike = nameOf(before) === nameOf(event) && deepEqual(labelsOf(before), labelsOf(event));
-  return isAlike ? archived : { ...archived, previous: presentObject(before, store)?.object };
+  return isAlike ? archived : { ...archived, previous: presentObject(withoutVersions(before), store)?.object };
+}
+
+/** A previous object is only for selecting events, and former versions are most of a service. */
+function withoutVersions(stored: StoredObject): StoredObject {
+  if (stored.kind !== 'service') return stored;
+  const { history: _, ...object } = stored.object;
+  return { kind: 'service', object };
 }

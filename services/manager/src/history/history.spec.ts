@@ -125,6 +125,20 @@ describe('past events', { timeout: 60_000 }, () => {
     expect(byTime.out.messages[3]).toMatchObject({ atMs: removedAtMs, events: [{ action: 'removed' }] });
   });
 
+  it("include an update that removed the selected label, without a second copy of the service's versions", async () => {
+    const { store, signal, history, recorded, flood, watch } = setUp();
+    const versions = { version: 2, sinceAtMs: 1, former: [{ version: 1, changes: [], sinceAtMs: 0, specVersion: 1 }] };
+    const labelled = (labels) => ({ ...aService({ spec: { annotations: { name: 'a', labels } } }), history: versions });
+    store.seed({ action: 'create', kind: 'service', object: labelled({ tier: 'web' }) });
+    store.seed({ action: 'update', kind: 'service', object: labelled({}) });
+    await recorded();
+    const [update] = (await history.embedded.read(EVENTS, { newestFirst: true, limit: 1 }, signal)).map(parseJson);
+    expect([update.object.history, update.previous.history]).toEqual([versions, undefined]);
+    flood();
+    await recorded();
+    await watch({ sinceAtMs: 0, labels: { tier: 'web' } }).sees('a', 'a');
+  });
+
   it('count and report a gap when the store forgot changes before they were archived', async () => {
     const { clock, observer, recorded, addService, flood, watch } = setUp();
     addService('a');
