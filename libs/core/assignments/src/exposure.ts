@@ -155,7 +155,7 @@ export class ExposureController implements Exposures {
       if (one.stage === 'entering' && !hasEntered(one, acknowledgements, nowMs)) entering.add(one.serviceId);
     }
     for (const [taskId, before] of this.onTheWay) {
-      const stage = nextStage(before, { ...acknowledgements, nowMs, isHeld: entering.has(before.serviceId) });
+      const stage = nextStage(before, acknowledgements, nowMs, entering.has(before.serviceId));
       if (stage === before.stage) continue;
       const nodeIds = stage === 'open' ? [] : missing(before, acknowledgements);
       if (nodeIds.length > 0) overdue.push({ taskId, nodeIds });
@@ -235,19 +235,19 @@ interface NodesBehind {
   readonly furthest: readonly (readonly [nodeId: string, carried: number])[];
 }
 
-interface Moment extends Acknowledgements {
-  readonly nowMs: number;
-  readonly isHeld: boolean;
-}
-
-function nextStage(one: Exposure, moment: Moment): ExposureStage | 'open' {
-  const isOverdue = moment.nowMs >= (latestEndMs(one) ?? Number.POSITIVE_INFINITY);
-  const isDone = isOverdue || !waitsForAnybody(one, moment);
+function nextStage(
+  one: Exposure,
+  acknowledgements: Acknowledgements,
+  nowMs: number,
+  isHeld: boolean,
+): ExposureStage | 'open' {
+  const isOverdue = nowMs >= (latestEndMs(one) ?? Number.POSITIVE_INFINITY);
+  const isDone = isOverdue || !waitsForAnybody(one, acknowledgements);
   switch (one.stage) {
     case 'entering':
       return isDone ? 'open' : 'entering';
     case 'held':
-      return moment.isHeld && !isOverdue ? 'held' : 'leaving';
+      return isHeld && !isOverdue ? 'held' : 'leaving';
     case 'leaving':
       return isDone ? 'closing' : 'leaving';
     case 'closing':
@@ -260,7 +260,7 @@ function nextStage(one: Exposure, moment: Moment): ExposureStage | 'open' {
 }
 
 function hasEntered(one: Exposure, acknowledgements: Acknowledgements, nowMs: number): boolean {
-  return nextStage(one, { ...acknowledgements, nowMs, isHeld: false }) === 'open';
+  return nextStage(one, acknowledgements, nowMs, false) === 'open';
 }
 
 /** Carriers that lack the newest of what is waited for. */

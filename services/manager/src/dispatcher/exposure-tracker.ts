@@ -17,6 +17,12 @@ import type { ReplicatedStore } from '../replicated-store.ts';
 const LOOK_PERIOD_MS = 5;
 /** Of the leader's time at most, however many replicas are on their way at once; urgent or not. */
 const LOOK_SHARE = 0.1;
+/**
+ * Between two looks, for each replica in transition, up to a limit. Thousands of replicas wait for rounds of network
+ * updates that take longer than that, so more frequent looks would find little.
+ */
+const LOOK_PERIOD_MS_PER_REPLICA = 0.05;
+const CROWDED_LOOK_PERIOD_MS_MAX = 200;
 /** A look at nothing while nobody is on the way; what happens wakes the loop. */
 const IDLE_MS = 60_000;
 
@@ -92,7 +98,11 @@ export class ExposureTracker implements Runnable {
       await clock.sleep(waitMs, AbortSignal.any([signal, this.woken.signal]));
       // What else comes in this turn is looked at together.
       await nextTurn();
-      const periodMs = Math.max(this.isUrgent ? 0 : LOOK_PERIOD_MS, tookMs < 1 ? 0 : tookMs / LOOK_SHARE);
+      const crowdedMs = Math.min(
+        Math.floor(this.keeper.byTask.size * LOOK_PERIOD_MS_PER_REPLICA),
+        CROWDED_LOOK_PERIOD_MS_MAX,
+      );
+      const periodMs = Math.max(this.isUrgent ? 0 : LOOK_PERIOD_MS, crowdedMs, tookMs < 1 ? 0 : tookMs / LOOK_SHARE);
       const restMs = this.lookedAtMs + periodMs - clock.monotonicMs();
       if (restMs > 0) await clock.sleep(restMs, signal);
     }
