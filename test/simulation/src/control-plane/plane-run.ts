@@ -2,7 +2,7 @@ import { SeededRandom } from '@skep/base';
 import type { Node, NodeAvailability } from '@skep/contracts';
 import { aCluster, aNetwork } from '@skep/objects/testing';
 import type { LogFields, Logger } from '@skep/ports';
-import type { StoreView } from '@skep/store';
+import { FEATURE_LEVEL_SUPPORTED, type StoreView } from '@skep/store';
 import {
   type Finding,
   Findings,
@@ -201,7 +201,7 @@ class PlaneRun {
       kind: 'network',
       object: aNetwork({ subnet: '10.64.0.0/25', gateway: '10.64.0.1' }),
     });
-    log.write({ action: 'create', kind: 'cluster', object: aCluster() });
+    log.write({ action: 'create', kind: 'cluster', object: aCluster({ featureLevel: FEATURE_LEVEL_SUPPORTED }) });
     const nodes = random.nextInt(2, 7);
     for (let at = 0; at < nodes; at += 1) this.machines.add();
     const services = random.nextInt(1, 4);

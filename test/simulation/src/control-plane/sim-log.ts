@@ -12,6 +12,7 @@ import {
   type CommitEvent,
   decodeTransaction,
   encodeTransaction,
+  FEATURE_LEVEL_SUPPORTED,
   Store,
   type StoreAction,
   toTransaction,
@@ -136,7 +137,16 @@ export class TermStore implements ReplicatedStore {
   }
 
   members(): readonly ManagerMember[] {
-    return [{ raftId: 'a1', nodeId: 'self', address: ADDRESS, voter: true, reachable: true, featureLevel: 1 }];
+    return [
+      {
+        raftId: 'a1',
+        nodeId: 'self',
+        address: ADDRESS,
+        voter: true,
+        reachable: true,
+        featureLevel: FEATURE_LEVEL_SUPPORTED,
+      },
+    ];
   }
 
   position(): RaftPosition {
