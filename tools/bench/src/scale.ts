@@ -107,9 +107,7 @@ function report({ nodes, tasks, constrained }: ScaleScenario, result: Outcome): 
     [
       'bytes per task',
       taskBytes,
-      Object.entries(taskBytes ?? {})
-        .map(([name, bytes]) => `${name} ${bytes.toFixed(0)}`)
-        .join(', '),
+      `log ${bytes(taskBytes?.log)}, assignments ${bytes(taskBytes?.assignments)}, snapshot ${bytes(taskBytes?.snapshot)}`,
     ],
     [
       'create to assigned, ten at a time',
@@ -144,6 +142,10 @@ function report({ nodes, tasks, constrained }: ScaleScenario, result: Outcome): 
 
 function ms(value = 0): string {
   return `${value.toFixed(value < 10 ? 1 : 0)} ms`;
+}
+
+function bytes(value = 0): string {
+  return value.toFixed(0);
 }
 
 function mib(value: number): string {
