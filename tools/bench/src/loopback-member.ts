@@ -31,7 +31,7 @@ export interface LoopbackMember {
 }
 
 /**
- * A Raft member with its log and event archive on disk, and the manager's own transport, gRPC with mutual TLS, on a loopback port.
+ * A Raft member with its log and event archive on disk, and the manager's gRPC transport on a loopback port.
  * `intercept` can watch or replace what the transport reports to the member.
  */
 export async function loopbackMember(

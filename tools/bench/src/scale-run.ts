@@ -292,8 +292,6 @@ if (unfinished === '' && followers.some(({ taskCount }) => taskCount !== store.v
 globalThis.gc?.();
 const { rss, heapUsed } = process.memoryUsage();
 const memory = { rssMiB: rss / MIB, rssMaxMiB: process.resourceUsage().maxRSS / 1024, heapMiB: heapUsed / MIB };
+const totals = { ...memory, ...log, unarchived: droppedCommits(), followers, contacts, unfinished };
 // The workers end with this process: there may be gigabytes on their way to them.
-process.stdout.write(
-  `${JSON.stringify({ ...result, ...memory, ...log, unarchived: droppedCommits(), followers, contacts, unfinished })}\n`,
-  () => process.exit(),
-);
+process.stdout.write(`${JSON.stringify({ ...result, ...totals })}\n`, () => process.exit());

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { MANAGER_NODE_OPTIONS } from './manager-node-options.ts';
-import type { LoopDelay, PhaseCost, ScaleResult, ScaleScenario, ScaleTotals } from './scale-scenario.ts';
+import type { LoopDelay, PhaseCost, ScaleResult, ScaleScenario, ScaleTotals, TaskBytes } from './scale-scenario.ts';
 
 const FOLLOWERS = 2;
 /** A run ends after this long, done or not. */
@@ -104,11 +104,7 @@ function report({ nodes, tasks, constrained }: ScaleScenario, result: Outcome): 
     ['create to assigned, all at once', place, `p50 ${ms(result.assignedP50Ms)}, p99 ${ms(result.assignedP99Ms)}`],
     ['all running', result.run, `${cost(result.run)}, event loop ${late(result.placeDelay)}`],
     ['CPU of a follower meanwhile', followers[0] && result.followerCpuMs, ms(result.followerCpuMs)],
-    [
-      'bytes per task',
-      taskBytes,
-      `log ${bytes(taskBytes?.log)}, assignments ${bytes(taskBytes?.assignments)}, snapshot ${bytes(taskBytes?.snapshot)}`,
-    ],
+    ['bytes per task', taskBytes, bytes(taskBytes)],
     [
       'create to assigned, ten at a time',
       result.single,
@@ -144,8 +140,8 @@ function ms(value = 0): string {
   return `${value.toFixed(value < 10 ? 1 : 0)} ms`;
 }
 
-function bytes(value = 0): string {
-  return value.toFixed(0);
+function bytes({ log = 0, assignments = 0, snapshot = 0 }: Partial<TaskBytes> = {}): string {
+  return `log ${log.toFixed(0)}, assignments ${assignments.toFixed(0)}, snapshot ${snapshot.toFixed(0)}`;
 }
 
 function mib(value: number): string {

@@ -11,7 +11,7 @@ export interface SentTasks {
   readonly specSources?: SpecSources | undefined;
 }
 
-/** Leaves out each spec that one of the `held` tasks, or an earlier one of `tasks`, has for the same service version. */
+/** Leaves out each spec that a `held` task, or an earlier one of `tasks`, has for the same service version. */
 export function omitKnownSpecs(tasks: readonly Task[], held: readonly Task[]): SentTasks {
   const known = new Map<string, Task[]>(tasks.map(({ serviceId }) => [serviceId, []]));
   for (const task of held) known.get(task.serviceId)?.push(task);

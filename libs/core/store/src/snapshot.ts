@@ -8,8 +8,8 @@ import type { ObjectKind, StoredObject, StoredObjects } from './types.ts';
 
 /**
  * Raised when lines are written in a way that an older program would misread; all are read. Format 2, from feature
- * level 2 on, carries the newest changes as well; format 3, from level 3 on, has them in patches; format 4, from level 8 on,
- * has each task spec once.
+ * level 2 on, carries the newest changes as well; format 3, from level 3 on, has them in patches; format 4, from level
+ * 8 on, has each task spec once.
  */
 const FORMAT_OF_OBJECTS = 1;
 const FORMAT_WITH_HISTORY = 2;

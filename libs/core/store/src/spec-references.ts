@@ -10,11 +10,11 @@ type AnyObject = StoredObjects[ObjectKind];
 export type WrittenObject = AnyObject | TaskWithoutSpec;
 
 /**
- * The specs of one snapshot, by service and spec version. A task whose spec is `null` has the spec that was last written
- * for its version. The writer and the reader each pass the same tasks through an instance, in the same order.
+ * The specs of one snapshot, by service and spec version. A task whose spec is `null` has the spec that was last
+ * written for its version. The writer and the reader each pass the same tasks through an instance, in the same order.
  *
- * A version does not determine the spec: an update that replaces no tasks keeps it. Specs are therefore compared, and by
- * content, so that the result does not depend on what a manager happens to share in memory.
+ * A version does not determine the spec: an update that replaces no tasks keeps it. Specs are therefore compared,
+ * and by content, so that the result does not depend on what a manager happens to share in memory.
  */
 export class SpecReferences {
   private readonly specs = new Map<string, TaskSpec>();

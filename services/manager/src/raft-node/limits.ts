@@ -36,8 +36,8 @@ export const READ_ROUNDS_MAX = 16;
 export const READ_RETRY_TICKS = 3;
 
 /**
- * A follower hears from its leader only when a whole message has arrived. This much fits HTTP/2's smallest window, so it
- * arrives in one round trip, which can take a busy leader 200 ms. A larger entry is sent alone.
+ * A follower hears from its leader only when a whole message has arrived. This much fits HTTP/2's smallest window, so
+ * it arrives in one round trip, which can take a busy leader 200 ms. A larger entry is sent alone.
  */
 export const ENTRIES_BYTES_PER_APPEND = 60 * 1024;
 export const INFLIGHT_APPENDS_MAX = 256;

@@ -65,7 +65,7 @@ describe('the queue to a member that has taken nothing yet', () => {
     await expect.poll(() => arrivedCount).toBe(keptCount);
   });
 
-  it("is sent in batches that fit HTTP/2's default window, so that the member hears from its leader meanwhile", async () => {
+  it("is sent in batches that fit HTTP/2's default window, so that the leader stays audible", async () => {
     const small = { ...append, entries: [{ ...entry, data: new Uint8Array(16 * 1024) }] };
     for (let count = 0; count < 30; count += 1) link.push(small);
     await expect.poll(() => arrivedCount).toBe(30);

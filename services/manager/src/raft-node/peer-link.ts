@@ -7,7 +7,7 @@ import { ENTRIES_BYTES_PER_APPEND } from './limits.ts';
 /** What waits for one peer. More means that it takes nothing in, and raft repeats what it finds missing. */
 const QUEUE_MESSAGES_MAX = 4096;
 const QUEUE_BYTES_MAX = 32 * 1024 * 1024;
-/** What goes into one gRPC message, unless one Raft message is larger. The peer reads none of a batch before its end. */
+/** What goes into one gRPC message, unless one Raft message is larger. The peer reads only whole batches. */
 const BATCH_MESSAGES_MAX = 256;
 const BATCH_BYTES_MAX = ENTRIES_BYTES_PER_APPEND;
 /** A raft message besides its entries. */
