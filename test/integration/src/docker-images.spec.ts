@@ -120,6 +120,19 @@ describe.skipIf(DOCKER === undefined || BUILDX === undefined)('images in the poo
     await must(['service', 'rm', 'app']);
   });
 
+  it("copies a build to a service's nodes before its update stops a task", async () => {
+    const [first, second] = [`${registry.open}/staged:1`, `${registry.open}/staged:2`];
+    await build(first, 'first');
+    await createService('staged', first, '--mode', 'global');
+    expect(await marksOf('staged', 3)).toEqual(['first', 'first', 'first']);
+    await build(second, 'second');
+    expect(await holders(second)).toHaveLength(1);
+    await pool.cluster.mustSwarmctl(['service', 'update', '--update-canary', '1', '--image', second, 'staged']);
+    expect((await marksOf('staged', 3)).sort()).toEqual(['first', 'first', 'second']);
+    expect(await holders(second)).toHaveLength(3);
+    await must(['service', 'rm', 'staged']);
+  });
+
   it('finds an image that was loaded into one engine, and copies it once for several tasks', async () => {
     const name = `${registry.open}/by-hand:1`;
     const id = await build(name, 'by hand', { engine: 'w2' });

@@ -193,7 +193,7 @@ export class SimWorker {
       managers: new ManagerList(MANAGERS),
       nodeRequests: { answer: async () => ({ error: 'nobody asks this in a simulation' }) },
       containers: { attachments: [], onChange: () => undefined },
-      describeMachine: async () => ({}),
+      describeMachine: async () => ({ prepullsImages: true }),
       descriptionChanged: new WakeSignal(clock),
       onDirectives: () => undefined,
       advertiseAddress: address,
