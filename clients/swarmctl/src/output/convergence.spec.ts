@@ -157,4 +157,15 @@ describe('movement', () => {
     );
     expect(steps).toEqual([true, true, true, false, false, false]);
   });
+
+  it('includes the pulls that an update waits for', () => {
+    const meter = new MovementMeter();
+    const updating = { ...service, updateStatus: { state: 'updating', startedAtMs: 5, message: '', prepulling: true } };
+    const reports = [{ orderedAtMs: 1, pulledBytes: 900 }, { pulledBytes: 7 }, { pulledBytes: 7 }, { done: true }];
+    const steps = reports.map((report) => {
+      const prepull = { orderedAtMs: 5, pulledBytes: 7, done: false, error: '', ...report };
+      return meter.moved(measure([task(1, { ...older, status: { state: 'running', prepull } })], updating));
+    });
+    expect(steps).toEqual([true, true, false, true]);
+  });
 });

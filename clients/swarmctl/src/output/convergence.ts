@@ -36,6 +36,8 @@ export interface ServiceProgress {
   readonly desiredCount: number;
   /** Tasks that run although their slot or spec is no longer desired. */
   readonly surplusCount: number;
+  /** Rises while nodes pull an update's image in advance: their bytes, plus one for each finished pull. */
+  readonly prepulled?: number;
   readonly isConverged: boolean;
   /** What holds the update up, or how it differs from what was asked; empty when there is nothing to say. */
   readonly remark: string;
@@ -75,9 +77,18 @@ export function measureProgress(snapshot: ServiceSnapshot): ServiceProgress {
     settledCount,
     desiredCount,
     surplusCount,
+    prepulled: prepullProgress(snapshot),
     isConverged: settledCount === desiredCount && surplusCount === 0,
     remark: remarkOn(service),
   };
+}
+
+function prepullProgress({ service, tasks }: ServiceSnapshot): number {
+  const orderedAtMs = service.updateStatus?.resumedAtMs ?? service.updateStatus?.startedAtMs;
+  return tasks
+    .flatMap(({ status }) => status.prepull ?? [])
+    .filter((report) => report.orderedAtMs === orderedAtMs)
+    .reduce((sum, { pulledBytes, done }) => sum + pulledBytes + Number(done), 0);
 }
 
 /** The managers' words on an update under way, where they say more than that. */
@@ -192,10 +203,13 @@ function isOverFor(state: TaskState, condition: RestartCondition): boolean {
 export class MovementMeter {
   private readonly bestRanks = new Map<string, number>();
   private leastSurplus = Number.POSITIVE_INFINITY;
+  private mostPrepulled = 0;
 
   /** True when the progress is better than all before it in some respect. */
   moved(progress: ServiceProgress): boolean {
-    let better = progress.surplusCount < this.leastSurplus;
+    const { prepulled = 0 } = progress;
+    let better = progress.surplusCount < this.leastSurplus || prepulled > this.mostPrepulled;
+    this.mostPrepulled = Math.max(this.mostPrepulled, prepulled);
     this.leastSurplus = Math.min(this.leastSurplus, progress.surplusCount);
     for (const place of progress.slots) {
       const rank = isTerminal(place.state) ? 0 : TASK_STATE_RANK[place.state];
@@ -209,6 +223,7 @@ export class MovementMeter {
   /** A new spec has been given meanwhile: everything starts again. */
   reset(): void {
     this.bestRanks.clear();
+    this.mostPrepulled = 0;
     this.leastSurplus = Number.POSITIVE_INFINITY;
   }
 }
