@@ -13,7 +13,8 @@ import type { Cluster } from '@skep/contracts';
  * 6. There are volumes.
  * 7. There are image names, records of standalone containers, volume pins, users, audit records and dashboard
  *    sessions.
- * 8. Tasks refer to their spec in the log (see InstantiateAction) and in snapshots (see SpecReferences).
+ * 8. Tasks refer to their spec in the log (see InstantiateAction) and in snapshots (see SpecReferences). Updates
+ *    pull their image first.
  */
 export const FEATURE_LEVEL_SUPPORTED = 8;
 
@@ -56,7 +57,7 @@ export const LEVEL_OF_REDIS_ARCHIVE = 7;
 export const LEVEL_OF_API_SOCKETS = 7;
 
 /** From this level on an update may wait for nodes to pull its image. */
-export const LEVEL_OF_PREPULLS = 7;
+export const LEVEL_OF_PREPULLS = 8;
 
 /** From this level on a task refers to its spec, in the log and in snapshots of format 4. */
 export const LEVEL_OF_SPEC_REFERENCES = 8;
