@@ -28,6 +28,7 @@ export async function benchCli(): Promise<void> {
       'node -e 0': [NODE, '-e', '0'],
       'swarmctl service ls': [...swarmctl, ...LIST],
       'swarmctl service ls (npm)': [NODE, NPM_LAUNCHER, ...swarmctl.slice(1), ...LIST],
+      'swarmctl service ls, no cache': ['env', 'NODE_DISABLE_COMPILE_CACHE=1', ...swarmctl, ...LIST],
       'docker service ls': [...docker, ...LIST],
       'swarmctl service create': [...swarmctl, ...CREATE, 'new', 'app:1'],
       'swarmctl service rm': [...swarmctl, 'service', 'rm', 'new'],
@@ -35,10 +36,11 @@ export async function benchCli(): Promise<void> {
       'docker service rm': [...docker, 'service', 'rm', 'new'],
       'swarmctl --help': [...swarmctl, '--help'],
     };
-    const medians = await timeInTurns(commands);
+    // A code cache of its own, which the warm-up fills.
+    const medians = await timeInTurns(commands, { XDG_CACHE_HOME: lab.host('skep').directory });
     for (const [name, ms] of medians) {
       const ratio = ms / (medians.get('node -e 0') ?? Number.NaN);
-      console.log(`  ${name.padEnd(26)} ${ms.toFixed(0).padStart(4)} ms   ${ratio.toFixed(2)} x node -e 0`);
+      console.log(`  ${name.padEnd(30)} ${ms.toFixed(0).padStart(4)} ms   ${ratio.toFixed(2)} x node -e 0`);
     }
   } finally {
     await lab.destroy();
@@ -46,12 +48,12 @@ export async function benchCli(): Promise<void> {
 }
 
 /** Each round runs every command once, so that a change in the machine's speed affects them all. */
-async function timeInTurns(commands: Readonly<Record<string, readonly string[]>>): Promise<Map<string, number>> {
+async function timeInTurns(commands: Readonly<Record<string, readonly string[]>>, env: Readonly<Record<string, string>>): Promise<Map<string, number>> {
   const runs = Object.entries(commands).map(([name, argv]) => ({ name, argv, timesMs: [] as number[] }));
   for (let round = -WARM_UP_ROUNDS; round < ROUNDS; round += 1) {
     for (const { argv, timesMs } of runs) {
       const startedAtMs = performance.now();
-      await mustRunCommand(argv);
+      await mustRunCommand(argv, { env });
       if (round >= 0) timesMs.push(performance.now() - startedAtMs);
     }
   }

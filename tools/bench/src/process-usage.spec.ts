@@ -6,6 +6,6 @@ it('counts the time of a process and of its ended children, whatever its name co
 });
 
 it('tells Pss from the lines that begin like it', () => {
-  const rollup = 'Rss:     3 kB\nPss_Dirty:     1 kB\nPss:     2 kB\nSwapPss:     0 kB\n';
-  expect(parseMemory(rollup)).toEqual({ rssBytes: 3_072, pssBytes: 2_048 });
+  const rollup = 'Rss:     3 kB\nPss_Dirty:     1 kB\nPss:     2 kB\nAnonymous:     1 kB\nSwapPss:     0 kB\n';
+  expect(parseMemory(rollup)).toEqual({ rssBytes: 3_072, pssBytes: 2_048, anonymousBytes: 1_024 });
 });

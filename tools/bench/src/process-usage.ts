@@ -9,6 +9,8 @@ export interface ProcessUsage {
   readonly rssBytes: number;
   /** Like RSS, but a page that several processes map is divided among them. */
   readonly pssBytes: number;
+  /** The part of RSS that is not a mapped file, so the kernel cannot drop it. */
+  readonly anonymousBytes: number;
 }
 
 /** The usage of a process and all its descendants. */
@@ -25,7 +27,7 @@ export function usageOfTree(pid: number): ProcessUsage {
 
 export function sumUsage(parts: readonly ProcessUsage[]): ProcessUsage {
   const sum = (key: keyof ProcessUsage): number => parts.reduce((total, part) => total + part[key], 0);
-  return { cpuMs: sum('cpuMs'), rssBytes: sum('rssBytes'), pssBytes: sum('pssBytes') };
+  return { cpuMs: sum('cpuMs'), rssBytes: sum('rssBytes'), pssBytes: sum('pssBytes'), anonymousBytes: sum('anonymousBytes') };
 }
 
 /** Adds utime, stime, cutime and cstime, fields 14 to 17 of /proc/PID/stat (proc_pid_stat(5)). */
@@ -37,5 +39,5 @@ export function parseCpuMs(stat: string): number {
 /** Reads /proc/PID/smaps_rollup. */
 export function parseMemory(rollup: string): Omit<ProcessUsage, 'cpuMs'> {
   const bytes = (key: string): number => Number(new RegExp(`^${key}: +(\\d+) kB$`, 'm').exec(rollup)?.[1]) * 1024;
-  return { rssBytes: bytes('Rss'), pssBytes: bytes('Pss') };
+  return { rssBytes: bytes('Rss'), pssBytes: bytes('Pss'), anonymousBytes: bytes('Anonymous') };
 }
