@@ -48,7 +48,10 @@ export async function benchCli(): Promise<void> {
 }
 
 /** Each round runs every command once, so that a change in the machine's speed affects them all. */
-async function timeInTurns(commands: Readonly<Record<string, readonly string[]>>, env: Readonly<Record<string, string>>): Promise<Map<string, number>> {
+async function timeInTurns(
+  commands: Readonly<Record<string, readonly string[]>>,
+  env: Readonly<Record<string, string>>,
+): Promise<Map<string, number>> {
   const runs = Object.entries(commands).map(([name, argv]) => ({ name, argv, timesMs: [] as number[] }));
   for (let round = -WARM_UP_ROUNDS; round < ROUNDS; round += 1) {
     for (const { argv, timesMs } of runs) {

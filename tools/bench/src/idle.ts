@@ -65,7 +65,8 @@ async function measure(
     const megabytes = (key: keyof ProcessUsage): string =>
       (median(series.map((usage) => usage[key])) / 1e6).toFixed(0).padStart(4);
     const share = ((series.at(-1)?.cpuMs ?? 0) - (series[0]?.cpuMs ?? 0)) / elapsedMs;
-    const memory = `RSS ${megabytes('rssBytes')} MB   PSS ${megabytes('pssBytes')} MB   anonymous ${megabytes('anonymousBytes')} MB`;
+    const resident = `RSS ${megabytes('rssBytes')} MB   PSS ${megabytes('pssBytes')} MB`;
+    const memory = `${resident}   anonymous ${megabytes('anonymousBytes')} MB`;
     console.log(`    ${names.join(' and ').padEnd(22)} ${memory}   ${(share * 100).toFixed(2)}% of a core`);
   }
 }

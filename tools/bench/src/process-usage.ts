@@ -27,7 +27,12 @@ export function usageOfTree(pid: number): ProcessUsage {
 
 export function sumUsage(parts: readonly ProcessUsage[]): ProcessUsage {
   const sum = (key: keyof ProcessUsage): number => parts.reduce((total, part) => total + part[key], 0);
-  return { cpuMs: sum('cpuMs'), rssBytes: sum('rssBytes'), pssBytes: sum('pssBytes'), anonymousBytes: sum('anonymousBytes') };
+  return {
+    cpuMs: sum('cpuMs'),
+    rssBytes: sum('rssBytes'),
+    pssBytes: sum('pssBytes'),
+    anonymousBytes: sum('anonymousBytes'),
+  };
 }
 
 /** Adds utime, stime, cutime and cstime, fields 14 to 17 of /proc/PID/stat (proc_pid_stat(5)). */

@@ -15,7 +15,7 @@ const SHARE_OF_WORKER = 0.5;
 /** From here on there is no such worker, or it can't. */
 const SHARE_OF_MANAGER = 0.85;
 const LOOK_PERIOD_MS = 60_000;
-/** How often a changed root is checked, and a certificate that is too old: the manager may not have read its log yet. */
+/** How often a new root or a certificate that is too old is checked: the manager may not have read its log yet. */
 const TICK_MS = 500;
 const CONFIRMATION_DEADLINE_MS = 2_000;
 
