@@ -59,7 +59,8 @@ describe('a channel', () => {
     const call = channel.client<CaMethods>('Ca').getRootCertificate({}, { deadlineMs: 60_000 });
     await expect(call).rejects.toMatchObject({
       code: 'unavailable',
-      message: expect.stringMatching(/^Cannot reach 127\.0\.0\.1:\d+: connect/) as unknown,
+      // A reconnect can reach the dying process's listener before the kernel closes it, and is then reset.
+      message: expect.stringMatching(/^Cannot reach 127\.0\.0\.1:\d+: .*ECONN(REFUSED|RESET)/) as unknown,
     });
 
     await startProcess(identity, port);
