@@ -173,6 +173,8 @@ it('admits each caller to the RPCs in the reference, and to no others', async ()
     Manager: [address, nodeOf(follower)],
     'Local socket': [`unix://${leader.socketPath}`],
   };
+  // The admin's calls start a root rotation. It waits for this worker, so that the certificates above stay valid.
+  await cluster.node('w1').kill();
   const columns = [];
   for (const [target, credentials] of Object.values(callers)) {
     const argv = [process.execPath, PROBE, target, ...(credentials ? [JSON.stringify(credentials)] : [])];
