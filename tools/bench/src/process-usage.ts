@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { childrenOf } from './processor-time.ts';
 
 /** USER_HZ is 100 on every architecture that Skep runs on. */
 const TICK_MS = 10;
@@ -19,10 +20,7 @@ export function usageOfTree(pid: number): ProcessUsage {
     cpuMs: parseCpuMs(readFileSync(`/proc/${pid}/stat`, 'utf8')),
     ...parseMemory(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8')),
   };
-  const children = readdirSync(`/proc/${pid}/task`).flatMap(
-    (thread) => readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8').match(/\d+/g) ?? [],
-  );
-  return sumUsage([own, ...children.map((child) => usageOfTree(Number(child)))]);
+  return sumUsage([own, ...childrenOf(pid).map(usageOfTree)]);
 }
 
 export function sumUsage(parts: readonly ProcessUsage[]): ProcessUsage {

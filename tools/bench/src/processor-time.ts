@@ -9,14 +9,16 @@ export function processorTimeMs(pids: readonly number[]): number {
 }
 
 function timeOf(pid: number): number {
-  let sumMs = 0;
-  for (const thread of readdirSync(`/proc/${pid}/task`)) {
-    const directory = `/proc/${pid}/task/${thread}`;
-    sumMs += parseSchedstatMs(readFileSync(`${directory}/schedstat`, 'utf8'));
-    const children = readFileSync(`${directory}/children`, 'utf8').trim();
-    if (children !== '') sumMs += processorTimeMs(children.split(' ').map(Number));
-  }
-  return sumMs;
+  const ownMs = readOfThreads(pid, 'schedstat').reduce((sum, text) => sum + parseSchedstatMs(text), 0);
+  return ownMs + processorTimeMs(childrenOf(pid));
+}
+
+export function childrenOf(pid: number): number[] {
+  return readOfThreads(pid, 'children').flatMap((text) => (text.match(/\d+/g) ?? []).map(Number));
+}
+
+function readOfThreads(pid: number, file: string): string[] {
+  return readdirSync(`/proc/${pid}/task`).map((thread) => readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'utf8'));
 }
 
 /** The first of three numbers is nanoseconds on a processor (Documentation/scheduler/sched-stats.rst). */

@@ -1,6 +1,7 @@
 import { compareText } from '@skep/base';
 import type { Node, RestartCondition, Service, Task, TaskState, UpdateStatus } from '@skep/contracts';
 import {
+  attemptStartedAtMs,
   isTerminal,
   meetsConstraint,
   parseConstraint,
@@ -84,7 +85,7 @@ export function measureProgress(snapshot: ServiceSnapshot): ServiceProgress {
 }
 
 function prepullProgress({ service, tasks }: ServiceSnapshot): number {
-  const orderedAtMs = service.updateStatus?.resumedAtMs ?? service.updateStatus?.startedAtMs;
+  const orderedAtMs = attemptStartedAtMs(service.updateStatus);
   return tasks
     .flatMap(({ status }) => status.prepull ?? [])
     .filter((report) => report.orderedAtMs === orderedAtMs)

@@ -224,4 +224,4 @@ export {
   validateRedisArchive,
 } from './redis-archive.ts';
 export { changedFields } from './changed-fields.ts';
-export { hasFormerImage, prepullOrderOf } from './prepull.ts';
+export { attemptStartedAtMs, hasFormerImage, prepullOrderOf } from './prepull.ts';

@@ -1,5 +1,10 @@
-import type { PrepullOrder, Service, Task } from '@skep/contracts';
+import type { PrepullOrder, Service, Task, UpdateStatus } from '@skep/contracts';
 import { isTerminal } from './task-state.ts';
+
+/** When an update started or was last resumed. It also identifies the update's orders to pull. */
+export function attemptStartedAtMs(status: UpdateStatus | undefined): number {
+  return status?.resumedAtMs ?? status?.startedAtMs ?? 0;
+}
 
 /** Whether the task is meant to run, from an image other than the one that its service has now. */
 export function hasFormerImage(service: Service, task: Task): boolean {
@@ -18,6 +23,6 @@ export function prepullOrderOf(service: Service, task: Task): PrepullOrder | und
     taskId: task.id,
     serviceId: service.id,
     image: service.spec.task.container.image,
-    orderedAtMs: status.resumedAtMs ?? status.startedAtMs,
+    orderedAtMs: attemptStartedAtMs(status),
   };
 }

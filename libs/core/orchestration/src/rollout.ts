@@ -1,5 +1,6 @@
 import type { Task } from '@skep/contracts';
 import {
+  attemptStartedAtMs,
   type ResolvedUpdateConfig,
   resolveRestartPolicy,
   resolveStopGracePeriodMs,
@@ -36,7 +37,7 @@ export class Rollout {
     this.isRollback = updateStatus?.state === 'rollback-started';
     this.config = resolveUpdateConfig(this.isRollback ? spec.rollback : spec.update);
     this.startedAtMs = updateStatus?.startedAtMs ?? 0;
-    this.resumedAtMs = updateStatus?.resumedAtMs ?? this.startedAtMs;
+    this.resumedAtMs = attemptStartedAtMs(updateStatus);
   }
 
   /** Whether only canaries are changed for now. */

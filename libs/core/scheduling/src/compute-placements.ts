@@ -116,8 +116,8 @@ class SchedulingRun {
     let canMakeRoom = true;
     for (const task of tasks) {
       if (this.isFull) return;
-      // What refuses one refuses all that follow, so the nodes are asked once.
       const place = (candidate: Candidate): void => this.place(task, candidate);
+      // What refuses one refuses all that follow, so the nodes are asked once.
       const taken = refusal === undefined ? group.take(place, this.nodeWithImage(task)) : undefined;
       if (taken !== undefined) continue;
       refusal ??= this.refusal(first, filters);

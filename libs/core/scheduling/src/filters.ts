@@ -121,13 +121,19 @@ const meetsConstraints: FilterMaker = (task) => {
   };
 };
 
-/** Whether the node has one of an image's platforms. Whatever either of them leaves open matches everything. */
+/** Whether the node has one of an image's platforms. An image without any fits every node. */
 export function hasAnyPlatform(node: Node, platforms: readonly Platform[]): boolean {
+  return platforms.length === 0 || hasCanonicalPlatform(node, platforms.map(canonicalPlatform));
+}
+
+/** Whatever the node or a platform leaves open matches everything. */
+function hasCanonicalPlatform(node: Node, platforms: readonly Platform[]): boolean {
   const own = canonicalPlatform(node.description?.platform ?? { os: '', architecture: '' });
-  const matches = ({ os, architecture }: Platform): boolean =>
-    (os === '' || own.os === '' || os === own.os) &&
-    (architecture === '' || own.architecture === '' || architecture === own.architecture);
-  return platforms.length === 0 || platforms.map(canonicalPlatform).some(matches);
+  return platforms.some(
+    ({ os, architecture }) =>
+      (os === '' || own.os === '' || os === own.os) &&
+      (architecture === '' || own.architecture === '' || architecture === own.architecture),
+  );
 }
 
 function canonicalPlatform({ os, architecture }: Platform): Platform {
@@ -139,7 +145,7 @@ const hasPlatform: FilterMaker = (task) => {
   if (wanted.length === 0) return undefined;
   return {
     code: 'platform',
-    accepts: ({ node }) => hasAnyPlatform(node, wanted),
+    accepts: ({ node }) => hasCanonicalPlatform(node, wanted),
     explain: (count) => `unsupported platform on ${nodes(count)}`,
     detail: () => `unsupported platform: ${wanted.map((one) => `${one.os}/${one.architecture}`).join(' or ')} required`,
   };

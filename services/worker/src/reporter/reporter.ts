@@ -5,7 +5,7 @@ import type { TaskStatus, TaskStatusUpdate } from '@skep/contracts';
  */
 export const REPORT_BATCH_MAX = 2_000;
 /** An engine's complaint can be long; its beginning says what is wrong. */
-const ERROR_LENGTH_MAX = 1_000;
+export const ERROR_LENGTH_MAX = 1_000;
 
 /**
  * What the managers should know of this node's tasks: the newest status of each, and which of them they have not been

@@ -2,10 +2,8 @@ import { AssertionError } from '@skep/base';
 import type { PrepullOrder, PrepullStatus } from '@skep/contracts';
 import { type Clock, EngineError, type Logger } from '@skep/ports';
 import { retryDelayMs } from '@skep/task-machine';
+import { ERROR_LENGTH_MAX } from '../reporter/reporter.ts';
 import { type ImageDependencies, PULL_ATTEMPTS_MAX, PULL_NEWS_PERIOD_MS, prepareImage } from './prepare-image.ts';
-
-/** The error becomes part of the update's status; its beginning says what is wrong. */
-const ERROR_LENGTH_MAX = 1_000;
 
 export interface PrepullerDependencies extends ImageDependencies {
   readonly clock: Clock;
