@@ -116,6 +116,34 @@ describe.skipIf(DOCKER === undefined)('standalone containers on the pool', () =>
     expect(await docker(`run --rm -v data:/d ${on('w2')} ${IMAGE} ls /d`)).toBe('');
   });
 
+  describe("for the client's next call, a container that has ended", () => {
+    // Each container outlives the answer to its start, so that the cluster has recorded it as running.
+    const runOnce = (options: string) => docker(`run --rm ${on('w3')} ${options} ${IMAGE} sleep 0.6`);
+
+    it('has released its volume', async () => {
+      await runOnce('-v brief:/d');
+      await docker('volume rm brief');
+      await docker(`create -v brief:/d ${on('w2')} ${IMAGE}`);
+    });
+
+    it('has released its reservation', async () => {
+      const { NCPU } = JSON.parse((await engineOf('w3').request('GET', '/info')).body);
+      for (let run = 0; run < 3; run += 1) await runOnce(`--cpus ${NCPU}`);
+      await docker(`run -d --name busy --cpus ${NCPU} ${on('w3')} ${IMAGE}`);
+      await docker('kill busy');
+      await runOnce(`--cpus ${NCPU}`);
+    });
+
+    it('has released its network and its port', async () => {
+      await docker('network create brief');
+      await runOnce('--network brief');
+      await docker('network rm brief');
+      await runOnce('-p 8083:80');
+      await docker(`service create --detach --no-resolve-image --name next --replicas 0 -p 8083:80 ${IMAGE}`);
+      await docker('service rm next');
+    });
+  });
+
   it('places a container with the one it depends on, and a bind mount on the node that took the call', async () => {
     await docker(`run -d --name base -h base -v /scratch ${on('w3')} ${IMAGE}`);
     await docker('exec base touch /scratch/mark');

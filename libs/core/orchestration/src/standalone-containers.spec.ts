@@ -49,13 +49,13 @@ describe('reconciling a standalone container', () => {
     expect(reconciled({ ...record, state: 'abandoned', name: '' })).toBe('remove');
   });
 
-  it('drops the pin of a volume that is gone, unless it is new or in use', () => {
-    const pins = ['present', 'used', 'new', 'gone'].map((id) => {
+  it('drops the pin of a volume that is gone, unless it is being created or in use', () => {
+    const pins = ['present', 'used', 'new', 'new and released', 'gone'].map((id) => {
       return {
         id,
         nodeId: record.nodeId,
-        unused: false,
-        meta: { ...record.meta, updatedAtMs: id === 'new' ? 90_000 : 0 },
+        unused: id === 'new' || id === 'gone',
+        meta: { ...record.meta, updatedAtMs: id.startsWith('new') ? 90_000 : 0 },
       };
     });
     const changes = reconcilePins(
@@ -64,6 +64,8 @@ describe('reconciling a standalone container', () => {
       new Set(['present']),
       100_000,
     );
-    expect(changes.flatMap(({ actions }) => actions)).toEqual([{ action: 'remove', kind: 'pin', id: 'gone' }]);
+    expect(changes.flatMap(({ actions }) => actions)).toEqual(
+      ['new and released', 'gone'].map((id) => ({ action: 'remove', kind: 'pin', id })),
+    );
   });
 });

@@ -2,7 +2,7 @@ import type { StandaloneContainer, StandaloneState, VolumePin } from '@skep/cont
 import { deepEqual } from '@skep/objects';
 import type { Change, StoreView } from '@skep/store';
 
-/** Time for the engine to create a volume after its pin was written. */
+/** Time for a "volume create" to reach the engine. The pin of a container's volume is held by its record instead. */
 const PIN_GRACE_MS = 30_000;
 
 /** A container as its engine reports it. */
@@ -59,14 +59,16 @@ export function reconcileContainer(
   return deepEqual(object, record) ? undefined : containerUpdateOf(object);
 }
 
-/** Removes the pins of volumes that are not among `present` on their node, unless they are new or in use. */
+/** Removes the pins of volumes that are not among `present` on their node, unless they are being created or in use. */
 export function reconcilePins(
   view: StoreView,
   pins: readonly VolumePin[],
   present: ReadonlySet<string>,
   nowMs: number,
 ): Change[] {
-  const gone = pins.filter(({ id, meta }) => !present.has(id) && meta.updatedAtMs + PIN_GRACE_MS <= nowMs);
+  const gone = pins.filter(
+    ({ id, unused, meta }) => !present.has(id) && !(unused && nowMs < meta.updatedAtMs + PIN_GRACE_MS),
+  );
   return unpin(view, gone);
 }
 

@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { splice } from '@skep/adapter-grpc';
 import type { EngineRequest, EngineResponse, NodeEngine } from '../pool/node-engine.ts';
@@ -41,8 +42,15 @@ export async function forward(
   });
 }
 
-/** Sends an engine's response to the client, with back-pressure. After a 101 it relays bytes both ways. */
-export async function relay(call: DockerCall, { message, upgraded }: EngineResponse): Promise<void> {
+/**
+ * Sends an engine's response to the client, with back-pressure. After a 101 it relays bytes both ways. With
+ * `beforeBody`, the head is sent at once, and the body when it is complete and that function has run.
+ */
+export async function relay(
+  call: DockerCall,
+  { message, upgraded }: EngineResponse,
+  beforeBody?: () => Promise<void>,
+): Promise<void> {
   call.conclude(message.statusCode ?? 500);
   if (upgraded !== undefined) {
     if (call.upgrade === undefined) return void upgraded.destroy();
@@ -58,7 +66,14 @@ export async function relay(call: DockerCall, { message, upgraded }: EngineRespo
   }
   // "docker run" waits for the head of /wait before it starts the container.
   response.writeHead(message.statusCode ?? 500, forwardedHeaders(message.headers)).flushHeaders();
-  await pipeline(message, response).catch(() => response.destroy());
+  const body = beforeBody === undefined ? message : heldBack(message, beforeBody);
+  await pipeline(body, response).catch(() => response.destroy());
+}
+
+async function* heldBack(message: IncomingMessage, until: () => Promise<void>): AsyncGenerator<Buffer> {
+  const body = await buffer(message);
+  await until();
+  yield body;
 }
 
 function hasBody({ method }: DockerCall, { statusCode }: IncomingMessage): boolean {

@@ -1,7 +1,7 @@
 import type { PlaceContainerRequest } from '@skep/contracts';
 import { aCluster, aContainer, aNetwork, aNode, anId } from '@skep/objects/testing';
 import { LEVEL_OF_CONTAINERS } from '@skep/store';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { aCall, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
 import { type ContainerDependencies, createContainerHandlers } from './container-handlers.ts';
 
@@ -24,7 +24,7 @@ function fixture(featureLevel = LEVEL_OF_CONTAINERS, answer: 'silent' | 'gone' =
       { ...lists, name: '', spec, logDriver: '', foundVolumes: [], entryNodeId: '', ...request },
       call,
     );
-  return { store, clock, handlers, place };
+  return { store, clock, engines, handlers, place };
 }
 
 describe('the records of standalone containers', () => {
@@ -71,6 +71,36 @@ describe('the records of standalone containers', () => {
     expect((await failureOf(to('second', false))).message).toContain('volume "data", which is on first');
     expect((await to('second', true)).movedVolumes).toMatchObject([{ id: 'data', nodeId: anId('self') }]);
     expect((await failureOf(to('first', true))).message).toContain('volume "data", which is on second');
+  });
+
+  it.each([
+    ['gone', false, []],
+    ['gone', true, ['data']],
+    ['silent', false, ['data']],
+  ] as const)("after a volume's removal, with its container %s and leased %s, pin %j", async (answer, leased, pins) => {
+    const { place, handlers, store, clock } = fixture(LEVEL_OF_CONTAINERS, answer);
+    await place({ name: 'once', spec: { ...spec, volumes: ['data'] } });
+    if (!leased) clock.pass(30_000);
+    await handlers.unpinVolumes({ names: ['data'] }, call);
+    expect(store.view.list('pin').map(({ id }) => id)).toEqual(pins);
+  });
+
+  it('end as the engine last reported, when a settle with an older answer is written first', async () => {
+    const { place, handlers, engines, store } = fixture(LEVEL_OF_CONTAINERS, 'gone');
+    const { id } = (await place({ name: 'once' })).container;
+    const running = { kind: 'answer', value: { id: 'c1', name: 'once', state: 'running', networks: [] } };
+    const earlier = Promise.withResolvers();
+    vi.spyOn(engines, 'inspect')
+      .mockImplementationOnce(() => earlier.promise)
+      .mockImplementationOnce(async () => {
+        earlier.resolve(running);
+        await first;
+        return { kind: 'answer', value: undefined };
+      });
+    const first = handlers.settleContainer({ id, containerId: 'c1' }, call);
+    await handlers.settleContainer({ id, containerId: 'c1' }, call);
+    expect((await first).container.state).toBe('running');
+    expect(store.view.list('container')).toEqual([]);
   });
 
   it('route a fixed address to one node', async () => {

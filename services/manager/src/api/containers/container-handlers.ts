@@ -40,7 +40,7 @@ export function createContainerHandlers(dependencies: Dependencies): RpcHandlers
 
     leaseContainer: async (request, context) => {
       const plan = (view: StoreView): Change => planLease(view, request, clock.wallTimeMs());
-      await records.reserve(context, (view) => planOf(plan(view)));
+      await records.reserve(context, (view) => planOf(plan(view), undefined));
       // A service that takes the same port does not wait for this write. The caller settles after a refusal.
       if (request.start) plan(dependencies.store.view);
       return {};
@@ -58,7 +58,7 @@ export function createContainerHandlers(dependencies: Dependencies): RpcHandlers
       records.write(context, (view) => {
         const record = recordOf(view, id);
         const spec = { ...record.spec, volumes: [] };
-        return planOf(containerUpdateOf({ ...record, spec, state: 'abandoned', name: '', formerName: '' }));
+        return planOf(containerUpdateOf({ ...record, spec, state: 'abandoned', name: '', formerName: '' }), {});
       }),
 
     listContainers: async (request, context) => {
@@ -77,12 +77,14 @@ export function createContainerHandlers(dependencies: Dependencies): RpcHandlers
         return { kind: 'change', change, result: (commit) => ({ volume: objectIn(commit, 'pin', name) }) };
       }),
 
-    unpinVolumes: ({ names }, context) =>
-      records.write(context, (view) => {
+    unpinVolumes: async ({ names }, context) => {
+      await records.reconcileUsersOf(names, context);
+      return records.write(context, (view) => {
         const pins = [...new Set(names)].flatMap((name) => view.get('pin', name) ?? []);
         const changes = unpin(view, pins);
-        return planOf(changes.length === 0 ? undefined : joinChanges(changes));
-      }),
+        return planOf(changes.length === 0 ? undefined : joinChanges(changes), {});
+      });
+    },
   };
 }
 
@@ -119,11 +121,20 @@ class ContainerRecords {
       } catch (error) {
         if (!(error instanceof HeldByContainer)) throw error;
         const { holder } = error;
-        if (asked.has(holder.id) || holder.leasedUntilMs > this.dependencies.clock.wallTimeMs()) throw error;
+        if (asked.has(holder.id) || this.isLeased(holder)) throw error;
         asked.add(holder.id);
         await this.reconcile(holder, context);
       }
     }
+  }
+
+  /** A container that removed itself a moment ago still has its record, which would keep its volumes pinned. */
+  async reconcileUsersOf(volumes: readonly string[], context: CallContext): Promise<void> {
+    const names = new Set(volumes);
+    const users = (await this.access.read(context))
+      .list('container')
+      .filter((record) => !this.isLeased(record) && record.spec.volumes.some((name) => names.has(name)));
+    await Promise.all(users.map((record) => this.reconcile(record, context)));
   }
 
   async settle(record: StandaloneContainer, context: CallContext): Promise<void> {
@@ -155,14 +166,22 @@ class ContainerRecords {
     const reference = record.containerId || record.name;
     const answer = reference === '' ? undefined : await engines.inspect(record.nodeId, reference, context.signal);
     const found = answer?.kind === 'answer' ? answer.value : undefined;
-    await this.write(context, (view) => {
-      if (view.get('container', record.id)?.meta.versionIndex !== record.meta.versionIndex) return planOf(undefined);
+    const newer = await this.write<StandaloneContainer | undefined>(context, (view) => {
+      const current = view.get('container', record.id);
+      if (current?.meta.versionIndex !== record.meta.versionIndex) return planOf(undefined, current);
       // The container ID is kept for the reconciler, which takes over when the node answers again.
-      if (answer?.kind === 'silent') return planOf(record.leasedUntilMs === 0 ? undefined : containerUpdateOf(record));
+      if (answer?.kind === 'silent')
+        return planOf(record.leasedUntilMs === 0 ? undefined : containerUpdateOf(record), undefined);
       const observed = observedOf(view, record, found === undefined ? [] : [found]);
-      return planOf(reconcileContainer(view, record, observed, clock.wallTimeMs()));
+      return planOf(reconcileContainer(view, record, observed, clock.wallTimeMs()), undefined);
     });
+    // The other writer may have asked the engine before this call did.
+    if (newer !== undefined && !this.isLeased(newer)) return this.reconcile(newer, context);
     return answer?.kind === 'silent' ? 'silent' : found;
+  }
+
+  private isLeased(record: StandaloneContainer): boolean {
+    return record.leasedUntilMs > this.dependencies.clock.wallTimeMs();
   }
 }
 
@@ -182,6 +201,6 @@ function attachmentsOf(
   };
 }
 
-function planOf(change: Change | undefined): WritePlan<Record<string, never>> {
-  return change === undefined ? { kind: 'unchanged', result: {} } : { kind: 'change', change, result: () => ({}) };
+function planOf<T>(change: Change | undefined, result: T): WritePlan<T> {
+  return change === undefined ? { kind: 'unchanged', result } : { kind: 'change', change, result: () => result };
 }

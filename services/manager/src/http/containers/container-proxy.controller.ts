@@ -13,7 +13,7 @@ export class ContainerProxyController {
     return this.forward(call, reference);
   }
 
-  @Post(['kill', 'pause', 'unpause', 'wait', 'attach', 'resize'])
+  @Post(['pause', 'unpause', 'attach', 'resize'])
   post(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     return this.forward(call, reference);
   }

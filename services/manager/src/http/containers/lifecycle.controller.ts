@@ -27,9 +27,21 @@ export class LifecycleController {
     await relay(call, await this.records.during(record, { start: true }, call, () => send(call, located)));
   }
 
-  @Post(['stop', 'update'])
+  @Post(['stop', 'kill', 'update'])
   async change(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     await this.sendAndSettle(call, await this.locator.container(reference, call));
+  }
+
+  /** The body tells the client that the container has ended. "docker run" exits when it arrives. */
+  @Post('wait')
+  async wait(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
+    const located = await this.locator.container(reference, call);
+    await relay(call, await send(call, located), async () => {
+      const record = await this.records.of(located.id, call);
+      // Settling would end the lease of a restart, and free the ports that it is about to use.
+      const mayRunAgain = record?.leasedUntilMs !== 0 && call.query.get('condition') !== 'removed';
+      if (!mayRunAgain) await this.records.settle(record, call);
+    });
   }
 
   @Post('rename')
