@@ -221,6 +221,37 @@ it("takes a removed task's output only from its node, and shows it only to its s
   expect([seenBy(), seenBy('shop'), seenBy('other')]).toEqual([1, 1, 0]);
 });
 
+it('counts as dropped only the last lines that the external archive does not have from the full log', async () => {
+  const { store, parts, observer, openArchive } = setUp();
+  const task = aTask({ nodeId: 'n1' });
+  store.seed({ action: 'create', kind: 'task', object: task });
+  const tasks = new TaskDirectory(store);
+  const lead = () => new OutputIntake({ ...parts, tasks, onStored: () => undefined }).handlers();
+  const call = aCall({ caller: { kind: 'certificate', role: 'worker', nodeId: 'n1' } });
+  const lines = [1, 2, 3].map((positionMs) => ({ ...LINE, positionMs }));
+  const [first, second] = [openArchive(), openArchive()];
+  const droppedBy = async (intake) => {
+    const append = vi.spyOn(parts.archives.external, 'append').mockRejectedValue(new Error('down'));
+    observer.observeArchiveDrop.mockClear();
+    await intake.appendOutput({ taskId: task.id, lines, isLast: true }, call);
+    await vi.waitFor(() => expect(observer.observeArchiveDrop).toHaveBeenCalledOnce(), WAIT);
+    append.mockRestore();
+    return observer.observeArchiveDrop.mock.calls[0];
+  };
+  await parts.archives.use(first);
+  const intake = lead();
+  await intake.appendOutput({ taskId: task.id, lines: lines.slice(0, 2), isLast: false }, call);
+  expect(await droppedBy(intake)).toEqual(['logs', 1]);
+
+  const successor = lead();
+  await successor.getOutputPosition({ taskId: task.id }, call);
+  expect(await droppedBy(successor)).toEqual(['logs', 1]);
+
+  await intake.appendOutput({ taskId: task.id, lines, isLast: false }, call);
+  await parts.archives.use(second);
+  expect(await droppedBy(intake)).toEqual(['logs', 3]);
+});
+
 it('reads the entries that it wrote, and skips malformed ones', async () => {
   const entry = encodeLine(LINE);
   expect(parseLine(entry)).toEqual(LINE);

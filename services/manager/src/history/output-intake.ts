@@ -2,6 +2,7 @@ import type { AppendOutputRequest, TaskOutputMethods } from '@skep/contracts';
 import {
   type Archive,
   type ArchiveBatch,
+  type ArchivePosition,
   type ArchiveStream,
   type CallContext,
   comparePositions,
@@ -17,6 +18,8 @@ import type { TaskDirectory } from './task-directory.ts';
 const APPENDS_MAX = 128;
 /** Twice what a worker sends at most. */
 const REQUEST_BYTES_MAX = 512 * 1024;
+/** Tasks whose position is remembered. Those of a lost node never end, so the least recently written are forgotten. */
+const POSITIONS_MAX = 50_000;
 
 export interface OutputIntakeDependencies extends ArchiveFeedsDependencies {
   readonly tasks: Pick<TaskDirectory, 'find'>;
@@ -28,6 +31,8 @@ export interface OutputIntakeDependencies extends ArchiveFeedsDependencies {
 export class OutputIntake {
   private readonly parts: OutputIntakeDependencies;
   private readonly appendCounts = { embedded: 0, external: 0 };
+  /** By task: the newest line that an external archive is known to have. */
+  private readonly positions = new WeakMap<Archive, Map<string, ArchivePosition>>();
 
   constructor(parts: OutputIntakeDependencies) {
     this.parts = parts;
@@ -55,29 +60,51 @@ export class OutputIntake {
       },
       getOutputPosition: async ({ taskId }, context) => {
         const stream = this.streamOf(taskId, context);
-        const [newest] = await this.useExternal((archive, signal) =>
-          archive.read(stream, { newestFirst: true, limit: 1 }, signal),
-        );
-        return { positionMs: newest?.position[0] ?? 0 };
+        return this.useExternal(async (archive, signal) => {
+          const [newest] = await archive.read(stream, { newestFirst: true, limit: 1 }, signal);
+          this.notePosition(archive, taskId, newest?.position);
+          return { positionMs: newest?.position[0] ?? 0 };
+        });
       },
       appendOutput: async (request, context) => {
         const batch = toBatch(this.streamOf(request.taskId, context), request);
-        if (request.isLast) await this.storeLast(batch, context.signal);
-        else await this.useExternal((archive, signal) => archive.append([batch], signal));
+        if (request.isLast) await this.storeLast(request.taskId, batch, context.signal);
+        else await this.storeFull(request.taskId, batch);
         return {};
       },
     };
   }
 
+  private storeFull(taskId: string, batch: ArchiveBatch): Promise<void> {
+    return this.useExternal(async (archive, signal) => {
+      await archive.append([batch], signal);
+      this.notePosition(archive, taskId, batch.entries.at(-1)?.position);
+    });
+  }
+
   /** The node is not kept waiting for the external archive: it has other tasks' last output to send. */
-  private async storeLast(batch: ArchiveBatch, signal: AbortSignal): Promise<void> {
+  private async storeLast(taskId: string, batch: ArchiveBatch, signal: AbortSignal): Promise<void> {
     const { embedded, archives, observer, onStored } = this.parts;
     await this.limited('embedded', () => embedded.append([batch], signal));
     onStored();
     if (archives.external === undefined) return;
+    const positions = this.positions.get(archives.external);
+    const newest = positions?.get(taskId) ?? [0, 0];
+    positions?.delete(taskId);
+    // The last output repeats the end of the full log. Only what goes beyond that can be dropped.
+    const count = batch.entries.filter(({ position }) => comparePositions(position, newest) > 0).length;
     this.useExternal((archive, inTime) => archive.append([batch], inTime)).catch(() =>
-      observer.observeArchiveDrop('logs', batch.entries.length),
+      observer.observeArchiveDrop('logs', count),
     );
+  }
+
+  private notePosition(archive: Archive, taskId: string, position: ArchivePosition | undefined): void {
+    if (position === undefined) return;
+    const positions = this.positions.get(archive) ?? new Map<string, ArchivePosition>();
+    this.positions.set(archive, positions);
+    positions.delete(taskId);
+    positions.set(taskId, position);
+    if (positions.size > POSITIONS_MAX) positions.delete(positions.keys().next().value ?? '');
   }
 
   private async useExternal<T>(use: (archive: Archive, signal: AbortSignal) => Promise<T>): Promise<T> {
