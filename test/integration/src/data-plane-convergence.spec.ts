@@ -99,7 +99,11 @@ describe('the data plane of a node', () => {
     const reachesNew = async (old: NodeNetwork[], damage: (typeof DAMAGES)[number], wanted: NodeNetwork[]) => {
       await apply(old);
       await expect.poll(devices, { timeout: 15_000 }).toEqual(devicesFor(old));
-      for (const line of damage(old[0]?.networkId ?? '')) await ip(line);
+      const inflict = async () => {
+        for (const line of damage(old[0]?.networkId ?? '')) await ip(line);
+      };
+      // The agent and the engine may still be at work, and create a deleted bridge before the test replaces it.
+      await eventually(inflict, { timeoutMs: 15_000, what: 'the damage' });
       await apply(wanted);
       await node.ask({ do: 'resynchronise' });
       await expect.poll(devices, { timeout: 15_000 }).toEqual(devicesFor(wanted));
