@@ -63,6 +63,8 @@ export class RpcChannel {
   private link: Link;
   /** One in the making, that takes the place of `link` once it is ready. */
   private successor: Link | undefined;
+  /** Replaced ones that still have running calls. */
+  private readonly draining = new Set<Link>();
   private currentState: ChannelState = 'idle';
   private unreadyTimer: NodeJS.Timeout | undefined;
 
@@ -99,7 +101,10 @@ export class RpcChannel {
     return () => this.listeners.delete(listener);
   }
 
-  /** Calls back when new calls have moved to another connection. Open streams stay on the old one until they end. */
+  /**
+   * Calls back when new calls have moved to another connection. Open streams stay on the old one until they end, unless
+   * the roots have changed.
+   */
   onReplacement(listener: () => void): void {
     this.replacementListeners.add(listener);
   }
@@ -132,7 +137,7 @@ export class RpcChannel {
     });
   }
 
-  /** Closes the connection once running calls have ended; new calls are refused. */
+  /** Refuses new calls and closes the connection. Running calls have until the next keepalive ping to end. */
   close(): void {
     if (this.currentState === 'closed') return;
     clearTimeout(this.unreadyTimer);
@@ -140,7 +145,7 @@ export class RpcChannel {
     this.successor?.close();
     this.successor = undefined;
     this.pipe?.release();
-    this.link.close();
+    for (const link of [this.link, ...this.draining]) link.close();
     this.report('closed');
     this.listeners.clear();
   }
@@ -183,7 +188,15 @@ export class RpcChannel {
     this.successor = undefined;
     this.pipe?.release();
     for (const listener of this.replacementListeners) listener();
-    old.close();
+    if (this.currentState === 'ready') {
+      this.draining.add(old);
+      old.drain(() => this.draining.delete(old));
+    } else {
+      // Calls that wait for a connection that is not coming must fail.
+      old.close();
+    }
+    // A server that was verified with a former root may have been an impostor with that root's key.
+    for (const link of this.draining) if (link.rootsPem !== this.link.rootsPem) link.close();
   }
 
   private dropSuccessor(): void {
@@ -226,13 +239,30 @@ const STATES: Readonly<Record<connectivityState, ChannelState>> = {
 /** A client of grpc-js, with the state of its connection. */
 class Link {
   readonly client: Client;
-  private closed = false;
+  /** What a node trusted when it opened the link. */
+  readonly rootsPem: string | undefined;
+  private isObserved = true;
+  private callCount = 0;
+  /** Present while it drains. */
+  private onClosed: (() => void) | undefined;
 
   constructor(address: string, options: RpcChannelOptions) {
+    const { credentials } = options;
+    this.rootsPem = credentials instanceof NodeCredentials ? credentials.identity.rootCertificatePem : undefined;
     this.client = new Client(
       [targetOf(address), ...(options.fallbackAddresses ?? [])].join(','),
       linkCredentials(options),
-      linkOptions(options),
+      {
+        ...linkOptions(options),
+        callInvocationTransformer: (invocation) => {
+          this.callCount += 1;
+          invocation.call.once('status', () => {
+            this.callCount -= 1;
+            if (this.callCount === 0 && this.onClosed !== undefined) this.close();
+          });
+          return invocation;
+        },
+      },
     );
   }
 
@@ -241,7 +271,7 @@ class Link {
   }
 
   observe(keepConnected: boolean, listener: (state: ChannelState) => void): void {
-    if (this.closed) return;
+    if (!this.isObserved) return;
     const channel = this.client.getChannel();
     const state = channel.getConnectivityState(keepConnected);
     channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, () => {
@@ -251,8 +281,20 @@ class Link {
     listener(STATES[state]);
   }
 
+  /**
+   * Closes when no call is running. grpc-js would let them run on after a close, but Node refuses its next keepalive
+   * ping on the closing HTTP/2 session, and grpc-js then drops the connection with all its calls.
+   */
+  drain(onClosed: () => void): void {
+    this.isObserved = false;
+    this.onClosed = onClosed;
+    if (this.callCount === 0) this.close();
+  }
+
   close(): void {
-    this.closed = true;
+    this.isObserved = false;
+    this.onClosed?.();
+    this.onClosed = undefined;
     this.client.close();
   }
 }

@@ -1,10 +1,12 @@
+import { Client } from '@grpc/grpc-js';
 import type { CaMethods, ControlMethods, DispatcherMethods, RaftMethods, SessionRequest } from '@skep/contracts';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createPki } from '../testing/pki.ts';
 import { allowAll, askCaller, countMessages, DEADLINE, RpcFixture, echoCaller } from '../testing/rpc-fixture.ts';
 import type { ChannelState } from './channel.ts';
 import { NodeCredentials } from './credentials.ts';
+import { KEEPALIVE_PERIOD_MS } from './limits.ts';
 
 const pki = await createPki();
 const foreignPki = await createPki();
@@ -277,17 +279,39 @@ describe('a rotated certificate', () => {
 
     const states: ChannelState[] = [];
     channel.onStateChange((state) => states.push(state));
+    const close = vi.spyOn(Client.prototype, 'close');
+    onTestFinished(() => close.mockRestore());
     own.update(await pki.issue({ nodeId: 'w1', role: 'manager' }));
     await expect.poll(async () => (await askCaller(channel)).caller).toMatchObject({ nodeId: 'w1', role: 'manager' });
-    await stream.write(HEARTBEAT);
-    expect((await iterator.next()).value).toEqual(ACKNOWLEDGEMENT);
+    // Long enough for a keepalive ping on the old connection.
+    for (const untilMs = performance.now() + 1.5 * KEEPALIVE_PERIOD_MS; performance.now() < untilMs; ) {
+      await stream.write(HEARTBEAT);
+      expect((await iterator.next()).value).toEqual(ACKNOWLEDGEMENT);
+    }
     expect(states).toEqual([]);
     stream.end();
+    expect((await iterator.next()).done).toBe(true);
+    await expect.poll(() => close.mock.calls).toHaveLength(1);
 
     // A new root for everyone: the server shows its new certificate, and knows callers under the new root.
     credentials.update(await foreignPki.issue({ nodeId: 'server' }));
     const underNewRoot = fixture.connect(address, new NodeCredentials(await foreignPki.issue({ nodeId: 'w2' })));
     expect((await askCaller(underNewRoot)).caller).toMatchObject({ kind: 'certificate', nodeId: 'w2' });
+  });
+
+  it('with other roots ends the streams to a server that was verified with the former ones', async () => {
+    const session = async (requests, _context, out) => {
+      for await (const _ of requests) await out.write(ACKNOWLEDGEMENT);
+    };
+    const { address } = await fixture.startServer((server) => server.addService('Dispatcher', { session }, allowAll));
+    const identity = await pki.issue({ nodeId: 'w1', role: 'worker' });
+    const own = new NodeCredentials(identity);
+    const stream = fixture.connect(address, own).client<DispatcherMethods>('Dispatcher').session({});
+    const iterator = stream.responses[Symbol.asyncIterator]();
+    await stream.write(HEARTBEAT);
+    await iterator.next();
+    own.update({ ...identity, rootCertificatePem: identity.rootCertificatePem + foreignPki.rootCertificatePem });
+    await expect(iterator.next()).rejects.toMatchObject({ code: 'unavailable' });
   });
 
   it('that is no node certificate is refused, and the present one stays', async () => {
