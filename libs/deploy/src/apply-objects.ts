@@ -1,4 +1,5 @@
 import type { Annotations, NetworkSpec, VolumeSpec } from '@skep/contracts';
+import { withFreshRead } from './control/conflict.ts';
 import { type Control, READ } from './control/control.ts';
 import { listNetworks, listVolumes } from './control/listing.ts';
 import type { Action, OnStep } from './steps.ts';
@@ -24,23 +25,34 @@ export async function applyObjects<S extends Spec>(
   kind: 'network' | 'volume' | 'secret' | 'config',
   desired: readonly S[],
   methods: Methods<S>,
-  onStep: OnStep,
+  { onStep, retries }: { readonly onStep: OnStep; readonly retries: boolean },
 ): Promise<void> {
-  if (desired.length === 0) return;
-  const present = new Map((await methods.list()).map((object) => [object.spec.annotations.name.toLowerCase(), object]));
+  let present: ReadonlyMap<string, Stored> | undefined;
   for (const spec of desired) {
     const { name } = spec.annotations;
-    const before = present.get(name.toLowerCase());
-    let action: Action = 'created';
-    if (before === undefined) await methods.create(spec);
-    else {
-      const annotations = { ...spec.annotations, name: before.spec.annotations.name };
-      const { versionIndex } = before.meta;
-      const { meta } = await methods.update(before.id, versionIndex, { ...spec, annotations });
-      action = meta.versionIndex === versionIndex ? 'unchanged' : 'updated';
-    }
-    onStep({ kind, name, action });
+    const apply = async (): Promise<Action> => {
+      present ??= new Map((await methods.list()).map((object) => [object.spec.annotations.name.toLowerCase(), object]));
+      try {
+        return await applyObject(methods, spec, present.get(name.toLowerCase()));
+      } catch (error) {
+        // A retry lists the objects again.
+        present = undefined;
+        throw error;
+      }
+    };
+    onStep({ kind, name, action: await (retries ? withFreshRead(apply) : apply()) });
   }
+}
+
+async function applyObject<S extends Spec>(methods: Methods<S>, spec: S, before: Stored | undefined): Promise<Action> {
+  if (before === undefined) {
+    await methods.create(spec);
+    return 'created';
+  }
+  const annotations = { ...spec.annotations, name: before.spec.annotations.name };
+  const { versionIndex } = before.meta;
+  const { meta } = await methods.update(before.id, versionIndex, { ...spec, annotations });
+  return meta.versionIndex === versionIndex ? 'unchanged' : 'updated';
 }
 
 export function networkMethods(control: Control): Methods<NetworkSpec> {

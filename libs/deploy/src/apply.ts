@@ -29,19 +29,20 @@ export async function applyDesiredState(
   options: ApplyOptions,
 ): Promise<readonly AppliedService[]> {
   const { onStep, checkIndex } = options;
+  const retries = checkIndex === undefined;
   const current = await servicesByKey(control);
   const modeChanges = findModeChanges(desired.services, current);
   if (modeChanges.length > 0) throw new DeployError(modeChanges);
   // These requests take no index, so it is checked before them.
   const hasResources = desired.networks.length + desired.volumes.length + desired.files.length > 0;
   if (checkIndex !== undefined && hasResources) await control.planChanges({ changes: [], checkIndex }, READ);
-  await applyObjects('network', desired.networks, networkMethods(control), onStep);
+  await applyObjects('network', desired.networks, networkMethods(control), { onStep, retries });
   for (const kind of ['secret', 'config'] as const) {
     const specs = desired.files.filter((file) => file.kind === kind).map(({ spec }) => spec);
-    await applyObjects(kind, specs, fileMethods(control, kind), onStep);
+    await applyObjects(kind, specs, fileMethods(control, kind), { onStep, retries });
   }
   // Volumes may refer to secrets.
-  await applyObjects('volume', desired.volumes, volumeMethods(control), onStep);
+  await applyObjects('volume', desired.volumes, volumeMethods(control), { onStep, retries });
   if (hasResources && desired.services.length === 0) return [];
 
   const counts: Record<Action, number> = { created: 0, updated: 0, unchanged: 0 };
@@ -53,7 +54,7 @@ export async function applyDesiredState(
       // The first write advances the index. Later writes rely on the listed versions.
       const isFirst = !hasResources && counts.created + counts.updated === 0;
       const guard = checkIndex !== undefined && isFirst ? { checkIndex } : {};
-      const done = await applyService(control, resolved, listed, { guard, retries: checkIndex === undefined });
+      const done = await applyService(control, resolved, listed, { guard, retries });
       onStep({ kind: 'service', name: nameOf(service), action: done.action });
       counts[done.action] += 1;
       applied.push(done);

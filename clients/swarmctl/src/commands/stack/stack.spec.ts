@@ -63,6 +63,20 @@ describe('stack deploy', () => {
     expect((await deploy(COMPOSE)).out).toContain('0 created, 0 updated, 2 unchanged\n');
   });
 
+  it('reads a network again that changes during the deploy', async () => {
+    await deploy(COMPOSE);
+    let changesLeft = 5;
+    manager.operations.updateNetwork = async ({ versionIndex }) => {
+      const [before] = networks;
+      const meta = { ...before.meta, versionIndex: before.meta.versionIndex + Math.sign(changesLeft) };
+      changesLeft = Math.max(0, changesLeft - 1);
+      networks = [{ ...before, meta }];
+      if (versionIndex !== meta.versionIndex) throw new RpcError('aborted', 'The network was changed concurrently.');
+      return { network: networks[0] };
+    };
+    expect(await deploy(COMPOSE)).toMatchObject({ code: 0, out: expect.stringContaining('shop_default: unchanged') });
+  });
+
   it('removes with --prune what the file no longer has, and nothing of others', async () => {
     await deploy(COMPOSE);
     await runCommandLine(['--host', manager.address, 'service', 'create', '-dq', '--name', 'other', 'nginx']);
