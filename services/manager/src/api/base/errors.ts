@@ -58,9 +58,12 @@ export function fromRefusal(outcome: Exclude<ApplyOutcome, { kind: 'applied' }>)
       `The name "${outcome.name}" is already used by ${outcome.objectKind} ${outcome.holderId}. Choose another name.`,
     );
   }
-  const { objectKind, id, wanted, found } = outcome;
+  const { objectKind, id, found } = outcome;
   if (found === 0) return new RpcError('not-found', `The ${objectKind} ${id} no longer exists.`);
-  return versionMismatch({ objectKind, id, wanted, found });
+  return new RpcError(
+    'aborted',
+    `The ${objectKind} ${id} is changing too often to be written. Nothing was changed. Try again.`,
+  );
 }
 
 /** The object has moved on since the caller read it. */

@@ -15,6 +15,9 @@ const REQUEST_DEADLINE_MS_MAX = 20_000;
  */
 const READ_WAIT_MS_MAX = 5_000;
 
+/** Each lost race means that another write succeeded, so this many writers of one object all get their turn. */
+const WRITE_ATTEMPTS_MAX = 20;
+
 /** What a handler wants to happen to the store; made without an `await`, so that it rests on one version. */
 export type WritePlan<T> =
   | { readonly kind: 'change'; readonly change: Change; readonly result: (commit: CommitEvent) => T }
@@ -93,6 +96,9 @@ export class StoreAccess {
    * Plans on the present view, proposes, and gives the plan's result. A ready leader's view holds all that was
    * acknowledged, so a change is planned at once and its preconditions judge it; but a leader that was deposed without
    * knowing it would see an old state, so a refusal or "nothing to do" is only given after a read barrier.
+   *
+   * A plan that loses a race is made again. `makePlan` must therefore have no side effects, and must itself check
+   * everything that the change depends on, including a version that the caller gave.
    */
   async write<T>(context: ReviewedContext, makePlan: (view: StoreView) => WritePlan<T>): Promise<T> {
     const plan = (view: StoreView): WritePlan<T> => {
@@ -100,18 +106,22 @@ export class StoreAccess {
       if (made.kind === 'change') context.review?.authorise(view, made.change);
       return made;
     };
-    const early = this.store.leadership().isReadyLeader ? attempt(() => plan(this.store.view)) : undefined;
-    const planned = early?.kind === 'change' ? early : plan(await this.read(context));
-    if (planned.kind === 'unchanged') {
-      context.review?.noteUnchanged();
-      return planned.result;
+    for (let attempts = 1; ; attempts += 1) {
+      const early = this.store.leadership().isReadyLeader ? attempt(() => plan(this.store.view)) : undefined;
+      const planned = early?.kind === 'change' ? early : plan(await this.read(context));
+      if (planned.kind === 'unchanged') {
+        context.review?.noteUnchanged();
+        return planned.result;
+      }
+      const record = context.review?.prepareRecord();
+      const change = { ...planned.change, actions: [...planned.change.actions, ...(record?.actions ?? [])] };
+      const outcome = await mapped(this.store.propose(change, { deadlineMs: this.deadlineMs(context) }));
+      if (outcome.kind === 'applied') {
+        record?.confirm();
+        return planned.result(outcome.commit);
+      }
+      if (outcome.kind !== 'conflict' || attempts === WRITE_ATTEMPTS_MAX) throw fromRefusal(outcome);
     }
-    const record = context.review?.prepareRecord();
-    const change = { ...planned.change, actions: [...planned.change.actions, ...(record?.actions ?? [])] };
-    const outcome = await mapped(this.store.propose(change, { deadlineMs: this.deadlineMs(context) }));
-    if (outcome.kind !== 'applied') throw fromRefusal(outcome);
-    record?.confirm();
-    return planned.result(outcome.commit);
   }
 
   /** What is left of the caller's patience, within our own. */

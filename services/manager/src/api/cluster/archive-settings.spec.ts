@@ -61,7 +61,7 @@ describe("the archive's settings", () => {
     const object = store.view.cluster();
     await update({ passwordSecret: '' });
     store.interfere(() => store.seed({ action: 'update', kind: 'cluster', object }));
-    expect((await remove()).code).toBe('aborted');
+    expect((await remove()).code).toBe('failed-precondition');
     expect(stored().passwordSecretId).toBe(secret.id);
     await update({ url: 'embedded' });
     expect((await remove()).code).toBe('ok');

@@ -12,7 +12,7 @@ import { featureLevelOf, LEVEL_OF_REDIS_ARCHIVE, type Precondition, type StoreVi
 import { refuseProblems } from '../base/errors.ts';
 import { resolveConfig, resolveSecret } from '../base/references.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
-import { mustHaveCluster, writeWithRetry } from './cluster.ts';
+import { mustHaveCluster } from './cluster.ts';
 
 export interface ArchiveSettingsDependencies {
   /** Why this manager cannot write to Redis with these settings; undefined when it can. */
@@ -36,7 +36,7 @@ export function archiveSettingsHandlers(
         const problem = await findRedisProblem(redis, context.signal);
         if (problem !== undefined) throw new RpcError('failed-precondition', `${problem} Nothing was changed.`);
       }
-      await writeWithRetry(access, context, (view) => planUpdate(view, request, redis));
+      await access.write(context, (view) => planUpdate(view, request, redis));
       return redis === undefined ? {} : { redis };
     },
 

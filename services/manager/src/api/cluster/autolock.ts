@@ -4,7 +4,7 @@ import { RpcError, type RpcHandlers } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_AUTOLOCK, type StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
-import { mustHaveCluster, writeWithRetry } from './cluster.ts';
+import { mustHaveCluster } from './cluster.ts';
 
 /**
  * The cluster's unlock key. A new key is pending until a caller confirms that it has it, so that a crash can never
@@ -19,11 +19,11 @@ export function autolockHandlers(
 
     updateAutolock: async ({ action }, context) => {
       const newKey = formatUnlockKey(random.bytes(UNLOCK_KEY_BYTES));
-      return writeWithRetry(access, context, (view) => plan(view, (before) => computeUpdate(before, action, newKey)));
+      return access.write(context, (view) => plan(view, (before) => computeUpdate(before, action, newKey)));
     },
 
     confirmUnlockKey: async ({ unlockKey }, context) => {
-      await writeWithRetry(access, context, (view) => plan(view, (before) => computeConfirmation(before, unlockKey)));
+      await access.write(context, (view) => plan(view, (before) => computeConfirmation(before, unlockKey)));
       return {};
     },
   };

@@ -2,16 +2,13 @@ import { computeIpv6PoolFill, computePoolFill } from '@skep/allocation';
 import { compareText } from '@skep/base';
 import type { Cluster, ControlMethods, JoinTokens, NodeRole, UpdateClusterRequest } from '@skep/contracts';
 import { deepEqual, validateClusterSpec } from '@skep/objects';
-import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import { FEATURE_LEVEL_SUPPORTED, featureLevelOf, LEVEL_OF_ROOT_ROTATION, type StoreView } from '@skep/store';
 import { memberOfNode } from '../../raft-node/member-choice.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseProblems, versionMismatch } from '../base/errors.ts';
 import { redactCluster } from '../base/presentation.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
-
-/** A rotation meets another change of the cluster object seldom, and then once. */
-const ROTATION_ATTEMPTS_MAX = 3;
 
 type ClusterMethod =
   | 'getCluster'
@@ -55,7 +52,7 @@ export function clusterHandlers(
     },
 
     rotateJoinToken: async ({ role }, context) => ({
-      tokens: await writeWithRetry(access, context, (view) => planRotation(view, role, createJoinToken)),
+      tokens: await access.write(context, (view) => planRotation(view, role, createJoinToken)),
     }),
 
     getManagerStatus: async () => {
@@ -124,22 +121,6 @@ function planUpdate(view: StoreView, { versionIndex, spec }: UpdateClusterReques
     },
     result: (commit) => objectIn(commit, 'cluster', id),
   };
-}
-
-/** The caller named no version, so a conflict is not the caller's: the plan is made again. */
-export async function writeWithRetry<T>(
-  access: StoreAccess,
-  context: CallContext,
-  plan: (view: StoreView) => WritePlan<T>,
-): Promise<T> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await access.write(context, plan);
-    } catch (error) {
-      const isConflict = error instanceof RpcError && error.code === 'aborted';
-      if (!isConflict || attempt === ROTATION_ATTEMPTS_MAX) throw error;
-    }
-  }
 }
 
 function planRotation(

@@ -45,7 +45,7 @@ export function nodeRoleHandlers(
       if (!force) refuseLiveNode(node, isMember);
       await leaving.prepare(view, node.id, 'remove');
       await leaving.complete(node.id, context);
-      await access.write(context, (now) => planRemoval(now, node.id));
+      await access.write(context, (now) => planRemoval(now, node.id, force));
       return { nodeId: node.id };
     },
   };
@@ -139,12 +139,14 @@ function planRole(view: StoreView, nodeId: string, role: NodeRole): WritePlan<No
   };
 }
 
-function planRemoval(view: StoreView, nodeId: string): WritePlan<undefined> {
-  const { meta } = mustHaveNode(view, nodeId);
+function planRemoval(view: StoreView, nodeId: string, force: boolean): WritePlan<undefined> {
+  const node = mustHaveNode(view, nodeId);
+  // The node may have come back since the call began.
+  if (!force) refuseLiveNode(node, false);
   return {
     kind: 'change',
     change: {
-      preconditions: [{ kind: 'node', id: nodeId, versionIndex: meta.versionIndex }],
+      preconditions: [{ kind: 'node', id: nodeId, versionIndex: node.meta.versionIndex }],
       actions: [{ action: 'remove', kind: 'node', id: nodeId }],
     },
     result: () => undefined,

@@ -5,7 +5,7 @@ import { featureLevelOf, LEVEL_OF_ROOT_ROTATION, type StoreView } from '@skep/st
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { redactCluster } from '../base/presentation.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
-import { mustHaveCluster, writeWithRetry } from './cluster.ts';
+import { mustHaveCluster } from './cluster.ts';
 
 const NAMES_SHOWN_MAX = 10;
 
@@ -18,7 +18,7 @@ export function rootRotationHandlers(
     rotateRoot: async (_request, context) => {
       const signer = mustBeRotatable(await access.read(context));
       const rotation = await createRotation(signer);
-      return { cluster: redactCluster(await writeWithRetry(access, context, (view) => plan(view, signer, rotation))) };
+      return { cluster: redactCluster(await access.write(context, (view) => plan(view, signer, rotation))) };
     },
   };
 }

@@ -10,8 +10,6 @@ import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { objectIn, StoreAccess, type WritePlan } from '../base/store-access.ts';
 import { HeldByContainer, pinChange, planLease, planPlacement, recordOf, refuseOldCluster } from './container-plans.ts';
 
-/** The reconciler and the allocator write the same objects, so a plan can lose a race. */
-const WRITE_ATTEMPTS_MAX = 5;
 /** A node that does not acknowledge its network state delays an operation by at most this long. */
 const CONVERGENCE_MS = 3_000;
 const CONVERGENCE_POLL_MS = 10;
@@ -100,16 +98,7 @@ class ContainerRecords {
   }
 
   write<T>(context: CallContext, plan: (view: StoreView) => WritePlan<T>): Promise<T> {
-    return this.turn.hold(context.signal, async () => {
-      for (let attempt = 1; ; attempt += 1) {
-        try {
-          return await this.access.write(context, plan);
-        } catch (error) {
-          const isRace = error instanceof RpcError && (error.code === 'aborted' || error.code === 'not-found');
-          if (!isRace || attempt === WRITE_ATTEMPTS_MAX) throw error;
-        }
-      }
-    });
+    return this.turn.hold(context.signal, () => this.access.write(context, plan));
   }
 
   /** As `write`. A container in the way may have exited or been removed a moment ago, so its engine is asked first. */

@@ -6,35 +6,24 @@ import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 
 /** All of them fit into one response. */
 const IMAGE_NAMES_MAX = 10_000;
-/** A write conflicts only with another one of the same name, and the later one wins. */
-const WRITE_ATTEMPTS_MAX = 5;
 
 type Meaning = Omit<ImageName, 'id' | 'meta'>;
 type NameMethod = 'setImageName' | 'removeImageName' | 'listImageNames';
 
 /** Which image each name means in the pool. */
 export function imageNameHandlers(access: StoreAccess): RpcHandlers<Pick<ImagesMethods, NameMethod>> {
-  const write = async (...[context, plan]: Parameters<typeof access.write<object>>): Promise<object> => {
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await access.write(context, plan);
-      } catch (error) {
-        if (!(error instanceof RpcError) || error.code !== 'aborted' || attempt === WRITE_ATTEMPTS_MAX) throw error;
-      }
-    }
-  };
   return {
     setImageName: async ({ name, imageId, inRegistry }, context) => {
       const id = checkedName(name);
       if (!/^sha256:[0-9a-f]{64}$/.test(imageId)) {
         throw new RpcError('invalid-argument', `image_id: "${imageId}" is not an image ID. Use sha256:<64 digits>.`);
       }
-      return write(context, (view) => planName(view, id, { imageId, inRegistry, staleNodeIds: [] }));
+      return access.write(context, (view) => planName(view, id, { imageId, inRegistry, staleNodeIds: [] }));
     },
 
     removeImageName: async (request, context) => {
       const id = checkedName(request.name);
-      return write(context, (view) => {
+      return access.write(context, (view) => {
         const staleNodeIds = [...new Set(request.staleNodeIds)].filter((nodeId) => view.get('node', nodeId));
         const removed = { imageId: '', inRegistry: false, staleNodeIds };
         return planName(view, id, staleNodeIds.length === 0 ? undefined : removed);

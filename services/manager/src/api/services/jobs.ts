@@ -8,27 +8,13 @@ import { redactService } from '../base/presentation.ts';
 import { resolveService } from '../base/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
-/**
- * A job's object changes whenever a run of it begins or ends, so a request may lose a race or two without there being
- * anything wrong with it.
- */
-const RACES_LOST_MAX = 5;
-
 /** Runs of jobs that operators ask for; all others are the orchestrator's. */
 export function jobHandlers(
   access: StoreAccess,
   { clock }: ControlDependencies,
 ): RpcHandlers<Pick<ControlMethods, 'runJob'>> {
   return {
-    runJob: async ({ reference }, context) => {
-      for (let lost = 0; ; lost += 1) {
-        try {
-          return await access.write(context, (view) => planRun(view, reference, clock.wallTimeMs()));
-        } catch (error) {
-          if (!(error instanceof RpcError) || error.code !== 'aborted' || lost === RACES_LOST_MAX) throw error;
-        }
-      }
-    },
+    runJob: ({ reference }, context) => access.write(context, (view) => planRun(view, reference, clock.wallTimeMs())),
   };
 }
 

@@ -46,15 +46,8 @@ export function sessionHandlers(access: StoreAccess, dependencies: SessionDepend
       return { url: `https://${address}${BASE_PATH}/#login=${token}`, expiresAtMs: added.expiresAtMs };
     },
 
-    replaceSession: async (request, context) => {
-      const write = (): Promise<object> =>
-        access.write(context, (view) => planReplacement(view, request, clock.wallTimeMs()));
-      // Two logins at once may both try to drop the same expired session.
-      return write().catch((error: unknown) => {
-        if (error instanceof RpcError && error.code === 'not-found') return write();
-        throw error;
-      });
-    },
+    replaceSession: (request, context) =>
+      access.write(context, (view) => planReplacement(view, request, clock.wallTimeMs())),
   };
 }
 
