@@ -129,7 +129,7 @@ describe.skipIf(DOCKER === undefined)("the docker CLI's swarm commands", () => {
     const cases = [
       ['POST', '/services/create', { Name: 'app', TaskTemplate }, 409, 'service app already exists'],
       ['POST', '/services/create', { TaskTemplate, EndpointSpec: { Ports } }, 400, "port '8090' is already in use"],
-      ['POST', '/services/create', { TaskTemplate, Networks: [{ Target: 'x' }] }, 404, 'network x not found'],
+      ['POST', '/services/create', { TaskTemplate, Networks: [{ Target: 'n-a' }] }, 404, 'network n-a not found'],
       ['POST', '/services/create', { Name: 7 }, 400, 'invalid Name: expected a string'],
       ['POST', '/services/create', undefined, 400, 'got EOF'],
       ['POST', '/services/app/update?version=1', Spec, 500, 'update out of sequence'],
