@@ -25,6 +25,7 @@ class StoppedClock implements Clock {
   }
 
   sleep(durationMs: number, signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return Promise.resolve();
     return new Promise((resolve) => {
       const sleeper = { untilMs: this.nowMs + durationMs, wake: resolve };
       this.sleepers.add(sleeper);

@@ -1,4 +1,5 @@
 import { nextTurn } from '@skep/adapter-system';
+import { mustExist } from '@skep/base';
 import { deepEqual } from '@skep/objects';
 import {
   type Archive,
@@ -12,16 +13,17 @@ import {
 import { type ChangeEvent, type CommitEvent, labelsOf, nameOf, type StoredObject } from '@skep/store';
 import { presentObject } from '../api/base/presentation.ts';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
+import { inPieces } from '../reconcile/time-slice.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { ArchiveHolder } from './archive-holder.ts';
-import { AUDIT, encodeJson, estimateTime, EVENTS, gapMarker, isGapMarker } from './entry-codecs.ts';
+import { AUDIT, encodeJson, estimateTime, EVENTS, gapMarker, isGapMarker, PIECE_BYTES } from './entry-codecs.ts';
+import type { TimedCommit } from './past-events.ts';
 
 /** Commits are collected for this long, so that they share a write. Until then, readers get them from the store. */
 const COLLECT_MS = 1_000;
 const RETRY_MS = 2_000;
 /** An idle archive is checked for expired entries this often. */
 const EXPIRY_PERIOD_MS = 60 * 60_000;
-/** Encoding so many takes a few milliseconds. */
 const BATCH_EVENTS = 500;
 export const APPEND_DEADLINE_MS = 5_000;
 
@@ -122,32 +124,25 @@ export class ArchiveFeeds {
   /** Returns the version of the last commit that it recorded. */
   private async recordSome(commits: readonly CommitEvent[], signal: AbortSignal): Promise<number> {
     const { store, embedded } = this.parts;
-    const events: ArchiveEntry[] = [];
-    const records: ArchiveEntry[] = [];
-    let version = 0;
+    const batch: TimedCommit[] = [];
+    let eventCount = 0;
     let atMs = this.lastAtMs;
     for (const commit of commits) {
-      if (events.length + records.length >= BATCH_EVENTS) break;
-      version = commit.versionIndex;
+      if (eventCount >= BATCH_EVENTS) break;
+      eventCount += commit.events.length;
       atMs = estimateTime(commit, atMs);
-      for (const [at, event] of commit.events.entries()) {
-        const place = { position: [version, at] as const, atMs };
-        const archived = toArchivedEvent(event, store);
-        if (archived !== undefined) events.push({ ...place, data: encodeJson(archived) });
-        if (event.kind === 'audit' && event.action === 'created')
-          records.push({ ...place, data: encodeJson(event.object) });
-      }
+      batch.push({ ...commit, atMs });
     }
-    // Events come last, because the newest one says where to resume.
-    await embedded.append(
-      [
-        { stream: AUDIT, entries: records },
-        { stream: EVENTS, entries: events },
-      ],
-      signal,
-    );
+    for await (const piece of inPieces(encodeCommits(batch, store), PIECE_BYTES, ({ entry }) => entry.data.length)) {
+      // Events come last, because the newest one says where to resume.
+      const batches = [AUDIT, EVENTS].map((stream) => ({
+        stream,
+        entries: piece.filter((one) => one.stream === stream).map(({ entry }) => entry),
+      }));
+      await embedded.append(batches, signal);
+    }
     this.lastAtMs = atMs;
-    return version;
+    return mustExist(batch.at(-1), 'a commit').versionIndex;
   }
 
   /** The store no longer has the commits after `version`. Returns the version to continue from. */
@@ -189,6 +184,22 @@ export class ArchiveFeeds {
   private async hasExpired(stream: ArchiveStream, position: ArchivePosition, signal: AbortSignal): Promise<boolean> {
     const [oldest] = await this.parts.embedded.read(stream, { limit: 1 }, signal);
     return oldest !== undefined && comparePositions(oldest.position, position) > 0;
+  }
+}
+
+function* encodeCommits(
+  commits: readonly TimedCommit[],
+  store: ReplicatedStore,
+): Generator<{ readonly stream: ArchiveStream; readonly entry: ArchiveEntry }> {
+  for (const { versionIndex, atMs, events } of commits) {
+    for (const [at, event] of events.entries()) {
+      const place = { position: [versionIndex, at] as const, atMs };
+      const archived = toArchivedEvent(event, store);
+      if (archived !== undefined) yield { stream: EVENTS, entry: { ...place, data: encodeJson(archived) } };
+      if (event.kind === 'audit' && event.action === 'created') {
+        yield { stream: AUDIT, entry: { ...place, data: encodeJson(event.object) } };
+      }
+    }
   }
 }
 

@@ -5,6 +5,9 @@ import { type CommitEvent, timeOfCommit } from '@skep/store';
 export const EVENTS: ArchiveStream = { kind: 'events' };
 export const AUDIT: ArchiveStream = { kind: 'audit' };
 
+/** Encoding or parsing so much takes a few milliseconds. One entry can be as large as a service. */
+export const PIECE_BYTES = 1024 * 1024;
+
 /** The first byte of every entry's data. Readers skip entries of any other format. */
 const FORMAT = 1;
 const LINE_HEAD_BYTES = 6;

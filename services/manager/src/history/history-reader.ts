@@ -7,6 +7,8 @@ import {
   type ArchiveStream,
   comparePositions,
 } from '@skep/ports';
+import { inPieces } from '../reconcile/time-slice.ts';
+import { PIECE_BYTES } from './entry-codecs.ts';
 
 /** An archive that takes longer for one read counts as unavailable. */
 const READ_DEADLINE_MS = 3_000;
@@ -46,13 +48,13 @@ export class HistoryReader {
       .slice(0, range.limit);
   }
 
-  /** The whole range, in pages that are never empty. */
+  /** The whole range, in pages that are never empty, and small enough to parse at once. */
   async *pages(stream: ArchiveStream, whole: Omit<ArchiveRange, 'limit'>): AsyncGenerator<readonly ArchiveEntry[]> {
     for (let range = { ...whole, limit: PAGE_ENTRIES }; ; ) {
       const page = await this.read(stream, range);
       const last = page.at(-1);
       if (last === undefined) return;
-      yield page;
+      yield* inPieces(page, PIECE_BYTES, ({ data }) => data.length);
       if (page.length < PAGE_ENTRIES) return;
       range = { ...range, [whole.newestFirst === true ? 'before' : 'after']: last.position };
     }

@@ -16,6 +16,7 @@ import { RESPONSE_FILTERS, Sight } from '../api/pipeline/response-filters.ts';
 import { ArchiveFeeds } from './archive-feeds.ts';
 import { ArchiveHolder } from './archive-holder.ts';
 import { encodeJson, encodeLine, EVENTS, parseJson, parseLine } from './entry-codecs.ts';
+import { HistoryReader } from './history-reader.ts';
 import { OutputIntake } from './output-intake.ts';
 import { TaskDirectory } from './task-directory.ts';
 
@@ -164,6 +165,63 @@ describe('past events', { timeout: 60_000 }, () => {
     await recorded(external);
     const all = (archive) => archive.read(EVENTS, { limit: 100 }, signal);
     expect(await all(external)).toEqual(await all(history.embedded));
+  });
+});
+
+describe('a commit of many large tasks', { timeout: 60_000 }, () => {
+  const TASK_BYTES = 400_000;
+  const spec = aTask({ spec: { container: { env: [`A=${'0'.repeat(TASK_BYTES)}`] } } }).spec;
+  const ids = Array.from({ length: 40 }, (_, at) => anId(`t${at}x`));
+  const seedTasks = (store) =>
+    store.seed(...ids.map((id) => ({ action: 'create', kind: 'task', object: { ...aTask({ id }), spec } })));
+  const bytesOf = (entries) => entries.reduce((sum, { data }) => sum + data.length, 0);
+
+  it('is archived and read back in small pieces', async () => {
+    const { store, signal, history, recorded, addService } = setUp();
+    const append = vi.spyOn(history.embedded, 'append');
+    const { versionIndex } = seedTasks(store);
+    addService('last');
+    await recorded();
+    const appended = append.mock.calls.map(([batches]) => bytesOf(batches.flatMap(({ entries }) => entries)));
+    expect(Math.max(...appended)).toBeLessThan(4 * TASK_BYTES);
+
+    const range = { after: [versionIndex - 1, Number.MAX_SAFE_INTEGER], before: [versionIndex + 1, 0] };
+    const pages = await Array.fromAsync(new HistoryReader(history, signal).pages(EVENTS, range));
+    expect(pages.flat().map((entry) => parseJson(entry).object.id)).toEqual(ids);
+    expect(Math.max(...pages.map(bytesOf))).toBeLessThan(4 * TASK_BYTES);
+  });
+
+  it('is archived whole after a write fails halfway', async () => {
+    const { store, signal, history, recorded, addService } = setUp();
+    const append = history.embedded.append.bind(history.embedded);
+    let hasFailed = false;
+    history.embedded.append = async (batches, stop) => {
+      if (hasFailed || !batches.some(({ entries }) => entries.some(({ position }) => position[1] === 20))) {
+        return append(batches, stop);
+      }
+      hasFailed = true;
+      throw new Error('disk full');
+    };
+    seedTasks(store);
+    addService('last');
+    await recorded();
+    const events = (await history.embedded.read(EVENTS, { limit: 100 }, signal)).map(parseJson);
+    expect(events.filter(({ kind }) => kind === 'task').map(({ object }) => object.id)).toEqual(ids);
+    expect(hasFailed).toBe(true);
+  });
+
+  it('is split for a watcher before it is encoded', async () => {
+    const { store, watch } = setUp();
+    const { out } = watch(watchOf({ kinds: ['task'] }));
+    await out.received(1);
+    seedTasks(store);
+    await vi.waitFor(() => expect(out.messages.flatMap(({ events }) => events)).toHaveLength(40), WAIT);
+    expect(out.messages.slice(1).map(({ events, continues }) => [events.length, continues])).toEqual([
+      [10, true],
+      [10, true],
+      [10, true],
+      [10, undefined],
+    ]);
   });
 });
 

@@ -29,3 +29,28 @@ export async function timeSliced<T>(
     stretchEndsAtMs = clock.monotonicMs() + STRETCH_MS;
   }
 }
+
+/**
+ * Groups items into pieces of at most `bytesMax`, or of one larger item, and lets other work run between pieces. Items
+ * are taken and measured only as needed.
+ */
+export async function* inPieces<T>(
+  items: Iterable<T>,
+  bytesMax: number,
+  bytesOf: (item: T) => number,
+): AsyncGenerator<readonly T[]> {
+  let piece: T[] = [];
+  let bytes = 0;
+  for (const item of items) {
+    const size = bytesOf(item);
+    if (piece.length > 0 && bytes + size > bytesMax) {
+      yield piece;
+      await nextTurn();
+      piece = [];
+      bytes = 0;
+    }
+    piece.push(item);
+    bytes += size;
+  }
+  if (piece.length > 0) yield piece;
+}

@@ -1,9 +1,10 @@
 import type { ControlMethods, WatchEvent, WatchRequest, WatchResponse } from '@skep/contracts';
 import { type CallContext, RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
-import { type ChangeEvent, type CommitEvent, selectWatch } from '@skep/store';
+import { type ChangeEvent, type CommitEvent, estimateTaskBytes, selectWatch, sharedBytesOf } from '@skep/store';
 import { estimateTime } from '../../history/entry-codecs.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
 import { PastEvents } from '../../history/past-events.ts';
+import { inPieces } from '../../reconcile/time-slice.ts';
 import type { ReplicatedStore } from '../../replicated-store.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { presentObject } from '../base/presentation.ts';
@@ -11,6 +12,8 @@ import type { StoreAccess } from '../base/store-access.ts';
 
 /** Commits looked at before a watcher that none of them concerns may be told how far it is. */
 const COMMITS_AT_ONCE = 64;
+/** Of the objects in one response, as JSON. About what fits in one message. */
+const RESPONSE_BYTES_MAX = 4 * 1024 * 1024;
 
 type Marks = Partial<Omit<WatchResponse, 'events'>>;
 
@@ -137,16 +140,30 @@ class Watcher {
     });
   }
 
-  /** In as few answers as are small enough: objects may be large, and a transaction changes hundreds. */
+  /** Splits by estimated size first, because encoding hundreds of large objects at once would stall the manager. */
   private async tellAll(out: StreamOutput<WatchResponse>, events: readonly WatchEvent[], marks: Marks): Promise<void> {
+    if (events.length <= 1) return this.tell(out, events, marks);
+    let left = events.length;
+    for await (const piece of inPieces(events, RESPONSE_BYTES_MAX, estimateBytes)) {
+      left -= piece.length;
+      await this.tellPiece(out, piece, left === 0 ? marks : { ...marks, continues: true });
+    }
+  }
+
+  /** Halves a piece whose size was underestimated. */
+  private async tellPiece(
+    out: StreamOutput<WatchResponse>,
+    events: readonly WatchEvent[],
+    marks: Marks,
+  ): Promise<void> {
     try {
       await this.tell(out, events, marks);
     } catch (error) {
       const isTooLarge = error instanceof RpcError && error.code === 'resource-exhausted';
       if (!isTooLarge || events.length === 1) throw error;
       const half = Math.ceil(events.length / 2);
-      await this.tellAll(out, events.slice(0, half), { ...marks, continues: true });
-      await this.tellAll(out, events.slice(half), marks);
+      await this.tellPiece(out, events.slice(0, half), { ...marks, continues: true });
+      await this.tellPiece(out, events.slice(half), marks);
     }
   }
 
@@ -184,4 +201,8 @@ class Watcher {
       this.wake();
     });
   }
+}
+
+function estimateBytes({ object }: WatchEvent): number {
+  return object.kind === 'task' ? estimateTaskBytes(object.object) : sharedBytesOf(object.object);
 }
