@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { RetryReporter } from './src/retry-reporter.ts';
 
 // Nx forces colours on its tasks. Where the user has NO_COLOR, every program under test would warn of both on stderr.
 delete process.env['FORCE_COLOR'];
@@ -21,6 +22,7 @@ export default defineConfig({
     // All pass without on a machine with a load of twenty. A shared one may still stand still for seconds at any time,
     // and what fails twice is ours; the report names what was tried again. `--retry=0` is for work on the tests.
     retry: 1,
+    reporters: ['default', new RetryReporter()],
     watch: false,
   },
 });
