@@ -1126,6 +1126,8 @@ export interface WatchResponse {
   readonly atMs?: number;
   /** Why the past events may be incomplete, such as an unavailable external archive. */
   readonly warning?: string;
+  /** For a request with since_at_ms, in one response without events: all past events have been sent. */
+  readonly replayEnded?: boolean;
 }
 
 export type GetManagerStatusRequest = Readonly<Record<never, never>>;

@@ -2875,6 +2875,11 @@ export const descriptor = {
          "oneof": [
           "warning"
          ]
+        },
+        "_replayEnded": {
+         "oneof": [
+          "replayEnded"
+         ]
         }
        },
        "fields": {
@@ -2911,6 +2916,13 @@ export const descriptor = {
         "warning": {
          "type": "string",
          "id": 261,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "replayEnded": {
+         "type": "bool",
+         "id": 262,
          "options": {
           "proto3_optional": true
          }

@@ -195,7 +195,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   VolumeObject: {"fields":[{"field":"object","holder":"one","message":"Volume","required":true}]},
   WatchRequest: {"fields":[{"field":"kinds","holder":"list","enum":"ObjectKind","required":false},{"field":"sinceVersion","holder":"one","optional":true},{"field":"sinceAtMs","holder":"one","optional":true},{"field":"tail","holder":"one","optional":true}]},
   WatchEvent: {"fields":[{"field":"action","holder":"one","enum":"ChangeAction","required":true},{"field":"object","holder":"one","message":"AnyObject","required":true}]},
-  WatchResponse: {"fields":[{"field":"events","holder":"list","message":"WatchEvent","required":false},{"field":"continues","holder":"one","optional":true},{"field":"completeSinceAtMs","holder":"one","optional":true},{"field":"atMs","holder":"one","optional":true},{"field":"warning","holder":"one","optional":true}]},
+  WatchResponse: {"fields":[{"field":"events","holder":"list","message":"WatchEvent","required":false},{"field":"continues","holder":"one","optional":true},{"field":"completeSinceAtMs","holder":"one","optional":true},{"field":"atMs","holder":"one","optional":true},{"field":"warning","holder":"one","optional":true},{"field":"replayEnded","holder":"one","optional":true}]},
   GetManagerStatusRequest: {"fields":[]},
   RaftMemberStatus: {"fields":[{"field":"reachability","holder":"one","enum":"Reachability","required":true}]},
   GetManagerStatusResponse: {"fields":[{"field":"members","holder":"list","message":"RaftMemberStatus","required":false}]},

@@ -98,6 +98,7 @@ class Watcher {
       if (signal.aborted) return;
       await this.tellAll(out, this.present(events), { versionIndex, atMs, ...warn() });
     }
+    await this.tell(out, [], { replayEnded: true, ...warn() });
   }
 
   /** Until the caller or the server ends it, or the caller falls behind. */

@@ -23,7 +23,7 @@ import { listNetworks, listNodes, listServices } from '../swarm/lists.ts';
 
 /** How often nodes that have joined or come back are looked for. */
 const NODE_CHECK_MS = 1_000;
-/** Past events of all sources are collected for this long, so that they can be sorted. */
+/** Engines do not say when their past events end. They are collected for this long, so that they can be sorted. */
 const REPLAY_MS = 250;
 const REPLAY_LINES_MAX = 50_000;
 const LINE_LENGTH_MAX = 4 * 1024 * 1024;
@@ -90,7 +90,7 @@ export class EventStream {
     }
   }
 
-  /** Resolves once the watch has begun. `watching` settles when it ends. */
+  /** Resolves once the watch has begun, and has sent any past events. `watching` settles when it ends. */
   private async watchCluster(): Promise<{ readonly watching: Promise<void> }> {
     const { Control } = this.cluster.api;
     const { since, filters } = this.query;
@@ -98,7 +98,7 @@ export class EventStream {
     await this.readObjects(since === undefined ? events : undefined);
     const begun = Promise.withResolvers<void>();
     const write = async (response: WatchResponse): Promise<void> => {
-      begun.resolve();
+      if (since === undefined || response.replayEnded === true) begun.resolve();
       for (const event of response.events) {
         const { kind, object } = event.object;
         if (kind === 'network') this.networks.set(engineNetworkName(object), object);
