@@ -279,8 +279,10 @@ describe('a container engine that restarts', () => {
     const [, e2] = nodes;
     await e2.host.stopEngine();
     await e2.host.startEngine();
+    await e2.ask({ do: 'resynchronise' });
     await e2.stopTask(web[1].task.id);
-    await e2.startTask(web[1].task);
+    // Like a task's runner, which retries while the agent still reports the engine as unreachable.
+    await eventually(() => e2.startTask(web[1].task), { timeoutMs: 30_000, what: 'the task starts' });
     await eventually(expectAllWorks, { timeoutMs: 10_000, what: 'all working again' });
   });
 });
