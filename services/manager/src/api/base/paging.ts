@@ -1,7 +1,7 @@
 import { compareText } from '@skep/base';
 import { isObjectId } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { PastView, type StoreView, utf8Length } from '@skep/store';
+import { PastView, sharedBytesOf, type StoreView } from '@skep/store';
 
 /** Objects in one answer at most. */
 export const PAGE_SIZE_MAX = 1_000;
@@ -57,7 +57,7 @@ export class PagedView {
       const object = ordered[at];
       if (object === undefined || !accepts(object)) continue;
       const last = items.at(-1);
-      bytes += sizeOf(object);
+      bytes += sharedBytesOf(object);
       if (last !== undefined && (items.length === this.size || bytes > PAGE_BYTES_MAX)) {
         return { items, nextPageToken: `${this.versionIndex}.${last.id}` };
       }
@@ -73,15 +73,6 @@ export function mergeById<T extends { readonly id: string }>(lists: readonly (re
   if (first !== undefined && lists.length === 1) return first;
   const byId = new Map(lists.flat().map((object) => [object.id, object]));
   return [...byId.values()].sort((a, b) => compareText(a.id, b.id));
-}
-
-/** Objects are immutable, and measuring them would otherwise be most of the cost of a list. */
-const SIZES = new WeakMap<object, number>();
-
-function sizeOf(object: object): number {
-  let bytes = SIZES.get(object);
-  if (bytes === undefined) SIZES.set(object, (bytes = utf8Length(JSON.stringify(object))));
-  return bytes;
 }
 
 function pageSizeOf({ pageSize }: PageRequest): number {
