@@ -5,6 +5,7 @@ import type { RpcChannel } from '@skep/adapter-grpc';
 import type {
   ArchiveSettingsMethods,
   AuditMethods,
+  BackupsMethods,
   ControlMethods,
   DashboardMethods,
   DockerApiMethods,
@@ -16,6 +17,8 @@ import type {
   StaleRead,
   UsageMethods,
   UsersMethods,
+  VolumeOperationsMethods,
+  VolumePinsMethods,
 } from '@skep/contracts';
 import type { RpcClient } from '@skep/ports';
 import { CliError, failedWith } from '../cli/cli-error.ts';
@@ -41,6 +44,9 @@ export interface Connection {
   readonly logs: RpcClient<LogsMethods>;
   readonly usage: RpcClient<UsageMethods>;
   readonly archiveSettings: RpcClient<ArchiveSettingsMethods>;
+  readonly volumePins: RpcClient<VolumePinsMethods>;
+  readonly volumeOperations: RpcClient<VolumeOperationsMethods>;
+  readonly backups: RpcClient<BackupsMethods>;
   readonly users: RpcClient<UsersMethods>;
   readonly dashboard: RpcClient<DashboardMethods>;
   readonly audit: RpcClient<AuditMethods>;
@@ -135,6 +141,9 @@ async function withChannel<T>(
       images: channel.client<ImagesMethods>('Images'),
       logs: channel.client<LogsMethods>('Logs'),
       usage: channel.client<UsageMethods>('Usage'),
+      volumePins: channel.client<VolumePinsMethods>('VolumePins'),
+      volumeOperations: channel.client<VolumeOperationsMethods>('VolumeOperations'),
+      backups: channel.client<BackupsMethods>('Backups'),
       archiveSettings: channel.client<ArchiveSettingsMethods>('ArchiveSettings'),
       users: channel.client<UsersMethods>('Users'),
       dashboard: channel.client<DashboardMethods>('Dashboard'),

@@ -1,7 +1,9 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
-import type { Meta, Platform, PortProtocol } from './types.ts';
+import type { VolumeBackupStatus } from './backups.ts';
+import type { Meta, Platform, PortProtocol, VolumeOptions } from './types.ts';
+import type { VolumeOperation, VolumeOperationHistory } from './volume_operations.ts';
 
 /** Callers: operators. The routes of the Docker API use it. */
 export interface ContainersMethods {
@@ -80,14 +82,34 @@ export interface StandalonePort {
   readonly hostPort?: string;
 }
 
-/** The node that has a named volume. */
+/**
+ * The node that has a named volume's data. Tasks and containers that mount the volume run there. The fields after
+ * `unused` need feature level 9.
+ */
 export interface VolumePin {
   /** The volume's name. */
   readonly id: string;
   readonly meta: Meta;
+  /** Empty after a release: the next user chooses a node that has no copy. The node may have left the cluster. */
   readonly nodeId: string;
-  /** No container has been placed with it, so it may still move. */
+  /** No task or container has been placed with it, so it may still move if it is empty. */
   readonly unused: boolean;
+  /** The stack that the volume belongs to. Unset for none. */
+  readonly stack?: string;
+  /** The node's host name, which outlives the node. Unset on a pin from before feature level 9. */
+  readonly hostname?: string;
+  /** The volume has existed on the node, so it is never created there again. */
+  readonly created?: boolean;
+  /** The volume has existed on the node, but its engine no longer has it. */
+  readonly missing?: boolean;
+  /** The driver, options and labels with which any node creates the volume. Unset if they are not known. */
+  readonly definition?: VolumeOptions;
+  /** The node that the pin last left. Its copy is stale, and tasks that still use it are stopped. */
+  readonly formerNodeId?: string;
+  /** The move, backup or restore in progress. */
+  readonly operation?: VolumeOperation;
+  readonly history?: VolumeOperationHistory;
+  readonly backup?: VolumeBackupStatus;
 }
 
 /** Limits a container to some nodes. */
@@ -182,6 +204,8 @@ export interface PinVolumeRequest {
   readonly name: string;
   /** Nodes that could take it, the preferred one first. */
   readonly nodeIds: readonly string[];
+  /** What the volume will be created with. */
+  readonly definition?: VolumeOptions;
 }
 
 export interface PinVolumeResponse {

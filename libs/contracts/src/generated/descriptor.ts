@@ -4231,8 +4231,100 @@ export const descriptor = {
         "redisArchive": {
          "type": "RedisArchiveSettings",
          "id": 280
+        },
+        "backups": {
+         "type": "BackupSettings",
+         "id": 281
         }
        }
+      },
+      "Backups": {
+       "methods": {
+        "UpdateBackupSettings": {
+         "requestType": "UpdateBackupSettingsRequest",
+         "responseType": "UpdateBackupSettingsResponse"
+        },
+        "BackUpVolume": {
+         "requestType": "BackUpVolumeRequest",
+         "responseType": "BackUpVolumeResponse"
+        },
+        "ListVolumeBackups": {
+         "requestType": "ListVolumeBackupsRequest",
+         "responseType": "ListVolumeBackupsResponse"
+        },
+        "RestoreVolume": {
+         "requestType": "RestoreVolumeRequest",
+         "responseType": "RestoreVolumeResponse"
+        }
+       }
+      },
+      "BackupSettings": {
+       "fields": {
+        "repository": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "VolumeBackupPolicies": {
+       "fields": {}
+      },
+      "VolumeBackupStatus": {
+       "oneofs": {
+        "_succeededAtMs": {
+         "oneof": [
+          "succeededAtMs"
+         ]
+        }
+       },
+       "fields": {
+        "succeededAtMs": {
+         "type": "int64",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "UpdateBackupSettingsRequest": {
+       "fields": {}
+      },
+      "UpdateBackupSettingsResponse": {
+       "fields": {}
+      },
+      "BackUpVolumeRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "BackUpVolumeResponse": {
+       "fields": {}
+      },
+      "ListVolumeBackupsRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "ListVolumeBackupsResponse": {
+       "fields": {}
+      },
+      "RestoreVolumeRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "RestoreVolumeResponse": {
+       "fields": {}
       },
       "ContainerSpec": {
        "oneofs": {
@@ -4921,6 +5013,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "backups": {
+         "type": "VolumeBackupPolicies",
+         "id": 14
         }
        }
       },
@@ -5845,6 +5941,10 @@ export const descriptor = {
         "bindingVolumes": {
          "type": "LocalVolumes",
          "id": 240
+        },
+        "configuredVolumes": {
+         "type": "LocalVolumes",
+         "id": 241
         },
         "volumePlugins": {
          "type": "VolumePlugins",
@@ -7817,6 +7917,33 @@ export const descriptor = {
        }
       },
       "VolumePin": {
+       "oneofs": {
+        "_stack": {
+         "oneof": [
+          "stack"
+         ]
+        },
+        "_hostname": {
+         "oneof": [
+          "hostname"
+         ]
+        },
+        "_created": {
+         "oneof": [
+          "created"
+         ]
+        },
+        "_missing": {
+         "oneof": [
+          "missing"
+         ]
+        },
+        "_formerNodeId": {
+         "oneof": [
+          "formerNodeId"
+         ]
+        }
+       },
        "fields": {
         "id": {
          "type": "string",
@@ -7834,6 +7961,57 @@ export const descriptor = {
         "unused": {
          "type": "bool",
          "id": 4
+        },
+        "stack": {
+         "type": "string",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "hostname": {
+         "type": "string",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "created": {
+         "type": "bool",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "missing": {
+         "type": "bool",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "definition": {
+         "type": "VolumeOptions",
+         "id": 9
+        },
+        "formerNodeId": {
+         "type": "string",
+         "id": 10,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "operation": {
+         "type": "VolumeOperation",
+         "id": 11
+        },
+        "history": {
+         "type": "VolumeOperationHistory",
+         "id": 12
+        },
+        "backup": {
+         "type": "VolumeBackupStatus",
+         "id": 13
         }
        }
       },
@@ -8066,6 +8244,10 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 2
+        },
+        "definition": {
+         "type": "VolumeOptions",
+         "id": 3
         }
        }
       },
@@ -8088,6 +8270,105 @@ export const descriptor = {
        }
       },
       "UnpinVolumesResponse": {
+       "fields": {}
+      },
+      "VolumeOperations": {
+       "methods": {
+        "MoveVolume": {
+         "requestType": "MoveVolumeRequest",
+         "responseType": "MoveVolumeResponse"
+        },
+        "WatchVolumeOperation": {
+         "requestType": "WatchVolumeOperationRequest",
+         "responseType": "WatchVolumeOperationResponse",
+         "responseStream": true
+        },
+        "CancelVolumeOperation": {
+         "requestType": "CancelVolumeOperationRequest",
+         "responseType": "CancelVolumeOperationResponse"
+        }
+       }
+      },
+      "VolumeOperationKind": {
+       "values": {
+        "VOLUME_OPERATION_KIND_UNSPECIFIED": 0,
+        "VOLUME_OPERATION_KIND_MOVE": 1,
+        "VOLUME_OPERATION_KIND_BACKUP": 2,
+        "VOLUME_OPERATION_KIND_RESTORE": 3
+       }
+      },
+      "VolumeOperation": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "kind": {
+         "type": "VolumeOperationKind",
+         "id": 2
+        },
+        "targetNodeId": {
+         "type": "string",
+         "id": 3
+        },
+        "stopsUsers": {
+         "type": "bool",
+         "id": 4
+        }
+       }
+      },
+      "VolumeOperationHistory": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "VolumeOperation",
+         "id": 1
+        }
+       }
+      },
+      "MoveVolumeRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "MoveVolumeResponse": {
+       "fields": {
+        "operation": {
+         "type": "VolumeOperation",
+         "id": 1,
+         "options": {}
+        }
+       }
+      },
+      "WatchVolumeOperationRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "WatchVolumeOperationResponse": {
+       "fields": {
+        "operation": {
+         "type": "VolumeOperation",
+         "id": 1,
+         "options": {}
+        }
+       }
+      },
+      "CancelVolumeOperationRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "CancelVolumeOperationResponse": {
        "fields": {}
       },
       "CsiIdentity": {
@@ -9166,6 +9447,35 @@ export const descriptor = {
         "prepulls": {
          "type": "PrepullOrders",
          "id": 310
+        },
+        "knownVolumes": {
+         "type": "KnownVolumes",
+         "id": 320
+        }
+       }
+      },
+      "KnownVolumes": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "KnownVolume",
+         "id": 1
+        }
+       }
+      },
+      "KnownVolume": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "mustExist": {
+         "type": "bool",
+         "id": 2
+        },
+        "definition": {
+         "type": "VolumeOptions",
+         "id": 3
         }
        }
       },
@@ -12304,6 +12614,65 @@ export const descriptor = {
          "id": 5
         }
        }
+      },
+      "VolumePins": {
+       "methods": {
+        "ListLocalVolumes": {
+         "requestType": "ListLocalVolumesRequest",
+         "responseType": "ListLocalVolumesResponse"
+        },
+        "ReleaseVolume": {
+         "requestType": "ReleaseVolumeRequest",
+         "responseType": "ReleaseVolumeResponse"
+        },
+        "AdoptVolume": {
+         "requestType": "AdoptVolumeRequest",
+         "responseType": "AdoptVolumeResponse"
+        },
+        "RemoveVolumeCopy": {
+         "requestType": "RemoveVolumeCopyRequest",
+         "responseType": "RemoveVolumeCopyResponse"
+        }
+       }
+      },
+      "ListLocalVolumesRequest": {
+       "fields": {}
+      },
+      "ListLocalVolumesResponse": {
+       "fields": {}
+      },
+      "ReleaseVolumeRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "ReleaseVolumeResponse": {
+       "fields": {}
+      },
+      "AdoptVolumeRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "AdoptVolumeResponse": {
+       "fields": {}
+      },
+      "RemoveVolumeCopyRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "RemoveVolumeCopyResponse": {
+       "fields": {}
       }
      }
     }

@@ -4,7 +4,7 @@ import type { Rpc } from '../rpc.ts';
 import type { OpenTunnel } from './engines.ts';
 import type { ResolveImageResponse } from './images.ts';
 import type { Task } from './objects.ts';
-import type { AddressBlock, ContainerAttachment, EndpointMode, ImageCollection, Ipv6Subnet, LogDriver, NetworkFinding, NodeDescription, NodeEncryption, NodeRole, PortProtocol, ProxyProtocol, RegistryCredentials, SessionAffinity, SystemSummary, TaskStatus } from './types.ts';
+import type { AddressBlock, ContainerAttachment, EndpointMode, ImageCollection, Ipv6Subnet, LogDriver, NetworkFinding, NodeDescription, NodeEncryption, NodeRole, PortProtocol, ProxyProtocol, RegistryCredentials, SessionAffinity, SystemSummary, TaskStatus, VolumeOptions } from './types.ts';
 import type { NodeVolumes, VolumeOrder, VolumeOrderResult } from './volumes.ts';
 
 /** Serves workers' sessions. */
@@ -208,6 +208,22 @@ export interface NodeDirectives {
   readonly usagePeriodMs?: number;
   /** Images to pull before an update replaces this node's tasks. Unset if there are none. */
   readonly prepulls?: PrepullOrders;
+  /** What the cluster knows about the local volumes of tasks that have yet to start on this node. Unset if nothing. */
+  readonly knownVolumes?: KnownVolumes;
+}
+
+export interface KnownVolumes {
+  /** Ordered by name. */
+  readonly items: readonly KnownVolume[];
+}
+
+/** See VolumePin. */
+export interface KnownVolume {
+  readonly name: string;
+  /** The node has had the volume's data. If the volume is gone, its tasks are rejected. */
+  readonly mustExist: boolean;
+  /** What to create the volume with, if a mount has no driver options of its own. */
+  readonly definition?: VolumeOptions;
 }
 
 export interface PrepullOrders {

@@ -2,6 +2,7 @@
 
 import type { RedisArchiveSettings } from './archive_settings.ts';
 import type { Autolock } from './autolock.ts';
+import type { BackupSettings } from './backups.ts';
 import type { ClusterSpec, ConfigSpec, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec, TaskSpec } from './specs.ts';
 import type { AddressBlock, ContainerAttachment, Endpoint, GenericResources, Ipv6Subnet, ManagerStatus, Meta, NetworkAttachment, NodeDescription, NodeRole, NodeStatus, PortConfig, RegistryCredentials, TaskState, TaskStatus, TaskVolumes, UpdateStatus } from './types.ts';
 
@@ -368,4 +369,6 @@ export interface Cluster {
   readonly autolock?: Autolock;
   /** Unset while the archive is embedded. */
   readonly redisArchive?: RedisArchiveSettings;
+  /** Unset without a backup repository. */
+  readonly backups?: BackupSettings;
 }

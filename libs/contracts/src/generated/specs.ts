@@ -1,5 +1,6 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
+import type { VolumeBackupPolicies } from './backups.ts';
 import type { Annotations, ContainerFiles, DeviceConfig, DnsConfig, EndpointSpec, HealthConfig, ImageCollection, LogDriver, Mount, NetworkAttachmentConfig, NodeAvailability, NodeRole, Placement, PlacementStrategy, ResourceRequirements, RestartPolicy, SecurityConfig, Ulimit, UpdateConfig } from './types.ts';
 
 /** The container of a task. */
@@ -260,6 +261,8 @@ export interface ServiceSpec {
    * Default: never.
    */
   readonly removeAfterMs?: number;
+  /** Backups of the volumes that it mounts. Changing them replaces no task. Needs feature level 9. */
+  readonly backups?: VolumeBackupPolicies;
 }
 
 export interface NodeSpec {

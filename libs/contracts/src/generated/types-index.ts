@@ -32,6 +32,20 @@ export type {
   UpdateAutolockResponse,
 } from './autolock.ts';
 export type {
+  BackUpVolumeRequest,
+  BackUpVolumeResponse,
+  BackupSettings,
+  BackupsMethods,
+  ListVolumeBackupsRequest,
+  ListVolumeBackupsResponse,
+  RestoreVolumeRequest,
+  RestoreVolumeResponse,
+  UpdateBackupSettingsRequest,
+  UpdateBackupSettingsResponse,
+  VolumeBackupPolicies,
+  VolumeBackupStatus,
+} from './backups.ts';
+export type {
   CaMethods,
   ConfirmRootRequest,
   ConfirmRootResponse,
@@ -305,6 +319,8 @@ export type {
   HeldNetwork,
   HeldNetworkState,
   HeldTask,
+  KnownVolume,
+  KnownVolumes,
   LostNodes,
   ManagerProbe,
   ManagersChanged,
@@ -630,6 +646,29 @@ export type {
   UserSpec,
   UsersMethods,
 } from './users.ts';
+export type {
+  CancelVolumeOperationRequest,
+  CancelVolumeOperationResponse,
+  MoveVolumeRequest,
+  MoveVolumeResponse,
+  VolumeOperation,
+  VolumeOperationHistory,
+  VolumeOperationKind,
+  VolumeOperationsMethods,
+  WatchVolumeOperationRequest,
+  WatchVolumeOperationResponse,
+} from './volume_operations.ts';
+export type {
+  AdoptVolumeRequest,
+  AdoptVolumeResponse,
+  ListLocalVolumesRequest,
+  ListLocalVolumesResponse,
+  ReleaseVolumeRequest,
+  ReleaseVolumeResponse,
+  RemoveVolumeCopyRequest,
+  RemoveVolumeCopyResponse,
+  VolumePinsMethods,
+} from './volume_pins.ts';
 export type {
   NodeVolume,
   NodeVolumes,

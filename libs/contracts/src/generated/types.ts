@@ -62,7 +62,8 @@ export interface ContainerStatus {
 export interface PlacementReason {
   /**
    * A stable code: not-ready, constraint, platform, plugin, volume, files, api-socket, cpu, memory, pids, generic,
-   * host-port, max-replicas, network or cluster-volume. node-gone means that the task's node is not in the cluster.
+   * host-port, max-replicas, network, cluster-volume or local-volume. node-gone means that the task's node is not in
+   * the cluster.
    */
   readonly code: string;
   /** The number of nodes rejected. Each node counts only for its first reason. */
@@ -298,6 +299,8 @@ export interface NodeDescription {
   readonly volumes?: LocalVolumes;
   /** The volumes whose driver options expose a path or device of the node. Unset if there are none. */
   readonly bindingVolumes?: LocalVolumes;
+  /** The volumes that have driver options, or a driver other than local. Unset if there are none. */
+  readonly configuredVolumes?: LocalVolumes;
   /** CSI plugins. Unset if there are none. */
   readonly volumePlugins?: VolumePlugins;
   /** Problems with published ports on this node. Unset if there are none. */
@@ -762,7 +765,7 @@ export type MountPropagation =
 export interface VolumeOptions {
   /** Do not copy the image's files into an empty volume. */
   readonly noCopy: boolean;
-  /** Labels of the volume. */
+  /** Labels of the volume. `com.skep.pin` set to "true" or "false" decides whether the mount is pinned to one node. */
   readonly labels: Readonly<Record<string, string>>;
   /** Default: the engine's own, local. */
   readonly driver: string;

@@ -4,7 +4,7 @@ import { type Change, nameOf, type StoreAction, type StoredObject, type StoreVie
 import { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
 import { inheritedRootAccessOf, rootAccessOf } from './root-access.ts';
 
-const OPERATOR_KINDS: readonly string[] = ['service', 'network', 'secret', 'config', 'volume'];
+const OPERATOR_KINDS: readonly string[] = ['service', 'network', 'secret', 'config', 'volume', 'pin'];
 
 /**
  * Why the caller may not make a change; undefined when it may. The objects that would result are judged, so the answer

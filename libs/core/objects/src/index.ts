@@ -225,3 +225,20 @@ export {
 } from './redis-archive.ts';
 export { changedFields } from './changed-fields.ts';
 export { attemptStartedAtMs, hasFormerImage, prepullOrderOf } from './prepull.ts';
+export {
+  hasDriverSettings,
+  isExternalVolume,
+  isLocalVolume,
+  isOnNodeDisk,
+  type LocalVolumeUse,
+  localVolumesOf,
+  mountsVolume,
+  type Pinning,
+  pinningOf,
+  pinSettingOf,
+  VOLUME_COPY_OF_LABEL,
+  VOLUME_PIN_LABEL,
+  volumeNameOf,
+  volumeRemedy,
+  volumeScopeOf,
+} from './local-volumes.ts';

@@ -27,3 +27,5 @@ export { priorityOf } from './waiting-tasks.ts';
 export { pluginOn, VolumeChooser } from './volume-choice.ts';
 export { VolumeUses } from './volume-uses.ts';
 export { DEFAULT_STRATEGY, nodeAffinity, type PlacementPreferences, preferencesOf } from './preferences.ts';
+export { type PinFacts, pinAt, pinRemoval, pinWrite, placeOfPin } from './local-volumes/pin-changes.ts';
+export { servicesMounting, tasksMounting, volumesBoundTogether } from './local-volumes/volume-users.ts';

@@ -15,8 +15,9 @@ import type { Cluster } from '@skep/contracts';
  *    sessions.
  * 8. Tasks refer to their spec in the log (see InstantiateAction) and in snapshots (see SpecReferences). Updates
  *    pull their image first.
+ * 9. Tasks follow and create volume pins. Volumes can be moved, backed up and restored.
  */
-export const FEATURE_LEVEL_SUPPORTED = 8;
+export const FEATURE_LEVEL_SUPPORTED = 9;
 
 /** From this level on snapshots are written in format 2. */
 export const LEVEL_OF_HISTORY_IN_SNAPSHOTS = 2;
@@ -61,6 +62,9 @@ export const LEVEL_OF_PREPULLS = 8;
 
 /** From this level on a task refers to its spec, in the log and in snapshots of format 4. */
 export const LEVEL_OF_SPEC_REFERENCES = 8;
+
+/** From this level on tasks are pinned to their volumes, and volumes can be moved, backed up and restored. */
+export const LEVEL_OF_TASK_PINS = 9;
 
 /** What a member supports that says nothing about it: those of the first level did not. */
 export const FEATURE_LEVEL_UNSAID = 1;

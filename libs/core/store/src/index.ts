@@ -17,6 +17,7 @@ export {
   LEVEL_OF_REDIS_ARCHIVE,
   LEVEL_OF_ROOT_ROTATION,
   LEVEL_OF_SPEC_REFERENCES,
+  LEVEL_OF_TASK_PINS,
   LEVEL_OF_VOLUMES,
   mustSupportLevel,
 } from './feature-level.ts';

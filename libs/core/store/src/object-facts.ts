@@ -1,5 +1,5 @@
 import type { Node, Task } from '@skep/contracts';
-import { compareTaskStates } from '@skep/objects';
+import { compareTaskStates, STACK_LABEL } from '@skep/objects';
 import type { StoredObject } from './types.ts';
 
 /** Whether the task waits for addresses or for a node. */
@@ -56,8 +56,9 @@ export function labelsOf({ kind, object }: StoredObject): Readonly<Record<string
       return object.spec.container.labels;
     case 'container':
       return object.spec.labels;
-    case 'image':
     case 'pin':
+      return object.stack === undefined ? {} : { [STACK_LABEL]: object.stack };
+    case 'image':
     case 'audit':
     case 'session':
       return {};

@@ -50,6 +50,8 @@ export const TEST_PACKAGES: readonly string[] = [
   'linux-libc-dev',
   'openssl',
   'procps',
+  'restic',
+  'rsync',
 ];
 
 /** Why this machine cannot run a lab, as one sentence, or undefined if it can. */

@@ -126,6 +126,7 @@ const OF_NODES = ['Dispatcher', 'ImageCopies', 'LogBroker', 'TaskApi', 'TaskOutp
 const OF_OPERATORS = [
   'ArchiveSettings',
   'Audit',
+  'Backups',
   'Containers',
   'Control',
   'Dashboard',
@@ -135,6 +136,8 @@ const OF_OPERATORS = [
   'Logs',
   'Usage',
   'Users',
+  'VolumeOperations',
+  'VolumePins',
 ];
 /** The service whose callers an RPC has. */
 const groupOf = (service: string, method: string) =>

@@ -1,6 +1,7 @@
 import type {
   ArchiveSettingsMethods,
   AuditMethods,
+  BackupsMethods,
   ContainersMethods,
   ControlMethods,
   DashboardMethods,
@@ -11,6 +12,8 @@ import type {
   UsageMethods,
   UserRole,
   UsersMethods,
+  VolumeOperationsMethods,
+  VolumePinsMethods,
 } from '@skep/contracts';
 import type { ObjectKind } from '@skep/store';
 
@@ -22,6 +25,9 @@ export interface OperatorServices {
   readonly Engines: EnginesMethods;
   readonly DockerApi: DockerApiMethods;
   readonly Containers: ContainersMethods;
+  readonly VolumePins: VolumePinsMethods;
+  readonly VolumeOperations: VolumeOperationsMethods;
+  readonly Backups: BackupsMethods;
   readonly Usage: UsageMethods;
   readonly ArchiveSettings: ArchiveSettingsMethods;
   readonly Users: UsersMethods;
@@ -114,6 +120,24 @@ export const OPERATOR_METHODS: MethodTable = {
     listContainers: { effect: 'read', runs: 'here', object: 'container', role: 'viewer' },
     pinVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'admin' },
     unpinVolumes: { effect: 'write', runs: 'leader', object: 'pin', role: 'admin' },
+  },
+  VolumePins: {
+    listLocalVolumes: { effect: 'read', runs: 'here', object: 'pin', role: 'viewer' },
+    releaseVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
+    adoptVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
+    removeVolumeCopy: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
+  },
+  VolumeOperations: {
+    moveVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
+    // Only the leader knows how far a copy has come.
+    watchVolumeOperation: { effect: 'read', runs: 'leader', object: 'pin', role: 'viewer' },
+    cancelVolumeOperation: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
+  },
+  Backups: {
+    updateBackupSettings: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
+    backUpVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
+    listVolumeBackups: { effect: 'read', runs: 'leader', object: 'pin', role: 'viewer' },
+    restoreVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
   },
   Engines: {
     // The handler needs an admin for an engine, checks a container, and records the target.

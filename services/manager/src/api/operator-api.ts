@@ -2,8 +2,10 @@ import { mustExist } from '@skep/base';
 import type { RpcHandlers } from '@skep/ports';
 import { auditHandlers } from './audit/audit-handlers.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
+import { backupHandlers } from './backups/backup-handlers.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
 import { StoreAccess } from './base/store-access.ts';
+import type { VolumeDataDependencies } from './base/volume-data-dependencies.ts';
 import { type ArchiveSettingsDependencies, archiveSettingsHandlers } from './cluster/archive-settings.ts';
 import { tunnelRequester } from './cluster/tunnels.ts';
 import { type ContainerDependencies, createContainerHandlers } from './containers/container-handlers.ts';
@@ -14,6 +16,8 @@ import { OPERATOR_METHODS, type OperatorMethod, type OperatorServices } from './
 import { Pipeline, type PipelineDependencies } from './pipeline/pipeline.ts';
 import { type SessionDependencies, sessionHandlers } from './sessions/session-handlers.ts';
 import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
+import { volumeOperationHandlers } from './volume-operations/operation-handlers.ts';
+import { volumePinHandlers } from './volume-pins/pin-handlers.ts';
 
 /** Everything that an operator can ask of a cluster, independent of the transport. */
 export type OperatorApi = { readonly [S in keyof OperatorServices]: RpcHandlers<OperatorServices[S]> };
@@ -22,6 +26,7 @@ export interface OperatorApiDependencies
   extends ControlDependencies,
     ArchiveSettingsDependencies,
     ContainerDependencies,
+    VolumeDataDependencies,
     UserDependencies,
     SessionDependencies,
     PipelineDependencies {
@@ -44,6 +49,9 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
   const useCases: OperatorApi = {
     Control: createControlHandlers(dependencies),
     Containers: createContainerHandlers(dependencies),
+    VolumePins: volumePinHandlers(access, dependencies),
+    VolumeOperations: volumeOperationHandlers(access, dependencies),
+    Backups: backupHandlers(access, dependencies),
     Usage: { watchUsage: dependencies.watchUsage },
     ArchiveSettings: archiveSettingsHandlers(access, dependencies),
     Users: userHandlers(access, dependencies),
@@ -66,6 +74,9 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
   return {
     Control: wrapService('Control'),
     Containers: wrapService('Containers'),
+    VolumePins: wrapService('VolumePins'),
+    VolumeOperations: wrapService('VolumeOperations'),
+    Backups: wrapService('Backups'),
     Usage: wrapService('Usage'),
     ArchiveSettings: wrapService('ArchiveSettings'),
     Users: wrapService('Users'),

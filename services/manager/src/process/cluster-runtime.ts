@@ -38,6 +38,7 @@ import { Autoscaler } from '../controllers/autoscaling/autoscaler.ts';
 import { queryPrometheus } from '../controllers/autoscaling/prometheus-query.ts';
 import { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
 import { LockFollower } from '../autolock/lock-follower.ts';
+import { createBackupComponents } from '../backups/backup-components.ts';
 import { createCaHandlers } from '../ca/ca-handlers.ts';
 import { OwnCertificate } from '../ca/own-certificate.ts';
 import { createRotation, RootRotator } from '../ca/root-rotator.ts';
@@ -79,6 +80,8 @@ import { RaftNode } from '../raft-node/raft-node.ts';
 import type { ManagerMetrics } from '../telemetry/manager-metrics.ts';
 import { VolumeController } from '../controllers/volume-controller.ts';
 import { UsageMonitor } from '../usage/usage-monitor.ts';
+import { createMoveComponents } from '../volume-data/move-components.ts';
+import { OperationProgress } from '../volume-data/operation-progress.ts';
 import { createHealthHandlers, managerHealth } from './health.ts';
 import { LeaderLink } from './leader-link.ts';
 
@@ -127,6 +130,7 @@ export class ClusterRuntime implements Runnable {
   private readonly server: RpcServer;
   private readonly leaderLink: LeaderLink;
   private readonly history: History;
+  private readonly volumeProgress = new OperationProgress();
   private readonly ports: Readonly<Record<'dockerApi' | 'dashboard', TlsPort>>;
   private dispatcher: Dispatcher | undefined;
   private logBroker: LogBroker | undefined;
@@ -180,6 +184,8 @@ export class ClusterRuntime implements Runnable {
       findRedisProblem: (settings, signal) => findRedisProblem(store.view, settings, signal),
       volumeDenial: (...question) => findServiceVolumeDenial({ view: store.view, pool: this.pool }, ...question),
       engines: new EngineObserver(this.pool),
+      pool: this.pool,
+      volumeProgress: this.volumeProgress,
       isNetworkApplied: () => this.dispatcher?.isNetworkApplied ?? true,
       store,
       clock,
@@ -460,6 +466,7 @@ export class ClusterRuntime implements Runnable {
       },
     };
     const containers = new ContainerController({ ...dependencies, engines: new EngineObserver(this.pool) });
+    const volumeData = { ...dependencies, pool: this.pool, progress: this.volumeProgress };
     const rotator = new RootRotator({ ...dependencies, signer: this.options.signer });
     return [
       ...createControllers(dependencies),
@@ -468,6 +475,8 @@ export class ClusterRuntime implements Runnable {
       this.monitorUsage(usages),
       volumes,
       containers,
+      ...createMoveComponents(volumeData),
+      ...createBackupComponents({ ...volumeData, captureState: () => this.store.captureState() }),
       staleNames,
       serving,
       brokering,

@@ -8,20 +8,22 @@ import type {
   VolumeTopology,
 } from '@skep/contracts';
 import type { Command } from 'commander';
-import { CliError, isFailedCall } from '../cli/cli-error.ts';
+import { CliError, isFailedCall } from '../../cli/cli-error.ts';
 import { withFreshRead } from '@skep/deploy/control';
-import { type Connection, withConnection } from '../client/connection.ts';
-import { addHostFlag, addressFor } from '../client/host-flag.ts';
-import { addInspectFlags, type InspectFlags, printInspection } from '../output/inspection.ts';
-import { listNodes, listVolumes, nodeNamer, READ } from '../client/listing.ts';
-import { checkListFormat, type ListFlags, printListing } from '../output/format.ts';
-import { describeVolume, VOLUME_HEADER, volumeRow } from '../output/volume-description.ts';
-import { addListFlags, ANNOTATED_FILTERS, type Filters, readFilters, sortAnnotated } from '../output/selection.ts';
-import { accept, FlagReader } from '../spec/flag-reader.ts';
-import { changeMap, unmatchedLabels } from '../spec/list-change.ts';
-import { repeatable } from '../spec/service-flags.ts';
-import { printLine, type Terminal } from '../cli/terminal.ts';
-import { warn } from '../cli/warning.ts';
+import { type Connection, withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';
+import { listNodes, listVolumes, nodeNamer, READ } from '../../client/listing.ts';
+import { checkListFormat, type ListFlags, printListing } from '../../output/format.ts';
+import { describeVolume, VOLUME_HEADER, volumeRow } from '../../output/volume-description.ts';
+import { addListFlags, ANNOTATED_FILTERS, type Filters, readFilters, sortAnnotated } from '../../output/selection.ts';
+import { accept, FlagReader } from '../../spec/flag-reader.ts';
+import { changeMap, unmatchedLabels } from '../../spec/list-change.ts';
+import { repeatable } from '../../spec/service-flags.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
+import { addVolumeBackups } from './volume-backup.ts';
+import { addVolumeMove } from './volume-move.ts';
 
 const SCOPES: readonly VolumeScope[] = ['single', 'multi'];
 const SHARINGS: readonly VolumeSharing[] = ['none', 'readonly', 'onewriter', 'all'];
@@ -40,6 +42,8 @@ export function addVolume(program: Command, terminal: Terminal): void {
   addVolumeInspect(volume, terminal);
   addVolumeUpdate(volume, terminal);
   addVolumeRm(volume, terminal);
+  addVolumeMove(volume, terminal);
+  addVolumeBackups(volume, terminal);
 }
 
 function addVolumeCreate(parent: Command, terminal: Terminal): void {

@@ -2,8 +2,8 @@ import type { UpdateVolumeRequest, VolumeSpec } from '@skep/contracts';
 import { anId, aVolume } from '@skep/objects/testing';
 import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type Outcome, runCommandLine } from '../../testing/captured-terminal.ts';
-import { FakeManager } from '../../testing/fake-manager.ts';
+import { type Outcome, runCommandLine } from '../../../testing/captured-terminal.ts';
+import { FakeManager } from '../../../testing/fake-manager.ts';
 
 let manager: FakeManager;
 beforeEach(async () => {

@@ -1,0 +1,140 @@
+import type { Mount, Node, Service, ServiceSpec, Task, TaskSpec, VolumeOptions } from '@skep/contracts';
+import { resolveReplicas, resolveReplicatedJob } from './defaults.ts';
+import { STACK_LABEL } from './stack.ts';
+import { fullTaskName } from './task-names.ts';
+import { expandTemplate, isTemplate, type TemplateContext, TemplateError, templateContextOf } from './template.ts';
+
+/** A mount's volume label that chooses pinning explicitly: "true" or "false". As a label, Docker's tools can set it. */
+export const VOLUME_PIN_LABEL = 'com.skep.pin';
+
+/** On a volume that keeps data which a move or a restore has replaced: the name of the volume that it came from. */
+export const VOLUME_COPY_OF_LABEL = 'com.skep.copy-of';
+
+/** File systems whose contents do not depend on the node that mounts them, or do not outlast a container. */
+const UNPINNED_FILE_SYSTEMS = /^(nfs4?|cifs|smb3|ceph|glusterfs|lustre|9p|virtiofs|davfs|fuse(\..+)?|tmpfs|ramfs)$/;
+
+const UNKNOWN_NODE = { hostname: '', platform: { os: '', architecture: '' } };
+
+/**
+ * How a mount relates to its volume's pin.
+ * - claims: it creates the pin if there is none, and follows it.
+ * - follows: it follows a pin that exists, and otherwise uses a copy on each node.
+ * - ignores: it always uses a copy on each node.
+ */
+export type Pinning = 'claims' | 'follows' | 'ignores';
+
+/** A task's mount of a named volume. */
+export interface LocalVolumeUse {
+  /** With templates expanded. */
+  readonly name: string;
+  readonly mount: Mount;
+}
+
+/** Whether the mount is a named volume of the engine. */
+export function isLocalVolume({ type, source }: Mount): boolean {
+  return type === 'volume' && source !== '';
+}
+
+/** Whether a volume has driver options, or a driver other than local. */
+export function hasDriverSettings(volume: VolumeOptions | undefined): volume is VolumeOptions {
+  return volume !== undefined && (!hasLocalDriver(volume) || Object.keys(volume.driverOptions).length > 0);
+}
+
+/** Whether a volume's data may be on its node alone. That includes a bound directory and a block device. */
+export function isOnNodeDisk(volume: VolumeOptions | undefined): boolean {
+  if (volume === undefined) return true;
+  return hasLocalDriver(volume) && !UNPINNED_FILE_SYSTEMS.test(volume.driverOptions['type'] ?? '');
+}
+
+function hasLocalDriver({ driver }: VolumeOptions): boolean {
+  return driver === '' || driver === 'local';
+}
+
+/** Whether a stack's file declares the volume as external. Both CLIs give every other volume the stack's label. */
+export function isExternalVolume({ container }: TaskSpec, { volume }: Mount): boolean {
+  return container.labels[STACK_LABEL] !== undefined && volume?.labels[STACK_LABEL] === undefined;
+}
+
+/** The mount's explicit choice; undefined if it leaves pinning to the defaults. */
+export function pinSettingOf({ volume }: Mount): boolean | undefined {
+  const value = volume?.labels[VOLUME_PIN_LABEL];
+  return value === 'true' || value === 'false' ? value === 'true' : undefined;
+}
+
+/** Which tasks get the same volume from a mount. `other`: its name depends on the node or on the single task. */
+export function volumeScopeOf({ source }: Mount): 'service' | 'slot' | 'other' {
+  if (!isTemplate(source)) return 'service';
+  if (/\.Node\.|\.Task\.(ID|Name)/.test(source)) return 'other';
+  return source.includes('.Task.Slot') ? 'slot' : 'service';
+}
+
+export function pinningOf(spec: ServiceSpec, mount: Mount): Pinning {
+  const scope = volumeScopeOf(mount);
+  const setting = pinSettingOf(mount);
+  const isGlobal = spec.mode.kind === 'global' || spec.mode.kind === 'global-job';
+  if (!isLocalVolume(mount) || scope === 'other' || setting === false) return 'ignores';
+  if (isGlobal && (setting === undefined || scope === 'slot')) return 'ignores';
+  if (setting === true) return 'claims';
+  const hasOneWriter = scope === 'slot' || runsOneTask(spec);
+  return hasOneWriter && !mount.readOnly && isOnNodeDisk(mount.volume) ? 'claims' : 'follows';
+}
+
+function runsOneTask({ mode, autoscale }: ServiceSpec): boolean {
+  const job = resolveReplicatedJob(mode);
+  if (job !== undefined) return Math.min(job.totalCompletions, job.maxConcurrent) <= 1;
+  return (autoscale?.maxReplicas ?? resolveReplicas(mode) ?? 0) <= 1;
+}
+
+/** A task's named volumes. Without its node, those whose name depends on the node or the single task are left out. */
+export function localVolumesOf(task: Task, node?: Node): readonly LocalVolumeUse[] {
+  return task.spec.container.mounts.flatMap((mount) => {
+    if (!isLocalVolume(mount) || (node === undefined && volumeScopeOf(mount) === 'other')) return [];
+    const name = isTemplate(mount.source)
+      ? expand(mount.source, templateContextOf(task, fullTaskName(task), node?.description ?? UNKNOWN_NODE))
+      : mount.source;
+    return name === undefined ? [] : [{ name, mount }];
+  });
+}
+
+/** The volume that a mount gives to one of a service's slots. Undefined if the slot does not decide that. */
+export function volumeNameOf({ id, spec }: Service, mount: Mount, slot: number | string): string | undefined {
+  if (!isLocalVolume(mount) || volumeScopeOf(mount) === 'other') return undefined;
+  const { name, labels } = spec.annotations;
+  return expand(mount.source, {
+    service: { id, name, label: (key) => (Object.hasOwn(labels, key) ? labels[key] : undefined) },
+    node: { id: '', hostname: '', os: '', architecture: '' },
+    task: { id: '', name: '', slot: String(slot) },
+  });
+}
+
+/** Whether the mount gives the volume to any slot that the service has or could have. */
+export function mountsVolume(service: Service, mount: Mount, name: string): boolean {
+  if (volumeScopeOf(mount) !== 'slot') return volumeNameOf(service, mount, 1) === name;
+  const prefix = volumeNameOf(service, mount, '\0')?.split('\0')[0] ?? '';
+  const digits = name.startsWith(prefix) ? (/^\d{1,9}/.exec(name.slice(prefix.length))?.[0] ?? '') : '';
+  return [...digits].some((_, at) => volumeNameOf(service, mount, digits.slice(0, at + 1)) === name);
+}
+
+/** Undefined for a template that asks for a missing label. The worker rejects such a task. */
+function expand(source: string, context: TemplateContext): string | undefined {
+  try {
+    return expandTemplate(source, context);
+  } catch (error) {
+    if (error instanceof TemplateError) return undefined;
+    throw error;
+  }
+}
+
+/** What a user can do about a volume whose node takes no tasks, by what is still possible on that node. */
+export function volumeRemedy(name: string, node: 'reachable' | 'unreachable' | 'removed'): string {
+  const move = `move the volume ("swarmctl volume move ${name} NODE")`;
+  const first = {
+    reachable: `Wait for the node, ${move}`,
+    unreachable: `Wait for the node, ${move} once it is back`,
+    removed: `Join the machine again and adopt its copy ("swarmctl volume adopt ${name} NODE")`,
+  }[node];
+  return (
+    `${first}, restore a backup ("swarmctl volume restore ${name} --node NODE"), ` +
+    `or start empty ("swarmctl volume release ${name}").`
+  );
+}

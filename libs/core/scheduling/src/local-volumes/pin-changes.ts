@@ -1,0 +1,50 @@
+import type { VolumePin } from '@skep/contracts';
+import type { Change, StoreView } from '@skep/store';
+
+const NO_META = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
+
+/** What is known about a volume on the node that its pin goes to. */
+export interface PinFacts {
+  /** The node has the volume's data now. */
+  readonly created: boolean;
+  /** Applies only if the pin has no stack yet. */
+  readonly stack?: string | undefined;
+}
+
+/** A volume's pin, new or changed, on a node. An empty `nodeId` releases it. Needs LEVEL_OF_TASK_PINS. */
+export function pinAt(view: StoreView, name: string, nodeId: string, facts: PinFacts): VolumePin {
+  const before = view.get('pin', name) ?? { id: name, meta: NO_META, nodeId: '', unused: false };
+  const { created: _, missing: __, formerNodeId: earlier, ...kept } = before;
+  const former = before.nodeId === '' || before.nodeId === nodeId ? earlier : before.nodeId;
+  const stack = before.stack ?? facts.stack;
+  return {
+    ...kept,
+    nodeId,
+    unused: false,
+    hostname: view.get('node', nodeId)?.description?.hostname ?? '',
+    ...(facts.created ? { created: true } : {}),
+    ...(stack === undefined ? {} : { stack }),
+    ...(former === undefined || former === nodeId ? {} : { formerNodeId: former }),
+  };
+}
+
+/** Creates or updates a pin, provided that it is still at the version in its `meta`. Version 0 means that it is new. */
+export function pinWrite(object: VolumePin): Change {
+  const { versionIndex } = object.meta;
+  return {
+    preconditions: [{ kind: 'pin', id: object.id, versionIndex }],
+    actions: [{ action: versionIndex === 0 ? 'create' : 'update', kind: 'pin', object }],
+  };
+}
+
+export function pinRemoval({ id, meta }: VolumePin): Change {
+  return {
+    preconditions: [{ kind: 'pin', id, versionIndex: meta.versionIndex }],
+    actions: [{ action: 'remove', kind: 'pin', id }],
+  };
+}
+
+/** The name of a pin's node, also after the node has left the cluster. */
+export function placeOfPin(view: StoreView, { nodeId, hostname }: VolumePin): string {
+  return view.get('node', nodeId)?.description?.hostname || hostname || nodeId;
+}

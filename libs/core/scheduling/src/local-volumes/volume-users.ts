@@ -1,0 +1,70 @@
+import { compareText } from '@skep/base';
+import type { Mount, Service, Task } from '@skep/contracts';
+import { isLocalVolume, localVolumesOf, mountsVolume, pinningOf, volumeNameOf, volumeScopeOf } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+
+export interface ServiceMount {
+  readonly service: Service;
+  readonly mount: Mount;
+}
+
+interface MountIndex {
+  readonly byName: ReadonlyMap<string, readonly ServiceMount[]>;
+  readonly perSlot: readonly ServiceMount[];
+}
+
+/** By the store's list of services, which stays the same array until a service changes. */
+const INDEXES = new WeakMap<readonly Service[], MountIndex>();
+
+/** The mounts of the services' current specs that name a volume. */
+export function servicesMounting(view: StoreView, name: string): readonly ServiceMount[] {
+  const { byName, perSlot } = indexOf(view.list('service'));
+  return [...(byName.get(name) ?? []), ...perSlot.filter(({ service, mount }) => mountsVolume(service, mount, name))];
+}
+
+/** The tasks on a node, ended ones too, that mount a volume. */
+export function tasksMounting(view: StoreView, name: string, nodeId: string): readonly Task[] {
+  const node = view.get('node', nodeId);
+  return view.tasksOnNode(nodeId).filter((task) => localVolumesOf(task, node).some((use) => use.name === name));
+}
+
+/**
+ * The volume and all that must be on its node, because a chain of services mounts them together. Sorted. Some may have
+ * no pin, or need none.
+ */
+export function volumesBoundTogether(view: StoreView, name: string): readonly string[] {
+  const found = new Set([name]);
+  for (const one of found) {
+    for (const use of servicesMounting(view, one)) {
+      if (pinningOf(use.service.spec, use.mount) === 'ignores') continue;
+      for (const other of mountedBeside(view, use, one)) found.add(other);
+    }
+  }
+  return [...found].sort(compareText);
+}
+
+/** The volumes of the service's slots that have the volume `name`. */
+function mountedBeside(view: StoreView, { service, mount }: ServiceMount, name: string): readonly string[] {
+  const mounts = service.spec.task.container.mounts.filter((one) => pinningOf(service.spec, one) !== 'ignores');
+  if (mounts.length < 2) return [];
+  const isPerSlot = mounts.some((one) => volumeScopeOf(one) === 'slot');
+  const slots = isPerSlot ? [...new Set(view.tasksOfService(service.id).map(({ slot }) => slot))] : [1];
+  return slots
+    .filter((slot) => volumeNameOf(service, mount, slot) === name)
+    .flatMap((slot) => mounts.flatMap((one) => volumeNameOf(service, one, slot) ?? []));
+}
+
+function indexOf(services: readonly Service[]): MountIndex {
+  const known = INDEXES.get(services);
+  if (known !== undefined) return known;
+  const mounts = services.flatMap((service) =>
+    service.spec.task.container.mounts.filter(isLocalVolume).map((mount) => ({ service, mount })),
+  );
+  const fixed = mounts.filter(({ mount }) => volumeScopeOf(mount) === 'service');
+  const index = {
+    byName: Map.groupBy(fixed, ({ service, mount }) => volumeNameOf(service, mount, 1) ?? ''),
+    perSlot: mounts.filter(({ mount }) => volumeScopeOf(mount) === 'slot'),
+  };
+  INDEXES.set(services, index);
+  return index;
+}

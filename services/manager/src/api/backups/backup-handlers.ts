@@ -1,0 +1,18 @@
+import type { BackupsMethods } from '@skep/contracts';
+import { RpcError, type RpcHandlers } from '@skep/ports';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import type { StoreAccess } from '../base/store-access.ts';
+import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
+
+export function backupHandlers(
+  _access: StoreAccess,
+  _dependencies: ControlDependencies & VolumeDataDependencies,
+): RpcHandlers<BackupsMethods> {
+  const refuse = (): Promise<never> => Promise.reject(new RpcError('unimplemented', 'Not implemented.'));
+  return {
+    updateBackupSettings: refuse,
+    backUpVolume: refuse,
+    listVolumeBackups: refuse,
+    restoreVolume: refuse,
+  };
+}

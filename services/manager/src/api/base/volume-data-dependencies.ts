@@ -1,0 +1,8 @@
+import type { EnginePool } from '../../pool/engine-pool.ts';
+import type { OperationProgress } from '../../volume-data/operation-progress.ts';
+
+/** What the use cases of local volumes need beside the store. */
+export interface VolumeDataDependencies {
+  readonly pool: EnginePool;
+  readonly volumeProgress: OperationProgress;
+}
