@@ -8297,6 +8297,15 @@ export const descriptor = {
         "VOLUME_OPERATION_KIND_RESTORE": 3
        }
       },
+      "VolumeOperationState": {
+       "values": {
+        "VOLUME_OPERATION_STATE_UNSPECIFIED": 0,
+        "VOLUME_OPERATION_STATE_RUNNING": 1,
+        "VOLUME_OPERATION_STATE_SUCCEEDED": 2,
+        "VOLUME_OPERATION_STATE_FAILED": 3,
+        "VOLUME_OPERATION_STATE_CANCELLED": 4
+       }
+      },
       "VolumeOperation": {
        "fields": {
         "id": {
@@ -8314,6 +8323,58 @@ export const descriptor = {
         "stopsUsers": {
          "type": "bool",
          "id": 4
+        },
+        "state": {
+         "type": "VolumeOperationState",
+         "id": 5
+        },
+        "phase": {
+         "type": "string",
+         "id": 6
+        },
+        "volumes": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 7
+        },
+        "sourceNodeId": {
+         "type": "string",
+         "id": 8
+        },
+        "startedAtMs": {
+         "type": "int64",
+         "id": 9
+        },
+        "endedAtMs": {
+         "type": "int64",
+         "id": 10
+        },
+        "error": {
+         "type": "string",
+         "id": 11
+        },
+        "notes": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 12
+        },
+        "parameters": {
+         "keyType": "string",
+         "type": "string",
+         "id": 13
+        },
+        "cancelRequested": {
+         "type": "bool",
+         "id": 14
+        },
+        "stoppedContainerIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 15
+        },
+        "needsCleanup": {
+         "type": "bool",
+         "id": 16
         }
        }
       },
@@ -8331,6 +8392,10 @@ export const descriptor = {
         "name": {
          "type": "string",
          "id": 1
+        },
+        "node": {
+         "type": "string",
+         "id": 2
         }
        }
       },
@@ -8348,6 +8413,10 @@ export const descriptor = {
         "name": {
          "type": "string",
          "id": 1
+        },
+        "operationId": {
+         "type": "string",
+         "id": 2
         }
        }
       },
@@ -8357,6 +8426,18 @@ export const descriptor = {
          "type": "VolumeOperation",
          "id": 1,
          "options": {}
+        },
+        "doneBytes": {
+         "type": "int64",
+         "id": 2
+        },
+        "totalBytes": {
+         "type": "int64",
+         "id": 3
+        },
+        "awaitedNode": {
+         "type": "string",
+         "id": 4
         }
        }
       },
@@ -8369,7 +8450,13 @@ export const descriptor = {
        }
       },
       "CancelVolumeOperationResponse": {
-       "fields": {}
+       "fields": {
+        "operation": {
+         "type": "VolumeOperation",
+         "id": 1,
+         "options": {}
+        }
+       }
       },
       "CsiIdentity": {
        "options": {},

@@ -654,6 +654,7 @@ export type {
   VolumeOperation,
   VolumeOperationHistory,
   VolumeOperationKind,
+  VolumeOperationState,
   VolumeOperationsMethods,
   WatchVolumeOperationRequest,
   WatchVolumeOperationResponse,

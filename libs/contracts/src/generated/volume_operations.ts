@@ -17,6 +17,13 @@ export type VolumeOperationKind =
   | 'backup'
   | 'restore';
 
+export type VolumeOperationState =
+  | 'running'
+  | 'succeeded'
+  | 'failed'
+  | 'cancelled';
+
+/** A move, backup or restore. Each of its volumes has the same record in its pin. */
 export interface VolumeOperation {
   readonly id: string;
   readonly kind: VolumeOperationKind;
@@ -24,6 +31,30 @@ export interface VolumeOperation {
   readonly targetNodeId: string;
   /** While set, the volume's tasks are stopped, and no task or container starts with it. */
   readonly stopsUsers: boolean;
+  readonly state: VolumeOperationState;
+  /**
+   * The current step, or the last one. It starts as "waiting". A move continues with "copying", "stopping",
+   * "final-copy", "verifying", "installing" and "starting".
+   */
+  readonly phase: string;
+  /** Names of the volumes, sorted. */
+  readonly volumes: readonly string[];
+  /** The pin's node when the operation started. Empty if it had none. */
+  readonly sourceNodeId: string;
+  readonly startedAtMs: number;
+  /** 0 while it runs. */
+  readonly endedAtMs: number;
+  /** Why it failed. */
+  readonly error: string;
+  /** What the user should know about the result, such as where a replaced copy is kept. */
+  readonly notes: readonly string[];
+  /** Arguments and intermediate results, which depend on the kind. Never secrets. */
+  readonly parameters: Readonly<Record<string, string>>;
+  readonly cancelRequested: boolean;
+  /** Standalone containers on the source node that it has stopped, and must start again. */
+  readonly stoppedContainerIds: readonly string[];
+  /** It has ended, but may have left helper containers or staging volumes on a node. The leader removes them. */
+  readonly needsCleanup: boolean;
 }
 
 /** Operations that have ended, newest first. */
@@ -32,7 +63,10 @@ export interface VolumeOperationHistory {
 }
 
 export interface MoveVolumeRequest {
+  /** Volumes that a service mounts together with this one move too. */
   readonly name: string;
+  /** The target's host name or ID. Empty to let the cluster choose. */
+  readonly node: string;
 }
 
 export interface MoveVolumeResponse {
@@ -41,14 +75,24 @@ export interface MoveVolumeResponse {
 
 export interface WatchVolumeOperationRequest {
   readonly name: string;
+  /** Empty for the running operation, or else the latest one. */
+  readonly operationId: string;
 }
 
 export interface WatchVolumeOperationResponse {
   readonly operation: VolumeOperation;
+  /** Progress of the current phase. Both are 0 if unknown. */
+  readonly doneBytes: number;
+  readonly totalBytes: number;
+  /** The host name of the node that the operation is waiting for. Empty if none. */
+  readonly awaitedNode: string;
 }
 
 export interface CancelVolumeOperationRequest {
   readonly name: string;
 }
 
-export type CancelVolumeOperationResponse = Readonly<Record<never, never>>;
+export interface CancelVolumeOperationResponse {
+  /** It ends shortly afterwards. */
+  readonly operation: VolumeOperation;
+}

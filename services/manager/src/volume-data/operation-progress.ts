@@ -1,2 +1,27 @@
-/** How far the operations on volumes have come. Only the leader knows, and it is not stored. */
-export class OperationProgress {}
+/** The part of an operation's state that is not stored. */
+export interface Progress {
+  readonly doneBytes: number;
+  /** 0 if unknown. */
+  readonly totalBytes: number;
+  /** The host name of a node that must return first; empty if none. */
+  readonly awaitedNode: string;
+}
+
+const UNKNOWN: Progress = { doneBytes: 0, totalBytes: 0, awaitedNode: '' };
+
+/** How far the operations on volumes have come. Only the leader knows. */
+export class OperationProgress {
+  private readonly byOperation = new Map<string, Progress>();
+
+  of(operationId: string): Progress {
+    return this.byOperation.get(operationId) ?? UNKNOWN;
+  }
+
+  report(operationId: string, progress: Partial<Progress>): void {
+    this.byOperation.set(operationId, { ...this.of(operationId), ...progress });
+  }
+
+  forget(operationId: string): void {
+    this.byOperation.delete(operationId);
+  }
+}

@@ -1,17 +1,55 @@
-import type { VolumeOperationsMethods } from '@skep/contracts';
+import type { VolumeOperationsMethods, WatchVolumeOperationResponse } from '@skep/contracts';
+import { deepEqual } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
+import { isCancellable, operationsOf, pinsOf, writePins } from '../../volume-data/operations/operation-records.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
+import { resolvePin } from './resolve-pin.ts';
+
+const WATCH_PERIOD_MS = 100;
 
 export function volumeOperationHandlers(
-  _access: StoreAccess,
-  _dependencies: ControlDependencies & VolumeDataDependencies,
+  access: StoreAccess,
+  dependencies: ControlDependencies & VolumeDataDependencies,
 ): RpcHandlers<VolumeOperationsMethods> {
-  const refuse = (): Promise<never> => Promise.reject(new RpcError('unimplemented', 'Not implemented.'));
+  const { store, clock, guard, volumeProgress } = dependencies;
   return {
-    moveVolume: refuse,
-    watchVolumeOperation: refuse,
-    cancelVolumeOperation: refuse,
+    moveVolume: () => Promise.reject(new RpcError('unimplemented', 'Not implemented.')),
+
+    watchVolumeOperation: async ({ name, operationId }, context, out) => {
+      await access.read(context);
+      let sent: WatchVolumeOperationResponse | undefined;
+      while (!context.signal.aborted) {
+        const id = sent?.operation.id ?? operationId;
+        const pin = resolvePin(store.view, guard.principalOf(context), name);
+        const operation = operationsOf(pin).find((one) => id === '' || one.id === id);
+        if (operation === undefined) {
+          const what = id === '' ? 'has not been moved, backed up or restored' : `has no operation ${id}`;
+          throw new RpcError('not-found', `The volume "${name}" ${what}.`);
+        }
+        const response = { operation, ...volumeProgress.of(operation.id) };
+        if (!deepEqual(response, sent)) await out.write(response);
+        if (operation.state !== 'running') return;
+        if (store.leadership().role !== 'leader') throw new RpcError('unavailable', 'The leader changed. Try again.');
+        sent = response;
+        await clock.sleep(WATCH_PERIOD_MS, context.signal);
+      }
+    },
+
+    cancelVolumeOperation: ({ name }, context) =>
+      access.write(context, (view) => {
+        const running = resolvePin(view, guard.principalOf(context), name).operation;
+        if (running === undefined) {
+          throw new RpcError('failed-precondition', `No move, backup or restore of volume "${name}" is in progress.`);
+        }
+        if (!isCancellable(running)) {
+          const problem = `The ${running.kind} of volume "${name}" is almost done, and can no longer be cancelled.`;
+          throw new RpcError('failed-precondition', `${problem} Wait for it.`);
+        }
+        const operation = { ...running, cancelRequested: true };
+        const change = writePins(pinsOf(view, running).map((pin) => ({ ...pin, operation })));
+        return { kind: 'change', change, result: () => ({ operation }) };
+      }),
   };
 }

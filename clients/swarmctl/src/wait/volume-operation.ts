@@ -1,0 +1,53 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { VolumeOperation } from '@skep/contracts';
+import { CliError, failedWith } from '../cli/cli-error.ts';
+import { printLine, type Terminal } from '../cli/terminal.ts';
+import type { Connection } from '../client/connection.ts';
+import { OperationDisplay } from '../output/operation-progress.ts';
+
+/** Failures that pass by themselves: an election, a manager that restarts. */
+const PASSING_FAILURES = ['unavailable', 'deadline-exceeded', 'cancelled', 'resource-exhausted'] as const;
+const RETRY_MS = 500;
+/** Attempts in a row without an answer, which take a minute or more. */
+const RETRIES_MAX = 120;
+
+/**
+ * Follows a move, backup or restore to its end, with its progress and notes on stderr. Returns it if it succeeded, and
+ * throws CliError otherwise. Ctrl-C ends only the wait.
+ */
+export async function followOperation(
+  connection: Pick<Connection, 'volumeOperations'>,
+  started: VolumeOperation,
+  terminal: Terminal,
+  { quiet = false }: { readonly quiet?: boolean } = {},
+): Promise<VolumeOperation> {
+  const [name = ''] = started.volumes;
+  const subject = `The ${started.kind} of volume "${started.volumes.join('", "')}"`;
+  const display = quiet ? undefined : new OperationDisplay(terminal.err);
+  const ended = await terminal.interruptible(async (signal) => {
+    for (let retries = 0; retries < RETRIES_MAX && !signal.aborted; retries += 1) {
+      try {
+        const updates = connection.volumeOperations.watchVolumeOperation({ name, operationId: started.id }, { signal });
+        for await (const update of updates) {
+          if (update.operation.state !== 'running') return update.operation;
+          retries = 0;
+          display?.show(update);
+        }
+      } catch (error) {
+        if (!PASSING_FAILURES.some((code) => failedWith(error, code))) throw error;
+      }
+      await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
+    }
+    throw new CliError(
+      signal.aborted ? 'not-converged' : 'unreachable',
+      `${signal.aborted ? 'Stopped waiting.' : 'The manager does not answer.'} ${subject} continues. ` +
+        `Follow it with "swarmctl volume wait ${name}", or end it with "swarmctl volume cancel ${name}".`,
+    );
+  });
+  for (const note of ended.notes) printLine(terminal.err, note);
+  if (ended.state === 'succeeded') return ended;
+  throw new CliError(
+    'failed',
+    ended.state === 'failed' ? `${subject} failed. ${ended.error}` : `${subject} was cancelled.`,
+  );
+}

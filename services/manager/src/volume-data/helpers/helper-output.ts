@@ -1,0 +1,65 @@
+import { once } from 'node:events';
+import type { Writable } from 'node:stream';
+import { StringDecoder } from 'node:string_decoder';
+
+const FRAME_HEADER_BYTES = 8;
+const STDOUT = 1;
+const LINE_LENGTH_MAX = 4_096;
+const KEPT_LINES_MAX = 20;
+
+/** Splits a helper's stderr into lines, and keeps the last ones. */
+export class ErrorLines {
+  private readonly decoder = new StringDecoder();
+  private readonly consume: ((line: string) => boolean) | undefined;
+  private readonly kept: string[] = [];
+  private partial = '';
+
+  /** A line for which `consume` returns true is not kept. */
+  constructor(consume?: (line: string) => boolean) {
+    this.consume = consume;
+  }
+
+  write(data: Buffer): void {
+    const lines = (this.partial + this.decoder.write(data)).split(/[\r\n]/);
+    this.partial = (lines.pop() ?? '').slice(0, LINE_LENGTH_MAX);
+    for (const line of lines) this.take(line.slice(0, LINE_LENGTH_MAX));
+  }
+
+  end(): string {
+    this.take(this.partial);
+    return this.kept.join('\n');
+  }
+
+  private take(line: string): void {
+    if (line === '' || this.consume?.(line) === true) return;
+    if (this.kept.push(line) > KEPT_LINES_MAX) this.kept.shift();
+  }
+}
+
+/** Separates an engine's multiplexed stream until it ends. Waits while `stdout` is full. */
+export async function demultiplex(
+  chunks: AsyncIterable<Buffer>,
+  to: { readonly stdout: Writable; readonly stderr: ErrorLines },
+  signal: AbortSignal,
+): Promise<void> {
+  let pending: Buffer = Buffer.alloc(0);
+  let stream = STDOUT;
+  let leftBytes = 0;
+  for await (const chunk of chunks) {
+    pending = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
+    while (pending.length >= (leftBytes === 0 ? FRAME_HEADER_BYTES : 1)) {
+      if (leftBytes === 0) {
+        stream = pending.readUInt8(0);
+        leftBytes = pending.readUInt32BE(4);
+        pending = pending.subarray(FRAME_HEADER_BYTES);
+        continue;
+      }
+      const data = pending.subarray(0, leftBytes);
+      pending = pending.subarray(data.length);
+      leftBytes -= data.length;
+      if (stream === STDOUT) to.stdout.write(data);
+      else to.stderr.write(data);
+    }
+    if (to.stdout.writableNeedDrain) await once(to.stdout, 'drain', { signal });
+  }
+}

@@ -1,0 +1,156 @@
+import type { VolumeOperation, VolumeOperationKind, VolumePin } from '@skep/contracts';
+import { pinAt } from '@skep/scheduling';
+import type { StoreView } from '@skep/store';
+import { proposeChanges } from '../../reconcile/propose-changes.ts';
+import { type Helper, type HelperOptions, runHelper, startHelper } from '../helpers/helper-container.ts';
+import type { HelperSpec } from '../helpers/helper-spec.ts';
+import { Interruption, OperationFailure } from '../operation-errors.ts';
+import type { VolumeDataContext } from '../volume-data-context.ts';
+import { VolumeNode } from '../volume-node.ts';
+import { isCancellable, operationsOf, pinsOf, STARTING, writePins } from './operation-records.ts';
+
+const WRITE_ATTEMPTS_MAX = 50;
+const CONFLICT_RETRY_MS = 20;
+const BARRIER_DEADLINE_MS = 10_000;
+const POLL_MS = 50;
+
+/** What one kind of operation does. */
+export interface OperationRunner {
+  readonly kind: VolumeOperationKind;
+  /** The nodes without which the operation cannot continue from its phase. */
+  nodesNeeded(operation: VolumeOperation): readonly string[];
+  /** Continues from the stored phase. It is called again after an interruption, and by the next leader. */
+  run(run: OperationRun): Promise<void>;
+  /** Undoes what must not outlast the operation, however it ends. Repeated until it resolves. */
+  cleanUp?(run: OperationRun): Promise<void>;
+  /** Changes a pin in the transaction that ends the operation. */
+  conclude?(pin: VolumePin, ended: VolumeOperation): VolumePin;
+}
+
+/** What a step can store. `parameters` and `notes` are added to the existing ones. */
+export type OperationUpdate = Partial<
+  Pick<VolumeOperation, 'phase' | 'stopsUsers' | 'parameters' | 'notes' | 'stoppedContainerIds'>
+>;
+
+/** The user has asked for the operation to end. */
+export class Cancellation extends Error {
+  override readonly name = 'Cancellation';
+}
+
+type OwnHelper = Omit<HelperSpec, 'operationId'>;
+type OwnOptions = Partial<Omit<HelperOptions, 'confirm'>>;
+
+/** One leader's attempt at an operation: its record, and its access to the nodes. */
+export class OperationRun {
+  readonly context: VolumeDataContext;
+  /** Aborts when leadership is lost, the operation is cancelled, or a node has been away for too long. */
+  readonly signal: AbortSignal;
+  private readonly initial: VolumeOperation;
+
+  constructor(context: VolumeDataContext, operation: VolumeOperation, signal: AbortSignal) {
+    this.context = context;
+    this.initial = operation;
+    this.signal = signal;
+  }
+
+  get view(): StoreView {
+    return this.context.store.view;
+  }
+
+  /** As it is stored now. */
+  get operation(): VolumeOperation {
+    const { id, volumes } = this.initial;
+    const stored = volumes.flatMap((name) => operationsOf(this.view.get('pin', name)));
+    return stored.find((one) => one.id === id) ?? this.initial;
+  }
+
+  /** Throws DockerError if the node cannot be asked. */
+  node(nodeId: string): VolumeNode {
+    return new VolumeNode(this.context.pool.engine(nodeId), this.signal);
+  }
+
+  isReachable(nodeId: string): boolean {
+    return this.context.pool.engines().some((engine) => engine.nodeId === nodeId);
+  }
+
+  startHelper(nodeId: string, spec: OwnHelper, options: OwnOptions = {}): Promise<Helper> {
+    const engine = this.context.pool.engine(nodeId);
+    return startHelper(engine, { ...spec, operationId: this.initial.id }, this.fenced(options));
+  }
+
+  runHelper(
+    nodeId: string,
+    spec: OwnHelper,
+    options: OwnOptions & { readonly input?: string | Uint8Array } = {},
+  ): ReturnType<typeof runHelper> {
+    const engine = this.context.pool.engine(nodeId);
+    return runHelper(engine, { ...spec, operationId: this.initial.id }, this.fenced(options));
+  }
+
+  /** Rejects unless this manager still led the cluster at some moment after the call. */
+  async confirmLeadership(): Promise<void> {
+    const { store } = this.context;
+    await store.readBarrier({ deadlineMs: BARRIER_DEADLINE_MS });
+    this.signal.throwIfAborted();
+    if (!store.leadership().isReadyLeader) throw new Interruption('the leader changed');
+  }
+
+  report(doneBytes: number, totalBytes: number): void {
+    this.context.progress.report(this.initial.id, { doneBytes, totalBytes });
+  }
+
+  /** Stores the update in all of the operation's pins. */
+  async save(update: OperationUpdate): Promise<void> {
+    if (update.phase !== undefined) this.report(0, 0);
+    await this.updatePins((pin) => ({ ...pin, operation: this.updated(update) }));
+  }
+
+  /** In one transaction, pins the volumes to the target node and lets their users start. */
+  async switchPins(): Promise<void> {
+    await this.updatePins((pin) => ({
+      ...pinAt(this.view, pin.id, this.initial.targetNodeId, { created: true }),
+      operation: this.updated({ phase: STARTING, stopsUsers: false }),
+    }));
+  }
+
+  /** Changes the pins that have the operation in progress, or those that `select` returns, in one transaction. */
+  async updatePins(
+    change: (pin: VolumePin) => VolumePin,
+    select = (): readonly VolumePin[] => pinsOf(this.view, this.initial),
+  ): Promise<void> {
+    const { store, clock, logger } = this.context;
+    for (let attempt = 0; attempt < WRITE_ATTEMPTS_MAX; attempt += 1) {
+      this.signal.throwIfAborted();
+      const pins = select();
+      if (pins.length === 0) throw new OperationFailure('The operation has already ended.');
+      if (await proposeChanges(store, [writePins(pins.map(change))], logger)) return;
+      await clock.sleep(CONFLICT_RETRY_MS, this.signal);
+    }
+    throw new Interruption("the volume's pin is changing too often to be written");
+  }
+
+  /** Polls until the condition holds. False if it still does not after `limitMs`. */
+  async waitUntil(condition: () => boolean | Promise<boolean>, limitMs: number, periodMs = POLL_MS): Promise<boolean> {
+    const { clock } = this.context;
+    const endsAtMs = clock.monotonicMs() + limitMs;
+    for (;;) {
+      this.signal.throwIfAborted();
+      if (await condition()) return true;
+      if (clock.monotonicMs() >= endsAtMs) return false;
+      await clock.sleep(periodMs, this.signal);
+    }
+  }
+
+  private updated(update: OperationUpdate): VolumeOperation {
+    const before = this.operation;
+    // An accepted cancellation must win against the step to a phase that cannot be cancelled.
+    if (before.cancelRequested && !isCancellable({ ...before, ...update })) throw new Cancellation();
+    const notes = [...new Set([...before.notes, ...(update.notes ?? [])])];
+    return { ...before, ...update, notes, parameters: { ...before.parameters, ...update.parameters } };
+  }
+
+  private fenced<T extends OwnOptions>(options: T): T & HelperOptions {
+    const signal = options.signal === undefined ? this.signal : AbortSignal.any([this.signal, options.signal]);
+    return { ...options, signal, confirm: () => this.confirmLeadership() };
+  }
+}

@@ -1,0 +1,96 @@
+import type { Task } from '@skep/contracts';
+import { isJob, isTerminal } from '@skep/objects';
+import { tasksMounting } from '@skep/scheduling';
+import type { StoreView } from '@skep/store';
+import { OperationFailure } from '../operation-errors.ts';
+import type { VolumeNode, VolumeUser } from '../volume-node.ts';
+import type { OperationRun } from './operation-run.ts';
+
+/** How long a running job may take to finish before it is stopped like any other task. */
+const JOB_WAIT_MS_MAX = 600_000;
+const JOB_POLL_MS = 500;
+const STOP_WAIT_MS_MAX = 600_000;
+const ENGINE_POLL_MS = 200;
+
+/** The tasks on a node that mount any of the volumes, and have not ended. */
+export function liveTasks(view: StoreView, volumes: readonly string[], nodeId: string): readonly Task[] {
+  return volumes.flatMap((name) => tasksMounting(view, name, nodeId)).filter(({ status }) => !isTerminal(status.state));
+}
+
+/**
+ * Resolves when no container runs with the volumes on those of the operation's nodes that can be reached. Standalone
+ * containers on the source node are stopped, or make it fail. On any other node they always make it fail.
+ */
+export async function stopUsers(run: OperationRun, standalone: 'stop' | 'refuse'): Promise<void> {
+  const { volumes, sourceNodeId, targetNodeId, stopsUsers } = run.operation;
+  const nodeIds = (): string[] => [...new Set([sourceNodeId, targetNodeId])].filter((id) => run.isReachable(id));
+  const tasks = (): Task[] => nodeIds().flatMap((id) => liveTasks(run.view, volumes, id));
+  const standaloneOn = async (nodeId: string): Promise<readonly VolumeUser[]> => {
+    const node = run.node(nodeId);
+    const users = (await node.usersOf(volumes)).filter(({ isTask }) => !isTask);
+    for (const user of users) await mustBeStoppable(node, user, standalone === 'stop' && nodeId === sourceNodeId);
+    return users;
+  };
+  if (!stopsUsers) {
+    await run.waitUntil(() => !tasks().some((task) => isRunningJob(run.view, task)), JOB_WAIT_MS_MAX, JOB_POLL_MS);
+    // A refusal at this point costs no downtime.
+    await Promise.all(nodeIds().map(standaloneOn));
+    await run.save({ stopsUsers: true });
+  }
+  const isFree = async (nodeId: string): Promise<boolean> => {
+    if ((await run.node(nodeId).usersOf(volumes)).length === 0) return true;
+    await stopContainers(run, await standaloneOn(nodeId));
+    return false;
+  };
+  // The store knows of tasks that are about to start, and the engine of containers that the store has given up.
+  const isStopped =
+    (await run.waitUntil(() => tasks().length === 0, STOP_WAIT_MS_MAX)) &&
+    (await run.waitUntil(
+      async () => (await Promise.all(nodeIds().map(isFree))).every(Boolean),
+      STOP_WAIT_MS_MAX,
+      ENGINE_POLL_MS,
+    ));
+  if (isStopped) return;
+  throw new OperationFailure(
+    `The users of volume "${volumes.join('", "')}" did not stop within ${STOP_WAIT_MS_MAX / 60_000} minutes. ` +
+      'Find them with "swarmctl volume inspect", and try again.',
+  );
+}
+
+/** Lets tasks start again, and starts the standalone containers that `stopUsers` stopped. */
+export async function resumeUsers(run: OperationRun): Promise<void> {
+  const notes = await startContainers(run);
+  await run.save({ stopsUsers: false, stoppedContainerIds: [], notes });
+}
+
+/** Starts the stopped standalone containers, unless their data has left the node. Returns notes for the user. */
+export async function startContainers(run: OperationRun): Promise<readonly string[]> {
+  const { volumes, sourceNodeId, stoppedContainerIds } = run.operation;
+  const hasLeft = volumes.some((name) => run.view.get('pin', name)?.nodeId !== sourceNodeId);
+  const notes: string[] = [];
+  for (const id of stoppedContainerIds) {
+    const problem = hasLeft ? 'its volume is now on another node' : await run.node(sourceNodeId).start(id);
+    if (problem !== undefined) notes.push(`The container ${id.slice(0, 12)} was not started again: ${problem}.`);
+  }
+  return notes;
+}
+
+/** They are recorded first, so that the next leader can start them. */
+async function stopContainers(run: OperationRun, users: readonly VolumeUser[]): Promise<void> {
+  if (users.length === 0) return;
+  const { sourceNodeId, stoppedContainerIds } = run.operation;
+  await run.save({ stoppedContainerIds: [...new Set([...stoppedContainerIds, ...users.map(({ id }) => id)])] });
+  await Promise.all(users.map(({ id }) => run.node(sourceNodeId).stop(id)));
+}
+
+async function mustBeStoppable(node: VolumeNode, { id, name }: VolumeUser, mayStop: boolean): Promise<void> {
+  const place = `The container ${name} on node ${node.name} uses the volume`;
+  if (!mayStop) throw new OperationFailure(`${place}. Remove the container, and try again.`);
+  if (!(await node.removesItself(id))) return;
+  throw new OperationFailure(`${place}, and would be removed if it were stopped (--rm). Try again when it has ended.`);
+}
+
+function isRunningJob(view: StoreView, task: Task): boolean {
+  const service = view.get('service', task.serviceId);
+  return task.status.state === 'running' && service !== undefined && isJob(service.spec.mode);
+}
