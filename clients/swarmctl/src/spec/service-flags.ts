@@ -180,7 +180,7 @@ export const LISTS: readonly ListFlag[] = [
     name: 'mount',
     value: 'mount',
     removed: 'TARGET',
-    what: 'a mount: type=bind|volume|tmpfs,source=…,target=…,readonly',
+    what: 'a mount: type=bind|volume|tmpfs,source=…,target=…,readonly,volume-pin',
   },
   {
     name: 'secret',

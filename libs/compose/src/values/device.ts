@@ -1,3 +1,4 @@
+import { parseCsvFields } from './csv.ts';
 import { type Parsed, problem, value } from './parsed.ts';
 import type { DeviceConfig, DeviceMapping, DeviceRequest } from '@skep/contracts';
 
@@ -90,7 +91,9 @@ export function formatDeviceRequest(request: DeviceRequest): string {
 
 function readFields(text: string): readonly (readonly [string, string])[] | undefined {
   const fields: [string, string][] = [];
-  for (const part of text.split(',')) {
+  const record = parseCsvFields(text);
+  if (record.kind === 'problem') return undefined;
+  for (const part of record.value.flatMap((field) => field.split(','))) {
     const found = /^(count|device|driver|capabilities|options)=(.*)$/.exec(part);
     const last = fields.at(-1);
     if (found !== null) fields.push([found[1] ?? '', found[2] ?? '']);

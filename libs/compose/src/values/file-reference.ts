@@ -1,4 +1,5 @@
 import type { FileReference } from '@skep/contracts';
+import { parseCsvFields } from './csv.ts';
 import { type Parsed, problem, value } from './parsed.ts';
 
 const EXPECTED = 'NAME, or source=NAME[,target=PATH][,uid=N][,gid=N][,mode=0440]';
@@ -7,7 +8,9 @@ const EXPECTED = 'NAME, or source=NAME[,target=PATH][,uid=N][,gid=N][,mode=0440]
 export function parseFileReference(text: string): Parsed<FileReference> {
   if (!text.includes('=')) return text === '' ? problem(EXPECTED) : value({ ...PLAIN_REFERENCE, source: text });
   let reference: FileReference = PLAIN_REFERENCE;
-  for (const field of text.split(',')) {
+  const fields = parseCsvFields(text);
+  if (fields.kind === 'problem') return fields;
+  for (const field of fields.value) {
     const equals = field.indexOf('=');
     const given = field.slice(equals + 1);
     if (equals < 0 || given === '') return problem(EXPECTED);

@@ -1,6 +1,8 @@
+import { parseCsvFields } from './csv.ts';
 import { type Parsed, problem, value } from './parsed.ts';
 import { parseBytes } from './size.ts';
 import type { Mount, MountPropagation, MountType, VolumeOptions } from '@skep/contracts';
+import { VOLUME_PIN_LABEL } from '@skep/objects';
 
 const MOUNT_TYPES: readonly MountType[] = ['bind', 'volume', 'tmpfs', 'cluster'];
 export const MOUNT_PROPAGATIONS: readonly MountPropagation[] = [
@@ -15,7 +17,7 @@ export const MOUNT_PROPAGATIONS: readonly MountPropagation[] = [
 const EXPECTED =
   'type=bind|volume|tmpfs|cluster,source=SOURCE,target=PATH[,readonly] and type-specific options: bind-propagation, ' +
   'bind-recursive, bind-create-src, volume-driver, volume-opt, volume-label, volume-nocopy, volume-subpath, ' +
-  'volume-existing, ' +
+  'volume-existing, volume-pin, ' +
   'tmpfs-size, tmpfs-mode, tmpfs-opt';
 
 const TMPFS_EXPECTED = '/TARGET[:OPTIONS], with options such as size=64m, mode=1770 or exec';
@@ -28,7 +30,9 @@ export const PLAIN_VOLUME: VolumeOptions = { noCopy: false, labels: {}, driver: 
 /** A mount in Docker's long form. The type is volume when none is named. */
 export function parseMount(text: string): Parsed<Mount> {
   const mount: Writable<Mount> = { type: 'volume', source: '', target: '', readOnly: false, tmpfsSizeBytes: 0 };
-  for (const field of text.split(',')) {
+  const fields = parseCsvFields(text);
+  if (fields.kind === 'problem') return fields;
+  for (const field of fields.value) {
     const [key = '', ...rest] = field.split('=');
     const expected = setField(mount, key.trim().toLowerCase(), rest.length === 0 ? undefined : rest.join('='));
     if (expected !== undefined) return problem(expected);
@@ -131,6 +135,8 @@ function setVolumeField(mount: Writable<Mount>, key: string, given: string | und
       return set(truth(given), (noCopy) => change({ noCopy }));
     case 'volume-existing':
       return set(truth(given), (existing) => (mount.existingVolume = existing));
+    case 'volume-pin':
+      return set(truth(given), (pin) => change({ labels: { ...volume.labels, [VOLUME_PIN_LABEL]: String(pin) } }));
     case 'volume-driver':
       return set(filled(given), (driver) => change({ driver }));
     case 'volume-subpath':

@@ -1,4 +1,5 @@
 import type { NetworkAttachmentConfig } from '@skep/contracts';
+import { parseCsvFields } from './csv.ts';
 import { type Parsed, problem, value } from './parsed.ts';
 
 /** A network's name or id; or in Docker's long form, with names for the service on it. */
@@ -7,7 +8,9 @@ export function parseNetwork(text: string): Parsed<NetworkAttachmentConfig> {
   const expected = 'NETWORK, or name=NETWORK[,alias=NAME]…';
   let target = '';
   const aliases: string[] = [];
-  for (const field of text.split(',')) {
+  const fields = parseCsvFields(text);
+  if (fields.kind === 'problem') return fields;
+  for (const field of fields.value) {
     const [key = '', given = '', ...rest] = field.split('=');
     if (given === '' || rest.length > 0) return problem(expected);
     if (key === 'name') target = given;

@@ -1,3 +1,4 @@
+import { parseCsvFields } from './csv.ts';
 import { type Parsed, present, problem, value } from './parsed.ts';
 import { PORT_MAX, PORTS_MAX } from '@skep/objects';
 import type { PortConfig, PortProtocol, ProxyProtocol, PublishMode } from '@skep/contracts';
@@ -26,8 +27,8 @@ export type PortPattern = Partial<PortConfig> & Pick<PortConfig, 'targetPort'>;
 export function parsePortPatterns(text: string): Parsed<readonly PortPattern[]> {
   const parsed = parsePorts(text);
   if (parsed.kind === 'problem') return parsed;
-  const namesProtocol = /\/\w+\s*$|(^|,)\s*protocol\s*=/i.test(text);
-  const namesMode = /(^|,)\s*mode\s*=/i.test(text);
+  const namesProtocol = /\/\w+\s*$|(^|,)"?\s*protocol\s*=/i.test(text);
+  const namesMode = /(^|,)"?\s*mode\s*=/i.test(text);
   return value(
     parsed.value.map(({ name, protocol, publishedPort, publishMode, ...named }) => ({
       ...named,
@@ -73,7 +74,9 @@ type PortDraft = { -readonly [Field in keyof PortConfig]: PortConfig[Field] };
 
 function parseLong(text: string): Parsed<readonly PortConfig[]> {
   const port: PortDraft = { name: '', protocol: 'tcp', targetPort: 0, publishedPort: 0, publishMode: 'ingress' };
-  for (const field of text.split(',')) {
+  const fields = parseCsvFields(text);
+  if (fields.kind === 'problem') return fields;
+  for (const field of fields.value) {
     const [key = '', ...rest] = field.split('=');
     const given = rest.join('=').trim();
     const isKnown = setField(port, key.trim().toLowerCase(), given);

@@ -1,4 +1,5 @@
 import type { Mount, VolumeOptions } from '@skep/contracts';
+import { VOLUME_PIN_LABEL, volumeScopeOf } from '../local-volumes.ts';
 import type { ProblemList } from './spec-problem.ts';
 import { expandTemplate, findTemplateProblem, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_EXPECTED } from '../template.ts';
 import { checkLabels, checkName } from './text-check.ts';
@@ -128,6 +129,18 @@ function checkVolume(list: ProblemList, path: string, mount: Mount): void {
     sampleOf(list, `${path}.volume.driverOptions`, value);
   }
   checkSubpath(list, path, mount, volume);
+  checkPin(list, `${path}.volume.labels`, mount, volume);
+}
+
+function checkPin(list: ProblemList, path: string, mount: Mount, { labels }: VolumeOptions): void {
+  const given = labels[VOLUME_PIN_LABEL];
+  if (given === undefined || given === 'false') return;
+  const refuse = (expected: string): void => list.add(path, `${VOLUME_PIN_LABEL}=${given}`, expected);
+  if (given !== 'true') refuse(`true or false for ${VOLUME_PIN_LABEL}`);
+  else if (mount.source === '') refuse('no pin on an anonymous volume, which ends with its task; give it a name');
+  else if (volumeScopeOf(mount) === 'other') {
+    refuse('no pin on a volume whose name depends on the node or the task; use a fixed name, or {{.Task.Slot}}');
+  }
 }
 
 function checkSubpath(list: ProblemList, path: string, mount: Mount, { subpath }: VolumeOptions): void {
