@@ -106,7 +106,7 @@ export function isOwnName(record: ImageName | undefined): record is ImageName {
 }
 
 /** The containerd image store lists its id as a digest of every image, so there only a registry's host is evidence. */
-function wasPulled({ id, digests }: InventoryImage, name: string): boolean {
+export function wasPulled({ id, digests }: InventoryImage, name: string): boolean {
   const hasHost = parseImageReference(name)?.domain !== '';
   return digests.some((digest) => repositoryOf(digest) === repositoryOf(name) && (hasHost || !digest.endsWith(id)));
 }

@@ -14,18 +14,15 @@ import {
 import { listedImageName } from '@skep/objects';
 import { deleteImage, type RemovedItem, tagImage } from '../../pool/engine-images.ts';
 import type { ImageScan } from '../../pool/image-catalog.ts';
+import { computeRetainedImages } from '../../pool/image-retention.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { deny } from '../access/denial.ts';
 import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { askPatiently } from './ask-patiently.ts';
+import { imagesOn, pruneEngine, type PruneOrder, type PruneReport, unlessInUse } from './engine-prune.ts';
 import { ImageLocator, noSuchImage } from './image-locator.ts';
 import { NameRecorder } from './name-recorder.ts';
-
-interface PruneReport {
-  readonly ImagesDeleted: readonly RemovedItem[] | null;
-  readonly SpaceReclaimed: number;
-}
 
 /** `docker rmi` and `docker image prune`, on every node that has a copy. */
 @Controller('images')
@@ -69,12 +66,15 @@ export class RemovalController {
     const { query, apiMinor } = call;
     const filters = call.filters(IMAGE_PRUNE_FILTERS);
     const isSelected = imageSelector(filters, this.backend.process.clock.wallTimeMs());
-    danglingFilter(filters);
+    const all = danglingFilter(filters) === false;
     const before = await this.images.scan(call);
+    const retained = computeRetainedImages(this.backend.view.list('service'), before);
+    const order = { scan: before, retained, isSelected, all, query, apiMinor };
     const { answers } = await askPatiently(this.backend.pool, call, async (engine, signal) => {
-      const superseded = await pruneSuperseded(engine, before, isSelected, signal);
-      const report = await engine.json<PruneReport>({ method: 'POST', path: '/images/prune', query, apiMinor, signal });
-      return [superseded, report];
+      // Without its list of images, it is unknown what the node must keep.
+      const unlisted = before.silent.find(({ node }) => node.id === engine.nodeId);
+      if (unlisted !== undefined) throw new DockerError(503, unlisted.warning);
+      return [await pruneSuperseded(engine, order, signal), await pruneEngine(engine, order, signal)];
     });
     const after = await this.images.catalog.scan(call.signal);
     const gone = before.inventory.images.filter(({ id }) => after.inventory.find(id) === undefined);
@@ -154,13 +154,11 @@ async function keepNamed(
 /** Makes the engine agree with the pool about what is dangling, and deletes what only an outdated tag kept there. */
 async function pruneSuperseded(
   engine: NodeEngine,
-  { inventory, records }: ImageScan,
-  isSelected: (image: InventoryImage) => boolean,
+  { scan, retained, isSelected }: PruneOrder,
   signal: AbortSignal,
 ): Promise<PruneReport> {
-  const here = inventory.images.flatMap((image) =>
-    image.copies.filter(({ nodeId }) => nodeId === engine.nodeId).map((copy) => ({ image, copy })),
-  );
+  const { inventory, records } = scan;
+  const here = imagesOn(engine, scan);
   for (const { image, copy } of here) await keepNamed(engine, image, copy, signal);
   // Tasks use a node's own image under a name that was never set through the pool.
   const recorded = new Set(records.map(({ id }) => id));
@@ -169,21 +167,13 @@ async function pruneSuperseded(
   for (const { image, copy } of here) {
     const isSuperseded = image.tags.length === 0 && copy.tags.length > 0 && !inventory.isParent(image);
     if (!isSuperseded || !copy.tags.every((tag) => recorded.has(tag)) || !isSelected(image)) continue;
+    if (retained.has(image.id)) continue;
     // By id: the tag may have moved since the scan.
     const removed = await unlessInUse(deleteImage(engine, image.id, {}, signal));
     items.push(...removed);
     if (removed.length > 0) sizeBytes += copy.summary.Size ?? 0;
   }
   return { ImagesDeleted: items, SpaceReclaimed: sizeBytes };
-}
-
-async function unlessInUse(removal: Promise<readonly RemovedItem[]>): Promise<readonly RemovedItem[]> {
-  try {
-    return await removal;
-  } catch (error) {
-    if (error instanceof DockerError && error.status === 409) return [];
-    throw error;
-  }
 }
 
 function deletedIn(items: readonly RemovedItem[]): readonly RemovedItem[] {
