@@ -14,7 +14,8 @@ import type {
 } from '@skep/contracts';
 import { resolveReplicas, STACK_LABEL } from '@skep/objects';
 
-const NOTE_LENGTH_MAX = 400;
+/** Enough for the reason of a task that waits for a volume, which repeats the volume's name in each remedy. */
+const NOTE_LENGTH_MAX = 1_500;
 
 export interface NodeSummary {
   readonly id: string;

@@ -6,6 +6,8 @@ import { truncate } from './format.ts';
 
 /** More places than this are summed up in one line: they would not fit on a screen. Docker's figure. */
 const SLOTS_SHOWN_MAX = 20;
+const REASONS_SHOWN_MAX = 2;
+const REASON_LINES_MAX = 10;
 const BAR_WIDTH = 30;
 const STATE_WIDTH = 10;
 
@@ -41,7 +43,17 @@ class TtyDisplay implements ProgressDisplay {
     if (progress.slots.length <= SLOTS_SHOWN_MAX) {
       lines.push(...progress.slots.map((place) => placeLine(place, progress.kind)));
     }
-    this.#replace(lines.map((line) => truncate(escapeLine(line), this.#sink.columns - 1)));
+    const width = Math.max(1, this.#sink.columns - 1);
+    const isCut = (place: SlotProgress): boolean =>
+      progress.slots.length > SLOTS_SHOWN_MAX || escapeLine(placeLine(place, progress.kind)).length > width;
+    // A reason ends with its remedy, so one that has no room in its line is repeated in full.
+    const reasons = new Set(
+      progress.slots.filter((place) => place.error !== '' && isCut(place)).map(({ error }) => error),
+    );
+    this.#replace([
+      ...lines.map((line) => truncate(escapeLine(line), width)),
+      ...[...reasons].slice(0, REASONS_SHOWN_MAX).flatMap((reason) => wrap(escapeLine(reason), width)),
+    ]);
   }
 
   note(line: string): void {
@@ -88,6 +100,11 @@ class PlainDisplay implements ProgressDisplay {
 /** The state of a slot's task, marked if that task has an earlier spec. */
 export function describeState({ state, previousState }: SlotProgress): string {
   return previousState === undefined ? state : `${previousState} (previous version)`;
+}
+
+function wrap(text: string, width: number): readonly string[] {
+  const lines = text.match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S{${width}}`, 'g')) ?? [];
+  return lines.slice(0, REASON_LINES_MAX);
 }
 
 function overallLine(progress: ServiceProgress): string {
