@@ -4,6 +4,7 @@ import { findModeChanges } from './checks.ts';
 import { withFreshRead } from './control/conflict.ts';
 import { type Control, READ } from './control/control.ts';
 import { fileMethods } from './control/file-objects.ts';
+import { serviceWarningsOf } from './control/service-warnings.ts';
 import type { DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
 import { withKeptReplicas } from './kept-replicas.ts';
 import { keyOf, nameOf, servicesByKey } from './members.ts';
@@ -13,6 +14,10 @@ import type { Action, OnStep } from './steps.ts';
 export interface AppliedService {
   readonly service: Service;
   readonly action: Action;
+}
+
+interface WarnedService extends AppliedService {
+  readonly warnings: readonly string[];
 }
 
 export interface ApplyOptions {
@@ -54,8 +59,9 @@ export async function applyDesiredState(
       // The first write advances the index. Later writes rely on the listed versions.
       const isFirst = !hasResources && counts.created + counts.updated === 0;
       const guard = checkIndex !== undefined && isFirst ? { checkIndex } : {};
-      const done = await applyService(control, resolved, listed, { guard, retries });
+      const { warnings, ...done } = await applyService(control, resolved, listed, { guard, retries });
       onStep({ kind: 'service', name: nameOf(service), action: done.action });
+      for (const message of warnings) onStep({ kind: 'warning', message });
       counts[done.action] += 1;
       applied.push(done);
     }
@@ -70,13 +76,14 @@ async function applyService(
   { spec, registryCredentials }: DesiredService,
   listed: Service | undefined,
   { guard, retries }: { readonly guard: { readonly checkIndex?: number }; readonly retries: boolean },
-): Promise<AppliedService> {
+): Promise<WarnedService> {
   const extras = { ...guard, ...(registryCredentials === undefined ? {} : { registryCredentials }) };
   if (listed === undefined) {
-    return { service: (await control.createService({ spec, ...extras }, READ)).service, action: 'created' };
+    const created = await control.createService({ spec, ...extras }, READ);
+    return { service: created.service, action: 'created', warnings: serviceWarningsOf(created) };
   }
   let read: Service | undefined = listed;
-  const update = async (): Promise<AppliedService> => {
+  const update = async (): Promise<WarnedService> => {
     const before = read ?? (await control.getService({ reference: listed.id }, READ)).service;
     read = undefined;
     const whole = {
@@ -86,11 +93,10 @@ async function applyService(
       task: { ...spec.task, forceUpdate: before.spec.task.forceUpdate },
     };
     const { versionIndex } = before.meta;
-    const { service } = await control.updateService(
-      { serviceId: before.id, versionIndex, spec: whole, ...extras },
-      READ,
-    );
-    return { service, action: service.meta.versionIndex === versionIndex ? 'unchanged' : 'updated' };
+    const updated = await control.updateService({ serviceId: before.id, versionIndex, spec: whole, ...extras }, READ);
+    const { service } = updated;
+    const action = service.meta.versionIndex === versionIndex ? 'unchanged' : 'updated';
+    return { service, action, warnings: serviceWarningsOf(updated) };
   };
   return retries ? withFreshRead(update) : update();
 }

@@ -1,6 +1,9 @@
 import { envFileLines } from '@skep/compose/values';
 import type { CreateServiceRequest, Service } from '@skep/contracts';
+import { serviceWarningsOf } from '@skep/deploy/control';
 import { CliError, failedWith } from '../cli/cli-error.ts';
+import type { Terminal } from '../cli/terminal.ts';
+import { warn } from '../cli/warning.ts';
 import type { Connection } from './connection.ts';
 import { READ } from './listing.ts';
 import { readBytes } from './source-files.ts';
@@ -14,11 +17,14 @@ export async function createService(
   connection: Connection,
   request: CreateServiceRequest,
   nameIsGenerated: boolean,
+  terminal: Terminal,
 ): Promise<Service> {
   let wanted = request.spec;
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return (await connection.control.createService({ ...request, spec: wanted }, READ)).service;
+      const created = await connection.control.createService({ ...request, spec: wanted }, READ);
+      warn(terminal, ...serviceWarningsOf(created));
+      return created.service;
     } catch (error) {
       if (!nameIsGenerated || !failedWith(error, 'already-exists') || attempt === NAMES_TRIED_MAX) throw error;
       wanted = { ...wanted, annotations: { ...wanted.annotations, name: generateServiceName() } };

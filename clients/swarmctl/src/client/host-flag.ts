@@ -92,7 +92,7 @@ export function warnOfUnusedStale(command: Command, terminal: Terminal): void {
   warn(terminal, `--stale has no effect on "${command.name()}".`);
 }
 
-function wantsStale(command: Command): boolean {
+export function wantsStale(command: Command): boolean {
   for (let at: Command | null = command; at !== null; at = at.parent) {
     if (at.getOptionValue('stale') === true) return true;
   }

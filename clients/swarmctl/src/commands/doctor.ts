@@ -2,8 +2,10 @@ import { parseDuration } from '@skep/compose/values';
 import type { DiagnoseNetworkResponse, NetworkFinding } from '@skep/contracts';
 import type { Command } from 'commander';
 import { CliError } from '../cli/cli-error.ts';
-import { withConnection } from '../client/connection.ts';
+import { type Connection, withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
+import { listLocalVolumes } from '../client/local-volumes.ts';
+import { volumeFindings } from '../output/volume-findings.ts';
 import { checkFormat, printJson } from '../output/format.ts';
 import { describeDiagnosis } from '../output/diagnosis-description.ts';
 import { accept } from '../spec/flag-reader.ts';
@@ -34,7 +36,8 @@ Examples:
 
 const ALL_HELP = `
 On every node that runs a worker, checks the Docker Engine and its version, required programs, kernel modules, disk
-space and certificates. Also runs all checks of "swarmctl doctor network".
+space and certificates. Shows where rsync and restic are missing, and lists missing volumes and stale copies. Also runs
+all checks of "swarmctl doctor network".
 
 Exit codes: 0 if no errors were found (warnings are possible), 1 otherwise.
 
@@ -61,18 +64,38 @@ function addChecks(command: Command, scope: { readonly systemChecks?: true }, te
   command.action(async (flags: DoctorFlags) => {
     checkFormat(flags);
     const durationMs = accept('duration', flags.duration, parseDuration(flags.duration));
-    await withConnection(addressFor(command, terminal), async ({ control }) => {
-      const answer = await control.diagnoseNetwork(
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const answer = await connection.control.diagnoseNetwork(
         { durationMs, nodes: flags.node ?? [], ...scope },
         { deadlineMs: durationMs * DEADLINE_FACTOR + GRACE_MS },
       );
-      const found = scope.systemChecks ? withSkippedChecks(answer) : answer;
+      const found = scope.systemChecks
+        ? await withVolumeFindings(withSkippedChecks(answer), connection, { flags, nowMs: terminal.now() })
+        : answer;
       if (flags.format === 'json') printJson(terminal.out, found);
       else terminal.out.write(describeDiagnosis(found));
       const errors = errorCount(found);
       if (errors > 0) throw new CliError('failed', errors === 1 ? '1 error found.' : `${errors} errors found.`);
     });
   });
+}
+
+async function withVolumeFindings(
+  answer: DiagnoseNetworkResponse,
+  connection: Connection,
+  { flags, nowMs }: { readonly flags: DoctorFlags; readonly nowMs: number },
+): Promise<DiagnoseNetworkResponse> {
+  const { volumes } = await listLocalVolumes(connection, { names: [], withSizes: false });
+  // Measuring is slow, and only stale copies are reported with their size.
+  const names = volumes.filter(({ copies }) => copies.some(({ stale }) => stale)).map(({ name }) => name);
+  const measured = names.length === 0 ? [] : (await listLocalVolumes(connection, { names, withSizes: true })).volumes;
+  const latest = new Map([...volumes, ...measured].map((volume) => [volume.name, volume]));
+  const asked = new Set(answer.nodes.map(({ nodeId }) => nodeId));
+  const added = volumeFindings([...latest.values()], nowMs).filter(({ nodeId }) => !flags.node || asked.has(nodeId));
+  const findings = [...answer.findings, ...added].sort(
+    (a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'),
+  );
+  return { ...answer, findings };
 }
 
 /** Adds a warning for what was not checked: an older worker or manager ignores the request for system checks. */

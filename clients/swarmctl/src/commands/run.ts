@@ -80,7 +80,7 @@ export function addRun(program: Command, terminal: Terminal): void {
     await withConnection(addressFor(command, terminal), async (connection) => {
       const pinned = await resolveSpecImage(spec, flags, { terminal, connection });
       const request = { spec: pinned, ...present('registryCredentials', registryCredentials) };
-      const service = await createService(connection, request, flags.name === undefined);
+      const service = await createService(connection, request, flags.name === undefined, terminal);
       if (flags.detach === true) printLine(terminal.out, service.spec.annotations.name);
       else await follow(connection, service.id, flags, terminal);
     });

@@ -44,8 +44,20 @@ export function describeDiagnosis({ nodes, paths, findings }: DiagnoseNetworkRes
   );
   return [
     ...(systemRows.length === 0 ? [] : [renderTable(SYSTEM_COLUMNS, systemRows)]),
+    ...describeMissingPrograms(nodes),
     renderTable(['NODE', 'ADDRESS', 'ANSWERED', 'CLOCK', 'MTU', 'RULES'], nodeRows),
     ...(pathRows.length === 0 ? [] : [renderTable(['FROM', 'TO', 'SMALL', 'FULL', 'TCP', 'RTT'], pathRows)]),
     found.length === 0 ? 'No problems found.\n' : found.join(''),
   ].join('\n');
+}
+
+function describeMissingPrograms(nodes: DiagnoseNetworkResponse['nodes']): readonly string[] {
+  const missing = nodes.flatMap(({ nodeId, hostname, optionalPrograms }) =>
+    (optionalPrograms?.missing ?? []).map((program) => ({ program, node: hostname || nodeId })),
+  );
+  const rows = [...Map.groupBy(missing, ({ program }) => program)].map(([program, places]) => [
+    program,
+    places.map(({ node }) => node).join(', '),
+  ]);
+  return rows.length === 0 ? [] : [renderTable(['OPTIONAL PROGRAM', 'MISSING ON'], rows)];
 }

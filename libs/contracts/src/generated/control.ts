@@ -3,6 +3,7 @@
 import type { Rpc } from '../rpc.ts';
 import type { ConfirmUnlockKeyRequest, ConfirmUnlockKeyResponse, GetUnlockKeyRequest, GetUnlockKeyResponse, UpdateAutolockRequest, UpdateAutolockResponse } from './autolock.ts';
 import type { Cluster, Config, JoinTokens, Network, Node, Secret, Service, Task } from './objects.ts';
+import type { OptionalPrograms } from './programs.ts';
 import type { ClusterSpec, ConfigSpec, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec } from './specs.ts';
 import type { ContainerAttachment, NetworkFinding, NodeAvailability, NodeRole, PlacementReason, PlacementStrategy, Reachability, RegistryCredentials, SystemSummary, TaskState } from './types.ts';
 import type { Volume, VolumeSpec } from './volumes.ts';
@@ -221,6 +222,13 @@ export interface CreateServiceRequest {
 
 export interface CreateServiceResponse {
   readonly service: Service;
+  /** Unset if there are none. */
+  readonly warnings?: ServiceWarnings;
+}
+
+/** What may surprise the user about a service that was accepted, such as how its volumes are placed. */
+export interface ServiceWarnings {
+  readonly items: readonly string[];
 }
 
 export interface GetServiceRequest {
@@ -287,6 +295,8 @@ export interface UpdateServiceRequest {
 export interface UpdateServiceResponse {
   /** Without its previous versions, which GetService returns. */
   readonly service: Service;
+  /** Unset if there are none. */
+  readonly warnings?: ServiceWarnings;
 }
 
 export interface RollBackServiceRequest {
@@ -775,6 +785,8 @@ export interface NodeDiagnosis {
   readonly underlayMtuBytes: number;
   /** Unset unless the node made the system checks. Nodes and managers that predate them ignore the request for them. */
   readonly system?: SystemSummary;
+  /** Unset unless the node looked for them. */
+  readonly optionalPrograms?: OptionalPrograms;
 }
 
 /** The tunnel path from one node to another. */

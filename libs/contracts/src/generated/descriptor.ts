@@ -594,6 +594,19 @@ export const descriptor = {
          "type": "Service",
          "id": 1,
          "options": {}
+        },
+        "warnings": {
+         "type": "ServiceWarnings",
+         "id": 2
+        }
+       }
+      },
+      "ServiceWarnings": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -814,6 +827,10 @@ export const descriptor = {
          "type": "Service",
          "id": 1,
          "options": {}
+        },
+        "warnings": {
+         "type": "ServiceWarnings",
+         "id": 2
         }
        }
       },
@@ -1983,6 +2000,10 @@ export const descriptor = {
         "system": {
          "type": "SystemSummary",
          "id": 9
+        },
+        "optionalPrograms": {
+         "type": "OptionalPrograms",
+         "id": 10
         }
        }
       },
@@ -7247,6 +7268,15 @@ export const descriptor = {
         }
        }
       },
+      "OptionalPrograms": {
+       "fields": {
+        "missing": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
       "VolumeScope": {
        "values": {
         "VOLUME_SCOPE_UNSPECIFIED": 0,
@@ -10532,6 +10562,10 @@ export const descriptor = {
         "system": {
          "type": "SystemSummary",
          "id": 10
+        },
+        "optionalPrograms": {
+         "type": "OptionalPrograms",
+         "id": 11
         }
        }
       },
@@ -12722,11 +12756,181 @@ export const descriptor = {
         }
        }
       },
+      "LocalVolumeState": {
+       "values": {
+        "LOCAL_VOLUME_STATE_UNSPECIFIED": 0,
+        "LOCAL_VOLUME_STATE_PINNED": 1,
+        "LOCAL_VOLUME_STATE_UNPINNED": 2,
+        "LOCAL_VOLUME_STATE_RELEASED": 3,
+        "LOCAL_VOLUME_STATE_MISSING": 4,
+        "LOCAL_VOLUME_STATE_NODE_DOWN": 5,
+        "LOCAL_VOLUME_STATE_NODE_REMOVED": 6,
+        "LOCAL_VOLUME_STATE_MOVING": 7,
+        "LOCAL_VOLUME_STATE_BACKING_UP": 8,
+        "LOCAL_VOLUME_STATE_RESTORING": 9
+       }
+      },
+      "LocalVolume": {
+       "oneofs": {
+        "_backedUpAtMs": {
+         "oneof": [
+          "backedUpAtMs"
+         ]
+        }
+       },
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "state": {
+         "type": "LocalVolumeState",
+         "id": 2
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 3
+        },
+        "hostname": {
+         "type": "string",
+         "id": 4
+        },
+        "stack": {
+         "type": "string",
+         "id": 5
+        },
+        "driver": {
+         "type": "string",
+         "id": 6
+        },
+        "driverOptions": {
+         "keyType": "string",
+         "type": "string",
+         "id": 7
+        },
+        "labels": {
+         "keyType": "string",
+         "type": "string",
+         "id": 8
+        },
+        "copies": {
+         "rule": "repeated",
+         "type": "LocalVolumeCopy",
+         "id": 9
+        },
+        "services": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 10
+        },
+        "containers": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 11
+        },
+        "backedUpAtMs": {
+         "type": "int64",
+         "id": 12,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "remedy": {
+         "type": "string",
+         "id": 13
+        }
+       }
+      },
+      "LocalVolumeCopy": {
+       "oneofs": {
+        "_sizeBytes": {
+         "oneof": [
+          "sizeBytes"
+         ]
+        },
+        "_createdAtMs": {
+         "oneof": [
+          "createdAtMs"
+         ]
+        }
+       },
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 2
+        },
+        "hostname": {
+         "type": "string",
+         "id": 3
+        },
+        "stale": {
+         "type": "bool",
+         "id": 4
+        },
+        "confirmed": {
+         "type": "bool",
+         "id": 5
+        },
+        "sizeBytes": {
+         "type": "int64",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "createdAtMs": {
+         "type": "int64",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
       "ListLocalVolumesRequest": {
-       "fields": {}
+       "oneofs": {
+        "_stale": {
+         "oneof": [
+          "stale"
+         ]
+        }
+       },
+       "fields": {
+        "names": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "withSizes": {
+         "type": "bool",
+         "id": 2
+        },
+        "stale": {
+         "type": "bool",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
       },
       "ListLocalVolumesResponse": {
-       "fields": {}
+       "fields": {
+        "volumes": {
+         "rule": "repeated",
+         "type": "LocalVolume",
+         "id": 1
+        },
+        "warnings": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        }
+       }
       },
       "ReleaseVolumeRequest": {
        "fields": {
@@ -12737,24 +12941,46 @@ export const descriptor = {
        }
       },
       "ReleaseVolumeResponse": {
-       "fields": {}
+       "fields": {
+        "formerHostname": {
+         "type": "string",
+         "id": 1
+        }
+       }
       },
       "AdoptVolumeRequest": {
        "fields": {
         "name": {
          "type": "string",
          "id": 1
+        },
+        "node": {
+         "type": "string",
+         "id": 2
         }
        }
       },
       "AdoptVolumeResponse": {
-       "fields": {}
+       "fields": {
+        "hostname": {
+         "type": "string",
+         "id": 1
+        }
+       }
       },
       "RemoveVolumeCopyRequest": {
        "fields": {
         "name": {
          "type": "string",
          "id": 1
+        },
+        "node": {
+         "type": "string",
+         "id": 2
+        },
+        "force": {
+         "type": "bool",
+         "id": 3
         }
        }
       },

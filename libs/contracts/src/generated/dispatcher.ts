@@ -4,6 +4,7 @@ import type { Rpc } from '../rpc.ts';
 import type { OpenTunnel } from './engines.ts';
 import type { ResolveImageResponse } from './images.ts';
 import type { Task } from './objects.ts';
+import type { OptionalPrograms } from './programs.ts';
 import type { AddressBlock, ContainerAttachment, EndpointMode, ImageCollection, Ipv6Subnet, LogDriver, NetworkFinding, NodeDescription, NodeEncryption, NodeRole, PortProtocol, ProxyProtocol, RegistryCredentials, SessionAffinity, SystemSummary, TaskStatus, VolumeOptions } from './types.ts';
 import type { NodeVolumes, VolumeOrder, VolumeOrderResult } from './volumes.ts';
 
@@ -635,6 +636,8 @@ export interface NetworkProbeReport {
   readonly checksumErrors: number;
   /** Present when the system checks were made. */
   readonly system?: SystemSummary;
+  /** Present when the system checks were made. */
+  readonly optionalPrograms?: OptionalPrograms;
 }
 
 /** The tunnel path between this node and another. */

@@ -225,6 +225,7 @@ export type {
   ServiceScaling,
   ServiceStatus,
   ServiceWanted,
+  ServiceWarnings,
   StaleRead,
   SteerUpdateRequest,
   SteerUpdateResponse,
@@ -483,6 +484,9 @@ export type {
   Task,
 } from './objects.ts';
 export type {
+  OptionalPrograms,
+} from './programs.ts';
+export type {
   DeliverRequest,
   DeliverResponse,
   EntryKind,
@@ -664,6 +668,9 @@ export type {
   AdoptVolumeResponse,
   ListLocalVolumesRequest,
   ListLocalVolumesResponse,
+  LocalVolume,
+  LocalVolumeCopy,
+  LocalVolumeState,
   ReleaseVolumeRequest,
   ReleaseVolumeResponse,
   RemoveVolumeCopyRequest,

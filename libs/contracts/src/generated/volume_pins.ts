@@ -6,32 +6,111 @@ import type { Rpc } from '../rpc.ts';
 export interface VolumePinsMethods {
   /** Lists local volumes with their pins, copies and users. */
   readonly listLocalVolumes: Rpc<'one-one', ListLocalVolumesRequest, ListLocalVolumesResponse>;
-  /** Gives up a volume's data, so that its next task starts with an empty volume. Deletes nothing. */
+  /** Gives up a volume's data, so that its next task starts with an empty volume. Deletes nothing. Needs feature level 9. */
   readonly releaseVolume: Rpc<'one-one', ReleaseVolumeRequest, ReleaseVolumeResponse>;
-  /** Pins a volume to a node that has a copy of it. */
+  /** Pins a volume to a node that has a copy of it. Needs feature level 9. */
   readonly adoptVolume: Rpc<'one-one', AdoptVolumeRequest, AdoptVolumeResponse>;
-  /** Deletes one node's copy of a volume. */
+  /** Deletes one node's copy of a volume, and the containers of ended tasks that refer to it. Never the pinned copy. */
   readonly removeVolumeCopy: Rpc<'one-one', RemoveVolumeCopyRequest, RemoveVolumeCopyResponse>;
 }
 
-export type ListLocalVolumesRequest = Readonly<Record<never, never>>;
+export type LocalVolumeState =
+  /** Its data is on one node, and its users run there. */
+  | 'pinned'
+  /** Each node has its own copy. */
+  | 'unpinned'
+  /** Its next user starts with an empty volume. */
+  | 'released'
+  /** Its node's engine no longer has it. */
+  | 'missing'
+  | 'node-down'
+  | 'node-removed'
+  | 'moving'
+  | 'backing-up'
+  | 'restoring';
 
-export type ListLocalVolumesResponse = Readonly<Record<never, never>>;
+/** A named volume of the nodes' engines. */
+export interface LocalVolume {
+  readonly name: string;
+  readonly state: LocalVolumeState;
+  /** The node that it is pinned to, which may have left the cluster. Both are empty without one. */
+  readonly nodeId: string;
+  readonly hostname: string;
+  /** Empty for none. */
+  readonly stack: string;
+  /** Empty if unknown. */
+  readonly driver: string;
+  /** The values are redacted for viewers. */
+  readonly driverOptions: Readonly<Record<string, string>>;
+  readonly labels: Readonly<Record<string, string>>;
+  /** The pinned copy first. */
+  readonly copies: readonly LocalVolumeCopy[];
+  /** Names of the services and standalone containers that mount it. */
+  readonly services: readonly string[];
+  readonly containers: readonly string[];
+  /** Unset before the first successful backup. */
+  readonly backedUpAtMs?: number;
+  /** What to do about its state. Empty if nothing is needed. */
+  readonly remedy: string;
+}
+
+export interface LocalVolumeCopy {
+  /** Its name on the engine. Data that a move or a restore has set aside has a name of its own. */
+  readonly name: string;
+  readonly nodeId: string;
+  readonly hostname: string;
+  /** It is not the data that the volume's pin refers to. */
+  readonly stale: boolean;
+  /** False if the node did not answer, and the copy is known from its last report. */
+  readonly confirmed: boolean;
+  /** Unset if it was not asked for, or the engine did not measure it in time. */
+  readonly sizeBytes?: number;
+  /** Unset if unknown. */
+  readonly createdAtMs?: number;
+}
+
+export interface ListLocalVolumesRequest {
+  /** Only these volumes. Default: all. */
+  readonly names: readonly string[];
+  /** Have the engines measure the copies, for a few seconds at most. */
+  readonly withSizes: boolean;
+  /** Answer from this manager's state, without a quorum. */
+  readonly stale?: boolean;
+}
+
+export interface ListLocalVolumesResponse {
+  /** Ordered by name. Anonymous volumes are left out. */
+  readonly volumes: readonly LocalVolume[];
+  /** Why the list may be incomplete. */
+  readonly warnings: readonly string[];
+}
 
 export interface ReleaseVolumeRequest {
   readonly name: string;
 }
 
-export type ReleaseVolumeResponse = Readonly<Record<never, never>>;
+export interface ReleaseVolumeResponse {
+  /** The node that it was pinned to. Empty if it had been released already. */
+  readonly formerHostname: string;
+}
 
 export interface AdoptVolumeRequest {
   readonly name: string;
+  /** Hostname or ID. */
+  readonly node: string;
 }
 
-export type AdoptVolumeResponse = Readonly<Record<never, never>>;
+export interface AdoptVolumeResponse {
+  readonly hostname: string;
+}
 
 export interface RemoveVolumeCopyRequest {
+  /** The copy's name on the engine. */
   readonly name: string;
+  /** Hostname or ID. */
+  readonly node: string;
+  /** Delete it even if the pinned copy is missing or out of reach, so that this one may be the last. */
+  readonly force: boolean;
 }
 
 export type RemoveVolumeCopyResponse = Readonly<Record<never, never>>;

@@ -12,3 +12,4 @@ export {
   readPages,
 } from './listing.ts';
 export { pinImage } from './image-pin.ts';
+export { serviceWarningsOf } from './service-warnings.ts';

@@ -18,6 +18,7 @@ import { type SessionDependencies, sessionHandlers } from './sessions/session-ha
 import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
 import { volumeOperationHandlers } from './volume-operations/operation-handlers.ts';
 import { volumePinHandlers } from './volume-pins/pin-handlers.ts';
+import { withVolumeWarnings } from './volume-pins/service-warnings.ts';
 
 /** Everything that an operator can ask of a cluster, independent of the transport. */
 export type OperatorApi = { readonly [S in keyof OperatorServices]: RpcHandlers<OperatorServices[S]> };
@@ -47,7 +48,7 @@ export interface OperatorApiDependencies
 export function createOperatorApi(dependencies: OperatorApiDependencies): OperatorApi {
   const access = new StoreAccess(dependencies.store, dependencies.clock, dependencies.selfNodeId);
   const useCases: OperatorApi = {
-    Control: createControlHandlers(dependencies),
+    Control: withVolumeWarnings(createControlHandlers(dependencies), dependencies),
     Containers: createContainerHandlers(dependencies),
     VolumePins: volumePinHandlers(access, dependencies),
     VolumeOperations: volumeOperationHandlers(access, dependencies),

@@ -25,15 +25,17 @@ export const plan: PageHandler<'planStack'> = (request, call) =>
   withStack(request, call, async (control, stack) => ({ plan: await planStack(control, stack) }));
 
 export const deploy: PageHandler<'deployStack'> = (request, call) =>
-  withStack(request, call, async (control, stack) => {
-    await deployStack(control, stack, { onStep: () => undefined });
+  withStack(request, call, async (control, stack, warnings) => {
+    await deployStack(control, stack, {
+      onStep: (step) => void (step.kind === 'warning' && warnings.push(step.message)),
+    });
     return {};
   });
 
 async function withStack(
   request: StackFileRequest,
   call: StackCall,
-  use: (control: Control, stack: StackRequest) => Promise<Pick<StackOutcome, 'plan'>>,
+  use: (control: Control, stack: StackRequest, warnings: string[]) => Promise<Pick<StackOutcome, 'plan'>>,
 ): Promise<void> {
   // An empty plan is refused, and audited, for a role that may not deploy.
   const isViewer = (await call.api.Users.getCaller({}, call.context)).role === 'viewer';
@@ -42,7 +44,7 @@ async function withStack(
   const warnings: string[] = [];
   try {
     const resolveImage = request.pinImages ? { resolveImage: imageResolver(call, warnings) } : {};
-    const outcome = await use(controlOf(call), { ...readStack(request, warnings), ...resolveImage });
+    const outcome = await use(controlOf(call), { ...readStack(request, warnings), ...resolveImage }, warnings);
     await call.send({ problems: [], warnings, ...outcome });
   } catch (error) {
     if (!(error instanceof DeployError)) throw error;

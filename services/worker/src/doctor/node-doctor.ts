@@ -1,7 +1,7 @@
 import type { NetworkProbeReport, ProbeNetwork } from '@skep/contracts';
 import { finding } from '../network/doctor/finding.ts';
 import type { NetworkDoctor } from '../network/doctor/network-doctor.ts';
-import { readSystemFacts, type SystemFactsDependencies } from './system-facts.ts';
+import { findOptionalPrograms, readSystemFacts, type SystemFactsDependencies } from './system-facts.ts';
 import { summariseSystem, systemFindings } from './system-findings.ts';
 
 /** This node's report for `swarmctl doctor`: its network, and its system when the request asks for that. */
@@ -13,10 +13,11 @@ export async function diagnoseNode(
   const { network, clock } = dependencies;
   if (request.systemChecks !== true) return await network.probe(request, signal);
   const heardAtMs = Math.round(clock.wallTimeMs());
-  const [report, facts] = await Promise.all([
+  const [report, facts, optionalPrograms] = await Promise.all([
     // A missing program or kernel module is the likely cause, and must not go unreported for it.
     network.probe(request, signal).catch(failedReport),
     readSystemFacts(dependencies, signal),
+    findOptionalPrograms(),
   ]);
   return {
     ...report,
@@ -24,6 +25,7 @@ export async function diagnoseNode(
     answeredAtMs: Math.round(clock.wallTimeMs()),
     findings: [...systemFindings(facts), ...report.findings],
     system: summariseSystem(facts),
+    optionalPrograms,
   };
 }
 

@@ -2,6 +2,7 @@ import { access, constants } from 'node:fs/promises';
 import { release } from 'node:os';
 import type { NodeCertificates, StateDirectory } from '@skep/adapter-state-dir';
 import { validityOf } from '@skep/adapter-x509';
+import type { OptionalPrograms } from '@skep/contracts';
 import type { Clock, CommandRunner, ContainerEngine, DiskUsage } from '@skep/ports';
 import type { Program, SystemFacts } from './system-findings.ts';
 
@@ -18,6 +19,8 @@ const PROGRAMS: readonly Program[] = [
   { name: 'nsenter', package: 'util-linux' },
   { name: 'unshare', package: 'util-linux' },
 ];
+
+const OPTIONAL_PROGRAMS = ['rsync', 'restic'];
 
 interface KernelFeature {
   readonly feature: string;
@@ -92,6 +95,11 @@ export async function readSystemFacts(
     certificate: validityOf(certificatePem),
     rootCertificate: validityOf(rootCertificatePem),
   };
+}
+
+export async function findOptionalPrograms(): Promise<OptionalPrograms> {
+  const installed = await Promise.all(OPTIONAL_PROGRAMS.map(isOnPath));
+  return { missing: OPTIONAL_PROGRAMS.filter((_, index) => !installed[index]) };
 }
 
 async function tryFeature(

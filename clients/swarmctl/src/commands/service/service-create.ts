@@ -60,7 +60,7 @@ export function addServiceCreate(parent: Command, terminal: Terminal): void {
     await withConnection(addressFor(command, terminal), async (connection) => {
       const pinned = await resolveSpecImage(spec, flags, { terminal, connection });
       const request = { spec: pinned, ...present('registryCredentials', registryCredentials) };
-      const service = await createService(connection, request, flags.name === undefined);
+      const service = await createService(connection, request, flags.name === undefined, terminal);
       printLine(terminal.out, service.id);
       await waitUnlessDetached(connection, service, waiting, terminal);
     });

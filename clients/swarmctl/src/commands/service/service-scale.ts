@@ -1,13 +1,14 @@
-import type { Service, ServiceMode } from '@skep/contracts';
+import type { Service, ServiceMode, UpdateServiceResponse } from '@skep/contracts';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
-import { withFreshRead } from '@skep/deploy/control';
+import { serviceWarningsOf, withFreshRead } from '@skep/deploy/control';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { parseScaling, type Scaling } from '../../spec/scaling.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
 import { type ProgressFlags, readProgressFlags, waitForAll } from '../../wait/wait.ts';
 
 /** `swarmctl service scale` */
@@ -25,7 +26,9 @@ export function addServiceScale(parent: Command, terminal: Terminal): void {
     await withConnection(addressFor(command, terminal), async (connection) => {
       const services: Service[] = [];
       for (const scaling of scalings) {
-        services.push(await scale(connection, scaling));
+        const response = await scale(connection, scaling);
+        services.push(response.service);
+        warn(terminal, ...serviceWarningsOf(response));
         printLine(terminal.out, `${scaling.reference} scaled to ${scaling.replicas}`);
       }
       await waitForAll(
@@ -38,7 +41,7 @@ export function addServiceScale(parent: Command, terminal: Terminal): void {
   });
 }
 
-function scale({ control }: Connection, { reference, replicas }: Scaling): Promise<Service> {
+function scale({ control }: Connection, { reference, replicas }: Scaling): Promise<UpdateServiceResponse> {
   return withFreshRead(async () => {
     const { service } = await control.getService({ reference }, READ);
     const mode = scaled(service.spec.mode, replicas);
@@ -52,7 +55,7 @@ function scale({ control }: Connection, { reference, replicas }: Scaling): Promi
     }
     const spec = { ...service.spec, mode };
     const versionIndex = service.meta.versionIndex;
-    return (await control.updateService({ serviceId: service.id, versionIndex, spec }, READ)).service;
+    return control.updateService({ serviceId: service.id, versionIndex, spec }, READ);
   });
 }
 

@@ -2,7 +2,7 @@ import { parseShellWords, present } from '@skep/compose/values';
 import type { ServiceSpec } from '@skep/contracts';
 import { isPredefinedNetwork } from '@skep/objects';
 import { type Command, Option } from 'commander';
-import { withFreshRead } from '@skep/deploy/control';
+import { serviceWarningsOf, withFreshRead } from '@skep/deploy/control';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
@@ -82,8 +82,9 @@ async function update(
     const registryCredentials = await readImageCredentials(spec.task.container.image, images, terminal);
     const request = { serviceId: service.id, versionIndex: service.meta.versionIndex, spec };
     const credentials = present('registryCredentials', registryCredentials);
-    const { service: updated } = await control.updateService({ ...request, ...credentials }, READ);
-    warn(terminal, ...ineffectiveServiceFlags(service.spec, flags, known));
+    const response = await control.updateService({ ...request, ...credentials }, READ);
+    const updated = response.service;
+    warn(terminal, ...ineffectiveServiceFlags(service.spec, flags, known), ...serviceWarningsOf(response));
     // Repeating the command whose update was paused must not turn its failure into a success.
     const isRepeated = updated.meta.versionIndex === service.meta.versionIndex && !flags.hasAny(['replicas']);
     return { service: updated, needsRollout: isRepeated || flags.hasAny(['image']) };

@@ -1,47 +1,36 @@
 import { parsePair } from '@skep/compose/values';
-import type {
-  Volume,
-  VolumeAvailability,
-  VolumeScope,
-  VolumeSharing,
-  VolumeSpec,
-  VolumeTopology,
-} from '@skep/contracts';
+import type { VolumeAvailability, VolumeScope, VolumeSharing, VolumeSpec, VolumeTopology } from '@skep/contracts';
 import type { Command } from 'commander';
-import { CliError, isFailedCall } from '../../cli/cli-error.ts';
 import { withFreshRead } from '@skep/deploy/control';
-import { type Connection, withConnection } from '../../client/connection.ts';
+import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';
-import { listNodes, listVolumes, nodeNamer, READ } from '../../client/listing.ts';
-import { checkListFormat, type ListFlags, printListing } from '../../output/format.ts';
-import { describeVolume, VOLUME_HEADER, volumeRow } from '../../output/volume-description.ts';
-import { addListFlags, ANNOTATED_FILTERS, type Filters, readFilters, sortAnnotated } from '../../output/selection.ts';
+import { READ } from '../../client/listing.ts';
 import { accept, FlagReader } from '../../spec/flag-reader.ts';
 import { changeMap, unmatchedLabels } from '../../spec/list-change.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { addVolumeBackups } from './volume-backup.ts';
+import { addVolumeInspect } from './volume-inspect.ts';
+import { addVolumeLs } from './volume-ls.ts';
 import { addVolumeMove } from './volume-move.ts';
+import { addVolumeAdopt, addVolumeRelease } from './volume-pins.ts';
+import { addVolumeRm } from './volume-rm.ts';
 
 const SCOPES: readonly VolumeScope[] = ['single', 'multi'];
 const SHARINGS: readonly VolumeSharing[] = ['none', 'readonly', 'onewriter', 'all'];
 const AVAILABILITIES: readonly VolumeAvailability[] = ['active', 'pause', 'drain'];
-const FILTERS = {
-  ...ANNOTATED_FILTERS,
-  driver: ({ spec }, given) => spec.driver === given,
-  group: ({ spec }, given) => spec.group === given,
-} satisfies Filters<Volume>;
 
 /** `swarmctl volume …` */
 export function addVolume(program: Command, terminal: Terminal): void {
-  const volume = program.command('volume').description('Manage cluster volumes (CSI)');
+  const volume = program.command('volume').description('Manage local volumes and cluster volumes (CSI)');
   addVolumeCreate(volume, terminal);
   addVolumeLs(volume, terminal);
   addVolumeInspect(volume, terminal);
   addVolumeUpdate(volume, terminal);
   addVolumeRm(volume, terminal);
+  addVolumeRelease(volume, terminal);
+  addVolumeAdopt(volume, terminal);
   addVolumeMove(volume, terminal);
   addVolumeBackups(volume, terminal);
 }
@@ -118,56 +107,6 @@ function pairsOf(flag: string, texts: readonly string[]): Readonly<Record<string
   );
 }
 
-function addVolumeLs(parent: Command, terminal: Terminal): void {
-  const command = parent.command('ls').alias('list').description('List volumes');
-  addListFlags(command, FILTERS);
-  addHostFlag(command);
-  command.action(async (flags: ListFlags) => {
-    checkListFormat(flags);
-    const isSelected = readFilters(flags, FILTERS);
-    await withConnection(addressFor(command, terminal), async ({ control }) => {
-      const [listed, names] = await Promise.all([listVolumes(control), nodeNames(control)]);
-      const volumes = sortAnnotated(listed.filter(isSelected));
-      printListing(terminal.out, flags, {
-        header: VOLUME_HEADER,
-        rows: volumes.map((volume) => volumeRow(volume, names)),
-        objects: volumes,
-        ids: volumes.map(({ id }) => id),
-      });
-    });
-  });
-}
-
-function addVolumeInspect(parent: Command, terminal: Terminal): void {
-  const command = parent
-    .command('inspect')
-    .description('Show details of volumes, their attachments and the tasks that use them')
-    .argument('<volume...>', 'Names or IDs');
-  addInspectFlags(command);
-  addHostFlag(command);
-  command.action(async (references: readonly string[], flags: InspectFlags) => {
-    await withConnection(addressFor(command, terminal), async ({ control }) => {
-      const [found, names] = await Promise.all([
-        Promise.all(references.map((reference) => control.getVolume({ reference }, READ))),
-        nodeNames(control),
-      ]);
-      await printInspection(
-        terminal.out,
-        flags,
-        {
-          objects: found.map(({ volume, users }) => ({ ...volume, users })),
-          pretty: () => found.map(({ volume, users }) => describeVolume(volume, users, names)),
-        },
-        control,
-      );
-    });
-  });
-}
-
-async function nodeNames(control: Connection['control']): Promise<(nodeId: string) => string> {
-  return nodeNamer((await listNodes(control)).nodes);
-}
-
 function addVolumeUpdate(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('update')
@@ -195,35 +134,6 @@ function addVolumeUpdate(parent: Command, terminal: Terminal): void {
         warn(terminal, ...unmatchedLabels(spec.annotations.labels, remove, `volume ${reference}`));
       });
       printLine(terminal.out, reference);
-    });
-  });
-}
-
-function addVolumeRm(parent: Command, terminal: Terminal): void {
-  const command = parent
-    .command('rm')
-    .alias('remove')
-    .description('Remove unused volumes and delete their data')
-    .argument('<volume...>', 'Names or IDs')
-    .option(
-      '-f, --force',
-      'Remove volumes from the cluster immediately, even if in use, without deleting their storage',
-    );
-  addHostFlag(command);
-  command.action(async (references: readonly string[], { force }: { readonly force?: boolean }) => {
-    await withConnection(addressFor(command, terminal), async ({ control }) => {
-      const refusals: string[] = [];
-      for (const reference of references) {
-        try {
-          await control.removeVolume({ reference, force: force === true }, READ);
-          printLine(terminal.out, reference);
-        } catch (error) {
-          // One that is in use, or not there, need not keep the others.
-          if (!isFailedCall(error) || !['not-found', 'failed-precondition'].includes(error.code)) throw error;
-          refusals.push(error.message);
-        }
-      }
-      if (refusals.length > 0) throw new CliError('failed', refusals.join('\n'));
     });
   });
 }

@@ -5,6 +5,7 @@ import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { computeFindings, type NodeAnswered } from './network-findings.ts';
+import { withProgramFindings } from './program-findings.ts';
 import { resolveNodes } from '../base/references.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 
@@ -75,7 +76,8 @@ export function networkDiagnosisHandlers(
       );
       const asked = new Set(nodes.map(({ id }) => id));
       const conflicts = computeRouteConflicts(view).filter(({ node }) => asked.has(node.id));
-      return computeFindings(answers, vxlanPortOf(view), conflicts.slice(0, CONFLICTS_MAX));
+      const diagnosis = computeFindings(answers, vxlanPortOf(view), conflicts.slice(0, CONFLICTS_MAX));
+      return withProgramFindings(diagnosis, view.cluster()?.backups !== undefined);
     },
   };
 }

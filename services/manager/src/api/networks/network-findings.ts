@@ -91,6 +91,7 @@ function diagnosisOf(answer: NodeAnswered): NodeDiagnosis {
     wantedRulesDigest: report?.wantedRulesDigest ?? '',
     underlayMtuBytes: report?.underlayMtuBytes ?? 0,
     ...(report?.system === undefined ? {} : { system: report.system }),
+    ...(report?.optionalPrograms === undefined ? {} : { optionalPrograms: report.optionalPrograms }),
   };
 }
 

@@ -1,5 +1,14 @@
-import { computeVisible, hasRole, isInScope, objectDenial, type Principal, stackOf } from '@skep/access';
-import type { AnyObject, PlanChangesResponse, Rpc, RpcShape } from '@skep/contracts';
+import {
+  computeVisible,
+  hasRole,
+  isInScope,
+  objectDenial,
+  type Principal,
+  stackOf,
+  redactOptions,
+  volumeNameDenial,
+} from '@skep/access';
+import type { AnyObject, PlanChangesResponse, Rpc, RpcShape, VolumePin } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
 import type { StoredObjects, StoreView } from '@skep/store';
 import type { OperatorServices } from '../methods.ts';
@@ -100,10 +109,19 @@ export const RESPONSE_FILTERS: Filters = {
   Containers: {
     listContainers: ({ containers, volumes }, { view, principal }) => ({
       containers: containers.filter((object) => isInScope(principal, stackOf(view, { kind: 'container', object }))),
-      volumes,
+      volumes: volumes.flatMap((pin) => visiblePin(view, principal, pin) ?? []),
     }),
   },
 };
+
+function visiblePin(view: StoreView, principal: Principal, pin: VolumePin): VolumePin | undefined {
+  const isOwn =
+    pin.stack === undefined ? volumeNameDenial(view, principal, pin.id) === undefined : isInScope(principal, pin.stack);
+  if (!isOwn) return undefined;
+  const { definition } = pin;
+  if (definition === undefined || hasRole(principal, 'operator')) return pin;
+  return { ...pin, definition: { ...definition, driverOptions: redactOptions(definition.driverOptions) } };
+}
 
 function filterPlan(response: PlanChangesResponse, sight: Sight): PlanChangesResponse {
   return { ...response, services: response.services.filter(({ serviceId }) => sight.seesService(serviceId)) };

@@ -1,18 +1,67 @@
+import { volumeMountDenial } from '@skep/access';
 import type { VolumePinsMethods } from '@skep/contracts';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { resolveNode } from '../base/references.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
+import type { PipelineDependencies } from '../pipeline/pipeline.ts';
+import { removeCopy } from './copy-removal.ts';
+import { listLocalVolumes } from './list-local-volumes.ts';
+import { mustFindCopy, rethrowEngineError } from './node-copies.ts';
+import { changeablePin, planAdoption, planRelease, refuseOldLevel } from './pin-plans.ts';
 
+/** What the engines have is not in the store, so these handlers apply the caller's rights to it themselves. */
 export function volumePinHandlers(
-  _access: StoreAccess,
-  _dependencies: ControlDependencies & VolumeDataDependencies,
+  access: StoreAccess,
+  { pool, guard, selfNodeId }: ControlDependencies & VolumeDataDependencies & Pick<PipelineDependencies, 'guard'>,
 ): RpcHandlers<VolumePinsMethods> {
-  const refuse = (): Promise<never> => Promise.reject(new RpcError('unimplemented', 'Not implemented.'));
+  const exclusively = exclusiveByName();
   return {
-    listLocalVolumes: refuse,
-    releaseVolume: refuse,
-    adoptVolume: refuse,
-    removeVolumeCopy: refuse,
+    listLocalVolumes: async (request, context) => {
+      const view = await access.read(context, request);
+      return listLocalVolumes({ view, pool, caller: guard.principalOf(context) }, request, context.signal);
+    },
+    releaseVolume: ({ name }, context) =>
+      access.write(context, (view) => planRelease(view, guard.principalOf(context), name)),
+    adoptVolume: ({ name, node: reference }, context) =>
+      exclusively(name, async () => {
+        const action = `adopt volume "${name}"`;
+        const caller = guard.principalOf(context);
+        const before = await access.read(context);
+        refuseOldLevel(before, action);
+        changeablePin(before, caller, name);
+        const node = resolveNode(before, reference, selfNodeId);
+        const copy = await mustFindCopy(pool, node, name, context.signal).catch(rethrowEngineError(action));
+        return access.write(context, (view) => {
+          const denial = volumeMountDenial(view, caller, copy);
+          if (denial !== undefined) throw new RpcError('permission-denied', denial);
+          return planAdoption(view, caller, resolveNode(view, node.id, selfNodeId), copy);
+        });
+      }),
+    removeVolumeCopy: (request, context) =>
+      exclusively(request.name, async () => {
+        const node = resolveNode(await access.read(context), request.node, selfNodeId);
+        const removal = { read: () => access.read(context), pool, caller: guard.principalOf(context), node };
+        await removeCopy(removal, request, context.signal).catch(rethrowEngineError(`remove "${request.name}"`));
+        return {};
+      }),
+  };
+}
+
+/** Keeps a copy from being adopted while it is deleted. Both calls run on the leader. */
+function exclusiveByName(): <T>(name: string, work: () => Promise<T>) => Promise<T> {
+  const busy = new Set<string>();
+  return async (name, work) => {
+    if (busy.has(name)) {
+      const message = `A copy of volume "${name}" is being adopted or removed. Try again when that has ended.`;
+      throw new RpcError('failed-precondition', message);
+    }
+    busy.add(name);
+    try {
+      return await work();
+    } finally {
+      busy.delete(name);
+    }
   };
 }

@@ -16,6 +16,7 @@ import {
   serviceFilter,
   withGeneratedName,
 } from '@skep/docker-api';
+import { serviceWarningsOf } from '@skep/deploy/control';
 import { isPredefinedNetwork } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { Backend } from '../backend.ts';
@@ -64,10 +65,12 @@ export class ServicesController {
   @Post('create')
   async create(@Call() call: DockerCall): Promise<void> {
     const { Control } = this.backend.api;
-    const { value, warnings } = parseServiceSpec(await call.json());
+    const { value, warnings: ignored } = parseServiceSpec(await call.json());
     const spec = withGeneratedName(value, randomBytes(4).toString('hex'));
     const creation = Control.createService({ spec, ...credentialsOf(call, spec) }, call.context);
-    const { service } = await about('service', spec.annotations.name, this.explained(call, spec, creation));
+    const created = await about('service', spec.annotations.name, this.explained(call, spec, creation));
+    const { service } = created;
+    const warnings = [...ignored, ...serviceWarningsOf(created)];
     await this.waitForEndpoint(call, service);
     call.reply(201, { ID: service.id, Warnings: warnings.length === 0 ? undefined : warnings });
   }
@@ -120,8 +123,7 @@ export class ServicesController {
     // The CLI takes the outcome of an earlier update for that of this one, and would stop waiting.
     const request = { serviceId, versionIndex: meta.versionIndex, spec, clearFinishedUpdate: true };
     const update = this.backend.api.Control.updateService({ ...request, ...credentialsOf(call, spec) }, call.context);
-    await about('service', serviceId, this.explained(call, spec, update));
-    return warnings;
+    return [...warnings, ...serviceWarningsOf(await about('service', serviceId, this.explained(call, spec, update)))];
   }
 
   private async rollBack(call: DockerCall, service: Service): Promise<readonly string[]> {

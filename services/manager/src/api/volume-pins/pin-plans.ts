@@ -1,0 +1,110 @@
+import { objectDenial, type Principal } from '@skep/access';
+import type { AdoptVolumeResponse, Node, ReleaseVolumeResponse, Task, VolumePin } from '@skep/contracts';
+import type { VolumeJson } from '@skep/docker-api';
+import { compareTaskStates, fullTaskName, isTerminal, localVolumesOf, pinningOf, STACK_LABEL } from '@skep/objects';
+import { RpcError } from '@skep/ports';
+import { pinAt, pinWrite, placeOfPin, servicesMounting, tasksMounting } from '@skep/scheduling';
+import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import type { WritePlan } from '../base/store-access.ts';
+
+const USERS_NAMED_MAX = 3;
+
+export function planRelease(view: StoreView, caller: Principal, name: string): WritePlan<ReleaseVolumeResponse> {
+  refuseOldLevel(view, `release volume "${name}"`);
+  const pin = changeablePin(view, caller, name);
+  if (pin === undefined) {
+    throw new RpcError('not-found', `There is no pinned volume "${name}". See "swarmctl volume ls".`);
+  }
+  if (pin.nodeId === '') return { kind: 'unchanged', result: { formerHostname: '' } };
+  refuseUsers(view, name, 'release', (nodeId) => nodeId === pin.nodeId);
+  const formerHostname = placeOfPin(view, pin);
+  const change = pinWrite(pinAt(view, name, '', { created: false }));
+  return { kind: 'change', change, result: () => ({ formerHostname }) };
+}
+
+/** `copy` is the volume as the node's engine has it. */
+export function planAdoption(
+  view: StoreView,
+  caller: Principal,
+  node: Node,
+  copy: VolumeJson,
+): WritePlan<AdoptVolumeResponse> {
+  const name = copy.Name;
+  const pin = changeablePin(view, caller, name);
+  const result = { hostname: node.description?.hostname || node.id };
+  if (pin?.nodeId === node.id && pin.created === true && pin.missing !== true) return { kind: 'unchanged', result };
+  refuseUsers(view, name, 'adopt', (nodeId) => nodeId !== node.id);
+  const stack = copy.Labels?.[STACK_LABEL] ?? stackOfUsers(view, name);
+  return {
+    kind: 'change',
+    change: pinWrite(pinAt(view, name, node.id, { created: true, stack })),
+    result: () => result,
+  };
+}
+
+export function refuseOldLevel(view: StoreView, action: string): void {
+  if (featureLevelOf(view.cluster()) >= LEVEL_OF_TASK_PINS) return;
+  throw new RpcError(
+    'failed-precondition',
+    `Cannot ${action}: a manager runs a version that does not pin the volumes of services. Upgrade every manager.`,
+  );
+}
+
+/** A volume's pin, if it has one. Throws RpcError if it is out of the caller's reach, or an operation holds it. */
+export function changeablePin(view: StoreView, caller: Principal, name: string): VolumePin | undefined {
+  const object = view.get('pin', name);
+  if (object === undefined) return undefined;
+  const denial = objectDenial(view, caller, { kind: 'pin', object });
+  if (denial !== undefined) throw new RpcError('permission-denied', denial);
+  if (object.operation === undefined) return object;
+  throw new RpcError(
+    'failed-precondition',
+    `A ${object.operation.kind} of volume "${name}" is in progress. Try again when it has ended.`,
+  );
+}
+
+/** Users on a node that is down or gone do not count: they are stopped if it returns. */
+function refuseUsers(view: StoreView, name: string, verb: string, isLeft: (nodeId: string) => boolean): void {
+  const tasks = tasksFollowing(view, name)
+    .filter(({ status }) => compareTaskStates(status.state, 'starting') >= 0 && !isTerminal(status.state))
+    .map((task) => ({ nodeId: task.nodeId, text: `task ${fullTaskName(task)}` }));
+  const containers = view
+    .list('container')
+    .filter(({ state, spec }) => state === 'running' && spec.volumes.includes(name))
+    .map(({ nodeId, name: own, id }) => ({ nodeId, text: `container ${own || id}` }));
+  const users = [...tasks, ...containers].flatMap(({ nodeId, text }) => {
+    const node = view.get('node', nodeId);
+    if (node === undefined || node.status.state === 'down' || !isLeft(nodeId)) return [];
+    return [`${text} on node ${node.description?.hostname || nodeId}`];
+  });
+  if (users.length === 0) return;
+  const more = users.length > USERS_NAMED_MAX ? ` and ${users.length - USERS_NAMED_MAX} more` : '';
+  throw new RpcError(
+    'failed-precondition',
+    `Cannot ${verb} volume "${name}": it is in use by ${users.slice(0, USERS_NAMED_MAX).join(', ')}${more}. ` +
+      `Stop its users first, or keep their data with "swarmctl volume move ${name} NODE".`,
+  );
+}
+
+/** The tasks that a pin of the volume binds, including those of a spec that no longer mounts it. */
+function tasksFollowing(view: StoreView, name: string): readonly Task[] {
+  const pinnedId = view.get('pin', name)?.nodeId;
+  const tasks = new Set([
+    ...(pinnedId ? tasksMounting(view, name, pinnedId) : []),
+    ...servicesMounting(view, name).flatMap(({ service }) => view.tasksOfService(service.id)),
+  ]);
+  return [...tasks].filter((task) => {
+    const spec = view.get('service', task.serviceId)?.spec;
+    return localVolumesOf(task).some(
+      (use) => use.name === name && (spec === undefined || pinningOf(spec, use.mount) !== 'ignores'),
+    );
+  });
+}
+
+/** Undefined unless all services that mount the volume are in one stack. */
+function stackOfUsers(view: StoreView, name: string): string | undefined {
+  const stacks = new Set(
+    servicesMounting(view, name).map(({ service }) => service.spec.annotations.labels[STACK_LABEL]),
+  );
+  return stacks.size === 1 ? [...stacks][0] : undefined;
+}

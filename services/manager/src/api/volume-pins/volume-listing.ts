@@ -1,0 +1,137 @@
+import { hasRole, isInScope, type Principal, redactOptions, stackOf, volumeScopeDenial } from '@skep/access';
+import { compareText } from '@skep/base';
+import type { LocalVolume, LocalVolumeCopy, LocalVolumeState, StandaloneContainer, VolumePin } from '@skep/contracts';
+import type { VolumeJson } from '@skep/docker-api';
+import { STACK_LABEL, VOLUME_COPY_OF_LABEL, volumeRemedy } from '@skep/objects';
+import { placeOfPin, servicesMounting } from '@skep/scheduling';
+import type { StoreView } from '@skep/store';
+
+const ANONYMOUS_NAME = /^[0-9a-f]{64}$/;
+const OPERATION_STATES = { move: 'moving', backup: 'backing-up', restore: 'restoring' } as const;
+
+export interface ListedVolume extends VolumeJson {
+  readonly CreatedAt?: string;
+}
+
+/** What the engines that answered have, by node ID. */
+export type EngineVolumes = ReadonlyMap<string, readonly ListedVolume[]>;
+
+interface Copy {
+  readonly nodeId: string;
+  readonly hostname: string;
+  readonly name: string;
+  /** Undefined if the node did not answer. */
+  readonly listed?: ListedVolume;
+}
+
+interface Found {
+  readonly name: string;
+  readonly pin: VolumePin | undefined;
+  readonly copies: readonly Copy[];
+  readonly containers: readonly StandaloneContainer[];
+}
+
+/** The local volumes that the caller may see, ordered by name, without sizes. */
+export function computeLocalVolumes(
+  view: StoreView,
+  engines: EngineVolumes,
+  caller: Principal,
+): readonly LocalVolume[] {
+  const copies = Map.groupBy(copiesIn(view, engines), ({ name, listed }) => originOf(name, listed));
+  const mounts = view.list('container').flatMap((one) => one.spec.volumes.map((name) => ({ name, one })));
+  const containers = Map.groupBy(mounts, ({ name }) => name);
+  const named = [...copies.keys()].filter((name) => !ANONYMOUS_NAME.test(name));
+  return [...new Set([...view.list('pin').map(({ id }) => id), ...named])]
+    .sort(compareText)
+    .map((name) => ({
+      name,
+      pin: view.get('pin', name),
+      copies: copies.get(name) ?? [],
+      containers: containers.get(name)?.map(({ one }) => one) ?? [],
+    }))
+    .filter((found) => isVisible(view, caller, found))
+    .map((found) => toLocalVolume(view, engines, caller, found));
+}
+
+/** The volume whose data an engine's volume holds. */
+export function originOf(name: string, listed: VolumeJson | undefined): string {
+  return listed?.Labels?.[VOLUME_COPY_OF_LABEL] || name;
+}
+
+function copiesIn(view: StoreView, engines: EngineVolumes): readonly Copy[] {
+  return view.list('node').flatMap(({ id: nodeId, description }): readonly Copy[] => {
+    const place = { nodeId, hostname: description?.hostname || nodeId };
+    const answered = engines.get(nodeId)?.map((listed) => ({ ...place, name: listed.Name, listed }));
+    return answered ?? description?.volumes?.names.map((name) => ({ ...place, name })) ?? [];
+  });
+}
+
+function isVisible(view: StoreView, caller: Principal, { name: Name, pin, copies }: Found): boolean {
+  if (caller.stacks.length === 0) return true;
+  if (pin?.stack !== undefined) return isInScope(caller, pin.stack);
+  const labels = copies.flatMap(({ listed }) => (listed === undefined ? [] : [listed.Labels]));
+  return (labels.length === 0 ? [null] : labels).every(
+    (Labels) => volumeScopeDenial(view, caller, { Name, Labels }) === undefined,
+  );
+}
+
+function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principal, found: Found): LocalVolume {
+  const { name, pin } = found;
+  const isStale = (copy: Copy): boolean => copy.name !== name || (pin !== undefined && copy.nodeId !== pin.nodeId);
+  const copies = found.copies.toSorted(
+    (a, b) =>
+      Number(isStale(a)) - Number(isStale(b)) || compareText(a.hostname, b.hostname) || compareText(a.name, b.name),
+  );
+  const listed = copies.find((copy) => !isStale(copy) && copy.listed !== undefined)?.listed;
+  const options = (listed === undefined ? pin?.definition?.driverOptions : listed.Options) ?? {};
+  const labels = (listed === undefined ? pin?.definition?.labels : listed.Labels) ?? {};
+  const state =
+    pin === undefined ? 'unpinned' : stateOf(view, pin, engines.has(pin.nodeId) ? listed !== undefined : undefined);
+  const services = servicesMounting(view, name)
+    .filter(({ service }) => isInScope(caller, stackOf(view, { kind: 'service', object: service })))
+    .map(({ service }) => service.spec.annotations.name);
+  const backedUpAtMs = pin?.backup?.succeededAtMs;
+  return {
+    name,
+    state,
+    nodeId: pin?.nodeId ?? '',
+    hostname: pin?.nodeId ? placeOfPin(view, pin) : '',
+    stack: pin?.stack ?? labels[STACK_LABEL] ?? '',
+    driver: listed?.Driver ?? pin?.definition?.driver ?? '',
+    driverOptions: hasRole(caller, 'operator') ? options : redactOptions(options),
+    labels,
+    copies: copies.map((copy) => toCopy(copy, isStale(copy))),
+    services: [...new Set(services)].sort(compareText),
+    containers: found.containers
+      .filter((object) => isInScope(caller, stackOf(view, { kind: 'container', object })))
+      .map((container) => container.name || container.id),
+    ...(backedUpAtMs === undefined ? {} : { backedUpAtMs }),
+    remedy: remedyFor(name, state),
+  };
+}
+
+/** `exists` is undefined if the engine of the pin's node did not answer. */
+function stateOf(view: StoreView, pin: VolumePin, exists: boolean | undefined): LocalVolumeState {
+  if (pin.operation !== undefined) return OPERATION_STATES[pin.operation.kind];
+  if (pin.nodeId === '') return 'released';
+  const node = view.get('node', pin.nodeId);
+  if (node === undefined) return 'node-removed';
+  if (node.status.state === 'down') return 'node-down';
+  const isMissing = exists === undefined ? pin.missing === true : !exists && pin.created === true;
+  return isMissing ? 'missing' : 'pinned';
+}
+
+function remedyFor(name: string, state: LocalVolumeState): string {
+  if (state === 'node-down') return volumeRemedy(name, 'unreachable');
+  if (state === 'node-removed') return volumeRemedy(name, 'removed');
+  if (state !== 'missing') return '';
+  return (
+    `Restore a backup ("swarmctl volume restore ${name}"), adopt another copy ("swarmctl volume adopt ${name} NODE"), ` +
+    `or start empty ("swarmctl volume release ${name}").`
+  );
+}
+
+function toCopy({ name, nodeId, hostname, listed }: Copy, stale: boolean): LocalVolumeCopy {
+  const createdAtMs = Date.parse(listed?.CreatedAt ?? '');
+  return { name, nodeId, hostname, stale, confirmed: listed !== undefined, ...(createdAtMs > 0 && { createdAtMs }) };
+}

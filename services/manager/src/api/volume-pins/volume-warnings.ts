@@ -1,0 +1,48 @@
+import type { Mount, Service } from '@skep/contracts';
+import { isExternalVolume, isJob, isOnNodeDisk, pinningOf, volumeNameOf, volumeScopeOf } from '@skep/objects';
+import { placeOfPin, servicesMounting } from '@skep/scheduling';
+import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+
+/** What may surprise a user about a service's local volumes. The sentences do not name the service. */
+export function computeVolumeWarnings(view: StoreView, service: Service): readonly string[] {
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) return [];
+  return [...new Set(service.spec.task.container.mounts.flatMap((mount) => warningOf(view, service, mount) ?? []))];
+}
+
+function warningOf(view: StoreView, service: Service, mount: Mount): string | undefined {
+  const { spec } = service;
+  const pinning = pinningOf(spec, mount);
+  if (pinning === 'ignores') return undefined;
+  const name = volumeNameOf(service, mount, 1) ?? mount.source;
+  const pin = view.get('pin', name);
+  if (!isOnNodeDisk(mount.volume) || !isOnNodeDisk(pin?.definition)) return undefined;
+  const subject = `volume "${volumeScopeOf(mount) === 'slot' ? mount.source : name}"`;
+  const isPinned =
+    pin !== undefined ||
+    servicesMounting(view, name).some((use) => pinningOf(use.service.spec, use.mount) === 'claims');
+  if (pinning === 'follows' && isShared(service, mount)) {
+    if (isPinned) {
+      const place = pin?.nodeId ? `node ${placeOfPin(view, pin)}` : 'one node';
+      return (
+        `${subject} is pinned to ${place}, so all replicas run there and share it. For a separate copy on each ` +
+        'node, set "x-pin: false" on the volume, or volume-pin=false in --mount.'
+      );
+    }
+    if (mount.readOnly || mount.existingVolume === true || isExternalVolume(spec.task, mount)) return undefined;
+    return (
+      `several replicas write to ${subject}, and each node has its own copy of it. To keep one copy and run all ` +
+      'replicas on its node, set "x-pin: true" on the volume, or volume-pin in --mount.'
+    );
+  }
+  const startsFirst = [spec.update, spec.rollback].some((config) => config?.order === 'start-first');
+  if (!startsFirst || mount.readOnly || isJob(spec.mode)) return undefined;
+  return (
+    `with the order start-first, the old and the new task both write to ${subject} for a moment, which can ` +
+    'corrupt a database. Use stop-first unless the program allows two writers.'
+  );
+}
+
+/** Whether several tasks mount the volume at a time, which is when a plain writable mount would not claim it. */
+function isShared({ spec }: Service, { volume: _, ...mount }: Mount): boolean {
+  return pinningOf(spec, { ...mount, readOnly: false }) === 'follows';
+}
