@@ -13,6 +13,18 @@ const STATUSES: readonly ContainerInspection['status'][] = [
 ];
 const HEALTHS: readonly ContainerInspection['health'][] = ['none', 'starting', 'healthy', 'unhealthy'];
 const SHORT_ID_LENGTH = 12;
+const DEFAULT_HEALTH_RETRIES = 3;
+
+/**
+ * The engine marks a container as unhealthy when it is paused, and until the first successful probe after that. Such a
+ * container has not failed its check: its health is undecided.
+ */
+function healthOf({ State: state, Config: config }: ContainerJson): ContainerInspection['health'] {
+  const health = HEALTHS.find((one) => one === state?.Health?.Status) ?? 'none';
+  const retries = config?.Healthcheck?.Retries || DEFAULT_HEALTH_RETRIES;
+  const isLive = state?.Status === 'running' || state?.Status === 'paused';
+  return health === 'unhealthy' && isLive && (state.Health?.FailingStreak ?? retries) < retries ? 'starting' : health;
+}
 
 /** Docker's inspection in the port's words. An unknown status counts as dead: nothing is to be expected of it. */
 export function toInspection(json: ContainerJson): ContainerInspection {
@@ -56,7 +68,7 @@ export function toInspection(json: ContainerJson): ContainerInspection {
     exitCode: state.ExitCode ?? 0,
     error: state.Error ?? '',
     oomKilled: state.OOMKilled ?? false,
-    health: HEALTHS.find((health) => health === state.Health?.Status) ?? 'none',
+    health: healthOf(json),
     startedAtMs: parseEngineTime(state.StartedAt),
     finishedAtMs: parseEngineTime(state.FinishedAt),
     addresses,

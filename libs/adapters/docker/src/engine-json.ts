@@ -77,11 +77,12 @@ export interface ContainerJson {
     readonly OOMKilled?: boolean;
     readonly StartedAt?: string;
     readonly FinishedAt?: string;
-    readonly Health?: { readonly Status?: string } | null;
+    readonly Health?: { readonly Status?: string; readonly FailingStreak?: number } | null;
   };
   readonly Config?: {
     readonly Image?: string;
     readonly Tty?: boolean;
+    readonly Healthcheck?: { readonly Retries?: number } | null;
     readonly Labels?: Readonly<Record<string, string>> | null;
   };
   readonly HostConfig?: {
