@@ -618,3 +618,35 @@ tests:
             value: 1
           - labels: '{alertname="SkepNodeFault", instance="w2:9324"}'
             value: 1
+
+  - name: failed and overdue backups, of which a follower's stale view does not count
+    interval: 1m
+    input_series:
+      - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
+        values: '1x10'
+      - series: 'skep_manager_leader{job="skep-manager", instance="m2:9323"}'
+        values: '0x10'
+      - series: 'skep_volume_backup_failed{job="skep-manager", instance="m1:9323", volume="db"}'
+        values: '1x10'
+      - series: 'skep_volume_backup_failed{job="skep-manager", instance="m1:9323", volume="files"}'
+        values: '0x10'
+      - series: 'skep_volume_backup_failed{job="skep-manager", instance="m2:9323", volume="files"}'
+        values: '1x10'
+      - series: 'skep_volume_backup_overdue{job="skep-manager", instance="m1:9323", volume="files"}'
+        values: '1x10'
+      - series: 'skep_state_backup_failed{job="skep-manager", instance="m1:9323", cluster="default"}'
+        values: '1x10'
+      - series: 'skep_state_backup_overdue{job="skep-manager", instance="m1:9323", cluster="default"}'
+        values: '1x10'
+    promql_expr_test:
+      - expr: count by (alertname, volume) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - labels: '{alertname="SkepVolumeBackupFailed", volume="db"}'
+            value: 1
+          - labels: '{alertname="SkepVolumeBackupOverdue", volume="files"}'
+            value: 1
+          - labels: '{alertname="SkepStateBackupFailed"}'
+            value: 1
+          - labels: '{alertname="SkepStateBackupOverdue"}'
+            value: 1

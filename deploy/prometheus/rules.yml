@@ -298,3 +298,32 @@ groups:
             {{ $value | humanizePercentage }} of "{{ $labels.verb }}" calls to the Docker Engine on
             {{ $labels.instance }} are failing.
           description: Check the logs of the worker and the Docker Engine.
+
+  - name: skep-backups
+    rules:
+      - alert: SkepVolumeBackupFailed
+        expr: max by (volume) (skep_volume_backup_failed and on (instance) skep_manager_leader == 1) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: The latest backup of volume {{ $labels.volume }} failed.
+          description: Run "swarmctl volume inspect {{ $labels.volume }}" to see why.
+      - alert: SkepVolumeBackupOverdue
+        expr: max by (volume) (skep_volume_backup_overdue and on (instance) skep_manager_leader == 1) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: A scheduled backup of volume {{ $labels.volume }} is more than six hours late.
+          description: >-
+            Run "swarmctl volume inspect {{ $labels.volume }}" to see whether backups fail or never start, then
+            "swarmctl volume backup {{ $labels.volume }}".
+      - alert: SkepStateBackupFailed
+        expr: max(skep_state_backup_failed and on (instance) skep_manager_leader == 1) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: The latest scheduled backup of the cluster's state failed.
+          description: Run "swarmctl cluster inspect" to see why.
+      - alert: SkepStateBackupOverdue
+        expr: max(skep_state_backup_overdue and on (instance) skep_manager_leader == 1) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: A scheduled backup of the cluster's state is more than six hours late.
+          description: Run "swarmctl cluster inspect" to see why, and "swarmctl cluster backup FILE" in the meantime.

@@ -1,25 +1,23 @@
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
-import type { BackUpClusterResponse } from '@skep/contracts';
-import { CliError } from '../cli/cli-error.ts';
 import {
+  BackupFileError,
   BackupSeal,
   CHUNK_HEADER_BYTES,
+  CHUNK_KINDS,
   decodeFileHeader,
-  encodeFileHeader,
   FILE_HEADER_BYTES,
-} from './backup-seal.ts';
+  type SealedBackup,
+  sealBackup,
+} from '@skep/adapter-manager-state/backup';
+import type { BackUpClusterResponse } from '@skep/contracts';
+import { CliError } from '../cli/cli-error.ts';
 
 /** A backup holds the keys of its cluster: for its owner alone, even sealed. */
 const FILE_MODE = 0o600;
 
-/** First byte of a chunk's plain text. The other two kinds are JSON. */
-const KIND_HEADER = 1;
-const KIND_DATA = 2;
-const KIND_END = 3;
-
 /** The metadata of a backup. */
-export type BackupHeader = Extract<BackUpClusterResponse, { kind: 'header' }>;
+export type BackupHeader = SealedBackup['header'];
 
 /**
  * Writes a manager's backup stream to an encrypted file, which gets its name once it is complete, checked and synced.
@@ -29,7 +27,7 @@ export async function writeBackup(
   path: string,
   passphrase: string,
   messages: AsyncIterable<BackUpClusterResponse>,
-): Promise<{ readonly header: BackupHeader; readonly sizeBytes: number }> {
+): Promise<SealedBackup> {
   if (await exists(path))
     throw new CliError('failed', `Cannot write ${path}: the file already exists. Choose another file name.`);
   const unfinished = `${path}.unfinished`;
@@ -44,7 +42,7 @@ export async function writeBackup(
   } catch (error) {
     await file.close().catch(() => undefined);
     await rm(unfinished, { force: true });
-    throw error;
+    throw toCliError(error);
   }
 }
 
@@ -52,31 +50,12 @@ async function writeSealed(
   file: FileHandle,
   passphrase: string,
   messages: AsyncIterable<BackUpClusterResponse>,
-): Promise<{ readonly header: BackupHeader; readonly sizeBytes: number }> {
-  const seal = await BackupSeal.create(passphrase);
-  await file.write(encodeFileHeader(seal));
-  const hash = createHash('sha256');
-  let header: BackupHeader | undefined;
-  let sizeBytes = 0;
-  for await (const message of messages) {
-    if (message.kind === 'header') {
-      header = message;
-      await file.write(seal.seal(plainOf(KIND_HEADER, Buffer.from(JSON.stringify(message))), false));
-    } else if (message.kind === 'data') {
-      hash.update(message.data);
-      sizeBytes += message.data.length;
-      await file.write(seal.seal(plainOf(KIND_DATA, message.data), false));
-    } else {
-      const digest = hash.digest();
-      if (header === undefined || message.sizeBytes !== sizeBytes || !digest.equals(message.digest)) {
-        throw new CliError('failed', 'The backup was corrupted in transfer and was not saved. Try again.');
-      }
-      const end = JSON.stringify({ sizeBytes, digest: digest.toString('hex') });
-      await file.write(seal.seal(plainOf(KIND_END, Buffer.from(end)), true));
-      return { header, sizeBytes };
-    }
+): Promise<SealedBackup> {
+  const chunks = sealBackup(messages, passphrase);
+  for (let next = await chunks.next(); ; next = await chunks.next()) {
+    if (next.done === true) return next.value;
+    await file.appendFile(next.value);
   }
-  throw new CliError('failed', 'The manager sent an incomplete backup, so nothing was saved. Try again.');
 }
 
 /** Yields the messages of a backup file as the manager sent them. Throws CliError if an integrity check fails. */
@@ -111,6 +90,8 @@ export async function* readBackup(path: string, passphrase: string): AsyncGenera
     }
     const { size } = await file.stat();
     if (size !== offset) throw damaged({ path, offset }, 'there is data after the end marker');
+  } catch (error) {
+    throw toCliError(error);
   } finally {
     await file.close();
   }
@@ -119,15 +100,15 @@ export async function* readBackup(path: string, passphrase: string): AsyncGenera
 function messageOf(plain: Buffer, place: { readonly path: string; readonly offset: number }): BackUpClusterResponse {
   const data = plain.subarray(1);
   const kind = plain[0];
-  if (kind === KIND_DATA) return { kind: 'data', data };
-  if (kind === KIND_HEADER) return JSON.parse(data.toString()) as BackupHeader;
-  if (kind !== KIND_END) throw damaged(place, `a chunk has the unknown type ${kind}`);
+  if (kind === CHUNK_KINDS.data) return { kind: 'data', data };
+  if (kind === CHUNK_KINDS.header) return JSON.parse(data.toString()) as BackupHeader;
+  if (kind !== CHUNK_KINDS.end) throw damaged(place, `a chunk has the unknown type ${kind}`);
   const end = JSON.parse(data.toString()) as { readonly sizeBytes: number; readonly digest: string };
   return { kind: 'end', sizeBytes: end.sizeBytes, digest: Buffer.from(end.digest, 'hex') };
 }
 
-function plainOf(kind: number, data: Uint8Array): Buffer {
-  return Buffer.concat([Uint8Array.of(kind), data]);
+function toCliError(error: unknown): unknown {
+  return error instanceof BackupFileError ? new CliError('failed', error.message) : error;
 }
 
 async function readFully(file: FileHandle, position: number, length: number): Promise<Buffer> {

@@ -1,6 +1,5 @@
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes, scrypt } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { CliError } from '../cli/cli-error.ts';
 
 /**
  * A backup file, all numbers little-endian:
@@ -36,6 +35,11 @@ const COST = { costLog2: 17, blockSize: 8, parallelism: 1 } as const;
 /** A file that names more is none of ours, and would use up the machine. */
 const SCRYPT_BYTES_MAX = 1024 * 1024 * 1024;
 const PARALLELISM_MAX = 16;
+
+/** A backup cannot be read or written. The message is for the user. */
+export class BackupFileError extends Error {
+  override readonly name = 'BackupFileError';
+}
 
 /** The encryption parameters in a file's header. */
 export interface SealParameters {
@@ -73,12 +77,11 @@ export class BackupSeal {
     return new BackupSeal(key, { ...COST, salt, keyCheck: keyCheckOf(key) });
   }
 
-  /** Throws CliError when the passphrase is not the file's. */
+  /** Throws BackupFileError when the passphrase is not the file's. */
   static async open(passphrase: string, parameters: SealParameters, path: string): Promise<BackupSeal> {
     const key = await deriveKey(passphrase, parameters);
     if (Buffer.from(parameters.keyCheck).equals(keyCheckOf(key))) return new BackupSeal(key, parameters);
-    throw new CliError(
-      'failed',
+    throw new BackupFileError(
       `The passphrase for ${path} is incorrect. Use the passphrase that the backup was created with.`,
     );
   }
@@ -94,25 +97,23 @@ export class BackupSeal {
     return Buffer.concat([head, sealed]);
   }
 
-  /** How many sealed bytes follow a chunk's header. Throws CliError when it can't be one. */
+  /** How many sealed bytes follow a chunk's header. Throws BackupFileError when it can't be one. */
   sealedLength(head: Buffer, place: ChunkPosition): number {
     const length = head.length < CHUNK_HEADER_BYTES ? 0 : (head.readUInt32LE(0) & ~LAST_FLAG) >>> 0;
     if (length > TAG_BYTES && length <= SEALED_BYTES_MAX) return length;
     const why = head.length < CHUNK_HEADER_BYTES ? 'the file is truncated' : `a chunk has the invalid length ${length}`;
-    throw new CliError(
-      'failed',
+    throw new BackupFileError(
       `${place.path} is corrupt at offset ${place.offset}: ${why}. Use another copy of the backup.`,
     );
   }
 
-  /** The plain text of the next chunk. Throws CliError when it is not what was sealed in this place. */
+  /** The plain text of the next chunk. Throws BackupFileError when it is not what was sealed in this place. */
   open(chunk: Buffer, place: ChunkPosition): { readonly plain: Buffer; readonly isLast: boolean } {
     const sealed = chunk.subarray(CHUNK_HEADER_BYTES);
     const isLast = chunk.readUInt32LE(0) >= LAST_FLAG;
     const plain = crc32(sealed) === chunk.readUInt32LE(4) ? this.decipher(chunk, sealed, isLast) : undefined;
     if (plain !== undefined) return { plain, isLast };
-    throw new CliError(
-      'failed',
+    throw new BackupFileError(
       `${place.path} is corrupt at offset ${place.offset}: a chunk failed its integrity check. ` +
         'Use another copy of the backup.',
     );
@@ -157,10 +158,10 @@ export function encodeFileHeader({ parameters }: { readonly parameters: SealPara
   return bytes;
 }
 
-/** Throws CliError when it is not the header of a backup that this program reads. */
+/** Throws BackupFileError when it is not the header of a backup that this program reads. */
 export function decodeFileHeader(bytes: Buffer, path: string): SealParameters {
   const refuse = (why: string): never => {
-    throw new CliError('failed', `${path} is not a readable backup: ${why}.`);
+    throw new BackupFileError(`${path} is not a readable backup: ${why}.`);
   };
   if (bytes.length < FILE_HEADER_BYTES || bytes.toString('latin1', 0, 8) !== MAGIC) {
     return refuse(`it does not start with "${MAGIC}"`);

@@ -1,4 +1,5 @@
 // The definitions of a Compose file, once they have passed their schemas. They also hold the keys that are ignored.
+import type { BackupMethod, BackupRetention } from '@skep/contracts';
 import type { NetworkDocument } from '../network-document.ts';
 import type {
   FileReferenceDocument,
@@ -91,6 +92,17 @@ export type NormalService = Replace<
   }
 >;
 
+/** The `x-backup` of a volume. */
+export interface BackupDocument {
+  readonly schedule?: string;
+  readonly time_zone?: string;
+  readonly keep?: Partial<BackupRetention>;
+  readonly method?: BackupMethod;
+  readonly service?: string;
+  readonly dump?: string | readonly string[];
+  readonly restore?: string | readonly string[];
+}
+
 /** A network, volume, secret or config. Its schema decides which of the keys it can have. */
 export interface ComposeResource extends Pick<NetworkDocument, 'internal' | 'attachable' | 'enable_ipv6'> {
   readonly name?: string;
@@ -104,6 +116,8 @@ export interface ComposeResource extends Pick<NetworkDocument, 'internal' | 'att
   readonly environment?: string;
   readonly content?: string;
   readonly template_driver?: string;
+  readonly 'x-pin'?: boolean;
+  readonly 'x-backup'?: BackupDocument;
 }
 
 /** A resource with its name in the cluster. */

@@ -19,6 +19,7 @@ import { type Findings, Report } from './stack-report.ts';
 import { normaliseResource, toStackFile, toStackNetwork } from './stack-resources.ts';
 import { SECTION_SCHEMAS, type Section, stackSchema } from './stack-schema.ts';
 import { toStackService } from './stack-service.ts';
+import { withBackupPolicies } from './volume-backups.ts';
 
 /** Inputs besides the Compose files. */
 export interface StackOptions extends LoadOptions {
@@ -99,10 +100,12 @@ class StackReading {
     };
     const context = { names, links: linkAliases(entries), inputs };
     const builds: StackBuild[] = [];
-    const services = [...entries].map(([key, entry]): DesiredService => {
-      const { service, report } = entry;
-      const spec = toStackService(key, entry, context);
-      if (service.build)
+    const plain = new Map([...entries].map(([key, entry]) => [key, toStackService(key, entry, context)]));
+    // A service with an invalid shape has no spec, so its volumes would look unused.
+    const specs = entries.size < names.services.size ? plain : withBackupPolicies(plain, volumes.values());
+    const services = [...specs].map(([key, spec]): DesiredService => {
+      const { service, report = this.report('services', key) } = entries.get(key) ?? {};
+      if (service?.build)
         builds.push(toStackBuild(service.build, spec.annotations.name, spec.task.container.image, report));
       return { spec, modePlace: formatPlace(report.place(['deploy', 'mode'])) };
     });

@@ -11,7 +11,7 @@ import type { Report } from './stack-report.ts';
 
 const DOCKER_MTU_OPTION = 'com.docker.network.driver.mtu';
 
-/** Gives a definition its name in the cluster. An external one keeps nothing else. */
+/** Gives a definition its name in the cluster. An external one keeps only the keys that say how it is used. */
 export function normaliseResource(
   { external = false, name, ...definition }: ComposeResource,
   where: { readonly stack: string; readonly section: string; readonly key: string },
@@ -19,10 +19,16 @@ export function normaliseResource(
   report: Report,
 ): NormalResource {
   if (external !== false) {
-    for (const key of Object.keys(definition)) report.ignore([key], 'The stack does not create an external object');
+    const { 'x-pin': pin, 'x-backup': backup, ...unused } = definition;
+    for (const key of Object.keys(unused)) report.ignore([key], 'The stack does not create an external object');
     const older = external === true ? undefined : external.name;
     if (older && name && older !== name) report.problem(['name'], 'differs from external.name. Set only name.');
-    return { name: older || name || where.key, external: true };
+    return {
+      name: older || name || where.key,
+      external: true,
+      ...present('x-pin', pin),
+      ...present('x-backup', backup),
+    };
   }
   const { labels, file, ...rest } = definition;
   const fullName = name || `${where.stack}_${where.key}`;

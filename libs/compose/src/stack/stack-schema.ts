@@ -1,5 +1,6 @@
 // Every key of the Compose specification. A key is supported unless it is marked as ignored or refused. Validation,
 // warnings and the reference page all come from these tables.
+import { BACKUP_METHODS } from '@skep/objects';
 import {
   choice,
   extend,
@@ -201,10 +202,41 @@ const stackNetworkSchema: Schema = extend(withoutHeader(networkSchema), {
   'ipam.config.[]': { aux_addresses: ignored('Use ip_range to keep addresses free') },
 });
 
+const retention: Schema = {
+  ...mapping({
+    last: ['Newest backups', integer()],
+    hourly: ['Hours for which the last backup is kept', integer()],
+    daily: ['Days for which the last backup is kept', integer()],
+    weekly: ['Weeks for which the last backup is kept', integer()],
+    monthly: ['Months for which the last backup is kept', integer()],
+    yearly: ['Years for which the last backup is kept', integer()],
+  }),
+  expected: 'a mapping such as { daily: 7, weekly: 4 }',
+  hasExtensions: false,
+};
+
+const backupCommand = oneOrMore('a shell command, or a list of a program and its arguments');
+
+const backup: Schema = {
+  ...mapping({
+    schedule: ['When backups are taken (default: only on request)', text('a cron expression such as "0 3 * * *"')],
+    time_zone: ['Time zone of the schedule (default UTC)', text('an IANA time zone such as Europe/Berlin')],
+    keep: ['Backups to retain (default: last 3, daily 7, weekly 4, monthly 6)', retention],
+    method: ['How a backup is taken (default: dump if there is a dump command, else stop)', choice(...BACKUP_METHODS)],
+    service: ['Service that runs the commands (default: the only one that writes to the volume)', text('a service')],
+    dump: ['Command that writes a dump to its standard output', backupCommand],
+    restore: ['Command that loads a dump from its standard input', backupCommand],
+  }),
+  expected: 'a mapping such as { schedule: "0 3 * * *" }',
+  hasExtensions: false,
+};
+
 const stackVolumeSchema: Schema = mapping({
   ...resourceKeys('volume', true),
   driver: ['Driver that creates the volume on each node', text('a volume driver')],
   driver_opts: ['Options for the volume driver', scalars('a mapping of options')],
+  'x-pin': ['Keep all users of the volume on one node (default: if it has one writer and is on a local disk)', flag],
+  'x-backup': ['How and when the volume is backed up', backup],
 });
 
 const stackConfigSchema: Schema = extend(withoutHeader(fileSchema), { '': resourceKeys('config', false) });

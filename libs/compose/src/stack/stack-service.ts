@@ -1,4 +1,5 @@
 import type { ServiceSpec } from '@skep/contracts';
+import { VOLUME_PIN_LABEL } from '@skep/objects';
 import type { DocumentPath } from '../document-path.ts';
 import { toServiceSpec } from '../document-to-spec.ts';
 import type { FileReferenceDocument, ServiceDocument } from '../service-document.ts';
@@ -7,7 +8,7 @@ import { toTexts } from './normalise-pairs.ts';
 import type { StackInputs } from './stack-inputs.ts';
 import { toDeploy } from './service-deploy.ts';
 import { type LinkAliases, notDefined, type ServiceEntry, toNetworking } from './service-networks.ts';
-import { type MountDocument, type NormalService, toList } from './stack-document.ts';
+import { type MountDocument, type NormalService, type Texts, toList } from './stack-document.ts';
 import { type StackNames, withStackLabel } from './stack-names.ts';
 import type { Report } from './stack-report.ts';
 
@@ -99,15 +100,27 @@ function toMount(given: MountDocument, path: DocumentPath, names: StackNames, re
     report.problem(path, notDefined('volumes', given.source));
     return { ...common, source: '' };
   }
-  if (defined.external) return { ...mount, source: defined.name };
   const own = (key: 'labels' | 'driver_opts') => toTexts(volume?.[key], [...path, 'volume', key], report);
+  const pinned = (labels: Texts): Texts => withPinLabel(labels, defined['x-pin'], path, report);
+  if (defined.external) {
+    const options = defined['x-pin'] === undefined ? volume : { ...volume, labels: pinned(own('labels')) };
+    return { ...mount, source: defined.name, ...present('volume', options) };
+  }
   const options = {
     ...volume,
     driver: volume?.driver || (defined.driver ?? ''),
     driver_opts: { ...defined.driver_opts, ...own('driver_opts') },
-    labels: withStackLabel({ ...defined.labels, ...own('labels') }, names.stack),
+    labels: withStackLabel(pinned({ ...defined.labels, ...own('labels') }), names.stack),
   };
   return { ...mount, source: defined.name, volume: options };
+}
+
+function withPinLabel(labels: Texts, pin: boolean | undefined, path: DocumentPath, report: Report): Texts {
+  if (pin === undefined) return labels;
+  if ((labels[VOLUME_PIN_LABEL] ?? String(pin)) !== String(pin)) {
+    report.problem(path, `the label ${VOLUME_PIN_LABEL} contradicts the volume's x-pin. Remove one of them.`);
+  }
+  return { ...labels, [VOLUME_PIN_LABEL]: String(pin) };
 }
 
 /** In the container, a file keeps the name that the Compose file has for it. */

@@ -14,36 +14,192 @@ export interface BackupsMethods {
   readonly restoreVolume: Rpc<'one-one', RestoreVolumeRequest, RestoreVolumeResponse>;
 }
 
+/** Stored beside the cluster's spec, because a client that does not know a field drops it when it writes the spec back. */
 export interface BackupSettings {
+  /** A restic repository. It never contains a password. */
   readonly repository: string;
+  readonly passwordSecretId: string;
+  /** A secret with NAME=value lines for restic's environment. Empty for none. */
+  readonly credentialsSecretId: string;
+  /** Unset if the cluster's state is not backed up. */
+  readonly state?: StateBackups;
+  /** When unused data was last deleted from the repository, or when the repository was set. */
+  readonly prunedAtMs: number;
 }
 
+/** Scheduled backups of the cluster's state. */
+export interface StateBackups {
+  readonly schedule: BackupSchedule;
+  readonly retention: BackupRetention;
+  /** Encrypts the file before it leaves the leader. Unlike the repository's password, no worker receives it. */
+  readonly passphraseSecretId: string;
+  readonly status?: BackupScheduleStatus;
+  /** Unset before the first successful backup. */
+  readonly succeededAtMs?: number;
+  /** The latest runs, newest first. */
+  readonly runs: readonly StateBackupRun[];
+}
+
+export interface StateBackupRun {
+  readonly endedAtMs: number;
+  /** Empty if the run failed. */
+  readonly snapshotId: string;
+  /** Empty if the run succeeded. */
+  readonly error: string;
+}
+
+export interface BackupSchedule {
+  /** As in JobSchedule. */
+  readonly cron: string;
+  /** An IANA time zone. Default: UTC. */
+  readonly timeZone: string;
+}
+
+/** Where a schedule stands. */
+export interface BackupScheduleStatus {
+  /** The schedule that the times belong to. */
+  readonly schedule: BackupSchedule;
+  /** When that schedule took effect. */
+  readonly sinceMs: number;
+  /** Scheduled times up to this one have been dealt with. */
+  readonly handledUntilMs: number;
+}
+
+/** How many snapshots to keep: the last ones, and the last of each of so many hours, days, weeks, months and years. */
+export interface BackupRetention {
+  readonly last: number;
+  readonly hourly: number;
+  readonly daily: number;
+  readonly weekly: number;
+  readonly monthly: number;
+  readonly yearly: number;
+}
+
+export type BackupMethod =
+  /** Copies the files while the volume's users are stopped. */
+  | 'stop'
+  /** Copies the files while the volume's users are frozen. */
+  | 'pause'
+  /** Copies the files while they are in use. Not safe for a database. */
+  | 'live'
+  /** Saves the output of a command that runs in the service's task. */
+  | 'dump';
+
 /** How and when a service's volumes are backed up. */
-export type VolumeBackupPolicies = Readonly<Record<never, never>>;
+export interface VolumeBackupPolicies {
+  readonly items: readonly VolumeBackupPolicy[];
+}
+
+export interface VolumeBackupPolicy {
+  /** The source of one of the service's mounts, with its templates. */
+  readonly volume: string;
+  readonly method: BackupMethod;
+  /** Unset if backups are only taken on request. */
+  readonly schedule?: BackupSchedule;
+  readonly retention: BackupRetention;
+  /** Writes a dump to its standard output. Empty for none. */
+  readonly dumpCommand: readonly string[];
+  /** Loads a dump from its standard input, in a task that has started on an empty volume. Empty for none. */
+  readonly restoreCommand: readonly string[];
+}
 
 export interface VolumeBackupStatus {
   /** Unset before the first successful backup. */
   readonly succeededAtMs?: number;
+  /** Why the latest backup failed. Unset if it succeeded. */
+  readonly error?: string;
+  /** Unset without a schedule. */
+  readonly schedule?: BackupScheduleStatus;
+  /** Unset if the volume has never been restored in this cluster. */
+  readonly restoredAtMs?: number;
 }
 
-export type UpdateBackupSettingsRequest = Readonly<Record<never, never>>;
+/** The parameters of a backup operation. */
+export interface BackupParameters {
+  readonly method: BackupMethod;
+  readonly scheduled: boolean;
+  readonly allowEmpty: boolean;
+}
 
-export type UpdateBackupSettingsResponse = Readonly<Record<never, never>>;
+/** The parameters of a restore operation. */
+export interface RestoreParameters {
+  readonly snapshot: VolumeSnapshot;
+  /** The service whose restore command loads the dump. Empty if files are restored. */
+  readonly serviceId: string;
+}
+
+/** A complete backup of a volume. */
+export interface VolumeSnapshot {
+  /** restic's ID. */
+  readonly id: string;
+  readonly volume: string;
+  readonly takenAtMs: number;
+  readonly method: BackupMethod;
+  readonly sizeBytes: number;
+  readonly fileCount: number;
+  /** The cluster that took it. */
+  readonly clusterId: string;
+  /** Unset for a volume outside any stack. */
+  readonly stack?: string;
+  /** The volume's labels. */
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+/** Unset fields keep their values. Secrets are given by name or ID. */
+export interface UpdateBackupSettingsRequest {
+  /** Empty: no repository. Another repository does not inherit the secrets of the present one. */
+  readonly repository?: string;
+  readonly passwordSecret?: string;
+  /** Empty for none. */
+  readonly credentialsSecret?: string;
+  /** When the cluster's state is backed up, as a cron expression. Empty for never. */
+  readonly stateCron?: string;
+  readonly stateTimeZone?: string;
+  readonly stateRetention?: BackupRetention;
+  readonly statePassphraseSecret?: string;
+}
+
+export interface UpdateBackupSettingsResponse {
+  readonly warnings: readonly string[];
+}
 
 export interface BackUpVolumeRequest {
   readonly name: string;
+  /** Default: that of the volume's policy, or else stop. */
+  readonly method?: BackupMethod;
+  /** Accepts an empty volume although its previous backup had files. */
+  readonly allowEmpty: boolean;
 }
 
-export type BackUpVolumeResponse = Readonly<Record<never, never>>;
+export interface BackUpVolumeResponse {
+  /** See WatchVolumeOperation. */
+  readonly operationId: string;
+  readonly warnings: readonly string[];
+}
 
 export interface ListVolumeBackupsRequest {
+  /** Empty for all volumes. */
   readonly name: string;
 }
 
-export type ListVolumeBackupsResponse = Readonly<Record<never, never>>;
+export interface ListVolumeBackupsResponse {
+  /** Oldest first. Only those of the caller's stacks. */
+  readonly snapshots: readonly VolumeSnapshot[];
+}
 
 export interface RestoreVolumeRequest {
   readonly name: string;
+  /** An ID or its start. Default: the newest that this cluster took, or else the newest. */
+  readonly snapshot: string;
+  /** Where the volume will be. Default: its node if that is available, or else one that suits its services. */
+  readonly node: string;
+  /** The volume that the snapshot was taken of. Default: `name`. */
+  readonly source: string;
 }
 
-export type RestoreVolumeResponse = Readonly<Record<never, never>>;
+export interface RestoreVolumeResponse {
+  /** See WatchVolumeOperation. */
+  readonly operationId: string;
+  readonly snapshot: VolumeSnapshot;
+  readonly warnings: readonly string[];
+}

@@ -4284,17 +4284,203 @@ export const descriptor = {
         "repository": {
          "type": "string",
          "id": 1
+        },
+        "passwordSecretId": {
+         "type": "string",
+         "id": 2
+        },
+        "credentialsSecretId": {
+         "type": "string",
+         "id": 3
+        },
+        "state": {
+         "type": "StateBackups",
+         "id": 4
+        },
+        "prunedAtMs": {
+         "type": "int64",
+         "id": 5
         }
        }
       },
+      "StateBackups": {
+       "oneofs": {
+        "_succeededAtMs": {
+         "oneof": [
+          "succeededAtMs"
+         ]
+        }
+       },
+       "fields": {
+        "schedule": {
+         "type": "BackupSchedule",
+         "id": 1,
+         "options": {}
+        },
+        "retention": {
+         "type": "BackupRetention",
+         "id": 2,
+         "options": {}
+        },
+        "passphraseSecretId": {
+         "type": "string",
+         "id": 3
+        },
+        "status": {
+         "type": "BackupScheduleStatus",
+         "id": 4
+        },
+        "succeededAtMs": {
+         "type": "int64",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "runs": {
+         "rule": "repeated",
+         "type": "StateBackupRun",
+         "id": 6
+        }
+       }
+      },
+      "StateBackupRun": {
+       "fields": {
+        "endedAtMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "snapshotId": {
+         "type": "string",
+         "id": 2
+        },
+        "error": {
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "BackupSchedule": {
+       "fields": {
+        "cron": {
+         "type": "string",
+         "id": 1
+        },
+        "timeZone": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "BackupScheduleStatus": {
+       "fields": {
+        "schedule": {
+         "type": "BackupSchedule",
+         "id": 1,
+         "options": {}
+        },
+        "sinceMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "handledUntilMs": {
+         "type": "int64",
+         "id": 3
+        }
+       }
+      },
+      "BackupRetention": {
+       "fields": {
+        "last": {
+         "type": "uint32",
+         "id": 1
+        },
+        "hourly": {
+         "type": "uint32",
+         "id": 2
+        },
+        "daily": {
+         "type": "uint32",
+         "id": 3
+        },
+        "weekly": {
+         "type": "uint32",
+         "id": 4
+        },
+        "monthly": {
+         "type": "uint32",
+         "id": 5
+        },
+        "yearly": {
+         "type": "uint32",
+         "id": 6
+        }
+       }
+      },
+      "BackupMethod": {
+       "values": {
+        "BACKUP_METHOD_UNSPECIFIED": 0,
+        "BACKUP_METHOD_STOP": 1,
+        "BACKUP_METHOD_PAUSE": 2,
+        "BACKUP_METHOD_LIVE": 3,
+        "BACKUP_METHOD_DUMP": 4
+       }
+      },
       "VolumeBackupPolicies": {
-       "fields": {}
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "VolumeBackupPolicy",
+         "id": 1
+        }
+       }
+      },
+      "VolumeBackupPolicy": {
+       "fields": {
+        "volume": {
+         "type": "string",
+         "id": 1
+        },
+        "method": {
+         "type": "BackupMethod",
+         "id": 2
+        },
+        "schedule": {
+         "type": "BackupSchedule",
+         "id": 3
+        },
+        "retention": {
+         "type": "BackupRetention",
+         "id": 4,
+         "options": {}
+        },
+        "dumpCommand": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 5
+        },
+        "restoreCommand": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 6
+        }
+       }
       },
       "VolumeBackupStatus": {
        "oneofs": {
         "_succeededAtMs": {
          "oneof": [
           "succeededAtMs"
+         ]
+        },
+        "_error": {
+         "oneof": [
+          "error"
+         ]
+        },
+        "_restoredAtMs": {
+         "oneof": [
+          "restoredAtMs"
          ]
         }
        },
@@ -4305,25 +4491,236 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "error": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "schedule": {
+         "type": "BackupScheduleStatus",
+         "id": 3
+        },
+        "restoredAtMs": {
+         "type": "int64",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "BackupParameters": {
+       "fields": {
+        "method": {
+         "type": "BackupMethod",
+         "id": 1
+        },
+        "scheduled": {
+         "type": "bool",
+         "id": 2
+        },
+        "allowEmpty": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "RestoreParameters": {
+       "fields": {
+        "snapshot": {
+         "type": "VolumeSnapshot",
+         "id": 1,
+         "options": {}
+        },
+        "serviceId": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "VolumeSnapshot": {
+       "oneofs": {
+        "_stack": {
+         "oneof": [
+          "stack"
+         ]
+        }
+       },
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "volume": {
+         "type": "string",
+         "id": 2
+        },
+        "takenAtMs": {
+         "type": "int64",
+         "id": 3
+        },
+        "method": {
+         "type": "BackupMethod",
+         "id": 4
+        },
+        "sizeBytes": {
+         "type": "uint64",
+         "id": 5
+        },
+        "fileCount": {
+         "type": "uint64",
+         "id": 6
+        },
+        "clusterId": {
+         "type": "string",
+         "id": 7
+        },
+        "stack": {
+         "type": "string",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "labels": {
+         "keyType": "string",
+         "type": "string",
+         "id": 9
         }
        }
       },
       "UpdateBackupSettingsRequest": {
-       "fields": {}
+       "oneofs": {
+        "_repository": {
+         "oneof": [
+          "repository"
+         ]
+        },
+        "_passwordSecret": {
+         "oneof": [
+          "passwordSecret"
+         ]
+        },
+        "_credentialsSecret": {
+         "oneof": [
+          "credentialsSecret"
+         ]
+        },
+        "_stateCron": {
+         "oneof": [
+          "stateCron"
+         ]
+        },
+        "_stateTimeZone": {
+         "oneof": [
+          "stateTimeZone"
+         ]
+        },
+        "_statePassphraseSecret": {
+         "oneof": [
+          "statePassphraseSecret"
+         ]
+        }
+       },
+       "fields": {
+        "repository": {
+         "type": "string",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "passwordSecret": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "credentialsSecret": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "stateCron": {
+         "type": "string",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "stateTimeZone": {
+         "type": "string",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "stateRetention": {
+         "type": "BackupRetention",
+         "id": 6
+        },
+        "statePassphraseSecret": {
+         "type": "string",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
       },
       "UpdateBackupSettingsResponse": {
-       "fields": {}
-      },
-      "BackUpVolumeRequest": {
        "fields": {
-        "name": {
+        "warnings": {
+         "rule": "repeated",
          "type": "string",
          "id": 1
         }
        }
       },
+      "BackUpVolumeRequest": {
+       "oneofs": {
+        "_method": {
+         "oneof": [
+          "method"
+         ]
+        }
+       },
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "method": {
+         "type": "BackupMethod",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "allowEmpty": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
       "BackUpVolumeResponse": {
-       "fields": {}
+       "fields": {
+        "operationId": {
+         "type": "string",
+         "id": 1
+        },
+        "warnings": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        }
+       }
       },
       "ListVolumeBackupsRequest": {
        "fields": {
@@ -4334,18 +4731,51 @@ export const descriptor = {
        }
       },
       "ListVolumeBackupsResponse": {
-       "fields": {}
+       "fields": {
+        "snapshots": {
+         "rule": "repeated",
+         "type": "VolumeSnapshot",
+         "id": 1
+        }
+       }
       },
       "RestoreVolumeRequest": {
        "fields": {
         "name": {
          "type": "string",
          "id": 1
+        },
+        "snapshot": {
+         "type": "string",
+         "id": 2
+        },
+        "node": {
+         "type": "string",
+         "id": 3
+        },
+        "source": {
+         "type": "string",
+         "id": 4
         }
        }
       },
       "RestoreVolumeResponse": {
-       "fields": {}
+       "fields": {
+        "operationId": {
+         "type": "string",
+         "id": 1
+        },
+        "snapshot": {
+         "type": "VolumeSnapshot",
+         "id": 2,
+         "options": {}
+        },
+        "warnings": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        }
+       }
       },
       "ContainerSpec": {
        "oneofs": {

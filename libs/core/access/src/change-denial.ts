@@ -1,5 +1,5 @@
 import type { Mount, Service, ServiceSpec, Volume } from '@skep/contracts';
-import { asksForApiSocket, deepEqual, isArchiveFile, STACK_LABEL } from '@skep/objects';
+import { asksForApiSocket, deepEqual, isArchiveFile, isBackupSecret, STACK_LABEL } from '@skep/objects';
 import { type Change, nameOf, type StoreAction, type StoredObject, type StoreView } from '@skep/store';
 import { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
 import { inheritedRootAccessOf, rootAccessOf } from './root-access.ts';
@@ -42,7 +42,7 @@ function actionDenial(view: StoreView, principal: Principal, action: StoreAction
   if (denial !== undefined || action.action === 'remove') return denial;
   if (action.kind === 'volume') {
     const secrets = Object.values(action.object.spec.secrets?.items ?? {});
-    return archiveSecretDenial(view, principal, secrets) ?? volumeDenial(view, principal, action.object);
+    return clusterSecretDenial(view, principal, secrets) ?? volumeDenial(view, principal, action.object);
   }
   if (action.kind !== 'service') return undefined;
   const previous = (before as Service | undefined)?.spec;
@@ -60,20 +60,33 @@ function privilegeDenial(
   previous: ServiceSpec | undefined,
 ): string | undefined {
   const secrets = (spec.task.container.files?.secrets ?? []).map(({ source }) => source);
-  const denial = rootDenial(view, principal, spec) ?? archiveSecretDenial(view, principal, secrets);
+  const denial = rootDenial(view, principal, spec) ?? clusterSecretDenial(view, principal, secrets);
   if (denial === undefined || previous === undefined) return denial;
   const { mode, task } = previous;
   const isSame = deepEqual({ ...spec, mode, task: { ...spec.task, forceUpdate: task.forceUpdate } }, previous);
   return isSame ? undefined : denial;
 }
 
-/** With the archive's password, one could read and change the audit records and every stack's logs. */
-function archiveSecretDenial(view: StoreView, principal: Principal, references: readonly string[]): string | undefined {
+/** With these, one could read and change the audit records, and every stack's logs or backups. */
+function clusterSecretDenial(view: StoreView, principal: Principal, references: readonly string[]): string | undefined {
   return firstOf(references, (reference) => {
     const secret = view.get('secret', reference) ?? view.byName('secret', reference);
-    if (secret === undefined || !isArchiveFile(view.cluster(), secret.id)) return undefined;
-    return roleDenial(principal, 'admin', `Using the archive's secret "${secret.spec.annotations.name}"`);
+    if (secret === undefined) return undefined;
+    const { name } = secret.spec.annotations;
+    if (isBackupSecret(view.cluster(), secret.id))
+      return roleDenial(principal, 'admin', `Using the backup secret "${name}"`);
+    if (!isArchiveFile(view.cluster(), secret.id)) return undefined;
+    return roleDenial(principal, 'admin', `Using the archive's secret "${name}"`);
   });
+}
+
+/** Why the caller may not run a dump or restore command in a task of the service. The rules are those of exec. */
+export function serviceCommandDenial(view: StoreView, principal: Principal, service: Service): string | undefined {
+  if (hasRole(principal, 'admin')) return undefined;
+  return (
+    objectDenial(view, principal, { kind: 'service', object: service }) ??
+    privilegeDenial(view, principal, service.spec, undefined)
+  );
 }
 
 function rootDenial(view: StoreView, principal: Principal, spec: ServiceSpec): string | undefined {

@@ -1,5 +1,5 @@
 export { AUDIT_FAILURES_MAX, AUDIT_SUCCESSES_MAX, computeExpiredRecords } from './audit-retention.ts';
-export { computeChangeDenial, objectDenial, volumeNameDenial } from './change-denial.ts';
+export { computeChangeDenial, objectDenial, serviceCommandDenial, volumeNameDenial } from './change-denial.ts';
 export { FAILURE_BURST_MAX, FAILURE_PERIOD_MS, FailureLimiter } from './failure-limiter.ts';
 export { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
 export { REDACTED, redactEnvironment, redactOptions } from './redaction.ts';

@@ -63,7 +63,17 @@ export function redactClusterSettings(cluster: Cluster): Cluster {
 }
 
 function redactServiceSpec(spec: ServiceSpec): ServiceSpec {
-  return { ...spec, task: redactTaskSpec(spec.task) };
+  const items = spec.backups?.items.map((policy) => ({
+    ...policy,
+    dumpCommand: redactCommand(policy.dumpCommand),
+    restoreCommand: redactCommand(policy.restoreCommand),
+  }));
+  return { ...spec, task: redactTaskSpec(spec.task), ...(items && { backups: { items } }) };
+}
+
+/** Database clients take passwords as arguments. */
+function redactCommand(command: readonly string[]): readonly string[] {
+  return command.length === 0 ? command : [REDACTED];
 }
 
 function redactLogDriver(driver: LogDriver): LogDriver {

@@ -242,3 +242,29 @@ export {
   volumeRemedy,
   volumeScopeOf,
 } from './local-volumes.ts';
+export {
+  BACKUP_METHODS,
+  RETENTION_PERIODS,
+  toBackupRetention,
+  validateBackupPolicy,
+  validateStateBackups,
+  withoutUnmountedPolicies,
+} from './backups/backup-policy.ts';
+export { computeScheduleStep, isBackupOverdue } from './backups/backup-schedule.ts';
+export {
+  findRepositoryProblem,
+  isBackupSecret,
+  NO_BACKUP_REPOSITORY,
+  parseBackupCredentials,
+  parseBackupPassword,
+  repositoryDirectoryOf,
+} from './backups/backup-settings.ts';
+export {
+  chooseSnapshot,
+  GOOD_TAG,
+  latestSnapshot,
+  type RepositorySnapshot,
+  snapshotTag,
+  toVolumeSnapshots,
+  volumeTags,
+} from './backups/volume-snapshots.ts';

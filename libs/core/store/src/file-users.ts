@@ -1,11 +1,11 @@
 import type { Cluster, Service, Volume } from '@skep/contracts';
-import { containerFilesOf, isArchiveFile, usesSecret } from '@skep/objects';
+import { containerFilesOf, isArchiveFile, isBackupSecret, usesSecret } from '@skep/objects';
 import type { ObjectKind, StoreView } from './types.ts';
 
 /**
  * A service whose tasks could not start without the secret or config, a volume whose plugin needs the secret, or the
- * cluster if its archive does; undefined for every other kind. Looked for when a removal is applied, and not only
- * before it is proposed: something may have come to use it in between.
+ * cluster if its archive or its backups do; undefined for every other kind. Looked for when a removal is applied, and
+ * not only before it is proposed: something may have come to use it in between.
  */
 export function userOfFile(
   view: Pick<StoreView, 'list' | 'cluster'>,
@@ -18,7 +18,8 @@ export function userOfFile(
   | undefined {
   if (kind !== 'secret' && kind !== 'config') return undefined;
   const cluster = view.cluster();
-  if (cluster !== undefined && isArchiveFile(cluster, id)) return { kind: 'cluster', object: cluster };
+  if (cluster !== undefined && (isArchiveFile(cluster, id) || isBackupSecret(cluster, id)))
+    return { kind: 'cluster', object: cluster };
   const service = view.list('service').find(({ spec }) => {
     return containerFilesOf(spec.task.container).some((file) => file.id === id);
   });

@@ -12,6 +12,7 @@ import { timeSliced } from '../reconcile/time-slice.ts';
 import type { RaftObserver } from '../raft-node/options.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { VolumeObserver } from '../controllers/volume-controller.ts';
+import { registerBackupMetrics } from './backup-metrics.ts';
 
 /** Series of a manager, all under `skep_`. Gauges are read from the store when they are scraped. */
 export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeObserver, ArchiveObserver {
@@ -162,6 +163,7 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
       countStates(store.view, 'task'),
     );
     this.registerServices(store);
+    registerBackupMetrics(this.registry, store.view, this.clock);
     const unsubscribe = store.subscribe((commit) => {
       if (store.leadership().role === 'leader') commit.events.forEach((event) => this.observeScheduling(event));
     });

@@ -1,5 +1,6 @@
 import type { RestartPolicy, ServiceSpec, TaskSpec, UpdateConfig } from '@skep/contracts';
 import { checkAutoscale, REPLICAS_MAX } from './autoscale-check.ts';
+import { checkBackupPolicies } from '../backups/backup-policy.ts';
 import { checkContainer } from './container-check.ts';
 import { checkDependencies } from './dependencies-check.ts';
 import { checkEndpoint } from './endpoint-check.ts';
@@ -43,6 +44,7 @@ export function validateServiceSpec(spec: ServiceSpec): readonly SpecProblem[] {
   }
   checkNodeLoss(list, spec);
   checkServiceRebalance(list, spec);
+  checkBackupPolicies(list, spec);
   if (spec.endpoint !== undefined) checkEndpoint(list, spec, spec.endpoint);
   return list.problems;
 }

@@ -3,6 +3,7 @@ import {
   type FileKind,
   findTemplateProblem,
   isArchiveFile,
+  isBackupSecret,
   TEMPLATE_EXPECTED,
   usesSecret,
   validateFileAnnotations,
@@ -109,7 +110,7 @@ function nameServices(names: readonly string[]): string {
   return `${names.length === 1 ? 'service' : 'services'} ${named}${more > 0 ? ` and ${more} more` : ''}`;
 }
 
-/** Refused while services, volumes or the archive use it: the store checks again when the removal is applied. */
+/** Refused while services, volumes, the archive or backups use it. The store checks again when it is applied. */
 export function planFileRemoval(view: StoreView, kind: FileKind, file: File<FileKind>): WritePlan<string> {
   const { id, meta, spec } = file;
   const name = `The ${kind} "${spec.annotations.name}"`;
@@ -117,6 +118,12 @@ export function planFileRemoval(view: StoreView, kind: FileKind, file: File<File
     throw new RpcError(
       'failed-precondition',
       `${name} is in use by the archive in Redis. Replace it with "swarmctl cluster update" first.`,
+    );
+  }
+  if (isBackupSecret(view.cluster(), id)) {
+    throw new RpcError(
+      'failed-precondition',
+      `${name} is in use by the cluster's backups. Replace it with "swarmctl cluster update" first.`,
     );
   }
   const users = servicesWithFile(view, id);

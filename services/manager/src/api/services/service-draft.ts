@@ -2,15 +2,17 @@ import type { NetworkAttachmentConfig, PortConfig, Service, ServiceSpec } from '
 import {
   asksForApiSocket,
   deepEqual,
+  isBackupSecret,
   normaliseServiceSpec,
   predefinedNetworkOf,
   resolveAutoscale,
   type ResolvedPort,
   resolvePort,
   validateServiceSpec,
+  withoutUnmountedPolicies,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_API_SOCKETS, type StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_API_SOCKETS, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
@@ -25,13 +27,16 @@ import { refuseOversizedService } from './service-size.ts';
  * the allocator, which gives ports one by one, has the last word.
  */
 export function prepareSpec(view: StoreView, given: ServiceSpec, serviceId: string): ServiceSpec {
+  const stored = view.get('service', serviceId)?.spec;
   // Before the rest, for where a file is to be may follow from its name.
-  const named = withKnownFiles(view, given);
-  refuseProblems(newProblemsOf(named, view.get('service', serviceId)?.spec));
+  const named = withoutUnmountedPolicies(withKnownFiles(view, given), stored);
+  refuseProblems(newProblemsOf(named, stored));
   const spec = normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId));
   refuseTakenPorts(view, spec, serviceId);
   refusePrivileged(view, spec);
   refuseEarlyApiSocket(view, spec);
+  refuseEarlyBackups(view, spec);
+  refuseBackupSecrets(view, spec);
   const dependsOn = dependenciesOf(view, spec);
   const networks = attachmentsOf(view, spec);
   refuseIpv6Ports(view, spec, networks);
@@ -78,6 +83,7 @@ export function checkFormerSpec(view: StoreView, spec: ServiceSpec, serviceId: s
   refuseTakenPorts(view, spec, serviceId);
   refusePrivileged(view, spec);
   refuseGoneFiles(view, spec);
+  refuseBackupSecrets(view, spec);
   refuseOversizedService(view, spec, serviceId);
   if (predefinedNetworkOf(spec.task) !== undefined) return;
   for (const { target } of spec.task.networks) resolveNetwork(view, target);
@@ -98,6 +104,25 @@ function refuseEarlyApiSocket(view: StoreView, { task }: ServiceSpec): void {
   throw new RpcError(
     'failed-precondition',
     `task.container.labels: an API socket needs feature level ${LEVEL_OF_API_SOCKETS}. Upgrade every manager first.`,
+  );
+}
+
+function refuseEarlyBackups(view: StoreView, { backups }: ServiceSpec): void {
+  if (backups === undefined || featureLevelOf(view.cluster()) >= LEVEL_OF_TASK_PINS) return;
+  throw new RpcError(
+    'failed-precondition',
+    `backups: a backup policy needs feature level ${LEVEL_OF_TASK_PINS}. Upgrade every manager first.`,
+  );
+}
+
+/** Also for admins: operators could read the secret in the service's tasks. */
+function refuseBackupSecrets(view: StoreView, { task }: ServiceSpec): void {
+  const index = task.container.files?.secrets.findIndex(({ source }) => isBackupSecret(view.cluster(), source)) ?? -1;
+  if (index === -1) return;
+  throw new RpcError(
+    'failed-precondition',
+    `task.container.files.secrets[${index}]: the secret protects the cluster's backups, so no service may mount it. ` +
+      'Create another secret for the service.',
   );
 }
 

@@ -1,0 +1,65 @@
+import { STACK_LABEL, VOLUME_PIN_LABEL } from '@skep/objects';
+import { describe, expect, it } from 'vitest';
+import { readStackFile } from './stack-file.ts';
+
+const DB = 'db: { image: db, volumes: ["data:/data"] }';
+const readText = (text) =>
+  readStackFile([{ name: '/compose.yml', bytes: Buffer.from(text) }], {
+    stack: 'shop',
+    environment: {},
+    readBytes: () => Buffer.alloc(0),
+  });
+const read = (volume, services = DB) => readText(`volumes:\n  data: { ${volume} }\nservices: { ${services} }\n`);
+const specsOf = (stack) => stack.services.map(({ spec }) => spec);
+
+describe('x-pin', () => {
+  const labelsOf = (volume) => specsOf(read(volume))[0].task.container.mounts[0].volume?.labels;
+
+  it('labels the mounts, and leaves an external volume outside the stack', () => {
+    expect(labelsOf('x-pin: false')).toEqual({ [VOLUME_PIN_LABEL]: 'false', [STACK_LABEL]: 'shop' });
+    expect(labelsOf('x-pin: true, external: true')).toEqual({ [VOLUME_PIN_LABEL]: 'true' });
+    expect(labelsOf('external: true')).toBeUndefined();
+  });
+});
+
+describe('x-backup', () => {
+  it('changes nothing but the policies of the service that writes to the volume', () => {
+    const services = `a: { image: a, volumes: ["data:/data:ro"] }, ${DB}`;
+    const [reader, { backups, ...db }] = specsOf(
+      read('x-backup: { schedule: "@daily", keep: { daily: 2 } }', services),
+    );
+    expect([reader, db]).toEqual(specsOf(read('', services)));
+    expect(backups.items).toMatchObject([
+      { volume: 'shop_data', method: 'stop', schedule: { cron: '@daily' }, retention: { last: 0, daily: 2 } },
+    ]);
+  });
+
+  it('runs a string in a shell and a list as it is, also for a volume of each slot', () => {
+    const stack = read(
+      'name: "db-{{.Task.Slot}}", x-backup: { dump: "dump $$USER | gzip", restore: [load, a b] }',
+      DB.replace('image', 'scale: 3, image'),
+    );
+    expect(specsOf(stack)[0].backups.items).toMatchObject([
+      { method: 'dump', dumpCommand: ['/bin/sh', '-c', 'dump $USER | gzip'], restoreCommand: ['load', 'a b'] },
+    ]);
+    expect(stack.warnings).toEqual([expect.stringContaining('x-backup.dump has a pipe')]);
+    expect(specsOf(readText(JSON.stringify(stack.config)))).toEqual(specsOf(stack));
+  });
+
+  it.each([
+    ['x-backup: { shedule: x }', DB, 'Did you mean "schedule"?'],
+    ['x-backup: { schedule: nightly }', DB, 'x-backup.schedule: invalid value "nightly"'],
+    ['x-backup: { schedule: "@daily", time_zone: Mars }', DB, 'x-backup.time_zone: invalid value "Mars"'],
+    ['x-backup: { keep: { daily: 0 } }', DB, 'x-backup.keep: missing value'],
+    ['x-backup: { method: dump }', DB, 'x-backup.dump: missing value'],
+    ['x-backup: { service: web }', DB, 'Expected a service that mounts the volume: db'],
+    ['x-backup: { dump: d }', `${DB}, ${DB.replace('db', 'two')}`, 'Set service to one of db, two'],
+    ['x-backup: {}', 'db: { image: db }', 'no service mounts the volume'],
+    ['x-backup: {}, x-pin: false', DB, 'is not pinned'],
+    ['x-backup: {}', DB.replace('image', 'scale: 2, image'), 'is not pinned'],
+  ])('refuses %s with %s', (volume, services, text) => {
+    const { lines } = read(volume, services);
+    expect(lines).toEqual([expect.stringContaining(text)]);
+    expect(lines[0]).toMatch(/^\/compose.yml:2:\d+: /);
+  });
+});

@@ -1,0 +1,103 @@
+import type { ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
+import { isExternalVolume, pinningOf, toBackupRetention, validateBackupPolicy } from '@skep/objects';
+import { type DocumentPath, invalidValue } from '../document-path.ts';
+import type { BackupDocument, NormalResource } from './stack-document.ts';
+import type { Report } from './stack-report.ts';
+
+const KEY = 'x-backup';
+
+/** The keys that the fields of a policy come from. */
+const ORIGINS: Readonly<Record<string, DocumentPath>> = {
+  'schedule.cron': ['schedule'],
+  'schedule.timeZone': ['time_zone'],
+  dumpCommand: ['dump'],
+  restoreCommand: ['restore'],
+};
+
+interface VolumeEntry {
+  readonly resource: NormalResource;
+  readonly report: Report;
+}
+
+/** The specs, by their keys in the file, with each volume's `x-backup` added to one service that mounts the volume. */
+export function withBackupPolicies(
+  specs: ReadonlyMap<string, ServiceSpec>,
+  volumes: Iterable<VolumeEntry>,
+): ReadonlyMap<string, ServiceSpec> {
+  const result = new Map(specs);
+  const seen = new Set<string>();
+  for (const { resource, report } of volumes) {
+    const { name, [KEY]: document } = resource;
+    if (document === undefined) continue;
+    if (seen.has(name)) report.problem([KEY], `the volume ${name} already has a backup policy. Remove one of them.`);
+    seen.add(name);
+    const policy = toPolicy(name, document, report);
+    const key = chooseService(specs, name, document, report);
+    const spec = key === undefined ? undefined : result.get(key);
+    if (key === undefined || spec === undefined) continue;
+    result.set(key, { ...spec, backups: { items: [...(spec.backups?.items ?? []), policy] } });
+  }
+  return result;
+}
+
+function toPolicy(volume: string, document: BackupDocument, report: Report): VolumeBackupPolicy {
+  const { schedule: cron, time_zone: timeZone, dump, restore } = document;
+  if (cron === undefined && timeZone !== undefined) report.ignore([KEY, 'time_zone'], 'There is no schedule');
+  if (typeof dump === 'string' && /[^|]\|[^|]/.test(dump) && !dump.includes('pipefail')) {
+    const problem = 'has a pipe, which hides the failure of every command but the last';
+    report.warn([KEY, 'dump'], `${problem}. Remove it, or start with "set -o pipefail;".`);
+  }
+  const policy: VolumeBackupPolicy = {
+    volume,
+    method: document.method ?? (dump === undefined ? 'stop' : 'dump'),
+    ...(cron === undefined ? {} : { schedule: { cron, timeZone: timeZone ?? '' } }),
+    retention: toBackupRetention(document.keep),
+    dumpCommand: toCommand(dump),
+    restoreCommand: toCommand(restore),
+  };
+  for (const { path, given, expected } of validateBackupPolicy(policy)) {
+    const origin = ORIGINS[path] ?? ['keep', ...path.split('.').slice(1)];
+    report.problem([KEY, ...origin], invalidValue(given, expected));
+  }
+  return policy;
+}
+
+/** As in a health check, a string is for the container's shell. */
+function toCommand(given: string | readonly string[] | undefined): readonly string[] {
+  if (typeof given !== 'string') return given ?? [];
+  return given.trim() === '' ? [''] : ['/bin/sh', '-c', given];
+}
+
+/** Undefined after reporting why no service can hold the policy. */
+function chooseService(
+  specs: ReadonlyMap<string, ServiceSpec>,
+  volume: string,
+  { service, dump }: BackupDocument,
+  report: Report,
+): string | undefined {
+  const refuse = (path: DocumentPath, text: string): undefined => void report.problem([KEY, ...path], text);
+  const mounts = [...specs].flatMap(([key, spec]) =>
+    spec.task.container.mounts
+      .filter(({ type, source }) => type === 'volume' && source === volume)
+      .map((mount) => ({ key, pinning: pinningOf(spec, mount), isExternal: isExternalVolume(spec.task, mount) })),
+  );
+  if (mounts.length === 0) return refuse([], 'no service mounts the volume. Mount it, or remove the key.');
+  const users = mounts.filter(({ pinning }) => pinning !== 'ignores');
+  const claimants = users.filter(({ pinning }) => pinning === 'claims');
+  // Another stack may pin an external volume.
+  if (claimants.length === 0 && !users.some(({ isExternal }) => isExternal)) {
+    return refuse(
+      [],
+      'the volume is not pinned to one node, so there is no single copy to back up. ' +
+        'Set "x-pin: true", and use a name that does not depend on the node or the task.',
+    );
+  }
+  const keysOf = (items: typeof mounts): readonly string[] => [...new Set(items.map(({ key }) => key))].sort();
+  if (service !== undefined) {
+    if (keysOf(users).includes(service)) return service;
+    return refuse(['service'], invalidValue(service, `a service that mounts the volume: ${keysOf(users).join(', ')}`));
+  }
+  const candidates = keysOf(claimants.length > 0 ? claimants : users);
+  if (dump === undefined || candidates.length === 1) return candidates[0];
+  return refuse(['dump'], `several services could run it. Set service to one of ${candidates.join(', ')}.`);
+}

@@ -1,0 +1,83 @@
+import type { BackupRetention, BackupSchedule, ServiceSpec, StateBackups, VolumeBackupPolicy } from '@skep/contracts';
+import { parseJobSchedule } from '../job-schedule.ts';
+import { pinningOf } from '../local-volumes.ts';
+import { ProblemList, type SpecProblem } from '../validation/spec-problem.ts';
+
+export const BACKUP_METHODS = ['stop', 'pause', 'live', 'dump'] as const;
+export const RETENTION_PERIODS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
+
+const NO_RETENTION: BackupRetention = { last: 0, hourly: 0, daily: 0, weekly: 0, monthly: 0, yearly: 0 };
+const DEFAULT_BACKUP_RETENTION: BackupRetention = { ...NO_RETENTION, last: 3, daily: 7, weekly: 4, monthly: 6 };
+
+/** Every backup lists the volume's snapshots. */
+const KEPT_COUNT_MAX = 1_000;
+
+/** Periods that are not named keep nothing. */
+export function toBackupRetention(counts: Partial<BackupRetention> | undefined): BackupRetention {
+  return counts === undefined ? DEFAULT_BACKUP_RETENTION : { ...NO_RETENTION, ...counts };
+}
+
+export function checkBackupPolicies(list: ProblemList, spec: ServiceSpec): void {
+  const policies = spec.backups?.items ?? [];
+  policies.forEach((policy, index) => {
+    const path = `backups.items[${index}]`;
+    const { volume } = policy;
+    const isPinnable = spec.task.container.mounts.some(
+      (mount) => mount.source === volume && pinningOf(spec, mount) !== 'ignores',
+    );
+    list.check(isPinnable, `${path}.volume`, volume, 'a volume that the service mounts and that can be pinned');
+    const isFirst = policies.findIndex((other) => other.volume === volume) === index;
+    list.check(isFirst, `${path}.volume`, volume, 'one backup policy for each volume');
+    checkBackupPolicy(list, `${path}.`, policy);
+  });
+}
+
+/** What is wrong with the parts of a policy that do not depend on its service. */
+export function validateBackupPolicy(policy: VolumeBackupPolicy): readonly SpecProblem[] {
+  const list = new ProblemList();
+  checkBackupPolicy(list, '', policy);
+  return list.problems;
+}
+
+export function validateStateBackups({ schedule, retention }: StateBackups): readonly SpecProblem[] {
+  const list = new ProblemList();
+  checkBackupSchedule(list, 'state.schedule', schedule);
+  checkBackupRetention(list, 'state.retention', retention);
+  return list.problems;
+}
+
+function checkBackupPolicy(list: ProblemList, prefix: string, policy: VolumeBackupPolicy): void {
+  const { method, schedule, retention, dumpCommand, restoreCommand } = policy;
+  if (schedule !== undefined) checkBackupSchedule(list, `${prefix}schedule`, schedule);
+  checkBackupRetention(list, `${prefix}retention`, retention);
+  const needsDump = method === 'dump' || restoreCommand.length > 0;
+  list.check(!needsDump || dumpCommand.length > 0, `${prefix}dumpCommand`, '', 'a command that prints the dump');
+  for (const field of ['dumpCommand', 'restoreCommand'] as const) {
+    const isValid = policy[field][0] !== '' && !policy[field].some((word) => word.includes('\0'));
+    list.check(isValid, `${prefix}${field}`, '', 'a program and its arguments, without NUL characters');
+  }
+}
+
+function checkBackupSchedule(list: ProblemList, path: string, schedule: BackupSchedule): void {
+  const parsed = parseJobSchedule(schedule);
+  if (parsed.kind === 'problem') list.add(`${path}.${parsed.field}`, schedule[parsed.field], parsed.wanted);
+  else list.check(parsed.times.firstAfter(0) !== undefined, `${path}.cron`, schedule.cron, 'a date that exists');
+}
+
+function checkBackupRetention(list: ProblemList, path: string, retention: BackupRetention): void {
+  for (const period of RETENTION_PERIODS) {
+    list.integer(`${path}.${period}`, retention[period], { low: 0, high: KEPT_COUNT_MAX });
+  }
+  const keepsAny = RETENTION_PERIODS.some((period) => retention[period] !== 0);
+  list.check(keepsAny, path, '', `a count above 0 for one of ${RETENTION_PERIODS.join(', ')}`);
+}
+
+/** A policy ends with its mount, because the clients that remove a mount may not know about policies. */
+export function withoutUnmountedPolicies(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
+  const { backups, ...rest } = spec;
+  if (backups === undefined) return spec;
+  const mounts = (one: ServiceSpec | undefined, volume: string): boolean =>
+    one?.task.container.mounts.some(({ source }) => source === volume) === true;
+  const items = backups.items.filter(({ volume }) => mounts(spec, volume) || !mounts(stored, volume));
+  return items.length === 0 ? rest : { ...rest, backups: { items } };
+}
