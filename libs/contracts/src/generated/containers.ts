@@ -96,7 +96,10 @@ export interface VolumePin {
   readonly unused: boolean;
   /** The stack that the volume belongs to. Unset for none. */
   readonly stack?: string;
-  /** The node's host name, which outlives the node. Unset on a pin from before feature level 9. */
+  /**
+   * The node's host name, which outlives the node. Unset on a provisional pin: an unused one, or one from before
+   * feature level 9. Such a pin gives way to the node where a task has used the volume.
+   */
   readonly hostname?: string;
   /** The volume has existed on the node, so it is never created there again. */
   readonly created?: boolean;
@@ -110,6 +113,8 @@ export interface VolumePin {
   readonly operation?: VolumeOperation;
   readonly history?: VolumeOperationHistory;
   readonly backup?: VolumeBackupStatus;
+  /** Replicas were using copies on other nodes when the pin was made. Services with several replicas ignore such a pin. */
+  readonly perNode?: boolean;
 }
 
 /** Limits a container to some nodes. */

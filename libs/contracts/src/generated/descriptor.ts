@@ -8402,6 +8402,11 @@ export const descriptor = {
          "oneof": [
           "formerNodeId"
          ]
+        },
+        "_perNode": {
+         "oneof": [
+          "perNode"
+         ]
         }
        },
        "fields": {
@@ -8472,6 +8477,13 @@ export const descriptor = {
         "backup": {
          "type": "VolumeBackupStatus",
          "id": 13
+        },
+        "perNode": {
+         "type": "bool",
+         "id": 14,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -209,7 +209,7 @@ export interface NodeDirectives {
   readonly usagePeriodMs?: number;
   /** Images to pull before an update replaces this node's tasks. Unset if there are none. */
   readonly prepulls?: PrepullOrders;
-  /** What the cluster knows about the local volumes of tasks that have yet to start on this node. Unset if nothing. */
+  /** What the cluster knows about the local volumes of tasks still to be prepared on this node. Unset if nothing. */
   readonly knownVolumes?: KnownVolumes;
 }
 

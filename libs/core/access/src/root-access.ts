@@ -1,4 +1,4 @@
-import type { Confinement, Mount, TaskSpec } from '@skep/contracts';
+import type { Confinement, Mount, TaskSpec, VolumeOptions } from '@skep/contracts';
 import { predefinedNetworkOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
@@ -33,6 +33,7 @@ export function inheritedRootAccessOf(view: StoreView, task: TaskSpec): readonly
   const declared = view.list('service').flatMap(({ spec }) => spec.task.container.mounts.filter(isBindingVolume));
   const binding = [
     ...view.list('node').flatMap(({ description }) => description?.bindingVolumes?.names ?? []),
+    ...view.list('pin').flatMap(({ id, definition }) => (isBinding(definition) ? [id] : [])),
     ...declared.map(({ source }) => source).filter((name) => name !== ''),
   ];
   return sources
@@ -65,6 +66,10 @@ function rootAccessOfMount(mount: Mount): readonly string[] {
 }
 
 function isBindingVolume({ volume }: Mount): boolean {
+  return isBinding(volume);
+}
+
+function isBinding(volume: VolumeOptions | undefined): boolean {
   return volume !== undefined && volumeOptionsReachNode(volume.driver, volume.driverOptions);
 }
 

@@ -21,6 +21,7 @@ import {
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { computeAssignments, isToBePrepared } from './assignment-set.ts';
+import { computeKnownVolumes } from './known-volumes.ts';
 import { volumeSecrets } from './volume-secrets.ts';
 
 /**
@@ -38,7 +39,9 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
   const volumes = new Map<string, NodeVolume>();
   const poolImages = new Map<string, PoolImage>();
   const prepulls = new Map<string, PrepullOrder>();
-  for (const task of computeAssignments(view, nodeId)) {
+  const tasks = computeAssignments(view, nodeId);
+  const knownVolumes = computeKnownVolumes(view, tasks.filter(isToBePrepared));
+  for (const task of tasks) {
     const wanted = isToBePrepared(task) ? poolImageOf(view, task.spec.container.image) : [];
     for (const image of wanted) poolImages.set(image.name, image);
     for (const volume of volumesOf(view, task)) volumes.set(volume.volumeId, volume);
@@ -69,6 +72,7 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
     ...(volumes.size === 0 ? {} : { volumes: { items: [...volumes.values()].sort(compareVolumes) } }),
     ...(poolImages.size === 0 ? {} : { poolImages: { items: [...poolImages.values()] } }),
     ...(prepulls.size === 0 ? {} : { prepulls: { items: [...prepulls.values()] } }),
+    ...(knownVolumes.length === 0 ? {} : { knownVolumes: { items: knownVolumes } }),
   };
 }
 

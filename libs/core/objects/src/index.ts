@@ -236,10 +236,12 @@ export {
   type Pinning,
   pinningOf,
   pinSettingOf,
+  runsOneTask,
   VOLUME_COPY_OF_LABEL,
   VOLUME_PIN_LABEL,
   volumeNameOf,
   volumeRemedy,
+  volumeRemedyWhenVanished,
   volumeScopeOf,
 } from './local-volumes.ts';
 export {

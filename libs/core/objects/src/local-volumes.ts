@@ -36,7 +36,7 @@ export function isLocalVolume({ type, source }: Mount): boolean {
 }
 
 /** Whether a volume has driver options, or a driver other than local. */
-export function hasDriverSettings(volume: VolumeOptions | undefined): volume is VolumeOptions {
+export function hasDriverSettings(volume: VolumeOptions | undefined): boolean {
   return volume !== undefined && (!hasLocalDriver(volume) || Object.keys(volume.driverOptions).length > 0);
 }
 
@@ -79,7 +79,8 @@ export function pinningOf(spec: ServiceSpec, mount: Mount): Pinning {
   return hasOneWriter && !mount.readOnly && isOnNodeDisk(mount.volume) ? 'claims' : 'follows';
 }
 
-function runsOneTask({ mode, autoscale }: ServiceSpec): boolean {
+/** Whether the service has at most one task at a time, apart from updates. Not meaningful for global modes. */
+export function runsOneTask({ mode, autoscale }: ServiceSpec): boolean {
   const job = resolveReplicatedJob(mode);
   if (job !== undefined) return Math.min(job.totalCompletions, job.maxConcurrent) <= 1;
   return (autoscale?.maxReplicas ?? resolveReplicas(mode) ?? 0) <= 1;
@@ -136,5 +137,13 @@ export function volumeRemedy(name: string, node: 'reachable' | 'unreachable' | '
   return (
     `${first}, restore a backup ("swarmctl volume restore ${name} --node NODE"), ` +
     `or start empty ("swarmctl volume release ${name}").`
+  );
+}
+
+/** The same for a volume that its node's engine no longer has. */
+export function volumeRemedyWhenVanished(name: string): string {
+  return (
+    `Restore a backup ("swarmctl volume restore ${name}"), use another node's copy ` +
+    `("swarmctl volume adopt ${name} NODE"), or start empty ("swarmctl volume release ${name}").`
   );
 }

@@ -23,6 +23,8 @@ export {
 } from './service-versions.ts';
 export { type SteeringVerdict, steerUpdate } from './steering.ts';
 export { servicesLosingVolume } from './volumes/lost-volume.ts';
+export { type EngineVolumes, forgetPins, pinsInTheWay, reconcilePins, unpin } from './volumes/pin-upkeep.ts';
+export { servicesOfPin } from './volumes/pinned-volumes.ts';
 export {
   computeVolumePlan,
   type VolumePlan,
@@ -37,6 +39,4 @@ export {
   type ObservedContainer,
   observedOf,
   reconcileContainer,
-  reconcilePins,
-  unpin,
 } from './standalone-containers.ts';

@@ -1,6 +1,6 @@
 import type { Node, Task } from '@skep/contracts';
 import { hasHostPorts, isTerminal, resolvePort } from '@skep/objects';
-import { VolumeChooser, VolumeUses } from '@skep/scheduling';
+import { VolumeChooser, VolumeNeeds, VolumeUses } from '@skep/scheduling';
 import { hasRoomFor } from './node-room.ts';
 import type { Slot } from './slot.ts';
 import type { SlotCondition } from './slot-step.ts';
@@ -8,7 +8,8 @@ import { isOrderedToStop, isRunning, type ServiceContext } from './task-conditio
 
 /**
  * Whether a new task of the service has room while the old one runs: ports of its node, a node below the limit of
- * replicas, cluster volumes. Without any, an update in the order start-first would wait for ever.
+ * replicas, cluster volumes, the node of its local volumes. Without any,
+ * an update in the order start-first would wait for ever.
  */
 export class OverlapRoom {
   private readonly context: ServiceContext;
@@ -38,9 +39,17 @@ export class OverlapRoom {
   isBeside({ place, outdated }: SlotCondition): boolean {
     // Where the old or the new task binds ports on its node, the new one might find no room while the old one runs.
     if (hasHostPorts(this.context.service.spec) || outdated.some(bindsPorts)) return false;
+    if (outdated.some((task) => this.lacksRoomAtVolumes(task))) return false;
     if ((this.limit === 0 && this.volumes === undefined) || this.isIn(place)) return true;
     // When it would not get its volumes after the old one either, that one had better run on.
     return this.volumes !== undefined && !this.getsVolumesAfter(outdated.filter(isRunning), this.volumes);
+  }
+
+  private lacksRoomAtVolumes(old: Task): boolean {
+    const { service, view } = this.context;
+    const { task: spec } = service.spec;
+    const nodes = VolumeNeeds.for({ ...old, spec }, view)?.nodeIds?.flatMap((id) => view.get('node', id) ?? []);
+    return nodes?.some((node) => this.isOn(node) && hasRoomFor(view, node, spec)) === false;
   }
 
   private isIn({ nodeId }: Slot): boolean {

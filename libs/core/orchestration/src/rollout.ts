@@ -1,12 +1,15 @@
 import type { Task } from '@skep/contracts';
 import {
   attemptStartedAtMs,
+  isLocalVolume,
   type ResolvedUpdateConfig,
   resolveRestartPolicy,
   resolveStopGracePeriodMs,
   resolveUpdateConfig,
 } from '@skep/objects';
+import { volumeObstacleOf } from '@skep/scheduling';
 import { durationText } from './duration-text.ts';
+import { holdReason } from './hold.ts';
 import type { SlotCondition } from './slot-step.ts';
 import type { PlanBuilder } from './plan.ts';
 import { endedByItself, isRunning, isUnassigned, type ServiceContext, stateSinceMs } from './task-condition.ts';
@@ -52,6 +55,17 @@ export class Rollout {
     return Math.min(this.due.length, Math.max(0, this.config.canary - changed));
   }
 
+  /** Why a running task is not replaced for now: its successor could not run where their volume is. */
+  get volumeHold(): string | undefined {
+    const { view, service } = this.context;
+    if (!service.spec.task.container.mounts.some(isLocalVolume)) return undefined;
+    for (const task of this.due.flatMap(({ outdated }) => outdated).filter(isRunning)) {
+      const obstacle = volumeObstacleOf(view, { ...task, spec: service.spec.task });
+      if (obstacle !== undefined) return holdReason('volume', obstacle);
+    }
+    return undefined;
+  }
+
   /** Why the update has failed, to follow "update paused"; undefined while it has not. */
   failure(): string | undefined {
     if (this.config.failureAction === 'continue') return undefined;
@@ -86,7 +100,8 @@ export class Rollout {
     }
     // A roll-back waits for no other service, and nor does a task that the update has made.
     const waitsForOthers = stuck.length === 0 && !this.isRollback;
-    const what = (waitsForOthers ? this.context.dependencyHold : undefined) ?? describeStuck(stuck[0]);
+    const what =
+      (waitsForOthers ? this.context.dependencyHold : undefined) ?? this.volumeHold ?? describeStuck(stuck[0]);
     return `after no progress for ${durationText(progressDeadlineMs)}${what === '' ? '' : `: ${what}`}`;
   }
 

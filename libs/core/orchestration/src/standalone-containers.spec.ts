@@ -2,7 +2,8 @@ import type { StandaloneContainer } from '@skep/contracts';
 import { aContainer, anId } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import { describe, expect, it } from 'vitest';
-import { type ObservedContainer, observedOf, reconcileContainer, reconcilePins } from './standalone-containers.ts';
+import { type ObservedContainer, observedOf, reconcileContainer } from './standalone-containers.ts';
+import { reconcilePins } from './volumes/pin-upkeep.ts';
 
 const OTHER = aContainer({ id: anId('other'), containerId: 'other', name: 'taken', spec: { volumes: ['used'] } });
 
@@ -61,7 +62,7 @@ describe('reconciling a standalone container', () => {
     const changes = reconcilePins(
       Store.of(1, [{ kind: 'container', object: OTHER }]),
       pins,
-      new Set(['present']),
+      new Map([['present', {}]]),
       100_000,
     );
     expect(changes.flatMap(({ actions }) => actions)).toEqual(

@@ -1,9 +1,6 @@
-import type { StandaloneContainer, StandaloneState, VolumePin } from '@skep/contracts';
+import type { StandaloneContainer, StandaloneState } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import type { Change, StoreView } from '@skep/store';
-
-/** Time for a "volume create" to reach the engine. The pin of a container's volume is held by its record instead. */
-const PIN_GRACE_MS = 30_000;
 
 /** A container as its engine reports it. */
 export interface ObservedContainer {
@@ -43,7 +40,7 @@ export function reconcileContainer(
   observed: ObservedContainer | undefined,
   nowMs: number,
 ): Change | undefined {
-  if (observed === undefined) return removalOf('container', record);
+  if (observed === undefined) return removalOf(record);
   if (record.state === 'abandoned') return undefined;
   const isNameFree = (holderOfName(view, observed.name) ?? record).id === record.id;
   const object: StandaloneContainer = {
@@ -59,30 +56,9 @@ export function reconcileContainer(
   return deepEqual(object, record) ? undefined : containerUpdateOf(object);
 }
 
-/** Removes the pins of volumes that are not among `present` on their node, unless they are being created or in use. */
-export function reconcilePins(
-  view: StoreView,
-  pins: readonly VolumePin[],
-  present: ReadonlySet<string>,
-  nowMs: number,
-): Change[] {
-  const gone = pins.filter(
-    ({ id, unused, meta }) => !present.has(id) && !(unused && nowMs < meta.updatedAtMs + PIN_GRACE_MS),
-  );
-  return unpin(view, gone);
-}
-
-/** Removes those of the pins that no container's record names. */
-export function unpin(view: StoreView, pins: readonly VolumePin[]): Change[] {
-  const used = new Set(view.list('container').flatMap(({ spec }) => spec.volumes));
-  return pins.filter(({ id }) => !used.has(id)).map((pin) => removalOf('pin', pin));
-}
-
-/** Removes the records and pins of a node that is no longer in the cluster. */
+/** Removes the records of a node that is no longer in the cluster. */
 export function forgetStandalone(view: StoreView, nodeId: string): Change[] {
-  return (['container', 'pin'] as const).flatMap((kind) =>
-    view.list(kind).flatMap((object) => (object.nodeId === nodeId ? [removalOf(kind, object)] : [])),
-  );
+  return view.list('container').flatMap((record) => (record.nodeId === nodeId ? [removalOf(record)] : []));
 }
 
 /** Writes a record, provided that it is still at the version in its `meta`. */
@@ -93,6 +69,9 @@ export function containerUpdateOf(object: StandaloneContainer): Change {
   };
 }
 
-function removalOf(kind: 'container' | 'pin', { id, meta }: StandaloneContainer | VolumePin): Change {
-  return { preconditions: [{ kind, id, versionIndex: meta.versionIndex }], actions: [{ action: 'remove', kind, id }] };
+function removalOf({ id, meta }: StandaloneContainer): Change {
+  return {
+    preconditions: [{ kind: 'container', id, versionIndex: meta.versionIndex }],
+    actions: [{ action: 'remove', kind: 'container', id }],
+  };
 }

@@ -15,6 +15,7 @@ import { fenceHorizonMs, replacementDueAtMs } from './lost-node.ts';
 import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
 import { rollbackTarget } from './service-versions.ts';
 import { lostVolumeReason } from './volumes/lost-volume.ts';
+import { pinnedVolumeReason } from './volumes/pinned-volumes.ts';
 
 const DRAINED = 'its node is drained';
 
@@ -187,7 +188,7 @@ export class ServiceContext {
     if (task.spec.resources?.reservations !== undefined && this.lacksRoom(task, node)) {
       return 'its node no longer has the resources it reserves';
     }
-    return lostVolumeReason(this.view, task);
+    return lostVolumeReason(this.view, task) ?? pinnedVolumeReason(this.view, task);
   }
 
   private lacksRoom(task: Task, node: Node): boolean {

@@ -51,9 +51,10 @@ export function stepUpdate(
   if (stall !== undefined) return failUpdate(service, now, config.failureAction === 'rollback', stall);
   if (rollout.room > 0) {
     // A roll-back does not wait for other services: it goes to where the service has been before.
-    const hold = isRollback ? undefined : context.dependencyHold;
-    if (hold === undefined ? hasHoldCode('dependency', status.message) : status.message !== hold) {
-      return moveUpdate(service, now, state, updatingMessage(context));
+    const hold = (isRollback ? undefined : context.dependencyHold) ?? rollout.volumeHold;
+    const wasHeld = hasHoldCode('dependency', status.message) || hasHoldCode('volume', status.message);
+    if (hold === undefined ? wasHeld : status.message !== hold) {
+      return moveUpdate(service, now, state, hold ?? inProgressMessage(service));
     }
     if (hold !== undefined) return undefined;
     replaceSome(context, rollout);

@@ -1,7 +1,19 @@
 import type { Node, PlacementExplanation, Task, TaskVolume, Volume } from '@skep/contracts';
+import { isLocalVolume, volumeScopeOf } from '@skep/objects';
 import type { Change, Precondition, StoreView } from '@skep/store';
-import { explainGoneNode, explainRefusal } from './explanation.ts';
-import { type Filters, filterContextOf, filtersFor, nodeDemandsKey, passesAll, type RefusalCode } from './filters.ts';
+import { explainGoneNode, explainRefusal, NODES_NAMED_MAX } from './explanation.ts';
+import {
+  type Filter,
+  type Filters,
+  filterContextOf,
+  filtersFor,
+  nodeDemandsKey,
+  passesAll,
+  type RefusalCode,
+} from './filters.ts';
+import { VolumeNeeds } from './local-volumes/volume-needs.ts';
+import { volumesBoundTogether } from './local-volumes/volume-users.ts';
+import { describeVolumeWait } from './local-volumes/volume-wait.ts';
 import { type Candidate, chooseGeneric } from './node-usage.ts';
 import { PlacementGroup } from './placement-group.ts';
 import { PlacementIndex } from './placement-index.ts';
@@ -9,6 +21,7 @@ import { type PreemptionChoice, Preemption } from './preemption.ts';
 import { VolumeChooser } from './volume-choice.ts';
 import { priorityOf } from './waiting-tasks.ts';
 import { preferencesOf } from './preferences.ts';
+import { notedFailures } from './ranking.ts';
 
 export interface PlacementOptions {
   /**
@@ -67,6 +80,8 @@ class SchedulingRun {
   private readonly entered: { readonly candidate: Candidate; readonly task: Task }[] = [];
   /** Explanations of tasks that ask for no more than room: many services wait for the same reason. */
   private readonly refusals = new Map<string, PlacementExplanation>();
+  /** Volumes whose node this run has chosen. Their other tasks wait for the next run, which sees the outcome. */
+  private readonly pinned = new Set<string>();
 
   constructor(given: { view: StoreView; now: number; options: PlacementOptions; index: PlacementIndex }) {
     this.view = given.view;
@@ -89,21 +104,75 @@ class SchedulingRun {
   placeGroup(tasks: readonly Task[]): void {
     const [first] = tasks;
     if (first === undefined || this.isFull) return;
-    const filters = filtersFor(first, filterContextOf(this.index, first, this.view));
-    if (first.nodeId === '') this.placeAnywhere(tasks, first, filters);
-    else for (const task of tasks) this.placePreassigned(task, filters);
+    const context = filterContextOf(this.index, first, this.view);
+    const filters = filtersFor(first, context);
+    const needs = context.localVolumes?.needs;
+    if (needs !== undefined && (!needs.isFree || hasVolumePerSlot(first))) {
+      for (const task of tasks) this.placeWithData(task);
+    } else if (first.nodeId !== '') for (const task of tasks) this.placePreassigned(task, filters);
+    else if (needs === undefined) this.placeAnywhere(tasks, first, filters);
+    else this.placeAnywhere(this.returnToCopies(tasks, first, filters), first, filters);
+  }
+
+  /** For a task whose volumes may limit it to some nodes. */
+  private placeWithData(task: Task): void {
+    if (this.isFull) return;
+    const context = filterContextOf(this.index, task, this.view);
+    const needs = context.localVolumes?.needs;
+    if (needs === undefined || needs.needs.some(({ name }) => this.pinned.has(name))) return;
+    const filters = filtersFor(task, context);
+    const [onlyId, ...otherIds] = task.nodeId === '' ? (needs.nodeIds ?? ['', '']) : [task.nodeId];
+    if (otherIds.length === 0) {
+      const candidate = this.index.candidate(onlyId ?? '');
+      if (candidate === undefined) this.explain(task, this.refusalOn(task, filters, []));
+      else this.placeOn(task, filters, candidate);
+      return;
+    }
+    const prefers = needs.preference();
+    if (prefers !== undefined && this.placePreferred(task, filters, prefers)) return;
+    this.placeAnywhere(needs.isFree ? this.returnToCopies([task], task, filters) : [task], task, filters);
+  }
+
+  /** False if none of the preferred nodes takes the task. */
+  private placePreferred(task: Task, { ofNode, ofRoom }: Filters, prefers: (node: Node) => boolean): boolean {
+    const preferred: Filter = {
+      code: 'local-volume',
+      accepts: ({ node }) => prefers(node),
+      explain: () => '',
+      detail: () => '',
+    };
+    const filters = { ofNode, ofRoom: [preferred, ...ofRoom] };
+    const wishes = preferencesOf(task, this.view);
+    const group = new PlacementGroup(this.index, task, { wishes, filters, now: this.now });
+    return group.take((candidate) => this.place(task, candidate)) !== undefined;
+  }
+
+  /**
+   * Replicas that have a copy of a volume on each node go back to their previous node, unless it refuses them or they
+   * keep failing there. Returns the others.
+   */
+  private returnToCopies(tasks: readonly Task[], first: Task, filters: Filters): readonly Task[] {
+    const failures = this.index.failuresOf(first, this.now);
+    return tasks.filter((task) => {
+      const previous = this.index.candidate(this.view.get('task', task.replacesTaskId)?.nodeId ?? '');
+      if (previous === undefined || this.isFull || notedFailures(failures.get(previous.node.id) ?? 0) > 0) return true;
+      if (!passesAll(allOf(filters), previous)) return true;
+      this.place(task, previous);
+      return false;
+    });
   }
 
   private placePreassigned(task: Task, filters: Filters): void {
     if (this.isFull) return;
     const candidate = this.index.candidate(task.nodeId);
-    if (candidate === undefined) {
-      this.explain(task, explainGoneNode(task.nodeId));
-      return;
-    }
+    if (candidate === undefined) this.explain(task, explainGoneNode(task.nodeId));
+    else this.placeOn(task, filters, candidate);
+  }
+
+  private placeOn(task: Task, filters: Filters, candidate: Candidate): void {
     if (passesAll(filters.ofNode, candidate) && passesAll(filters.ofRoom, candidate)) this.place(task, candidate);
     else {
-      const refusal = explainRefusal(allOf(filters), [candidate]);
+      const refusal = this.refusalOn(task, filters, [candidate]);
       if (mayDisplace(task)) this.makeRoom(task, filters, [candidate], refusal);
       else this.explain(task, refusal);
     }
@@ -141,9 +210,25 @@ class SchedulingRun {
     const ownRoom = filters.ofRoom.some(({ code }) => OWN_MATTERS.has(code));
     const key = ownRoom ? undefined : demandsKey(task);
     const known = key === undefined ? undefined : this.refusals.get(key);
-    const explanation = known ?? explainRefusal(allOf(filters), this.index.candidates());
+    const explanation = known ?? this.refusalOn(task, filters, this.index.candidates());
     if (key !== undefined) this.refusals.set(key, explanation);
     return explanation;
+  }
+
+  /** A task that waits for a volume says so, instead of counting the nodes that lack it. */
+  private refusalOn(task: Task, filters: Filters, candidates: readonly Candidate[]): PlacementExplanation {
+    const needs = VolumeNeeds.for(task, this.view);
+    const others = allOf(filters).filter(({ code }) => code !== 'local-volume');
+    const text =
+      needs &&
+      describeVolumeWait(this.view, needs, ({ id }) => {
+        const candidate = this.index.candidate(id);
+        return candidate && others.find((filter) => !filter.accepts(candidate))?.detail([candidate]);
+      });
+    if (text === undefined) return explainRefusal(allOf(filters), candidates);
+    const nodeCount = this.index.candidates().length;
+    const nodeIds = needs?.nodeIds?.slice(0, NODES_NAMED_MAX) ?? [];
+    return { summary: text, nodeCount, reasons: [{ code: 'local-volume', nodeCount, text, nodeIds }] };
   }
 
   /** False when there is none to make. */
@@ -189,6 +274,7 @@ class SchedulingRun {
       ...(volumes.length === 0 ? {} : { volumes: { items: volumes } }),
     };
     this.enter(candidate, assigned);
+    const pins = this.pinVolumes(task, node);
     this.changes.push({
       preconditions: [
         precondition('task', task),
@@ -197,9 +283,19 @@ class SchedulingRun {
         ...volumes
           .flatMap(({ volumeId }) => this.view.get('volume', volumeId) ?? [])
           .map((one) => precondition('volume', one)),
+        ...(pins?.preconditions ?? []),
       ],
-      actions: [{ action: 'update', kind: 'task', object: assigned }],
+      actions: [{ action: 'update', kind: 'task', object: assigned }, ...(pins?.actions ?? [])],
     });
+  }
+
+  private pinVolumes(task: Task, node: Node): Change | undefined {
+    const change = VolumeNeeds.for(task, this.view)?.changeFor(node.id);
+    for (const action of change?.actions ?? []) {
+      if (action.action === 'remove') continue;
+      for (const name of volumesBoundTogether(this.view, action.object.id)) this.pinned.add(name);
+    }
+    return change;
   }
 
   /** The filters have made sure that there are some for each mount. */
@@ -248,12 +344,22 @@ function describeDisplacement({ candidate, victims, stoppingCount }: PreemptionC
   );
 }
 
+function hasVolumePerSlot({ spec }: Task): boolean {
+  return spec.container.mounts.some((mount) => isLocalVolume(mount) && volumeScopeOf(mount) === 'slot');
+}
+
 function allOf({ ofNode, ofRoom }: Filters) {
   return [...ofNode, ...ofRoom];
 }
 
 /** Filters of these are made from more than `demandsKey` says. */
-const OWN_MATTERS: ReadonlySet<RefusalCode> = new Set(['host-port', 'max-replicas', 'network', 'cluster-volume']);
+const OWN_MATTERS: ReadonlySet<RefusalCode> = new Set([
+  'host-port',
+  'max-replicas',
+  'network',
+  'cluster-volume',
+  'local-volume',
+]);
 
 /** All that the other filters look at. */
 function demandsKey(task: Task): string {

@@ -4,6 +4,7 @@ import { asPlacedNow, isTerminal, resolveRebalance, resolveReplicas, resolveUpda
 import type { Change, StoreView } from '@skep/store';
 import { BetterNodeFinder } from './better-nodes.ts';
 import type { Filter } from './filters.ts';
+import { VolumeNeeds } from './local-volumes/volume-needs.ts';
 import { isDesired, type PlacementIndex } from './placement-index.ts';
 
 /** How long after a node came tasks move to it in the mode on-join. */
@@ -145,10 +146,10 @@ class RebalanceRun {
 
   /**
    * A node that is paused keeps what it has, and from one that is drained tasks go anyway. A cluster volume may be with
-   * one task alone, whose successor could not start before it has ended.
+   * one task alone, whose successor could not start before it has ended. A local volume keeps its task on its node.
    */
   private mayLeave(task: Task): boolean {
-    if (task.volumes !== undefined) return false;
+    if (task.volumes !== undefined || VolumeNeeds.for(task, this.view)?.isFree === false) return false;
     const node = this.view.get('node', task.nodeId);
     return node?.status.state === 'ready' && node.spec.availability === 'active';
   }

@@ -3,6 +3,8 @@ import type { Node, Platform, Task } from '@skep/contracts';
 import { asksForApiSocket, canonicalArchitecture, meetsConstraint, parseConstraint } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { formatBytes, formatCores } from './amounts.ts';
+import { VolumeNeeds } from './local-volumes/volume-needs.ts';
+import { describeNeed } from './local-volumes/volume-wait.ts';
 import { type Candidate, freeGeneric, hostPortKeys } from './node-usage.ts';
 import { VolumeChooser } from './volume-choice.ts';
 import type { VolumeUses } from './volume-uses.ts';
@@ -23,7 +25,8 @@ export type RefusalCode =
   | 'host-port'
   | 'max-replicas'
   | 'network'
-  | 'cluster-volume';
+  | 'cluster-volume'
+  | 'local-volume';
 
 /**
  * One reason why a task may not go to a node. Stateless; made for one group of identical tasks, whose requirements it
@@ -54,6 +57,8 @@ export interface FilterContext {
   readonly nodesInside: (networkId: string) => ReadonlySet<string>;
   /** Undefined for a task without cluster volumes. */
   readonly volumes: VolumeChooser | undefined;
+  /** Undefined for a task without local volumes. */
+  readonly localVolumes?: { readonly view: StoreView; readonly needs: VolumeNeeds } | undefined;
 }
 
 /** The lookups that filters need from the placement index. */
@@ -63,20 +68,23 @@ export interface FilterIndex {
   nodesInside(subnet: string): ReadonlySet<string>;
 }
 
-/** The filter context of a task; it is the same for all tasks of its service. */
+/** The filter context of a task. It is the same for all tasks of its service, unless their local volumes differ. */
 export function filterContextOf(index: FilterIndex, task: Task, view: StoreView): FilterContext {
+  const needs = VolumeNeeds.for(task, view);
   return {
     // Asked anew each time: the first copy makes the map.
     copiesOn: (nodeId) => index.copiesOf(task.serviceId).get(nodeId) ?? 0,
     nodesInside: (networkId) => index.nodesInside(view.get('network', networkId)?.subnet ?? ''),
     volumes: VolumeChooser.for(task, view, index.volumeUses),
+    localVolumes: needs && { view, needs },
   };
 }
 
 /** Makes a filter, or nothing when the task leaves the matter open. */
 type FilterMaker = (task: Task, context: FilterContext) => Filter | undefined;
+type NodeFilterMaker = (task: Task) => Filter | undefined;
 
-const isReady: FilterMaker = () => ({
+const isReady: NodeFilterMaker = () => ({
   code: 'not-ready',
   accepts: ({ node }) => obstacleOf(node) === undefined,
   explain: (count, refused) => {
@@ -101,7 +109,7 @@ function blockingFaultOf({ status, description }: Node): string | undefined {
   return description?.faults?.items.find(({ blocksTasks }) => blocksTasks)?.kind;
 }
 
-const meetsConstraints: FilterMaker = (task) => {
+const meetsConstraints: NodeFilterMaker = (task) => {
   const texts = task.spec.placement?.constraints ?? [];
   if (texts.length === 0) return undefined;
   const parsed = texts.map(parseConstraint);
@@ -140,7 +148,7 @@ function canonicalPlatform({ os, architecture }: Platform): Platform {
   return { os: os.toLowerCase(), architecture: canonicalArchitecture(architecture) };
 }
 
-const hasPlatform: FilterMaker = (task) => {
+const hasPlatform: NodeFilterMaker = (task) => {
   const wanted = (task.spec.placement?.platforms ?? []).map(canonicalPlatform);
   if (wanted.length === 0) return undefined;
   return {
@@ -151,7 +159,7 @@ const hasPlatform: FilterMaker = (task) => {
   };
 };
 
-const hasPlugins: FilterMaker = (task) => {
+const hasPlugins: NodeFilterMaker = (task) => {
   const volumeDrivers = task.spec.container.mounts.flatMap(({ volume }) => {
     return volume === undefined || volume.driver === '' || volume.driver === 'local' ? [] : [volume.driver];
   });
@@ -183,7 +191,7 @@ function has(names: readonly string[], wanted: string): boolean {
   return names.some((name) => name === wanted || name === `${wanted}:latest`);
 }
 
-const hasVolumes: FilterMaker = (task) => {
+const hasVolumes: NodeFilterMaker = (task) => {
   const wanted = task.spec.container.mounts.flatMap(({ source, existingVolume }) => {
     return existingVolume === true ? [source] : [];
   });
@@ -196,7 +204,7 @@ const hasVolumes: FilterMaker = (task) => {
   };
 };
 
-const takesFiles: FilterMaker = ({ spec }) => {
+const takesFiles: NodeFilterMaker = ({ spec }) => {
   if (spec.container.files === undefined) return undefined;
   return {
     code: 'files',
@@ -206,7 +214,7 @@ const takesFiles: FilterMaker = ({ spec }) => {
   };
 };
 
-const servesApiSocket: FilterMaker = ({ spec }) => {
+const servesApiSocket: NodeFilterMaker = ({ spec }) => {
   if (!asksForApiSocket(spec.container)) return undefined;
   return {
     code: 'api-socket',
@@ -332,8 +340,23 @@ const canHaveClusterVolumes: FilterMaker = (_task, { volumes }) => {
   };
 };
 
+const hasLocalData: FilterMaker = (_task, { localVolumes }) => {
+  if (localVolumes === undefined) return undefined;
+  const { view, needs } = localVolumes;
+  const reasonOf = ({ node }: Candidate): string => {
+    const need = needs.refusing(node.id);
+    return need === undefined ? 'the previous task may still write to its volume' : describeNeed(view, need);
+  };
+  return {
+    code: 'local-volume',
+    accepts: ({ node }) => needs.refusing(node.id) === undefined && needs.stillWrittenOn(node.id) === undefined,
+    explain: (count) => `local volume unavailable on ${nodes(count)}`,
+    detail: (refused) => [...new Set(refused.map(reasonOf))].slice(0, KINDS_NAMED_MAX).join('; '),
+  };
+};
+
 /** In the order in which a node's refusal is explained. */
-const OF_NODE: readonly FilterMaker[] = [
+const OF_NODE: readonly NodeFilterMaker[] = [
   isReady,
   meetsConstraints,
   hasPlatform,
@@ -343,6 +366,7 @@ const OF_NODE: readonly FilterMaker[] = [
   servesApiSocket,
 ];
 const OF_ROOM: readonly FilterMaker[] = [
+  hasLocalData,
   hasCpu,
   hasMemory,
   hasPids,
@@ -355,8 +379,12 @@ const OF_ROOM: readonly FilterMaker[] = [
 
 /** The filters that matter to a task and to all that are identical with it. */
 export function filtersFor(task: Task, context: FilterContext): Filters {
-  const make = (makers: readonly FilterMaker[]): Filter[] => makers.flatMap((maker) => maker(task, context) ?? []);
-  return { ofNode: make(OF_NODE), ofRoom: make(OF_ROOM) };
+  return { ofNode: nodeFiltersFor(task), ofRoom: OF_ROOM.flatMap((maker) => maker(task, context) ?? []) };
+}
+
+/** The filters that look at the node alone. */
+export function nodeFiltersFor(task: Task): readonly Filter[] {
+  return OF_NODE.flatMap((maker) => maker(task) ?? []);
 }
 
 /** Whether every filter lets the node pass. */

@@ -17,11 +17,11 @@ export function containerPruneFilter(filters: Filters, nowMs: number): (containe
   return (one) => !isTask(one) && one.Created * 1000 < untilMs && hasPruneLabels(one.Labels ?? {}, filters);
 }
 
-/** Selects among unreferenced volumes. `kept` are the names that services mount. */
+/** Selects among unreferenced volumes. `isKept` tells the names that are in use all the same. */
 export function volumePruneFilter(
   filters: Filters,
   apiMinor: number,
-  kept: ReadonlySet<string>,
+  isKept: (name: string) => boolean,
 ): (volume: VolumeJson) => boolean {
   const [all = 'false', ...more] = filters.get('all') ?? [];
   if (more.length > 0 || !['true', '1', 'false', '0'].includes(all)) {
@@ -30,7 +30,7 @@ export function volumePruneFilter(
   const includesNamed = apiMinor < ANONYMOUS_ONLY_API || all === 'true' || all === '1';
   return (volume) =>
     isPlainVolume(volume) &&
-    !kept.has(volume.Name) &&
+    !isKept(volume.Name) &&
     (includesNamed || ANONYMOUS_NAME.test(volume.Name)) &&
     hasPruneLabels(volume.Labels ?? {}, filters);
 }

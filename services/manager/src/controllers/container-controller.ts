@@ -1,6 +1,16 @@
 import { Permits } from '@skep/adapter-system';
-import { forgetStandalone, observedOf, reconcileContainer, reconcilePins } from '@skep/orchestration';
+import type { VolumePin } from '@skep/contracts';
+import { localVolumesOf } from '@skep/objects';
+import {
+  forgetPins,
+  forgetStandalone,
+  observedOf,
+  pinsInTheWay,
+  reconcileContainer,
+  reconcilePins,
+} from '@skep/orchestration';
 import type { Runnable } from '@skep/ports';
+import { pinAt, pinWrite } from '@skep/scheduling';
 import type { Change } from '@skep/store';
 import type { EngineObserver } from '../pool/engine-observer.ts';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
@@ -14,7 +24,10 @@ const PAUSE_MS = 250;
 const PARALLEL_NODES_MAX = 16;
 
 export interface ContainerControllerDependencies extends ControllerDependencies {
-  readonly engines: Pick<EngineObserver, 'containers' | 'volumeNames' | 'remove' | 'watch'>;
+  readonly engines: Pick<
+    EngineObserver,
+    'containers' | 'volumes' | 'isVolumeEmpty' | 'removeVolume' | 'remove' | 'watch'
+  >;
 }
 
 /**
@@ -37,6 +50,7 @@ export class ContainerController implements Runnable {
     const until = AbortSignal.any([signal, failed.signal]);
     const loops = new Set<Promise<void>>();
     const wake = (nodeId: string): void => {
+      if (nodeId === '') return;
       if (!this.due.has(nodeId)) {
         const loop = this.follow(nodeId, until).catch((error: unknown) => failed.abort(error));
         loops.add(loop);
@@ -48,6 +62,12 @@ export class ContainerController implements Runnable {
       for (const event of events) {
         if (event.kind === 'container' || event.kind === 'pin') wake(event.object.nodeId);
         else if (event.kind === 'node' && this.due.has(event.object.id)) wake(event.object.id);
+        else if (event.kind === 'task' && event.object.status.explanation !== undefined) {
+          for (const { name } of localVolumesOf(event.object)) {
+            const pin = store.view.get('pin', name);
+            if (pin?.unused === true) wake(pin.nodeId);
+          }
+        }
       }
     });
     for (const { nodeId } of [...store.view.list('container'), ...store.view.list('pin')]) wake(nodeId);
@@ -77,6 +97,7 @@ export class ContainerController implements Runnable {
           .finally(() => (watching = undefined));
         const changes = await this.listings.hold(until, () => this.plan(nodeId, until));
         if (!(await proposeChanges(store, changes, logger))) due.mark(nodeId);
+        await this.releaseEmptyVolumes(nodeId, until);
         await due.wait({ clock, durationMs: RESYNC_MS }, until);
       }
     } finally {
@@ -86,13 +107,30 @@ export class ContainerController implements Runnable {
     }
   }
 
+  private pinsOn(nodeId: string): readonly VolumePin[] {
+    return this.dependencies.store.view.list('pin').filter((one) => one.nodeId === nodeId);
+  }
+
+  /** "docker volume create" must choose a node blindly. An empty volume follows the first task that needs it. */
+  private async releaseEmptyVolumes(nodeId: string, signal: AbortSignal): Promise<void> {
+    const { store, logger, engines } = this.dependencies;
+    for (const pin of pinsInTheWay(store.view, this.pinsOn(nodeId))) {
+      const released = pinAt(store.view, pin.id, '', { created: false });
+      const isEmpty = await engines.isVolumeEmpty(nodeId, pin.id, signal);
+      if (isEmpty.kind === 'silent') return;
+      const next = isEmpty.value ? { ...released, meta: pin.meta } : { ...pin, unused: false };
+      const isWritten = await proposeChanges(store, [pinWrite(next)], logger);
+      if (isWritten && isEmpty.value) await engines.removeVolume(nodeId, pin.id, signal);
+    }
+  }
+
   private async plan(nodeId: string, signal: AbortSignal): Promise<readonly Change[]> {
     const { store, clock, engines } = this.dependencies;
     const { view } = store;
-    if (view.get('node', nodeId) === undefined) return forgetStandalone(view, nodeId);
+    if (view.get('node', nodeId) === undefined) return [...forgetStandalone(view, nodeId), ...forgetPins(view, nodeId)];
     const nowMs = clock.wallTimeMs();
     const records = view.list('container').filter((one) => one.nodeId === nodeId && one.leasedUntilMs <= nowMs);
-    const pins = view.list('pin').filter((one) => one.nodeId === nodeId);
+    const pins = this.pinsOn(nodeId);
     const changes: Change[] = [];
     const containers = records.length === 0 ? undefined : await engines.containers(nodeId, signal);
     if (containers?.kind === 'answer') {
@@ -103,7 +141,7 @@ export class ContainerController implements Runnable {
         if (change !== undefined) changes.push(change);
       }
     }
-    const volumes = pins.length === 0 ? undefined : await engines.volumeNames(nodeId, signal);
+    const volumes = pins.length === 0 ? undefined : await engines.volumes(nodeId, signal);
     return volumes?.kind === 'answer' ? [...changes, ...reconcilePins(view, pins, volumes.value, nowMs)] : changes;
   }
 }

@@ -1,13 +1,15 @@
-import type { NodeDescription } from '@skep/contracts';
+import type { NodeDescription, TaskSpec } from '@skep/contracts';
 import {
   computeOrphans,
   computeService,
   findLostOwners,
   isStepOfFirstStart,
   servicesLosingVolume,
+  servicesOfPin,
 } from '@skep/orchestration';
-import { deepEqual } from '@skep/objects';
+import { deepEqual, isLocalVolume } from '@skep/objects';
 import type { Clock, Logger, Random, Runnable } from '@skep/ports';
+import { computePins } from '@skep/scheduling';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { auditReaper } from './audit-reaper.ts';
@@ -47,7 +49,7 @@ export function createControllers(dependencies: ControllerDependencies): readonl
  * each store: some remember what they have seen of it.
  */
 export function createDecisions(newId: () => string): readonly KeyedDecision[] {
-  return [orchestrator(newId), orphanReaper(), new SchedulerDecision()];
+  return [volumePinner(), orchestrator(newId), orphanReaper(), new SchedulerDecision()];
 }
 
 function wholeView(
@@ -103,13 +105,14 @@ function servicesConcerned(event: ChangeEvent, view: StoreView, globals: GlobalS
     case 'config':
     case 'image':
     case 'container':
-    case 'pin':
     case 'user':
     case 'audit':
     case 'session':
       return [];
     case 'volume':
       return [...servicesLosingVolume(view, event)];
+    case 'pin':
+      return [...servicesOfPin(view, event)];
   }
 }
 
@@ -122,6 +125,27 @@ function dependentsConcerned(event: ChangeEvent, dependents: Dependents): readon
 /** A node's own services, and all global ones and global jobs, which may want to be there or must not any longer. */
 function servicesOfNode(nodeId: string, view: StoreView, globals: GlobalServices): readonly string[] {
   return [...new Set([...view.tasksOnNode(nodeId).map((task) => task.serviceId), ...globals.ids])];
+}
+
+function volumePinner(): KeyedDecision {
+  const allKeys = (view: StoreView): readonly string[] =>
+    view.list('service').flatMap(({ id, spec }) => (hasLocalVolumes(spec.task) ? [id] : []));
+  return {
+    name: 'volume-pinner',
+    keysOf: (event, view) => {
+      if (event.kind === 'cluster') return allKeys(view);
+      if (event.kind === 'pin') return [...servicesOfPin(view, event)];
+      if (event.kind === 'service') return hasLocalVolumes(event.object.spec.task) ? [event.object.id] : [];
+      if (event.kind !== 'task' || !hasLocalVolumes(event.object.spec)) return [];
+      return event.object.status.state === 'running' && stateChanged(event) ? [event.object.serviceId] : [];
+    },
+    allKeys,
+    compute: (view, serviceId) => ({ changes: computePins(view, serviceId) }),
+  };
+}
+
+function hasLocalVolumes({ container }: TaskSpec): boolean {
+  return container.mounts.some(isLocalVolume);
 }
 
 /** By service and node: a look at all tasks for each node that registers would keep a new leader busy. */

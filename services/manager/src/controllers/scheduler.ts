@@ -1,7 +1,7 @@
 import { computeAllocations, NetworkUsers, TASKS_PER_ALLOCATION_MAX } from '@skep/allocation';
 import { mustExist, type Steps } from '@skep/base';
 import type { Service } from '@skep/contracts';
-import { deepEqual } from '@skep/objects';
+import { deepEqual, isLocalVolume } from '@skep/objects';
 import {
   computePlacements,
   computeRebalance,
@@ -107,12 +107,13 @@ function concernsWaitingTasks(event: ChangeEvent): boolean {
     case 'node':
       return event.action !== 'updated' || nodeChanged(event);
     case 'service':
-      return event.action === 'updated' && mayGiveWay(event);
+      return (event.action === 'updated' && mayGiveWay(event)) || mayChangePinning(event);
     case 'volume':
       return event.action !== 'updated' || volumeChanged(event);
     case 'container':
       return event.action !== 'updated' || containerChanged(event);
     case 'pin':
+      return true;
     case 'user':
     case 'audit':
     case 'session':
@@ -129,6 +130,13 @@ function concernsWaitingTasks(event: ChangeEvent): boolean {
 function mayGiveWay({ object, previous }: Extract<ChangeEvent, { kind: 'service'; action: 'updated' }>): boolean {
   const priorityOf = ({ spec }: Service): number => spec.task.placement?.priority ?? 0;
   return priorityOf(object) < priorityOf(previous) || !deepEqual(object.spec.disruption, previous.spec.disruption);
+}
+
+/** Whether a task follows a pin depends on every service that mounts the volume. */
+function mayChangePinning(event: Extract<ChangeEvent, { kind: 'service' }>): boolean {
+  if (event.action === 'updated' && event.object.spec === event.previous.spec) return false;
+  const versions = event.action === 'updated' ? [event.object, event.previous] : [event.object];
+  return versions.some(({ spec }) => spec.task.container.mounts.some(isLocalVolume));
 }
 
 /** Its own name and labels move no task, and a look at all that runs is dear. */

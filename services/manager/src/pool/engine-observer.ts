@@ -1,11 +1,21 @@
-import { type ContainerInspection, type ContainerSummary, DockerError, reservationsOf } from '@skep/docker-api';
-import type { ObservedContainer } from '@skep/orchestration';
+import {
+  type ContainerInspection,
+  type ContainerSummary,
+  DockerError,
+  reservationsOf,
+  type VolumeJson,
+} from '@skep/docker-api';
+import type { EngineVolumes, ObservedContainer } from '@skep/orchestration';
 import type { EnginePool } from './engine-pool.ts';
+import { definitionOf, isUnused, volumeUsage } from './engine-volumes.ts';
 import type { EngineRequest } from './node-engine.ts';
 
 const ANSWER_DEADLINE_MS = 5_000;
 const LIST_DEADLINE_MS = 30_000;
-const CHANGES = JSON.stringify({ type: ['container', 'volume'], event: ['start', 'die', 'stop', 'destroy', 'rename'] });
+const CHANGES = JSON.stringify({
+  type: ['container', 'volume'],
+  event: ['create', 'start', 'die', 'stop', 'destroy', 'rename'],
+});
 
 export interface InspectedContainer extends ObservedContainer {
   /** Names of the engine's networks on which it has an address. */
@@ -60,11 +70,20 @@ export class EngineObserver {
     });
   }
 
-  volumeNames(nodeId: string, signal: AbortSignal): Promise<Observation<ReadonlySet<string>>> {
+  volumes(nodeId: string, signal: AbortSignal): Promise<Observation<EngineVolumes>> {
     return observe(async () => {
-      const { Volumes } = await this.ask<{ Volumes: { Name: string }[] | null }>(nodeId, { path: '/volumes', signal });
-      return new Set(Volumes?.map(({ Name }) => Name));
+      const { Volumes } = await this.ask<{ Volumes: VolumeJson[] | null }>(nodeId, { path: '/volumes', signal });
+      return new Map(Volumes?.map((volume) => [volume.Name, definitionOf(volume)]));
     });
+  }
+
+  /** Whether a volume has no data and no container. Slow, because the engine measures all its volumes. */
+  isVolumeEmpty(nodeId: string, name: string, signal: AbortSignal): Promise<Observation<boolean>> {
+    return observe(async () => isUnused((await volumeUsage(this.pool.engine(nodeId), signal)).get(name)));
+  }
+
+  async removeVolume(nodeId: string, name: string, signal: AbortSignal): Promise<void> {
+    await observe(() => this.ask(nodeId, { method: 'DELETE', path: `/volumes/${encodeURIComponent(name)}`, signal }));
   }
 
   async remove(nodeId: string, containerId: string, signal: AbortSignal): Promise<void> {

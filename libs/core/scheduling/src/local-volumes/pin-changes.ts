@@ -1,5 +1,6 @@
 import type { VolumePin } from '@skep/contracts';
 import type { Change, StoreView } from '@skep/store';
+import { nodesOfReplicas } from './volume-users.ts';
 
 const NO_META = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
 
@@ -26,6 +27,17 @@ export function pinAt(view: StoreView, name: string, nodeId: string, facts: PinF
     ...(stack === undefined ? {} : { stack }),
     ...(former === undefined || former === nodeId ? {} : { formerNodeId: former }),
   };
+}
+
+/**
+ * As `pinAt`, where a volume is pinned as a side effect of using it, and has no pin or a provisional one.
+ * Whatever uses other copies of it at this time is left alone.
+ */
+export function firstPinAt(view: StoreView, name: string, nodeId: string, facts: PinFacts): VolumePin {
+  const { formerNodeId: _, perNode: __, definition, ...pin } = pinAt(view, name, nodeId, facts);
+  const isSameCopy = definition !== undefined && view.get('pin', name)?.nodeId === nodeId;
+  const isPerNode = [...nodesOfReplicas(view, name)].some((id) => id !== nodeId);
+  return { ...pin, ...(isSameCopy ? { definition } : {}), ...(isPerNode ? { perNode: true } : {}) };
 }
 
 /** Creates or updates a pin, provided that it is still at the version in its `meta`. Version 0 means that it is new. */

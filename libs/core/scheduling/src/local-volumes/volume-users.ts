@@ -1,6 +1,16 @@
 import { compareText } from '@skep/base';
 import type { Mount, Service, Task } from '@skep/contracts';
-import { isLocalVolume, localVolumesOf, mountsVolume, pinningOf, volumeNameOf, volumeScopeOf } from '@skep/objects';
+import {
+  compareTaskStates,
+  isTerminal,
+  runsOneTask,
+  isLocalVolume,
+  localVolumesOf,
+  mountsVolume,
+  pinningOf,
+  volumeNameOf,
+  volumeScopeOf,
+} from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
 export interface ServiceMount {
@@ -67,4 +77,30 @@ function indexOf(services: readonly Service[]): MountIndex {
   };
   INDEXES.set(services, index);
   return index;
+}
+
+/** A task that has or had a volume, with the mount of its service's current spec. */
+export interface VolumeTask extends ServiceMount {
+  readonly task: Task;
+}
+
+/** The tasks that were given a node with the volume, of the services that do not ignore its pin. */
+export function tasksWithVolume(view: StoreView, name: string): readonly VolumeTask[] {
+  return servicesMounting(view, name)
+    .filter(({ service, mount }) => pinningOf(service.spec, mount) !== 'ignores')
+    .flatMap((use) =>
+      view
+        .tasksOfService(use.service.id)
+        .filter(({ status }) => compareTaskStates(status.state, 'assigned') >= 0)
+        .filter((task) => localVolumesOf(task).some((one) => one.name === name))
+        .map((task) => ({ ...use, task })),
+    );
+}
+
+/** The nodes on which replicas that claim no pin use the volume. */
+export function nodesOfReplicas(view: StoreView, name: string): ReadonlySet<string> {
+  const replicas = tasksWithVolume(view, name).filter(({ service: { spec }, mount, task }) => {
+    return pinningOf(spec, mount) === 'follows' && !runsOneTask(spec) && !isTerminal(task.status.state);
+  });
+  return new Set(replicas.map(({ task }) => task.nodeId));
 }

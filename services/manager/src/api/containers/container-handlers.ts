@@ -3,12 +3,14 @@ import type { ContainersMethods, StandaloneContainer } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import { containerUpdateOf, observedOf, reconcileContainer, unpin } from '@skep/orchestration';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
+import { pinWrite } from '@skep/scheduling';
 import type { Change, StoreView } from '@skep/store';
 import type { EngineObserver, InspectedContainer } from '../../pool/engine-observer.ts';
 import { joinChanges } from '../../reconcile/propose-changes.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { objectIn, StoreAccess, type WritePlan } from '../base/store-access.ts';
-import { HeldByContainer, pinChange, planLease, planPlacement, recordOf, refuseOldCluster } from './container-plans.ts';
+import { HeldByContainer, planLease, planPlacement, recordOf, refuseOldCluster } from './container-plans.ts';
+import { unusedPin } from './container-volumes.ts';
 
 /** A node that does not acknowledge its network state delays an operation by at most this long. */
 const CONVERGENCE_MS = 3_000;
@@ -64,14 +66,14 @@ export function createContainerHandlers(dependencies: Dependencies): RpcHandlers
       return { containers: view.list('container'), volumes: view.list('pin') };
     },
 
-    pinVolume: ({ name, nodeIds }, context) =>
+    pinVolume: ({ name, nodeIds, ...given }, context) =>
       records.write(context, (view) => {
         refuseOldCluster(view);
         const volume = view.get('pin', name);
-        if (volume !== undefined) return { kind: 'unchanged', result: { volume } };
+        if (volume !== undefined && volume.nodeId !== '') return { kind: 'unchanged', result: { volume } };
         const nodeId = nodeIds.find((id) => view.get('node', id)?.spec.availability === 'active') ?? nodeIds[0];
         if (nodeId === undefined) throw new RpcError('unavailable', `No node is available for volume "${name}".`);
-        const change = pinChange(view, { id: name, nodeId, unused: true });
+        const change = pinWrite(unusedPin(view, { ...given, id: name, nodeId }));
         return { kind: 'change', change, result: (commit) => ({ volume: objectIn(commit, 'pin', name) }) };
       }),
 

@@ -6,7 +6,6 @@ import type {
   PlaceContainerRequest,
   PlaceContainerResponse,
   StandaloneContainer,
-  VolumePin,
 } from '@skep/contracts';
 import { containerUpdateOf, holderOfName } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
@@ -15,6 +14,7 @@ import { type Change, featureLevelOf, LEVEL_OF_CONTAINERS, type StoreView } from
 import { joinChanges } from '../../reconcile/propose-changes.ts';
 import { resolveNetwork } from '../base/references.ts';
 import { objectIn, type WritePlan } from '../base/store-access.ts';
+import { pinForContainer, planVolumeUse, volumeRequirement } from './container-volumes.ts';
 
 /** Callers renew a lease well within this time. After a manager's crash, a name stays taken for at most this long. */
 const LEASE_MS = 30_000;
@@ -44,7 +44,14 @@ export function planPlacement(
   if (ports.kind !== 'ports') throw refusal(ports.kind === 'invalid', ports.problem);
   const requirements = [
     ...request.requirements,
-    ...spec.volumes.flatMap((volume) => volumeRequirement(view, request, volume) ?? []),
+    ...spec.volumes.flatMap(
+      (volume) =>
+        volumeRequirement(
+          view,
+          volume,
+          request.foundVolumes.find((found) => found.name === volume),
+        ) ?? [],
+    ),
     ...networkIds.map((networkId) => networkRequirement(view, networkId)),
     ...addresses.flatMap((address) => addressRequirement(view, address) ?? []),
   ];
@@ -67,10 +74,10 @@ export function planPlacement(
   const volumes = [...new Set(spec.volumes)];
   const movedVolumes = volumes
     .flatMap((volume) => view.get('pin', volume) ?? [])
-    .filter((pin) => pin.nodeId !== nodeId);
+    .filter((pin) => pin.nodeId !== nodeId && request.foundVolumes.some(({ name, empty }) => name === pin.id && empty));
   const change = joinChanges([
     { preconditions: [], actions: [{ action: 'create', kind: 'container', object }] },
-    ...volumes.map((volume) => pinChange(view, { id: volume, nodeId, unused: false })),
+    ...volumes.map((volume) => pinForContainer(view, volume, object)),
     ...addresses.flatMap((address) => addressChange(view, address, nodeId) ?? []),
   ]);
   return {
@@ -94,7 +101,7 @@ export function planLease(view: StoreView, request: LeaseContainerRequest, nowMs
     leasedUntilMs: nowMs + LEASE_MS,
   };
   const routes = addresses.flatMap((address) => addressChange(view, address, record.nodeId) ?? []);
-  return joinChanges([containerUpdateOf(leased), ...routes]);
+  return joinChanges([containerUpdateOf(leased), ...routes, ...(start ? [planVolumeUse(view, record)] : [])]);
 }
 
 /** Throws RpcError when there is none, or its container counts as removed. */
@@ -104,14 +111,6 @@ export function recordOf(view: StoreView, id: string): StandaloneContainer {
     throw new RpcError('not-found', `No such container: ${record?.containerId ?? id}`);
   }
   return record;
-}
-
-export function pinChange(view: StoreView, pin: Omit<VolumePin, 'meta'>): Change {
-  const { meta = NO_META } = view.get('pin', pin.id) ?? {};
-  return {
-    preconditions: [{ kind: 'pin', id: pin.id, versionIndex: meta.versionIndex }],
-    actions: [{ action: meta === NO_META ? 'create' : 'update', kind: 'pin', object: { ...pin, meta } }],
-  };
 }
 
 export function refuseOldCluster(view: StoreView): void {
@@ -144,17 +143,6 @@ function refuseTakenPorts(view: StoreView, record: StandaloneContainer): void {
   }
   const { name, nodeId } = conflict.holder;
   throw new HeldByContainer(conflict.holder, `${failure} by container "${name}" on node ${hostnameOf(view, nodeId)}`);
-}
-
-/** Undefined for a volume that does not exist yet, or may move. */
-function volumeRequirement(view: StoreView, request: PlaceContainerRequest, name: string): NodeRequirement | undefined {
-  const found = request.foundVolumes.find((volume) => volume.name === name);
-  const pin = view.get('pin', name);
-  if (pin?.unused === true && found?.empty === true) return undefined;
-  const nodeIds = pin === undefined ? (found?.nodeIds ?? []) : [pin.nodeId];
-  if (nodeIds.length === 0) return undefined;
-  const places = nodeIds.slice(0, 3).map((nodeId) => hostnameOf(view, nodeId));
-  return { nodeIds, reason: `have volume "${name}", which is on ${places.join(', ')}` };
 }
 
 function networkRequirement(view: StoreView, networkId: string): NodeRequirement {

@@ -9,9 +9,9 @@ import {
   type VolumeJson,
 } from '@skep/docker-api';
 import type { EnginePool, NodeAnswer } from '../../pool/engine-pool.ts';
+import { isUnused, volumeUsage } from '../../pool/engine-volumes.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import type { ActiveCluster } from '../backend.ts';
-import { volumeUsage } from '../volumes/volume-usage.ts';
 
 const LOOPBACK = new BlockList();
 LOOPBACK.addSubnet('127.0.0.0', 8);
@@ -74,8 +74,7 @@ export class CreateFindings {
     for (const name of names) {
       const [copy, ...others] = this.copiesOf(name);
       if (copy === undefined || others.length > 0 || !isPlainVolume(copy.value)) continue;
-      const usage = (await volumeUsage(copy.engine, signal)).get(name);
-      if (usage?.Size === 0 && usage.RefCount === 0) empty.add(name);
+      if (isUnused((await volumeUsage(copy.engine, signal)).get(name))) empty.add(name);
     }
     return empty;
   }

@@ -1,8 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { Controller, Delete, Get, Param, Post } from '@nestjs/common';
 import { volumeNameDenial, volumeScopeDenial } from '@skep/access';
-import { BodyFields, DockerError, formatFilters, type VolumeJson, volumePruneFilter } from '@skep/docker-api';
+import type { VolumePin } from '@skep/contracts';
+import {
+  BodyFields,
+  DockerError,
+  formatFilters,
+  isPlainVolume,
+  type VolumeJson,
+  volumePruneFilter,
+} from '@skep/docker-api';
+import { hasDriverSettings, mountsVolume, volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
 import type { NodeAnswer } from '../../pool/engine-pool.ts';
+import { definitionOf, volumeUsage } from '../../pool/engine-volumes.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { deny } from '../access/denial.ts';
 import { visibleAnswer } from '../access/visibility.ts';
@@ -11,11 +21,17 @@ import { removeIfUnused } from '../containers/removal.ts';
 import { StandaloneRecords } from '../containers/standalone-records.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { listServices } from '../swarm/lists.ts';
-import { volumeUsage } from './volume-usage.ts';
 
 interface VolumeList {
   readonly Volumes: readonly VolumeJson[] | null;
   readonly Warnings: readonly string[] | null;
+}
+
+interface VolumeScan {
+  readonly copies: readonly NodeAnswer<VolumeJson>[];
+  readonly pin: VolumePin | undefined;
+  /** IDs of the nodes that answered. */
+  readonly answering: readonly string[];
 }
 
 /** The engines' volumes as one set. A name that several nodes have, as the volume of a service does, is one volume. */
@@ -61,7 +77,7 @@ export class VolumesController {
     }
     const name = body.text('Name') || randomBytes(32).toString('hex');
     call.objectName = name;
-    const { copies, answering } = await this.scan(name, call);
+    const { copies, answering, pin } = await this.scan(name, call);
     deny(volumeScopeDenial(this.backend.view, call.principal, { Name: name, Labels: body.textMap('Labels') }));
     // A label alone must not claim the name of another stack's future volume.
     if (copies.length === 0 && body.text('Name') !== '')
@@ -77,20 +93,29 @@ export class VolumesController {
       });
       return withNode(created, engine);
     };
-    if (copies[0] !== undefined) return call.reply(201, await createOn(copies[0].engine));
-    const { volume } = await this.backend.api.Containers.pinVolume({ name, nodeIds: answering }, call.internal);
+    const current = currentCopy(copies, pin);
+    if (current !== undefined) return call.reply(201, await createOn(current.engine));
+    if (pin !== undefined) await this.refuseEmptyTwin(pin, answering, call);
+    const definition = definitionOf({
+      Driver: body.text('Driver') || 'local',
+      Options: body.textMap('DriverOpts'),
+      Labels: body.textMap('Labels'),
+    });
+    const nodeIds = answering.filter((id) => !copies.some(({ engine }) => engine.nodeId === id));
+    const { volume } = await this.backend.api.Containers.pinVolume({ name, nodeIds, definition }, call.internal);
     try {
       call.reply(201, await createOn(this.backend.pool.engine(volume.nodeId)));
     } catch (error) {
       // A node that did not answer may have the volume.
-      if (error instanceof DockerError && error.status !== 503) await this.unpin([name], call);
+      if (error instanceof DockerError && error.status !== 503 && pin === undefined) await this.unpin([name], call);
       throw error;
     }
   }
 
   @Get(':name')
   async inspect(@Call() call: DockerCall, @Param('name') name: string): Promise<void> {
-    const [first] = (await this.scan(name, call)).copies;
+    const { copies, pin } = await this.scan(name, call);
+    const first = currentCopy(copies, pin);
     if (first === undefined) throw noSuchVolume(name);
     call.reply(200, withNode(visibleAnswer(call.principal, 'volume', first.value), first.engine));
   }
@@ -98,9 +123,12 @@ export class VolumesController {
   @Delete(':name')
   async remove(@Call() call: DockerCall, @Param('name') name: string): Promise<void> {
     const { signal, apiMinor, query } = call;
-    const { copies } = await this.scan(name, call);
-    if (copies.length === 0 && !call.flag('force')) throw noSuchVolume(name);
+    const { copies, pin } = await this.scan(name, call);
+    if (copies.length === 0 && pin === undefined && !call.flag('force')) throw noSuchVolume(name);
     if (copies.length === 0) deny(volumeNameDenial(this.backend.view, call.principal, name));
+    if (pin?.operation !== undefined) {
+      throw new DockerError(409, `remove ${name}: volume is in use by a ${pin.operation.kind}`);
+    }
     // Either every copy is removed or none is.
     const filters = JSON.stringify({ volume: [name] });
     for (const { engine } of copies.length > 1 ? copies : []) {
@@ -112,6 +140,13 @@ export class VolumesController {
       if (users.length === 0) continue;
       throw new DockerError(409, `remove ${name}: volume is in use - [${users.map(({ Id }) => Id).join(', ')}]`);
     }
+    const holders = copies.filter(({ value }) => isPlainVolume(value)).map(({ engine }) => engine.name);
+    if (holders.length > 1) {
+      const places = `${holders.length} separate copies, on ${holders.sort().join(', ')}`;
+      // The docker CLI prints no warning of a removal that succeeds.
+      if (!call.flag('force')) throw new DockerError(409, severalCopies(name, places));
+      call.warn([`removed ${places}`]);
+    }
     const path = `/volumes/${encodeURIComponent(name)}`;
     for (const { engine } of copies) await engine.json({ method: 'DELETE', path, query, apiMinor, signal });
     await this.unpin([name], call);
@@ -122,13 +157,16 @@ export class VolumesController {
   async prune(@Call() call: DockerCall): Promise<void> {
     const { signal } = call;
     const filters = call.filters(['all', 'label', 'label!']);
-    const isSelected = volumePruneFilter(filters, call.apiMinor, await this.mountedVolumes(call));
+    const { volumes: pins } = await this.records.list(call, { fresh: true });
+    const isSelected = volumePruneFilter(filters, call.apiMinor, await this.keptVolumes(pins, call));
+    const pinnedIds = new Map(pins.map(({ id, nodeId }) => [id, nodeId]));
     const query = { filters: '{"dangling":["true"]}' };
     const { answers, silent } = await this.backend.pool.askAll(
       (engine, within) => engine.json<VolumeList>({ path: '/volumes', query, signal: within }),
       signal,
     );
     const removed = new Set<string>();
+    const unpinned: string[] = [];
     let reclaimedBytes = 0;
     await Promise.all(
       answers.map(async ({ engine, value }) => {
@@ -138,44 +176,73 @@ export class VolumesController {
         for (const { Name } of selected) {
           if (!(await removeIfUnused(engine, `/volumes/${encodeURIComponent(Name)}`, signal))) continue;
           removed.add(Name);
+          if (pinnedIds.get(Name) === engine.nodeId) unpinned.push(Name);
           reclaimedBytes += Math.max(usage.get(Name)?.Size ?? 0, 0);
         }
       }),
     );
-    await this.unpin([...removed], call);
+    await this.unpin(unpinned, call);
     call.warn(silent.map(({ warning }) => warning));
     call.reply(200, { VolumesDeleted: [...removed], SpaceReclaimed: reclaimedBytes });
   }
 
-  /** A volume's copies, the pinned one first. Throws DockerError if its node is silent, or it is another stack's. */
-  private async scan(
-    name: string,
-    call: DockerCall,
-  ): Promise<{ readonly copies: readonly NodeAnswer<VolumeJson>[]; readonly answering: readonly string[] }> {
+  /** A volume's copies and its pin. Throws DockerError if its node is silent, or it is another stack's. */
+  private async scan(name: string, call: DockerCall): Promise<VolumeScan> {
     const path = `/volumes/${encodeURIComponent(name)}`;
     const { answers, silent } = await this.backend.pool.askAll(
       (engine, signal) => engine.find<VolumeJson>({ path, apiMinor: call.apiMinor, signal }),
       call.signal,
     );
-    const pinnedId = (await this.records.list(call)).volumes.find(({ id }) => id === name)?.nodeId;
-    const lost = silent.find(({ node }) => node.id === pinnedId);
+    const pin = (await this.records.list(call)).volumes.find(({ id }) => id === name);
+    const lost = silent.find(({ node }) => node.id === pin?.nodeId);
     if (lost !== undefined) throw new DockerError(503, `Volume "${name}" is unavailable: ${lost.warning}.`);
     call.warn(silent.map(({ warning }) => warning));
     const copies = answers.flatMap(({ engine, value }) => (value === undefined ? [] : [{ engine, value }]));
     for (const { value } of copies) deny(volumeScopeDenial(this.backend.view, call.principal, value));
-    copies.sort((a, b) => Number(b.engine.nodeId === pinnedId) - Number(a.engine.nodeId === pinnedId));
-    return { copies, answering: answers.map(({ engine }) => engine.nodeId) };
+    return { copies, pin, answering: answers.map(({ engine }) => engine.nodeId) };
   }
 
-  /** A service's volume has no container while the service is scaled to zero, or runs on other nodes. */
-  private async mountedVolumes(call: DockerCall): Promise<Set<string>> {
+  /** Tools create a volume that they cannot find. That must not replace one whose data is lost or out of reach. */
+  private async refuseEmptyTwin(pin: VolumePin, answering: readonly string[], call: DockerCall): Promise<void> {
+    const { id: name, nodeId, hostname } = pin;
+    if (nodeId === '' || pin.unused || hasDriverSettings(pin.definition)) return;
+    if (!answering.includes(nodeId)) {
+      const problem = `Volume "${name}" is on node ${hostname ?? nodeId}, which has left the cluster.`;
+      throw new DockerError(409, `${problem} ${volumeRemedy(name, 'removed')}`);
+    }
+    if (pin.missing === true || (pin.created === true && (await this.keptVolumes([pin], call))(name))) {
+      const problem = `Volume "${name}" has vanished from node ${hostname ?? nodeId}.`;
+      throw new DockerError(409, `${problem} ${volumeRemedyWhenVanished(name)}`);
+    }
+  }
+
+  /** A volume has no container while its service is scaled to zero or runs on other nodes, or while it is moved. */
+  private async keptVolumes(pins: readonly VolumePin[], call: DockerCall): Promise<(name: string) => boolean> {
     const { services } = await listServices(this.backend, call);
-    return new Set(services.flatMap(({ spec }) => spec.task.container.mounts.map(({ source }) => source)));
+    const mounts = services.flatMap((service) =>
+      service.spec.task.container.mounts.map((mount) => ({ service, mount })),
+    );
+    const busy = new Set(pins.flatMap(({ id, operation }) => (operation === undefined ? [] : [id])));
+    return (name) => busy.has(name) || mounts.some(({ service, mount }) => mountsVolume(service, mount, name));
   }
 
   private async unpin(names: readonly string[], call: DockerCall): Promise<void> {
     if (names.length > 0) await this.backend.api.Containers.unpinVolumes({ names }, call.internal);
   }
+}
+
+/** The copy that stands for the volume. A stale one never does. */
+function currentCopy(copies: VolumeScan['copies'], pin: VolumePin | undefined): NodeAnswer<VolumeJson> | undefined {
+  const pinned = copies.find(({ engine }) => engine.nodeId === pin?.nodeId);
+  const areOthersStale = pin?.hostname !== undefined && pin.perNode !== true && !hasDriverSettings(pin.definition);
+  return areOthersStale ? pinned : (pinned ?? copies[0]);
+}
+
+function severalCopies(name: string, places: string): string {
+  return (
+    `remove ${name}: the volume has ${places}. Add --force to delete them all, ` +
+    `or delete one with "swarmctl volume rm --node NODE ${name}".`
+  );
 }
 
 function withNode(volume: VolumeJson, { nodeId: ID, name: Name }: NodeEngine): VolumeJson & { readonly Node: object } {

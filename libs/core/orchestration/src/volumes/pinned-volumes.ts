@@ -1,0 +1,36 @@
+import type { Task, VolumePin } from '@skep/contracts';
+import { compareTaskStates, isTerminal, localVolumesOf } from '@skep/objects';
+import { servicesMounting, tasksMounting, VolumeNeeds } from '@skep/scheduling';
+import type { ChangeEvent, StoreView } from '@skep/store';
+
+/**
+ * Why a task must stop using a local volume; undefined if it may go on. A task that merely runs on another node than
+ * the pin's, as after an upgrade, is left alone.
+ */
+export function pinnedVolumeReason(view: StoreView, task: Task): string | undefined {
+  const { nodeId, spec, status } = task;
+  if (spec.container.mounts.length === 0 || view.count('pin') === 0) return undefined;
+  if (compareTaskStates(status.state, 'assigned') < 0 || isTerminal(status.state)) return undefined;
+  for (const { name } of localVolumesOf(task)) {
+    const pin = view.get('pin', name);
+    if (pin?.operation?.stopsUsers === true && [pin.nodeId, pin.operation.targetNodeId].includes(nodeId)) {
+      return `its volume "${name}" needs it stopped for a ${pin.operation.kind}`;
+    }
+    if (pin?.formerNodeId === nodeId && VolumeNeeds.for(task, view)?.isStaleOn(name, nodeId) === true) {
+      return `its copy of volume "${name}" is stale`;
+    }
+  }
+  return undefined;
+}
+
+/** The services whose tasks a change of a pin may stop, or whose update it may let go on. */
+export function servicesOfPin(view: StoreView, { object: pin }: Extract<ChangeEvent, { kind: 'pin' }>): Set<string> {
+  return new Set([
+    ...servicesMounting(view, pin.id).map(({ service }) => service.id),
+    ...nodesOf(pin).flatMap((nodeId) => tasksMounting(view, pin.id, nodeId).map(({ serviceId }) => serviceId)),
+  ]);
+}
+
+function nodesOf({ nodeId, formerNodeId = '', operation }: VolumePin): readonly string[] {
+  return [nodeId, formerNodeId, operation?.targetNodeId ?? ''].filter((id) => id !== '');
+}

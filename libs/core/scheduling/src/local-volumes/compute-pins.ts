@@ -1,0 +1,77 @@
+import type { Service, VolumePin } from '@skep/contracts';
+import {
+  hasDriverSettings,
+  isLocalVolume,
+  isTerminal,
+  localVolumesOf,
+  pinningOf,
+  pinSettingOf,
+  STACK_LABEL,
+  volumeNameOf,
+} from '@skep/objects';
+import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { firstPinAt, pinRemoval, pinWrite } from './pin-changes.ts';
+import { lastUserOf } from './volume-site.ts';
+import { servicesMounting, tasksMounting } from './volume-users.ts';
+
+/**
+ * Brings pins in line with a service's running tasks, without disturbing them. The scheduler pins the volumes of the
+ * tasks that it places. This covers tasks that were placed before an upgrade or while the service had more replicas,
+ * notes that a volume now exists, and drops a pin that every user has opted out of.
+ */
+export function computePins(view: StoreView, serviceId: string): readonly Change[] {
+  const service = view.get('service', serviceId);
+  if (service?.spec.task.container.mounts.some(isLocalVolume) !== true) return [];
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) return [];
+  const nodesByVolume = new Map<string, Set<string>>();
+  const tasks = view.tasksOfService(serviceId).filter(({ status }) => status.state === 'running');
+  for (const task of tasks.filter(({ desiredState }) => desiredState === 'running')) {
+    for (const { name, mount } of localVolumesOf(task)) {
+      if (pinningOf(service.spec, mount) !== 'claims') continue;
+      nodesByVolume.set(name, (nodesByVolume.get(name) ?? new Set<string>()).add(task.nodeId));
+    }
+  }
+  // While a service is being scaled down, it is not yet known which copy will remain in use.
+  const settled = [...nodesByVolume].filter(([, nodeIds]) => nodeIds.size === 1);
+  return [
+    ...settled.flatMap(([name, [nodeId = '']]) => pinInUse(view, service, name, nodeId) ?? []),
+    ...optedOut(view, service),
+  ];
+}
+
+function pinInUse(view: StoreView, service: Service, name: string, nodeId: string): Change | undefined {
+  const pin = view.get('pin', name);
+  if (pin?.hostname !== undefined && !isOneOfFormerReplicas(view, pin, nodeId)) {
+    return pin.nodeId === nodeId && pin.created !== true ? pinWrite({ ...pin, created: true }) : undefined;
+  }
+  if (pin?.operation !== undefined || lastUserOf(view, name)?.task.nodeId !== nodeId) return undefined;
+  const stack = service.spec.annotations.labels[STACK_LABEL];
+  return pinWrite(firstPinAt(view, name, nodeId, { created: true, stack }));
+}
+
+/** Whether the pin names one of several copies, which nothing uses now that the service has a single task elsewhere. */
+function isOneOfFormerReplicas(view: StoreView, pin: VolumePin, nodeId: string): boolean {
+  if (pin.perNode !== true || [pin.nodeId, pin.formerNodeId].includes(nodeId) || hasContainers(view, pin.id)) {
+    return false;
+  }
+  return !tasksMounting(view, pin.id, pin.nodeId).some(({ desiredState }) => !isTerminal(desiredState));
+}
+
+function hasContainers(view: StoreView, name: string): boolean {
+  return view.list('container').some(({ spec }) => spec.volumes.includes(name));
+}
+
+/** Such a pin would name a stale copy by the time that somebody opts in again. */
+function optedOut(view: StoreView, service: Service): readonly Change[] {
+  const slots = new Set(view.tasksOfService(service.id).map(({ slot }) => slot));
+  const names = service.spec.task.container.mounts
+    .filter((mount) => pinSettingOf(mount) === false)
+    .flatMap((mount) => [...slots].flatMap((slot) => volumeNameOf(service, mount, slot) ?? []));
+  return [...new Set(names)].flatMap((name) => {
+    const pin = view.get('pin', name);
+    if (pin === undefined || pin.operation !== undefined || hasDriverSettings(pin.definition)) return [];
+    const isNeeded =
+      servicesMounting(view, name).some(({ mount }) => pinSettingOf(mount) !== false) || hasContainers(view, name);
+    return isNeeded ? [] : [pinRemoval(pin)];
+  });
+}

@@ -1,0 +1,142 @@
+import type { Node, Service, Task } from '@skep/contracts';
+import {
+  compareTaskStates,
+  isLocalVolume,
+  isTerminal,
+  type LocalVolumeUse,
+  localVolumesOf,
+  pinningOf,
+  STACK_LABEL,
+} from '@skep/objects';
+import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { meetsConstraintsOf } from '../node-constraints.ts';
+import { firstPinAt, pinAt, pinWrite } from './pin-changes.ts';
+import { siteOf, type VolumeSite } from './volume-site.ts';
+import { servicesMounting, tasksMounting, volumesBoundTogether } from './volume-users.ts';
+
+export interface VolumeNeed extends LocalVolumeUse {
+  readonly site: VolumeSite;
+}
+
+/** The nodes that a task's local volumes leave it, and the pins that placing it writes. */
+export class VolumeNeeds {
+  readonly needs: readonly VolumeNeed[];
+  private readonly view: StoreView;
+  private readonly task: Task;
+  private readonly service: Service;
+
+  private constructor(view: StoreView, task: Task, service: Service) {
+    const spec = { ...service.spec, task: task.spec };
+    this.view = view;
+    this.task = task;
+    this.service = service;
+    this.needs = localVolumesOf(task).map((use) => ({ ...use, site: siteOf(view, spec, use) }));
+  }
+
+  /** Undefined for a task without named volumes, and in a cluster that does not pin tasks yet. */
+  static for(task: Task, view: StoreView): VolumeNeeds | undefined {
+    if (!task.spec.container.mounts.some(isLocalVolume)) return undefined;
+    const service = view.get('service', task.serviceId);
+    if (service === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) return undefined;
+    return new VolumeNeeds(view, task, service);
+  }
+
+  /** Whether the task can use a copy on any node. */
+  get isFree(): boolean {
+    return this.needs.every(({ site }) => site.kind === 'free' || site.kind === 'except');
+  }
+
+  /** The only nodes that can have the task's data; undefined if its volumes name none. */
+  get nodeIds(): readonly string[] | undefined {
+    return this.needs.reduce<readonly string[] | undefined>((left, { site }) => {
+      if (site.kind === 'only') return left?.filter((id) => site.nodeIds.includes(id)) ?? site.nodeIds;
+      return site.kind === 'free' || site.kind === 'except' || site.kind === 'new' ? left : [];
+    }, undefined);
+  }
+
+  /** The first volume that keeps the task off a node. */
+  refusing(nodeId: string): VolumeNeed | undefined {
+    return this.needs.find(({ site }) => !allows(site, nodeId));
+  }
+
+  /** Whether the volume's data is elsewhere than on the node, or has been given up. */
+  isStaleOn(name: string, nodeId: string): boolean {
+    const isElsewhere = (site: VolumeSite): boolean => site.kind !== 'except' && !allows(site, nodeId);
+    return this.needs.some((need) => need.name === name && isElsewhere(need.site));
+  }
+
+  /**
+   * A volume on the node that the task's predecessor may still write to, although it was told to stop. A task that is
+   * only to be prepared does not wait for that.
+   */
+  stillWrittenOn(nodeId: string): VolumeNeed | undefined {
+    const { view, task } = this;
+    if (task.desiredState === 'ready') return undefined;
+    const isPredecessor = ({ serviceId, serviceName, slot }: Task): boolean =>
+      (serviceName === task.serviceName && slot === task.slot) || view.get('service', serviceId) === undefined;
+    return this.needs.find(({ name, mount, site }) => {
+      if (site.kind !== 'only' || mount.readOnly) return false;
+      return tasksMounting(view, name, nodeId).some((other) => isPredecessor(other) && isWindingDown(other));
+    });
+  }
+
+  /**
+   * For a task with a new volume: whether the other services that share it could run on a node too. Undefined if that
+   * rules out no node.
+   */
+  preference(): ((node: Node) => boolean) | undefined {
+    const { view } = this;
+    const fresh = this.needs.filter(({ site }) => site.kind === 'new');
+    const names = [...new Set(fresh.flatMap(({ name }) => volumesBoundTogether(view, name)))];
+    const home = names.map((name) => view.get('pin', name)).find((pin) => pin?.unused === false && pin.nodeId !== '');
+    if (home !== undefined) return ({ id }) => id === home.nodeId;
+    const others = names
+      .flatMap((name) => servicesMounting(view, name))
+      .filter(({ service, mount }) => service.id !== this.service.id && pinningOf(service.spec, mount) !== 'ignores');
+    if (others.length === 0) return undefined;
+    return (node) => others.every(({ service }) => meetsConstraintsOf(service.spec.task, node));
+  }
+
+  /** What belongs in the transaction that gives the task a node. It fails if a pin has changed in the meantime. */
+  changeFor(nodeId: string): Change {
+    const { view } = this;
+    const facts = { created: false, stack: this.service.spec.annotations.labels[STACK_LABEL] };
+    const names = new Set(this.needs.map(({ name }) => name));
+    const changes = [...names].map((name): Change => {
+      const pin = view.get('pin', name);
+      const pins = this.needs.some(({ name: other, site }) => {
+        return other === name && (site.kind === 'new' || (site.kind === 'only' && site.pins));
+      });
+      if (pins && pin?.hostname === undefined) return pinWrite(firstPinAt(view, name, nodeId, facts));
+      if (pins && (pin?.nodeId !== nodeId || pin.unused)) {
+        return pinWrite(pinAt(view, name, nodeId, { ...facts, created: pin?.created === true }));
+      }
+      return { preconditions: [{ kind: 'pin', id: name, versionIndex: pin?.meta.versionIndex ?? 0 }], actions: [] };
+    });
+    return {
+      preconditions: changes.flatMap(({ preconditions }) => preconditions),
+      actions: changes.flatMap(({ actions }) => actions),
+    };
+  }
+}
+
+function allows(site: VolumeSite, nodeId: string): boolean {
+  switch (site.kind) {
+    case 'free':
+      return true;
+    case 'only':
+      return site.nodeIds.includes(nodeId);
+    case 'except':
+    case 'new':
+      return !site.nodeIds.includes(nodeId);
+    case 'ambiguous':
+    case 'busy':
+    case 'missing':
+      return false;
+  }
+}
+
+function isWindingDown({ desiredState, status }: Task): boolean {
+  const hasNode = compareTaskStates(status.state, 'assigned') >= 0;
+  return hasNode && !isTerminal(status.state) && compareTaskStates(desiredState, 'shutdown') >= 0;
+}

@@ -1,0 +1,20 @@
+import type { Node, Task } from '@skep/contracts';
+import type { StoreView } from '@skep/store';
+import { nodeFiltersFor } from '../filters.ts';
+import { emptyUsage } from '../node-usage.ts';
+import { VolumeNeeds } from './volume-needs.ts';
+import { describeVolumeWait } from './volume-wait.ts';
+
+/** Why no node with the task's volumes would take it, however much room it had. Undefined if one would. */
+export function volumeObstacleOf(view: StoreView, task: Task): string | undefined {
+  const needs = VolumeNeeds.for({ ...task, desiredState: 'ready' }, view);
+  const nodeIds = needs?.nodeIds;
+  if (needs === undefined || nodeIds === undefined) return undefined;
+  const filters = nodeFiltersFor(task);
+  const refusalOn = (node: Node): string | undefined => {
+    const candidate = { node, usage: emptyUsage(), ordinal: 0 };
+    return filters.find((filter) => !filter.accepts(candidate))?.detail([candidate]);
+  };
+  const nodes = nodeIds.flatMap((id) => view.get('node', id) ?? []);
+  return nodes.some((node) => refusalOn(node) === undefined) ? undefined : describeVolumeWait(view, needs, refusalOn);
+}

@@ -1,0 +1,149 @@
+import type { Mount, Node, ServiceSpec, Task, VolumePin } from '@skep/contracts';
+import {
+  hasDriverSettings,
+  isExternalVolume,
+  isOnNodeDisk,
+  isTerminal,
+  type LocalVolumeUse,
+  pinningOf,
+  pinSettingOf,
+  runsOneTask,
+} from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { meetsConstraintsOf } from '../node-constraints.ts';
+import { nodesOfReplicas, servicesMounting, tasksWithVolume, type VolumeTask } from './volume-users.ts';
+
+/**
+ * Where one mount of a task finds its data.
+ * - free: on any node.
+ * - only: on these nodes.
+ * - except: on any other node.
+ * - new: nowhere yet. The volume is created on a node other than these, which have stale copies.
+ * - ambiguous: these nodes have copies, and nothing says which is current.
+ * - busy, missing: nowhere for now.
+ */
+export type VolumeSite =
+  | { readonly kind: 'free' }
+  | { readonly kind: 'only'; readonly nodeIds: readonly string[]; readonly pins: boolean }
+  | { readonly kind: 'except' | 'new' | 'ambiguous'; readonly nodeIds: readonly string[] }
+  | { readonly kind: 'busy' | 'missing'; readonly pin: VolumePin };
+
+const FREE: VolumeSite = { kind: 'free' };
+
+/** `spec` is the service's, with the task spec of the task in question. */
+export function siteOf(view: StoreView, spec: ServiceSpec, use: LocalVolumeUse): VolumeSite {
+  const pin = view.get('pin', use.name);
+  const site = pinningOf(spec, use.mount) === 'ignores' ? FREE : siteAtRest(view, spec, use, pin);
+  if (pin?.operation?.stopsUsers !== true) return site;
+  return site.kind === 'free'
+    ? { kind: 'except', nodeIds: [pin.nodeId, pin.operation.targetNodeId] }
+    : { kind: 'busy', pin };
+}
+
+function siteAtRest(view: StoreView, spec: ServiceSpec, use: LocalVolumeUse, pin: VolumePin | undefined): VolumeSite {
+  const { name, mount } = use;
+  const others = servicesMounting(view, name).map((one) => ({ spec: one.service.spec, mount: one.mount }));
+  const claims = [{ spec, mount }, ...others].filter((one) => pinningOf(one.spec, one.mount) === 'claims');
+  const definition = pin?.definition;
+  if (!isOnNodeDisk(definition) && !claims.some((one) => pinSettingOf(one.mount) === true)) return FREE;
+  if (claims.length === 0 && hasDriverSettings(definition)) return FREE;
+  const isReplica = pinningOf(spec, mount) === 'follows' && !runsOneTask(spec);
+  const needsNoPin = pin === undefined || (isReplica && pin.hostname === undefined) || awaitsDefinition(view, pin);
+  if ((claims.length === 0 && needsNoPin) || (isReplica && hasCopyOnEachNode(view, name, pin))) {
+    return siteWithoutPin(view, spec, use);
+  }
+  if (pin?.hostname === undefined) return siteToPin(view, spec, use, pin);
+  if (pin.nodeId === '') return { kind: 'new', nodeIds: holdersOf(view, name).map(({ id }) => id) };
+  return pin.missing === true ? { kind: 'missing', pin } : { kind: 'only', nodeIds: [pin.nodeId], pins: true };
+}
+
+/** Whether replicas were using their own copies before anything pinned the volume. They keep doing so. */
+function hasCopyOnEachNode(view: StoreView, name: string, pin: VolumePin | undefined): boolean {
+  if (pin?.hostname !== undefined) return pin.perNode === true;
+  return new Set([...nodesOfReplicas(view, name), ...(pin === undefined ? [] : [pin.nodeId])]).size > 1;
+}
+
+/** Whether the volume has driver options that the leader has yet to read from its engine. */
+function awaitsDefinition(view: StoreView, { id, nodeId, definition }: VolumePin): boolean {
+  const node = view.get('node', nodeId);
+  return definition === undefined && node !== undefined && isConfiguredOn(node, id);
+}
+
+/** A mount that needs no pin still keeps to existing copies if an empty one would be of no use to it. */
+function siteWithoutPin(view: StoreView, spec: ServiceSpec, { name, mount }: LocalVolumeUse): VolumeSite {
+  if (hasDriverSettings(mount.volume)) return FREE;
+  const holders = holdersOf(view, name);
+  const configured = holders.filter((node) => isConfiguredOn(node, name));
+  // The pin makes the leader read the options, which every node can then use.
+  if (configured.length > 0) return { kind: 'only', nodeIds: idsOf(configured), pins: !view.get('pin', name) };
+  const pinnedTo = view.get('node', view.get('pin', name)?.nodeId ?? '');
+  // The node of a volume that was created a moment ago has yet to report it.
+  const nodeIds = idsOf(holders.length === 0 && pinnedTo !== undefined ? [pinnedTo] : holders);
+  const needsData = isExternalVolume(spec.task, mount) || runsOneTask(spec);
+  return needsData && nodeIds.length > 0 ? { kind: 'only', nodeIds, pins: false } : FREE;
+}
+
+/** The volume has no pin, or a provisional one, which may name an unused copy. */
+function siteToPin(
+  view: StoreView,
+  spec: ServiceSpec,
+  { name, mount }: LocalVolumeUse,
+  pin: VolumePin | undefined,
+): VolumeSite {
+  const holders = holdersOf(view, name);
+  const isUsable = pin !== undefined && (!pin.unused || holders.length === 0);
+  const known = lastUserOf(view, name)?.task.nodeId ?? (isUsable ? pin.nodeId : undefined);
+  if (known !== undefined) return { kind: 'only', nodeIds: [known], pins: true };
+  if (holders.length === 0) return { kind: 'new', nodeIds: [] };
+  const eligible = holders.filter((node) => meetsConstraintsOf(spec.task, node));
+  if (eligible.length > 1 && !acceptsAnyCopy(eligible, name, mount)) {
+    return { kind: 'ambiguous', nodeIds: idsOf(eligible) };
+  }
+  return { kind: 'only', nodeIds: idsOf(eligible.length === 0 ? holders : eligible), pins: true };
+}
+
+function acceptsAnyCopy(holders: readonly Node[], name: string, { existingVolume }: Mount): boolean {
+  return existingVolume === true || holders.every((node) => isConfiguredOn(node, name));
+}
+
+/** The task that shows best where a volume's current data is. Undefined if no task has started with it. */
+export function lastUserOf(view: StoreView, name: string): VolumeTask | undefined {
+  const isEvidence = ({ status, desiredState, nodeId }: Task): boolean => {
+    if (desiredState === 'remove' || (status.state !== 'running' && status.container === undefined)) return false;
+    return !isTerminal(status.state) || holdersOf(view, name).some(({ id }) => id === nodeId);
+  };
+  const weightOf = ({ service, mount, task }: VolumeTask): number =>
+    (pinningOf(service.spec, mount) === 'claims' ? 4 : 0) +
+    (task.status.state === 'running' ? 1 + Number(task.desiredState === 'running') : 0);
+  return tasksWithVolume(view, name)
+    .filter(({ task }) => isEvidence(task))
+    .sort((a, b) => weightOf(b) - weightOf(a) || b.task.meta.createdAtMs - a.task.meta.createdAtMs)[0];
+}
+
+/** By the store's list of nodes, which stays the same array until a node changes. */
+const HOLDERS = new WeakMap<readonly Node[], ReadonlyMap<string, readonly Node[]>>();
+
+/** The nodes that last reported a volume of this name, whatever their state. */
+export function holdersOf(view: StoreView, name: string): readonly Node[] {
+  const nodes = view.list('node');
+  let byName = HOLDERS.get(nodes);
+  if (byName === undefined) {
+    const found = new Map<string, Node[]>();
+    for (const node of nodes) {
+      for (const one of node.description?.volumes?.names ?? []) {
+        if (found.get(one)?.push(node) === undefined) found.set(one, [node]);
+      }
+    }
+    byName = found;
+    HOLDERS.set(nodes, byName);
+  }
+  return byName.get(name) ?? [];
+}
+
+function isConfiguredOn({ description }: Node, name: string): boolean {
+  return description?.configuredVolumes?.names.includes(name) === true;
+}
+
+function idsOf(nodes: readonly Node[]): readonly string[] {
+  return nodes.map(({ id }) => id);
+}

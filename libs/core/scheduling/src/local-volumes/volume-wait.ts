@@ -1,0 +1,109 @@
+import type { Node, VolumeOperationKind } from '@skep/contracts';
+import { volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { placeOfPin } from './pin-changes.ts';
+import type { VolumeNeed, VolumeNeeds } from './volume-needs.ts';
+
+const NODES_NAMED_MAX = 3;
+
+const OPERATIONS: Readonly<Record<VolumeOperationKind, string>> = {
+  move: 'moved',
+  backup: 'backed up',
+  restore: 'restored',
+};
+
+/** Why a volume keeps a task off a node, in a few words. */
+export function describeNeed(view: StoreView, { name, site }: VolumeNeed): string {
+  switch (site.kind) {
+    case 'free':
+      return `volume "${name}" can be on any node`;
+    case 'only':
+      return `volume "${name}" is on ${nodeNames(view, name, site.nodeIds)}`;
+    case 'new':
+      return `volume "${name}" is to start empty, but a stale copy is on ${nodeNames(view, name, site.nodeIds)}`;
+    case 'ambiguous':
+      return `volume "${name}" has copies on ${nodeNames(view, name, site.nodeIds)}`;
+    case 'missing':
+      return `volume "${name}" has vanished from node ${placeOfPin(view, site.pin)}`;
+    case 'except':
+    case 'busy': {
+      const pin = view.get('pin', name);
+      const place = pin?.nodeId ? ` on node ${placeOfPin(view, pin)}` : '';
+      return `volume "${name}"${place} is being ${OPERATIONS[pin?.operation?.kind ?? 'move']}`;
+    }
+  }
+}
+
+/**
+ * What a task without a node says about its volumes, with the ways out. `refusalOn` tells why else a node refuses it.
+ * Undefined if its volumes are not what it waits for.
+ */
+export function describeVolumeWait(
+  view: StoreView,
+  needs: VolumeNeeds,
+  refusalOn: (node: Node) => string | undefined,
+): string | undefined {
+  for (const need of needs.needs) {
+    const remedy = remedyOf(view, need, refusalOn);
+    if (remedy !== undefined) return `${describeNeed(view, need)}. ${remedy}`;
+  }
+  const placed = needs.needs.filter(({ site }) => site.kind === 'only');
+  const [first] = placed;
+  if (first === undefined) return undefined;
+  const [nodeId] = needs.nodeIds ?? [];
+  const move = `"swarmctl volume move ${first.name} NODE"`;
+  if (nodeId === undefined) {
+    const places = placed.map((need) => describeNeed(view, need)).join(', but ');
+    return `${places}. Bring them to one node (${move}).`;
+  }
+  const node = view.get('node', nodeId);
+  const place = `volume "${first.name}" is on ${nodeNames(view, first.name, [nodeId])}`;
+  if (node === undefined) return `${place}, which has left the cluster. ${volumeRemedy(first.name, 'removed')}`;
+  const { status, spec } = node;
+  if (status.state !== 'ready') return `${place}, which is ${status.state}. ${volumeRemedy(first.name, 'unreachable')}`;
+  if (spec.availability !== 'active') {
+    const state = spec.availability === 'drain' ? 'drained' : 'paused';
+    return `${place}, which is ${state}. ${volumeRemedy(first.name, 'reachable')}`;
+  }
+  const refusal = refusalOn(node);
+  if (refusal !== undefined) return `${place} (${refusal}). Make the task fit there, or move the volume (${move}).`;
+  const written = needs.stillWrittenOn(nodeId);
+  return written && `${describeNeed(view, written)}, where the previous task has yet to stop`;
+}
+
+/** For a volume that no node can give to the task until somebody acts, or an operation ends. */
+function remedyOf(
+  view: StoreView,
+  { name, site }: VolumeNeed,
+  refusalOn: (node: Node) => string | undefined,
+): string | undefined {
+  const adopt = `"swarmctl volume adopt ${name} NODE"`;
+  switch (site.kind) {
+    case 'free':
+    case 'only':
+      return undefined;
+    case 'ambiguous':
+      return `Choose the one with the current data (${adopt}), or start empty ("swarmctl volume release ${name}").`;
+    case 'missing':
+      return volumeRemedyWhenVanished(name);
+    case 'busy':
+      return 'The task starts when that has ended.';
+    case 'except':
+    case 'new': {
+      const nodes = site.nodeIds.flatMap((id) => view.get('node', id) ?? []);
+      if (!nodes.some((node) => refusalOn(node) === undefined)) return undefined;
+      return site.kind === 'except'
+        ? 'The task starts when that has ended.'
+        : `Remove the copy ("swarmctl volume rm --node NODE ${name}"), or use it (${adopt}).`;
+    }
+  }
+}
+
+function nodeNames(view: StoreView, name: string, nodeIds: readonly string[]): string {
+  const pin = view.get('pin', name);
+  const names = nodeIds
+    .slice(0, NODES_NAMED_MAX)
+    .map((id) => (pin?.nodeId === id ? placeOfPin(view, pin) : view.get('node', id)?.description?.hostname || id));
+  const more = nodeIds.length > NODES_NAMED_MAX ? ` and ${nodeIds.length - NODES_NAMED_MAX} more` : '';
+  return `${nodeIds.length === 1 ? 'node' : 'nodes'} ${names.sort().join(', ')}${more}`;
+}
