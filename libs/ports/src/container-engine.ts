@@ -5,6 +5,7 @@ import type {
   NodeDescription,
   PortConfig,
   ResourceRequirements,
+  VolumeOptions,
 } from '@skep/contracts';
 
 /** How an engine call failed. `temporary`: the same call may work later; `terminal`: it won't. */
@@ -100,6 +101,8 @@ export interface ContainerInspection {
   readonly dns?: DnsConfig;
   /** TCP ports that its image or its creator names as those of its program; absent when there are none. */
   readonly exposedPorts?: readonly number[];
+  /** Where it has volumes of the engine, named or not; absent when it has none. */
+  readonly volumeTargets?: readonly string[];
   /** Ports bound on the host while it runs; absent when there are none. */
   readonly hostPorts?: readonly PortConfig[];
   /** Engine network name -> the IPv6 address there, for networks that have any. Absent: none has. */
@@ -164,6 +167,8 @@ export interface ContainerEngine {
   killContainer(id: string, signal: AbortSignal): Promise<void>;
   removeContainer(id: string, signal: AbortSignal): Promise<void>;
   inspectContainer(id: string, signal: AbortSignal): Promise<ContainerInspection | undefined>;
+  /** The driver, options and labels of a volume; undefined when the engine has none of this name. */
+  inspectVolume(name: string, signal: AbortSignal): Promise<VolumeOptions | undefined>;
   /** What a container uses; undefined of one that does not run, or is not there. Quick: waits for no second look. */
   measureContainer(id: string, signal: AbortSignal): Promise<ContainerUsage | undefined>;
   /** Containers that carry this label, running or not. */

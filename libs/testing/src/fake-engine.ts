@@ -1,5 +1,5 @@
-import type { NodeDescription } from '@skep/contracts';
-import { isPredefinedNetwork } from '@skep/objects';
+import type { NodeDescription, VolumeOptions } from '@skep/contracts';
+import { isLocalVolume, isPredefinedNetwork } from '@skep/objects';
 import {
   type NetworkChange,
   type ContainerCreation,
@@ -18,6 +18,7 @@ import { Feed } from './feed.ts';
 import { type ExitDetails, type FakeContainer, isLive, runScript, toCreated } from './fake-container.ts';
 
 const TASK_ID_LABEL = 'com.docker.swarm.task.id';
+const PLAIN_VOLUME: VolumeOptions = { noCopy: false, labels: {}, driver: 'local', driverOptions: {}, subpath: '' };
 
 /** A verb that a test may make fail. */
 export type FakeEngineVerb =
@@ -35,6 +36,7 @@ export type FakeEngineVerb =
   | 'connectContainer'
   | 'disconnectContainer'
   | 'inspectContainer'
+  | 'inspectVolume'
   | 'measureContainer'
   | 'listContainers';
 
@@ -53,6 +55,8 @@ export class FakeEngine implements ContainerEngine {
   readonly images = new Set<string>(['test:1']);
   /** Images that a pull can fetch. */
   readonly registry = new Set<string>();
+  /** Named volumes. A container's creation adds those that are missing. */
+  readonly volumes = new Map<string, VolumeOptions>();
   /** What a container by this name is found to use. */
   readonly usages = new Map<string, ContainerUsage>();
   /** What it says of its node. */
@@ -138,7 +142,13 @@ export class FakeEngine implements ContainerEngine {
 
   async describe(): Promise<NodeDescription> {
     await this.enter('describe');
-    return this.description;
+    if (this.volumes.size === 0) return this.description;
+    return { ...this.description, volumes: { names: [...this.volumes.keys()].sort() } };
+  }
+
+  async inspectVolume(name: string): Promise<VolumeOptions | undefined> {
+    await this.enter('inspectVolume');
+    return this.volumes.get(name);
   }
 
   async findImage(image: string): Promise<string | undefined> {
@@ -199,6 +209,9 @@ export class FakeEngine implements ContainerEngine {
       if (!this.networks.has(network.name) && !isPredefinedNetwork(network.name)) {
         throw new EngineError('not-found', `network ${network.name} not found`, 'terminal');
       }
+    }
+    for (const { source, volume } of creation.spec.mounts.filter(isLocalVolume)) {
+      if (!this.volumes.has(source)) this.volumes.set(source, { ...PLAIN_VOLUME, ...volume });
     }
     this.lastId += 1;
     const container: FakeContainer = {

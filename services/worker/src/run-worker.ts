@@ -32,6 +32,7 @@ export async function runWorker(settings: WorkerSettings, begun: BegunWorker): P
     ...begun,
     settings,
     engine: new MeteredEngine(docker, metrics),
+    volumeChanges: (signal) => docker.volumeChanges(signal),
     diagnostics: new DockerDiagnostics(settings.dockerSocketPath),
     signer: new X509Signer(),
     tokens: { parse: parseJoinToken, rootDigest },

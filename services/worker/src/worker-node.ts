@@ -64,6 +64,8 @@ export interface WorkerNodeDependencies {
   readonly settings: WorkerSettings;
   readonly state: StateDirectory;
   readonly engine: ContainerEngine;
+  /** Yields when the engine's named volumes may have changed. */
+  readonly volumeChanges: (signal: AbortSignal) => AsyncIterable<void>;
   readonly diagnostics: EngineDiagnostics;
   readonly signer: Signer;
   readonly clock: Clock;
@@ -214,9 +216,16 @@ export class WorkerNode implements Runnable {
     });
     metrics.followTasks(() => tasks.countByState(), agent.usage);
     const dataPlane: Runnable = { name: 'network-agent', run: (within) => network.run(within) };
+    // The scheduler must know of a volume before a task that mounts it is created.
+    const volumeWatch: Runnable = {
+      name: 'volume-watch',
+      run: async (within) => {
+        for await (const _ of this.parts.volumeChanges(within)) descriptionChanged.raise();
+      },
+    };
     logger.info('worker-started', { advertiseAddress, managers: managerAddresses });
     const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket, apiSockets];
-    await new RunnableGroup('worker', parts, logger).run(signal);
+    await new RunnableGroup('worker', [...parts, volumeWatch], logger).run(signal);
   }
 
   private watchHealth(node: {

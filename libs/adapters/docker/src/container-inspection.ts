@@ -58,6 +58,9 @@ export function toInspection(json: ContainerJson): ContainerInspection {
   const exposedPorts = Object.keys(ports).flatMap((key) => (key.endsWith('/tcp') ? Number.parseInt(key, 10) : []));
   // The engine then reports the source of that mount, which is the user's file.
   const mountsResolvConf = json.Mounts?.some(({ Destination }) => Destination === '/etc/resolv.conf') === true;
+  const volumeTargets = (json.Mounts ?? []).flatMap(({ Type, Destination }) =>
+    Type === 'volume' ? (Destination ?? []) : [],
+  );
   return {
     id: json.Id ?? '',
     name: (json.Name ?? '').replace(/^\//, ''),
@@ -77,6 +80,7 @@ export function toInspection(json: ContainerJson): ContainerInspection {
     ...(json.ResolvConfPath === undefined || mountsResolvConf ? {} : { resolvConfPath: json.ResolvConfPath }),
     dns: { nameservers: nameservers ?? [], search: search ?? [], options: options ?? [] },
     ...(exposedPorts.length === 0 ? {} : { exposedPorts }),
+    ...(volumeTargets.length === 0 ? {} : { volumeTargets: volumeTargets.sort() }),
     ...(hostPorts.length === 0 ? {} : { hostPorts }),
     ...(Object.keys(macAddresses).length === 0 ? {} : { macAddresses }),
     ...(Object.keys(ipv6Addresses).length === 0 ? {} : { ipv6Addresses }),

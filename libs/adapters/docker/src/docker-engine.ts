@@ -1,4 +1,4 @@
-import type { NodeDescription } from '@skep/contracts';
+import type { NodeDescription, VolumeOptions } from '@skep/contracts';
 import {
   type NetworkChange,
   type Clock,
@@ -22,16 +22,17 @@ import { toInspection } from './container-inspection.ts';
 import { ContainerMeter } from './container-meter.ts';
 import { toUsage } from './container-usage.ts';
 import { EngineApi, parseReply } from './engine-api.ts';
-import { toDescription } from './engine-description.ts';
+import { toDescription, toVolumeOptions } from './engine-description.ts';
 import { toEngineError } from './engine-failure.ts';
 import { type EngineReply, type EngineRequest, pathSegment } from './engine-http.ts';
 import type { ContainerJson, StatsJson, VolumeListJson } from './engine-json.ts';
 import { EngineNetworks } from './engine-networks.ts';
 import { toContainerRoot } from './engine-traits.ts';
-import { followEvents, readNetworkChanges } from './event-stream.ts';
+import { followEvents, readNetworkChanges, readVolumeChanges } from './event-stream.ts';
 import { pullImage } from './image-pull.ts';
 import { EngineImages } from './image-store.ts';
 import { demultiplexLog, type LogPiece, splitTerminalLog } from './log-frames.ts';
+import type { VolumeJson } from './volume-warning.ts';
 
 const CALL_DEADLINE_MS = 30_000;
 /** Starting and removing wait for disks and for the runtime. */
@@ -88,6 +89,18 @@ export class DockerEngine implements ContainerEngine {
     const reply = await this.get('/volumes', signal);
     if (reply.status !== 200) throw toEngineError(reply, 'list the volumes');
     return parseReply<VolumeListJson>(reply);
+  }
+
+  async inspectVolume(name: string, signal: AbortSignal): Promise<VolumeOptions | undefined> {
+    const reply = await this.get(`/volumes/${pathSegment(name)}`, signal);
+    if (reply.status === 404) return undefined;
+    if (reply.status !== 200) throw toEngineError(reply, `inspect volume ${name}`);
+    return toVolumeOptions(parseReply<VolumeJson>(reply));
+  }
+
+  /** Yields whenever a named volume was created or removed, or that may have been missed. Ends when the signal aborts. */
+  volumeChanges(signal: AbortSignal): AsyncGenerator<void> {
+    return this.changes({ type: ['volume'], event: ['create', 'destroy'] }, readVolumeChanges, undefined, signal);
   }
 
   async findImage(image: string, signal: AbortSignal): Promise<string | undefined> {
@@ -274,15 +287,24 @@ export class DockerEngine implements ContainerEngine {
     await this.networks.disconnect(network, container, signal);
   }
 
-  async *networkChanges(signal: AbortSignal): AsyncGenerator<NetworkChange> {
+  networkChanges(signal: AbortSignal): AsyncGenerator<NetworkChange> {
     // A renamed container has a new DNS name.
     const event = ['connect', 'disconnect', 'destroy', 'rename'];
-    const filters = JSON.stringify({ type: ['network', 'container'], event });
+    return this.changes({ type: ['network', 'container'], event }, readNetworkChanges, { removed: [] }, signal);
+  }
+
+  /** Yields `unknown` first, and after each lost connection: what happened before it was not heard. */
+  private async *changes<T>(
+    filter: object,
+    read: (chunks: AsyncIterable<Uint8Array>) => AsyncGenerator<T>,
+    unknown: T,
+    signal: AbortSignal,
+  ): AsyncGenerator<T> {
+    const filters = JSON.stringify(filter);
     while (!signal.aborted) {
-      // The first tick, and one after each lost connection: what happened before it was not heard.
-      yield { removed: [] };
+      yield unknown;
       try {
-        yield* readNetworkChanges(await this.follow('/events', { filters }, "follow networks' events", signal));
+        yield* read(await this.follow('/events', { filters }, 'follow events', signal));
       } catch {
         // Whatever broke the connection, the answer is the same: reconnect.
       }

@@ -1,4 +1,5 @@
 import type { EngineEvent, EngineReach, NetworkChange } from '@skep/ports';
+import { isVolumeName } from './engine-description.ts';
 import type { EventJson } from './engine-json.ts';
 
 /** Wait before the second attempt to reconnect; doubles up to the maximum. Asking a local socket costs little. */
@@ -77,6 +78,11 @@ export async function* readNetworkChanges(chunks: AsyncIterable<Uint8Array>): As
     const name = actor?.Attributes?.['name'];
     yield { removed: action === 'destroy' && typeof name === 'string' ? [name] : [] };
   }
+}
+
+/** One item for each event of a stream of volume events that is about a named volume. */
+export async function* readVolumeChanges(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<void> {
+  for await (const line of readLines(chunks)) if (isVolumeName(parseLine(line).Actor?.ID)) yield;
 }
 
 /** The keys of the newest events, bounded. */

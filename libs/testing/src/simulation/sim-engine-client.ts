@@ -1,4 +1,4 @@
-import type { NodeDescription } from '@skep/contracts';
+import type { NodeDescription, VolumeOptions } from '@skep/contracts';
 import {
   type ContainerCreation,
   type ContainerEngine,
@@ -103,6 +103,10 @@ export class SimEngineClient implements ContainerEngine {
 
   inspectContainer(id: string, signal: AbortSignal): Promise<ContainerInspection | undefined> {
     return this.look(`inspect container ${id}`, signal, (truth) => truth.inspectContainer(id), id);
+  }
+
+  inspectVolume(name: string, signal: AbortSignal): Promise<VolumeOptions | undefined> {
+    return this.look(`inspect volume ${name}`, signal, (truth) => truth.inspectVolume(name));
   }
 
   measureContainer(id: string, signal: AbortSignal): Promise<ContainerUsage | undefined> {

@@ -12,6 +12,7 @@ import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import { WakeSignal } from '../wake-signal.ts';
 import type { AssignmentFile } from './assignment-file.ts';
 import { TASK_ID_LABEL, type WorkerIdentity } from './container-creation.ts';
+import type { StoppingTask } from './local-volumes.ts';
 import { sweepOrphans } from './orphan-sweep.ts';
 import { Prepuller } from './prepuller.ts';
 import { TaskRunner, type TaskRunnerDependencies } from './task-runner.ts';
@@ -73,6 +74,8 @@ export class TaskExecutor implements Runnable {
   private readonly sweepWake: WakeSignal;
   /** False until a manager has said what this node must hold; before that nothing is an orphan. */
   private hasFullSet = false;
+  /** Containers that no task claims have been stopped since the first full set. */
+  private hasSwept = false;
   private directives: NodeDirectives | undefined;
   /** The last time that the engine's events broke off, and that they came again; by the wall clock. */
   private engineAway = { fromMs: Number.POSITIVE_INFINITY, toMs: Number.POSITIVE_INFINITY };
@@ -101,6 +104,8 @@ export class TaskExecutor implements Runnable {
       wentDownAt: (atMs) => this.wentDownAt(atMs),
       nowMs: () => clock.wallTimeMs(),
       defaultLogDriver: () => this.directives?.defaultLogDriver,
+      knownVolumes: () => this.directives && (this.directives.knownVolumes?.items ?? []),
+      stoppingTasks: () => this.stoppingTasks(),
       clock,
       logger,
       pulls: new Permits(PULLS_AT_A_TIME),
@@ -205,6 +210,13 @@ export class TaskExecutor implements Runnable {
     if (this.directives === undefined) return undefined;
     const found = this.directives.credentials.find((candidate) => candidate.serviceId === serviceId);
     return found?.credentials.registryAuth ?? '';
+  }
+
+  private stoppingTasks(): readonly StoppingTask[] | undefined {
+    if (this.hasFullSet && !this.hasSwept) return undefined;
+    return [...this.runners.values()]
+      .filter(({ isStopping }) => isStopping)
+      .map(({ task, isLeaving }) => ({ task, isAssigned: !isLeaving }));
   }
 
   /** The containers of the tasks that run. */
@@ -324,6 +336,7 @@ export class TaskExecutor implements Runnable {
       if (signal.aborted || !this.hasFullSet) continue;
       try {
         await sweepOrphans({ engine, network, outputs, logger, nodeId: identity.nodeId, isAssigned }, signal);
+        this.hasSwept = true;
         files.sweep(isAssigned);
       } catch (error) {
         if (!signal.aborted) logger.warn('orphan-sweep-failed', { error: String(error) });

@@ -24,6 +24,7 @@ import { PULL_ATTEMPTS_MAX, PULL_NEWS_PERIOD_MS, prepareImage } from './prepare-
 import {
   createContainer,
   findContainer,
+  findDataWarning,
   findProbeOutput,
   findWarning,
   type StepSignals,
@@ -66,6 +67,8 @@ export class TaskRunner {
   private current: TaskStatus;
   private leaving = false;
   private finished = false;
+  /** The last inspection after the task's end or its order to stop found no live container. */
+  private isAtRest = false;
   private orderChanged = false;
   /** Why the task stops without an order; it does not change its mind again. */
   private fenced: string | undefined;
@@ -106,6 +109,15 @@ export class TaskRunner {
   /** True once the assignment was taken away: what is left is to stop and to remove. */
   get isLeaving(): boolean {
     return this.leaving;
+  }
+
+  /** Whether the task is over or told to stop, and its container may still run. */
+  get isStopping(): boolean {
+    return this.isOver && !this.isAtRest;
+  }
+
+  private get isOver(): boolean {
+    return mustStop(this.desired) || isTerminal(this.current.state);
   }
 
   /** Takes a newer version of the task. The desired state only rises, and so does the observed one. */
@@ -226,6 +238,7 @@ export class TaskRunner {
       return Math.min(this.putOff('wait', error), await this.lookWithoutEngine());
     }
     const facts = this.toFacts(container);
+    this.isAtRest = this.isOver && phaseOf(facts) !== 'live';
     const step = nextStep({ desired: this.desired, observed: this.current.state }, facts);
     if (phaseOf(facts) !== 'live') this.detach(facts);
     if (step === 'none') {
@@ -293,7 +306,8 @@ export class TaskRunner {
         if (warning !== '' && this.failures === 0) parts.logger.warn('task-warning', { taskId: this.taskId, warning });
         const id = await createContainer(parts, assigned, signals);
         const created = await findContainer(parts, assigned, id, signals.process);
-        return { kind: 'prepared', container: this.toFacts(created), warning };
+        const warnings = [warning, await findDataWarning(parts, assigned, created, signals.step)];
+        return { kind: 'prepared', container: this.toFacts(created), warning: warnings.filter(Boolean).join('; ') };
       }
       case 'start': {
         if (container === undefined) return { kind: 'observed', container: undefined };
@@ -383,7 +397,7 @@ export class TaskRunner {
 
   /** The container does not run: whatever the network agent holds for an earlier run of it can go. */
   private detach(facts: ContainerFacts | undefined): void {
-    const isOver = phaseOf(facts) === 'ended' || isTerminal(this.current.state) || mustStop(this.desired);
+    const isOver = phaseOf(facts) === 'ended' || this.isOver;
     if (isOver && this.assigned.spec.container.files !== undefined) {
       this.cleanUp(() => this.parts.files.remove(this.taskId));
     }

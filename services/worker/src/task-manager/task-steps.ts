@@ -19,6 +19,12 @@ import type { OutputCapture } from '../logs/output-shipper.ts';
 import type { NetworkAgent, TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import { TASK_ID_LABEL, toContainerCreation, type WorkerIdentity } from './container-creation.ts';
+import {
+  anonymousVolumeWarning,
+  awaitEarlierWriters,
+  type LocalVolumeDependencies,
+  withKnownVolumes,
+} from './local-volumes.ts';
 import type { ImageDependencies } from './prepare-image.ts';
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';
 
@@ -30,7 +36,7 @@ interface TaskHooks {
 }
 
 /** The dependencies of a task step, shared by all tasks of the node. */
-export interface TaskStepDependencies extends ImageDependencies {
+export interface TaskStepDependencies extends ImageDependencies, Omit<LocalVolumeDependencies, 'engine'> {
   /** Without it, statuses have no warnings and no output of health checks. */
   readonly diagnostics?: Pick<EngineDiagnostics, 'lastProbeOutput' | 'volumeWarnings'> | undefined;
   readonly network: NetworkAgent;
@@ -79,7 +85,7 @@ export async function createContainer(parts: TaskStepDependencies, task: Task, s
   const networking = own === undefined ? await parts.network.prepareTask(task, signals.step) : networkingIn(own);
   const hostPorts = await parts.network.planHostPorts(task, signals.step);
   if (hostPorts.kind === 'refused') throw new EngineError('invalid', hostPorts.reason, 'terminal');
-  const planned = toContainerCreation(task, {
+  const asked = toContainerCreation(task, {
     networking,
     files: await writeFiles(parts, task, signals),
     volumeLocations,
@@ -89,6 +95,7 @@ export async function createContainer(parts: TaskStepDependencies, task: Task, s
     node: await parts.describeNode(signals.step),
     defaultLogDriver: parts.defaultLogDriver(),
   });
+  const planned = await withKnownVolumes(parts, asked, signals.step);
   const creation = parts.hooks === undefined ? planned : await parts.hooks.beforeCreate(planned);
   return await parts.changes.hold(signals.step, async () => {
     // Not cut short by a new order: the engine would go on by itself, and we would not know what it made.
@@ -101,6 +108,18 @@ export async function findWarning(parts: TaskStepDependencies, task: Task, signa
   if (parts.diagnostics === undefined || !task.spec.container.mounts.some(({ volume }) => volume)) return '';
   const { mounts } = fillInTemplates(task, fullTaskName(task), await parts.describeNode(signal));
   return (await parts.diagnostics.volumeWarnings(mounts, signal)).join('; ');
+}
+
+/** What the task's container keeps in volumes that end with it; empty when there is nothing of the kind. */
+export async function findDataWarning(
+  parts: TaskStepDependencies,
+  task: Task,
+  container: ContainerInspection | undefined,
+  signal: AbortSignal,
+): Promise<string> {
+  if (container?.volumeTargets === undefined) return '';
+  const { mounts } = fillInTemplates(task, fullTaskName(task), await parts.describeNode(signal));
+  return anonymousVolumeWarning(mounts, container.volumeTargets);
 }
 
 /** What the health check of an unhealthy container last printed. Never keeps the container from being stopped. */
@@ -145,6 +164,7 @@ export async function startContainer(
   signals: StepSignals,
 ): Promise<ContainerInspection | undefined> {
   if (container.status === 'created') {
+    await awaitEarlierWriters(parts, task, signals.step);
     // Here and not when it was created: then the task that it replaces may still have had them.
     const held = await parts.network.findHostPortConflict(task, signals.step);
     if (held !== undefined) throw new EngineError('conflict', held, 'terminal');

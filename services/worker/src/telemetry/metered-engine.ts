@@ -1,4 +1,4 @@
-import type { NodeDescription } from '@skep/contracts';
+import type { NodeDescription, VolumeOptions } from '@skep/contracts';
 import type {
   NetworkChange,
   ContainerCreation,
@@ -75,6 +75,10 @@ export class MeteredEngine implements ContainerEngine {
 
   inspectContainer(id: string, signal: AbortSignal): Promise<ContainerInspection | undefined> {
     return this.metrics.observe('inspect', () => this.engine.inspectContainer(id, signal));
+  }
+
+  inspectVolume(name: string, signal: AbortSignal): Promise<VolumeOptions | undefined> {
+    return this.metrics.observe('inspect', () => this.engine.inspectVolume(name, signal));
   }
 
   measureContainer(id: string, signal: AbortSignal): Promise<ContainerUsage | undefined> {

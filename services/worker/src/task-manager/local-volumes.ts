@@ -1,0 +1,100 @@
+import path from 'node:path';
+import type { KnownVolume, Mount, Task, VolumeOptions } from '@skep/contracts';
+import { hasDriverSettings, isLocalVolume, localVolumesOf, volumeRemedyWhenVanished } from '@skep/objects';
+import { type Clock, type ContainerCreation, type ContainerEngine, EngineError } from '@skep/ports';
+
+/** How often a waiting step checks its condition, which is in this process's memory. */
+const WAIT_POLL_MS = 50;
+
+export interface StoppingTask {
+  readonly task: Task;
+  /** False once the managers have forgotten it. */
+  readonly isAssigned: boolean;
+}
+
+export interface LocalVolumeDependencies {
+  readonly engine: Pick<ContainerEngine, 'inspectVolume'>;
+  readonly clock: Clock;
+  /** Undefined until a manager has said what it knows. */
+  readonly knownVolumes: () => readonly KnownVolume[] | undefined;
+  /** Tasks that should have stopped, and whose containers may still run. Undefined while that is not known. */
+  readonly stoppingTasks: () => readonly StoppingTask[] | undefined;
+}
+
+/**
+ * Checks the named volumes of a container that is about to be created, because the engine would silently create a
+ * missing one, empty and without options. Returns the creation with the options that the cluster has for them.
+ */
+export async function withKnownVolumes(
+  dependencies: LocalVolumeDependencies,
+  creation: ContainerCreation,
+  signal: AbortSignal,
+): Promise<ContainerCreation> {
+  if (!creation.spec.mounts.some(isLocalVolume)) return creation;
+  await until(dependencies.clock, () => dependencies.knownVolumes() !== undefined, signal);
+  const volumes = dependencies.knownVolumes() ?? [];
+  const mounts: Mount[] = [];
+  for (const mount of creation.spec.mounts) {
+    const known = volumes.find(({ name }) => isLocalVolume(mount) && name === mount.source);
+    const existing = known && (await dependencies.engine.inspectVolume(known.name, signal));
+    mounts.push(known === undefined ? mount : checkedMount(mount, known, existing));
+  }
+  return { ...creation, spec: { ...creation.spec, mounts } };
+}
+
+function checkedMount(mount: Mount, known: KnownVolume, existing: VolumeOptions | undefined): Mount {
+  const { name, mustExist, definition } = known;
+  if (mustExist && existing === undefined) {
+    const problem = `volume "${name}" has vanished from this node. ${volumeRemedyWhenVanished(name)}`;
+    throw new EngineError('not-found', problem, 'terminal');
+  }
+  if (definition === undefined || hasDriverSettings(mount.volume)) return mount;
+  if (existing !== undefined && !hasDriverSettings(existing) && hasDriverSettings(definition)) {
+    const problem =
+      `volume "${name}" was created with driver options, but this node has a plain volume of that name. ` +
+      `Remove that copy ("swarmctl volume rm --node NODE ${name}").`;
+    throw new EngineError('conflict', problem, 'terminal');
+  }
+  const { driver, driverOptions } = definition;
+  const labels = { ...definition.labels, ...mount.volume?.labels };
+  return { ...mount, volume: { ...definition, ...mount.volume, driver, driverOptions, labels } };
+}
+
+/**
+ * Waits until no predecessor can write to the task's volumes. The managers order the two, except where they have given
+ * up on the predecessor, because its node was down or its service was removed.
+ */
+export async function awaitEarlierWriters(
+  dependencies: LocalVolumeDependencies,
+  task: Task,
+  signal: AbortSignal,
+): Promise<void> {
+  const names = writtenVolumes(task);
+  if (names.length === 0) return;
+  const isEarlierWriter = ({ task: other, isAssigned }: StoppingTask): boolean =>
+    (!isAssigned || (other.serviceName === task.serviceName && other.slot === task.slot)) &&
+    writtenVolumes(other).some((name) => names.includes(name));
+  await until(dependencies.clock, () => dependencies.stoppingTasks()?.some(isEarlierWriter) === false, signal);
+}
+
+function writtenVolumes(task: Task): readonly string[] {
+  return localVolumesOf(task).flatMap(({ name, mount }) => (mount.readOnly ? [] : [name]));
+}
+
+/** The warning for the volumes that a container has only because its image declares them. Empty if there are none. */
+export function anonymousVolumeWarning(mounts: readonly Mount[], volumeTargets: readonly string[]): string {
+  const mounted = new Set(mounts.map(({ target }) => path.posix.resolve('/', target)));
+  const targets = volumeTargets.filter((target) => !mounted.has(path.posix.resolve('/', target)));
+  if (targets.length === 0) return '';
+  return (
+    `the image declares a volume at ${targets.join(', ')}, which has no named mount, so data there ends with the ` +
+    'task; mount a named volume at that path to keep it'
+  );
+}
+
+async function until(clock: Clock, isDone: () => boolean, signal: AbortSignal): Promise<void> {
+  while (!isDone()) {
+    await clock.sleep(WAIT_POLL_MS, signal);
+    signal.throwIfAborted();
+  }
+}
