@@ -17,6 +17,7 @@ import type {
   UsageMethods,
   Task,
   UpdateServiceRequest,
+  VolumePinsMethods,
   WatchResponse,
 } from '@skep/contracts';
 import { deepEqual, normaliseServiceSpec, resolveReplicas, sameTasksServe } from '@skep/objects';
@@ -89,6 +90,10 @@ export class FakeManager {
   /** What a test needs of the rarer methods. */
   operations: Partial<Pick<RpcHandlers<ControlMethods>, RareMethod>> = {};
   recovery: Partial<RpcHandlers<RecoveryMethods>> = {};
+  /** Without them it answers as a manager that predates local volumes. */
+  volumePins: Partial<RpcHandlers<VolumePinsMethods>> = {};
+  /** Sent with each write of a service. */
+  serviceWarnings: readonly string[] = [];
   /** What a subscription to logs is answered with; when it follows, it then stays open. */
   logResponses: readonly SubscribeLogsResponse[] = [];
   watchUsage: RpcHandlers<UsageMethods>['watchUsage'] = async () => undefined;
@@ -131,6 +136,7 @@ export class FakeManager {
     manager.server.addService<LogsMethods>('Logs', manager.logsHandlers(), allow);
     manager.server.addService<UsageMethods>('Usage', { watchUsage: (...call) => manager.watchUsage(...call) }, allow);
     manager.server.addService<RecoveryMethods>('Recovery', manager.recoveryHandlers(), allow);
+    manager.server.addService<VolumePinsMethods>('VolumePins', manager.volumePinHandlers(), allow);
     await manager.server.listenUnix(`${manager.directory}/manager.sock`);
     return manager;
   }
@@ -210,7 +216,7 @@ export class FakeManager {
         const { name } = spec.annotations;
         const isTaken = [...this.services.values()].some((service) => service.spec.annotations.name === name);
         if (isTaken) throw new RpcError('already-exists', `The name "${name}" is taken.`);
-        return { service: this.put(spec) };
+        return { service: this.put(spec), warnings: { items: this.serviceWarnings } };
       },
       getService: async ({ reference }) => {
         const service = byReference(reference);
@@ -224,7 +230,7 @@ export class FakeManager {
         const nextPageToken = index + 1 < all.length ? String(index + 1) : '';
         return { services: page, statuses: page.map(statusOf), nextPageToken };
       },
-      updateService: async (request) => this.update(request),
+      updateService: async (request) => ({ ...this.update(request), warnings: { items: this.serviceWarnings } }),
       removeService: async ({ reference }) => {
         const { id } = byReference(reference);
         this.services.delete(id);
@@ -347,6 +353,16 @@ export class FakeManager {
           await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
         }
       },
+    };
+  }
+
+  private volumePinHandlers(): RpcHandlers<VolumePinsMethods> {
+    const unused = () => Promise.reject(new RpcError('unimplemented', 'The test needs no such method.'));
+    return {
+      listLocalVolumes: (...call) => this.volumePins.listLocalVolumes?.(...call) ?? unused(),
+      releaseVolume: (...call) => this.volumePins.releaseVolume?.(...call) ?? unused(),
+      adoptVolume: (...call) => this.volumePins.adoptVolume?.(...call) ?? unused(),
+      removeVolumeCopy: (...call) => this.volumePins.removeVolumeCopy?.(...call) ?? unused(),
     };
   }
 

@@ -260,6 +260,34 @@ describe.skipIf(DOCKER === undefined || BUILDX === undefined)('images in the poo
     expect((await send('DELETE', '/images/made:1')).status).toBe(404);
   });
 
+  it('prunes no built image that a job or a rollback version names', async () => {
+    const labelled = async (name: string) => {
+      const context = contextOf({ Dockerfile: `FROM skep/web:1\nLABEL prune=named\nCOPY mark /mark\n`, mark: name });
+      await must(['build', '-t', name, context], { env: CLASSIC });
+      return idOf(name);
+    };
+    const [ofJob, former, current, spare] = [
+      await labelled('nightly:1'),
+      await labelled('idle:1'),
+      await labelled('idle:2'),
+      await labelled('spare:1'),
+    ];
+    await must(['tag', 'spare:1', 'spare:2']);
+    const service = (...args: string[]) => pool.cluster.mustSwarmctl(['service', ...args]);
+    await service('create', '-d', '--name=nightly', '--mode=replicated-job', '--schedule=30 3 1 1 *', 'nightly:1');
+    await service('create', '-d', '--name=idle', '--replicas=0', 'idle:1');
+    await service('update', '-d', '--image=idle:2', 'idle');
+    const prune = () => must(['image', 'prune', '-af', '--filter', 'label=prune=named']);
+    const report = await prune();
+    expect(report).toContain(spare);
+    expect(report).not.toContain('space: 0B');
+    expect(await holders(spare)).toEqual([]);
+    expect([await idOf('nightly:1'), await idOf('idle:1'), await idOf('idle:2')]).toEqual([ofJob, former, current]);
+    await service('rm', 'nightly', 'idle');
+    await prune();
+    expect([await holders(ofJob), await holders(former), await holders(current)]).toEqual([[], [], []]);
+  });
+
   it('removes an image from all nodes or from none', async () => {
     const id = await build('used:1', 'used');
     await must(['save', '-o', `${pool.configDirectory}/used.tar`, 'used:1']);

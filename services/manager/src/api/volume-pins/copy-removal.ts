@@ -7,6 +7,7 @@ import { placeOfPin } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import type { EnginePool } from '../../pool/engine-pool.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
+import { OPERATION_LABEL } from '../../volume-data/helpers/helper-spec.ts';
 import { findCopy, mustFindCopy, volumePath } from './node-copies.ts';
 import { changeablePin } from './pin-plans.ts';
 import { originOf } from './volume-listing.ts';
@@ -44,6 +45,10 @@ export async function removeCopy(
     const origin = changeablePin(view, caller, originOf(name, copy));
     const denial = volumeScopeDenial(view, caller, copy);
     if (denial !== undefined) throw new RpcError('permission-denied', denial);
+    const operationId = copy.Labels?.[OPERATION_LABEL];
+    if (operationId !== undefined && view.list('pin').some(({ operation }) => operation?.id === operationId)) {
+      throw new RpcError('failed-precondition', `A move or restore is using "${name}", and removes it when it ends.`);
+    }
     if (changeablePin(view, caller, name)?.nodeId !== node.id) return origin;
     throw new RpcError(
       'failed-precondition',

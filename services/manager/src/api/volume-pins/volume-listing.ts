@@ -7,6 +7,9 @@ import { placeOfPin, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
 const ANONYMOUS_NAME = /^[0-9a-f]{64}$/;
+/** A node's report has no labels, so what a move or a restore leaves on a silent node is known by its name alone. */
+const STAGING_NAME = /^skep-staging-\w+-\d+$/;
+const SET_ASIDE_NAME = /^(.+)\.before-\w{8}$/;
 const OPERATION_STATES = { move: 'moving', backup: 'backing-up', restore: 'restoring' } as const;
 
 export interface ListedVolume extends VolumeJson {
@@ -40,7 +43,7 @@ export function computeLocalVolumes(
   const copies = Map.groupBy(copiesIn(view, engines), ({ name, listed }) => originOf(name, listed));
   const mounts = view.list('container').flatMap((one) => one.spec.volumes.map((name) => ({ name, one })));
   const containers = Map.groupBy(mounts, ({ name }) => name);
-  const named = [...copies.keys()].filter((name) => !ANONYMOUS_NAME.test(name));
+  const named = [...copies.keys()].filter((name) => !ANONYMOUS_NAME.test(name) && !STAGING_NAME.test(name));
   return [...new Set([...view.list('pin').map(({ id }) => id), ...named])]
     .sort(compareText)
     .map((name) => ({
@@ -55,7 +58,7 @@ export function computeLocalVolumes(
 
 /** The volume whose data an engine's volume holds. */
 export function originOf(name: string, listed: VolumeJson | undefined): string {
-  return listed?.Labels?.[VOLUME_COPY_OF_LABEL] || name;
+  return (listed === undefined ? SET_ASIDE_NAME.exec(name)?.[1] : listed.Labels?.[VOLUME_COPY_OF_LABEL]) || name;
 }
 
 function copiesIn(view: StoreView, engines: EngineVolumes): readonly Copy[] {
