@@ -19,12 +19,25 @@ export async function followOperation(
   connection: Pick<Connection, 'volumeOperations'>,
   started: VolumeOperation,
   terminal: Terminal,
-  { quiet = false }: { readonly quiet?: boolean } = {},
+  options: { readonly quiet?: boolean } = {},
+): Promise<VolumeOperation> {
+  const ended = await awaitOperation(connection, started, terminal, options);
+  for (const note of ended.notes) printLine(terminal.err, note);
+  if (ended.state === 'succeeded') return ended;
+  const outcome = ended.state === 'failed' ? `failed. ${ended.error}` : 'was cancelled.';
+  throw new CliError('failed', `${subjectOf(ended)} ${outcome}`);
+}
+
+/** Returns the operation when it has ended, in whichever way. It asks again after a change of leader. */
+export function awaitOperation(
+  connection: Pick<Connection, 'volumeOperations'>,
+  started: VolumeOperation,
+  terminal: Terminal,
+  { quiet = false }: { readonly quiet?: boolean },
 ): Promise<VolumeOperation> {
   const [name = ''] = started.volumes;
-  const subject = `The ${started.kind} of volume "${started.volumes.join('", "')}"`;
   const display = quiet ? undefined : new OperationDisplay(terminal.err);
-  const ended = await terminal.interruptible(async (signal) => {
+  return terminal.interruptible(async (signal) => {
     for (let retries = 0; retries < RETRIES_MAX && !signal.aborted; retries += 1) {
       try {
         const updates = connection.volumeOperations.watchVolumeOperation({ name, operationId: started.id }, { signal });
@@ -40,14 +53,12 @@ export async function followOperation(
     }
     throw new CliError(
       signal.aborted ? 'not-converged' : 'unreachable',
-      `${signal.aborted ? 'Stopped waiting.' : 'The manager does not answer.'} ${subject} continues. ` +
+      `${signal.aborted ? 'Stopped waiting.' : 'The manager does not answer.'} ${subjectOf(started)} continues. ` +
         `Follow it with "swarmctl volume wait ${name}", or end it with "swarmctl volume cancel ${name}".`,
     );
   });
-  for (const note of ended.notes) printLine(terminal.err, note);
-  if (ended.state === 'succeeded') return ended;
-  throw new CliError(
-    'failed',
-    ended.state === 'failed' ? `${subject} failed. ${ended.error}` : `${subject} was cancelled.`,
-  );
+}
+
+function subjectOf({ kind, volumes }: VolumeOperation): string {
+  return `The ${kind} of volume${volumes.length === 1 ? '' : 's'} "${volumes.join('", "')}"`;
 }

@@ -1,7 +1,10 @@
 import type { Runnable } from '@skep/ports';
+import { MoveRunner } from './moves/move-runner.ts';
+import { runPass } from './moves/rsync-pass.ts';
+import { OperationController } from './operations/operation-controller.ts';
 import type { VolumeDataContext } from './volume-data-context.ts';
 
 /** The leader's loops that move volumes. */
-export function createMoveComponents(_context: VolumeDataContext): readonly Runnable[] {
-  return [];
+export function createMoveComponents(context: VolumeDataContext): readonly Runnable[] {
+  return [new OperationController(context, new MoveRunner(runPass))];
 }

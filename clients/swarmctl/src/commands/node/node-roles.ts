@@ -4,27 +4,29 @@ import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
-
-type Control = Connection['control'];
+import { listPinnedVolumes, warnOfStrandedVolumes } from './node-volumes.ts';
 
 /** `swarmctl node promote|demote|rm`. */
 export function addNodeRoles(node: Command, terminal: Terminal): void {
   addNodeCommand(node, terminal, {
     name: 'promote',
     description: 'Promote workers to managers; each node starts its manager process automatically',
-    act: (control, reference) => control.promoteNode({ reference }, READ),
+    act: ({ control }, reference) => control.promoteNode({ reference }, READ),
   });
   addNodeCommand(node, terminal, {
     name: 'demote',
     description: 'Demote managers to workers, unless the cluster would lose its quorum',
     // A leader that is demoted hands over first, and says so: the next one is asked.
-    act: (control, reference) => withFreshRead(() => control.demoteNode({ reference }, READ)),
+    act: ({ control }, reference) => withFreshRead(() => control.demoteNode({ reference }, READ)),
   });
   const remove = addNodeCommand(node, terminal, {
     name: 'rm',
     description: 'Remove nodes that are down, reschedule their tasks and revoke their certificates',
-    act: (control, reference, { force }) =>
-      withFreshRead(() => control.removeNode({ reference, force: force === true }, READ)),
+    act: async (connection, reference, { force }) => {
+      const before = await listPinnedVolumes(connection);
+      await withFreshRead(() => connection.control.removeNode({ reference, force: force === true }, READ));
+      if (before.length > 0) warnOfStrandedVolumes(terminal, before, await listPinnedVolumes(connection));
+    },
   });
   remove.alias('remove').option('-f, --force', 'Also remove managers and nodes that are up');
 }
@@ -32,17 +34,17 @@ export function addNodeRoles(node: Command, terminal: Terminal): void {
 interface NodeCommand {
   readonly name: string;
   readonly description: string;
-  readonly act: (control: Control, reference: string, flags: { readonly force?: boolean }) => Promise<unknown>;
+  readonly act: (connection: Connection, reference: string, flags: { readonly force?: boolean }) => Promise<unknown>;
 }
 
 function addNodeCommand(parent: Command, terminal: Terminal, { name, description, act }: NodeCommand): Command {
   const command = parent.command(name).description(description).argument('<node...>', 'Node hostnames or IDs');
   addHostFlag(command);
   command.action(async (references: readonly string[], flags: { readonly force?: boolean }) => {
-    await withConnection(addressFor(command, terminal), async ({ control }) => {
+    await withConnection(addressFor(command, terminal), async (connection) => {
       // One after the other: whether one more may go depends on those that went.
       for (const reference of references) {
-        await act(control, reference, flags);
+        await act(connection, reference, flags);
         printLine(terminal.out, reference);
       }
     });

@@ -18,6 +18,7 @@ import { addTaskListFlags, checkTaskListFlags, printTasks, type TaskListFlags } 
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { addImageCollectionFlags, changeImageCollection } from '../cluster/cluster-update.ts';
+import { listPinnedVolumes, moveVolumesAway, warnOfWaitingVolumes } from './node-volumes.ts';
 import { addNodeRoles } from './node-roles.ts';
 
 const AVAILABILITIES: readonly NodeAvailability[] = ['active', 'pause', 'drain'];
@@ -109,6 +110,7 @@ function addNodeUpdate(parent: Command, terminal: Terminal): void {
       '--drain-deadline <duration>',
       'Time allowed for a drain; until then, each task stays until its replacement is prepared',
     )
+    .option('--move-volumes', 'Before a drain, move each volume that is pinned to the node to another one')
     .addOption(repeatable('--label-add <NAME=VALUE>', 'Add or update a label'))
     .addOption(repeatable('--label-rm <NAME>', 'Remove a label'));
   addImageCollectionFlags(command);
@@ -119,17 +121,24 @@ function addNodeUpdate(parent: Command, terminal: Terminal): void {
 Examples:
   swarmctl node update --label-add disk=ssd --label-add zone=a worker-1
   swarmctl node update --availability drain worker-2
-  swarmctl node update --availability drain --drain-deadline 10m worker-2`,
+  swarmctl node update --availability drain --drain-deadline 10m worker-2
+  swarmctl node update --availability drain --move-volumes worker-2`,
   );
   command.action(async (reference: string, flags: Readonly<Record<string, unknown>>) => {
     const reader = new FlagReader(flags, 'update');
     const availability = reader.choice('availability', AVAILABILITIES);
     const role = reader.choice('role', ['manager', 'worker']);
     const add = reader.list('label-add').map((text) => accept('label-add', text, parsePair(text)));
-    const change = { availability, add, remove: reader.list('label-rm'), flags: reader };
+    const deadlineMs = reader.durationMs('drain-deadline');
+    const change = { availability, deadlineMs, add, remove: reader.list('label-rm'), flags: reader };
+    const movesVolumes = flags['moveVolumes'] === true;
     await withConnection(addressFor(command, terminal), async (connection) => {
       const { control } = connection;
-      const { id, spec } = await updateNode(connection, reference, change);
+      const before = await (movesVolumes
+        ? drainWithVolumes(connection, reference, change, terminal)
+        : updateNode(connection, reference, change));
+      const { id, spec } = before;
+      if (availability === 'drain') warnOfWaitingVolumes(terminal, await listPinnedVolumes(connection), before);
       warn(terminal, ...unmatchedLabels(spec.labels, change.remove, `node ${reference}`));
       // The role changes last: a manager that demotes itself answers no further call.
       if (role === 'manager') await control.promoteNode({ reference: id }, READ);
@@ -141,10 +150,31 @@ Examples:
 
 interface NodeChange {
   readonly availability: NodeAvailability | undefined;
+  readonly deadlineMs: number | undefined;
   readonly add: readonly (readonly [name: string, value: string])[];
   readonly remove: readonly string[];
   /** For what is said of images. */
   readonly flags: FlagReader;
+}
+
+/** The drain comes last, so that services run while their volumes are copied. Returns the node as it was before. */
+async function drainWithVolumes(
+  connection: Connection,
+  reference: string,
+  change: NodeChange,
+  terminal: Terminal,
+): Promise<Node> {
+  const { node } = await connection.control.getNode({ reference }, READ);
+  if ((change.availability ?? node.spec.availability) !== 'drain') {
+    throw new CliError('usage', '--move-volumes only applies to a drained node. Add --availability drain.');
+  }
+  // This also finds invalid flags and missing rights before any volume has moved.
+  await updateNode(connection, node.id, { ...change, availability: undefined, deadlineMs: undefined });
+  await moveVolumesAway(connection, node, terminal);
+  await updateNode(connection, node.id, change);
+  // A task may have been placed there with a new volume meanwhile.
+  await moveVolumesAway(connection, { ...node, spec: { ...node.spec, availability: 'drain' } }, terminal);
+  return node;
 }
 
 /** Returns the node as it was before the change. */
@@ -153,7 +183,7 @@ function updateNode({ control }: Connection, reference: string, change: NodeChan
     const { node } = await control.getNode({ reference }, READ);
     const { drainDeadlineMs: deadlineBefore, ...rest } = node.spec;
     const availability = change.availability ?? rest.availability;
-    const deadlineMs = change.flags.durationMs('drain-deadline');
+    const { deadlineMs } = change;
     if (deadlineMs !== undefined && availability !== 'drain') {
       throw new CliError('usage', '--drain-deadline only applies to a drained node. Add --availability drain.');
     }

@@ -1,5 +1,87 @@
+import type { VolumeOperation } from '@skep/contracts';
 import type { Command } from 'commander';
-import type { Terminal } from '../../cli/terminal.ts';
+import { CliError } from '../../cli/cli-error.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { type Connection, withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { READ } from '../../client/listing.ts';
+import { awaitOperation, followOperation } from '../../wait/volume-operation.ts';
 
-/** The commands for moving volumes. */
-export function addVolumeMove(_parent: Command, _terminal: Terminal): void {}
+interface WaitFlags {
+  readonly detach?: boolean;
+  readonly quiet?: boolean;
+}
+
+/** `swarmctl volume move|wait|cancel` */
+export function addVolumeMove(parent: Command, terminal: Terminal): void {
+  addMove(parent, terminal);
+  addWait(parent, terminal);
+  addCancel(parent, terminal);
+}
+
+function addMove(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('move')
+    .description('Move a pinned volume and its tasks to another node; the old copy is kept')
+    .argument('<volume>', 'Volume name')
+    .argument('<node>', 'Node hostname or ID')
+    .option('-d, --detach', 'Exit without waiting for the move')
+    .option('-q, --quiet', 'Do not show progress');
+  addHostFlag(command);
+  command.addHelpText(
+    'after',
+    `
+The volume is copied while its services run. They are stopped only while the last changes are copied and verified.
+Volumes that a service mounts together move together. Both nodes need rsync.
+
+Examples:
+  swarmctl volume move notes_db worker-2`,
+  );
+  command.action(async (name: string, node: string, flags: WaitFlags) => {
+    if (node === '') throw new CliError('usage', 'No node was specified. Give its hostname or ID.');
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const { operation } = await connection.volumeOperations.moveVolume({ name, node }, READ);
+      if (flags.detach !== true) await followOperation(connection, operation, terminal, flags);
+      for (const volume of operation.volumes) printLine(terminal.out, volume);
+    });
+  });
+}
+
+function addWait(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('wait')
+    .description("Wait for a volume's latest move, backup or restore, and fail unless it succeeded")
+    .argument('<volume>', 'Volume name')
+    .option('-q, --quiet', 'Do not show progress');
+  addHostFlag(command);
+  command.action(async (name: string, flags: WaitFlags) => {
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      await followOperation(connection, await latestOperation(connection, name), terminal, flags);
+      printLine(terminal.out, name);
+    });
+  });
+}
+
+function addCancel(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('cancel')
+    .description("Cancel a volume's move, backup or restore; its data stays as it was")
+    .argument('<volume>', 'Volume name');
+  addHostFlag(command);
+  command.action(async (name: string) => {
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const { operation } = await connection.volumeOperations.cancelVolumeOperation({ name }, READ);
+      const { state, kind } = await awaitOperation(connection, operation, terminal, { quiet: true });
+      if (state === 'succeeded') throw new CliError('failed', `The ${kind} of volume "${name}" had already finished.`);
+      printLine(terminal.out, name);
+    });
+  });
+}
+
+async function latestOperation({ volumeOperations }: Connection, name: string): Promise<VolumeOperation> {
+  const signal = AbortSignal.timeout(READ.deadlineMs);
+  for await (const { operation } of volumeOperations.watchVolumeOperation({ name, operationId: '' }, { signal })) {
+    return operation;
+  }
+  throw new CliError('unreachable', 'The manager closed the connection without an answer. Try again.');
+}

@@ -5,6 +5,7 @@ import { isCancellable, operationsOf, pinsOf, writePins } from '../../volume-dat
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
+import { planMove } from './move-plan.ts';
 import { resolvePin } from './resolve-pin.ts';
 
 const WATCH_PERIOD_MS = 100;
@@ -13,9 +14,14 @@ export function volumeOperationHandlers(
   access: StoreAccess,
   dependencies: ControlDependencies & VolumeDataDependencies,
 ): RpcHandlers<VolumeOperationsMethods> {
-  const { store, clock, guard, volumeProgress } = dependencies;
+  const { store, clock, random, selfNodeId, guard, volumeProgress } = dependencies;
   return {
-    moveVolume: () => Promise.reject(new RpcError('unimplemented', 'Not implemented.')),
+    moveVolume: (request, context) => {
+      const facts = { id: random.objectId(), nowMs: clock.wallTimeMs(), selfNodeId };
+      return access.write(context, (view) =>
+        planMove(view, request, { ...facts, principal: guard.principalOf(context) }),
+      );
+    },
 
     watchVolumeOperation: async ({ name, operationId }, context, out) => {
       await access.read(context);

@@ -1,0 +1,81 @@
+import type { LocalVolume, Node } from '@skep/contracts';
+import { isOnNodeDisk, volumeRemedy } from '@skep/objects';
+import { CliError, failedWith, isFailedCall } from '../../cli/cli-error.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
+import type { Connection } from '../../client/connection.ts';
+import { nodeName, READ } from '../../client/listing.ts';
+import { followOperation } from '../../wait/volume-operation.ts';
+
+/** For warnings only, so a manager that is too old or does not answer counts as having none. */
+export async function listPinnedVolumes(connection: Connection): Promise<readonly LocalVolume[]> {
+  try {
+    return await mustListPinnedVolumes(connection);
+  } catch (error) {
+    if (isFailedCall(error)) return [];
+    throw error;
+  }
+}
+
+/** Names the volumes that stay on a drained node. */
+export function warnOfWaitingVolumes(terminal: Terminal, volumes: readonly LocalVolume[], node: Node): void {
+  for (const volume of volumes.filter(({ nodeId }) => nodeId === node.id)) {
+    const remedy = volumeRemedy(volume.name, volume.state === 'node-down' ? 'unreachable' : 'reachable');
+    warn(terminal, `The volume "${volume.name}" stays on node ${nodeName(node)}${consequenceOf(volume)}. ${remedy}`);
+  }
+}
+
+/** Names the volumes whose node was removed between two listings. */
+export function warnOfStrandedVolumes(
+  terminal: Terminal,
+  before: readonly LocalVolume[],
+  after: readonly LocalVolume[],
+): void {
+  const isStranded = ({ state }: LocalVolume): boolean => state === 'node-removed';
+  const known = new Set(before.filter(isStranded).map(({ name }) => name));
+  for (const volume of after.filter((one) => isStranded(one) && !known.has(one.name))) {
+    const place = `The volume "${volume.name}" is on the removed node ${volume.hostname}`;
+    warn(terminal, `${place}${consequenceOf(volume)}. ${volumeRemedy(volume.name, 'removed')}`);
+  }
+}
+
+/** Moves the node's volumes one after the other. Throws CliError, after trying all, if any is left. */
+export async function moveVolumesAway(connection: Connection, node: Node, terminal: Terminal): Promise<void> {
+  const handled = new Set<string>();
+  const problems: string[] = [];
+  for (const { name, nodeId } of await mustListPinnedVolumes(connection)) {
+    if (nodeId !== node.id || handled.has(name)) continue;
+    try {
+      const { operation } = await connection.volumeOperations.moveVolume({ name, node: '' }, READ);
+      for (const volume of operation.volumes) handled.add(volume);
+      const { node: target } = await connection.control.getNode({ reference: operation.targetNodeId }, READ);
+      printLine(terminal.err, `Moving ${operation.volumes.join(', ')} to node ${nodeName(target)}`);
+      await followOperation(connection, operation, terminal);
+    } catch (error) {
+      const isAboutVolume =
+        error instanceof CliError ? error.code === 'failed' : failedWith(error, 'failed-precondition');
+      if (!isAboutVolume) throw error;
+      problems.push((error as Error).message);
+    }
+  }
+  if (problems.length === 0) return;
+  const result =
+    node.spec.availability === 'drain'
+      ? `Node ${nodeName(node)} is drained, but these volumes are still there, and their tasks wait.`
+      : `Node ${nodeName(node)} was not drained, so that these volumes' tasks keep running. ` +
+        'To drain it anyway, leave out --move-volumes.';
+  throw new CliError('failed', [...new Set(problems), result].join('\n'));
+}
+
+/** The volumes whose data is on one node. */
+async function mustListPinnedVolumes({ volumePins }: Connection): Promise<readonly LocalVolume[]> {
+  const { volumes } = await volumePins.listLocalVolumes({ names: [], withSizes: false }, READ);
+  return volumes.filter(
+    ({ nodeId, driver, driverOptions, labels }) =>
+      nodeId !== '' && isOnNodeDisk({ driver, driverOptions, labels, noCopy: false, subpath: '' }),
+  );
+}
+
+function consequenceOf({ services }: LocalVolume): string {
+  return services.length === 0 ? '' : `, so the tasks of ${services.join(', ')} that mount it wait`;
+}

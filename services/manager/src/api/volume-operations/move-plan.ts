@@ -1,0 +1,36 @@
+import type { Principal } from '@skep/access';
+import type { MoveVolumeRequest, MoveVolumeResponse } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
+import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { computeMove } from '../../volume-data/moves/compute-move.ts';
+import { startOperation } from '../../volume-data/operations/operation-records.ts';
+import { resolveNode } from '../base/references.ts';
+import type { WritePlan } from '../base/store-access.ts';
+import { resolvePin } from './resolve-pin.ts';
+
+interface MoveFacts {
+  readonly principal: Principal;
+  readonly id: string;
+  readonly nowMs: number;
+  readonly selfNodeId: string;
+}
+
+/** The change that starts a move. Throws RpcError if the volume cannot move. */
+export function planMove(
+  view: StoreView,
+  { name, node }: MoveVolumeRequest,
+  { principal, id, nowMs, selfNodeId }: MoveFacts,
+): WritePlan<MoveVolumeResponse> {
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) {
+    throw new RpcError(
+      'failed-precondition',
+      'Cannot move a volume: a manager runs a version without volume moves. Upgrade every manager.',
+    );
+  }
+  const pin = resolvePin(view, principal, name);
+  const decision = computeMove(view, pin, node === '' ? undefined : resolveNode(view, node, selfNodeId));
+  if (decision.kind === 'refused') throw new RpcError('failed-precondition', decision.problem);
+  const { pins, targetNodeId } = decision;
+  const { operation, change } = startOperation(pins, { id, kind: 'move', nowMs, targetNodeId });
+  return { kind: 'change', change, result: () => ({ operation }) };
+}

@@ -1,0 +1,58 @@
+import type { Node, VolumePin } from '@skep/contracts';
+import { isJob, isOnNodeDisk } from '@skep/objects';
+import { placeContainer, placeOfPin, volumesBoundTogether } from '@skep/scheduling';
+import type { StoreView } from '@skep/store';
+import { followersOf, sourceRefusal, standaloneRefusal, targetRefusal } from './move-refusals.ts';
+
+export type MoveDecision =
+  | { readonly kind: 'move'; readonly pins: readonly VolumePin[]; readonly targetNodeId: string }
+  | { readonly kind: 'refused'; readonly problem: string };
+
+/** Which volumes move with a pinned one, and where to. Without `wanted`, the placement strategy chooses. */
+export function computeMove(view: StoreView, pin: VolumePin, wanted: Node | undefined): MoveDecision {
+  const refuse = (problem: string): MoveDecision => ({ kind: 'refused', problem });
+  const pins = volumesBoundTogether(view, pin.id)
+    .flatMap((name) => view.get('pin', name) ?? [])
+    .filter(({ id, nodeId, definition }) => id === pin.id || (nodeId === pin.nodeId && isOnNodeDisk(definition)));
+  const volumes = pins.map(({ id }) => id);
+  if (wanted?.id === pin.nodeId) {
+    return refuse(`The volume "${pin.id}" is already on node ${placeOfPin(view, pin)}. Choose another node.`);
+  }
+  const refusal =
+    [pin, ...pins].map((one) => sourceRefusal(view, one)).find((problem) => problem !== undefined) ??
+    standaloneRefusal(view, volumes) ??
+    (wanted && targetRefusal(view, volumes, wanted));
+  if (refusal !== undefined) return refuse(refusal);
+  const others = view.list('node').filter(({ id }) => id !== pin.nodeId);
+  const suitable = wanted ? [wanted] : others.filter((node) => targetRefusal(view, volumes, node) === undefined);
+  const placement = placeFollowers(view, volumes, {
+    nodeIds: suitable.map(({ id }) => id),
+    reason: wanted ? 'be the one that was named' : "be another node, and meet the services' constraints",
+  });
+  if (placement.kind === 'placed') return { kind: 'move', pins, targetNodeId: placement.nodeId };
+  const subject = wanted ? `Node ${wanted.description?.hostname || wanted.id} cannot` : 'No other node can';
+  const remedy = 'Make room on a node, add one, or update the services.';
+  return refuse(`${subject} take the volume "${pin.id}" and its services: ${placement.problem}. ${remedy}`);
+}
+
+/** Places one task of each service together, as if they were a single container. */
+function placeFollowers(
+  view: StoreView,
+  volumes: readonly string[],
+  requirement: { readonly nodeIds: readonly string[]; readonly reason: string },
+): ReturnType<typeof placeContainer> {
+  const tasks = followersOf(view, volumes).flatMap(({ spec }) => (isJob(spec.mode) ? [] : [spec.task]));
+  const reserved = (key: 'nanoCpus' | 'memoryBytes'): number =>
+    tasks.reduce((sum, { resources }) => sum + (resources?.reservations?.[key] ?? 0), 0);
+  return placeContainer(view, {
+    nanoCpus: reserved('nanoCpus'),
+    memoryBytes: reserved('memoryBytes'),
+    constraints: [],
+    requirements: [requirement],
+    networkIds: tasks.flatMap(({ networks }) => networks.map(({ target }) => target)),
+    platforms: [],
+    logDriver: '',
+    volumeDrivers: [],
+    preferredNodeIds: [],
+  });
+}
