@@ -8,6 +8,7 @@ import { AuditLog, type AuditLogOptions } from '../src/audit/audit-log.ts';
 import type { ControlDependencies } from '../src/api/base/control-dependencies.ts';
 import { createControlHandlers } from '../src/api/control-handlers.ts';
 import { createOperatorApi, type OperatorApi, type OperatorApiDependencies } from '../src/api/operator-api.ts';
+import { EnginePool } from '../src/pool/engine-pool.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';
 import { silentLogger } from './silent-logger.ts';
 
@@ -163,6 +164,7 @@ export function operatorApiOf(
     findRedisProblem: async () => undefined,
     volumeDenial: async () => undefined,
     engines: { inspect: async () => ({ kind: 'silent' }) },
+    pool: new EnginePool({ selfNodeId: '', nodes: () => [], dial: () => Promise.reject(new Error('no engine')) }),
     isNetworkApplied: () => true,
     ...overrides,
   });

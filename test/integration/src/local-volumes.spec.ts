@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { eventually, releasedProgram } from '@skep/testing';
+import { eventually, releasedProgram, runCommand } from '@skep/testing';
 import { afterAll, describe, expect, it } from 'vitest';
-import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { clusterForFile, containerOf, DEADLINE_MS, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
 
 const fixture = clusterForFile('it-localvol', { managers: 1, workers: 2 });
 const directory = mkdtempSync(`${tmpdir()}/skep-local-volumes-`);
@@ -58,7 +58,46 @@ volumes: { data: {}, cache: {} }
     expect(listed).toMatch(new RegExp(`shop_data +${home.name} +pinned +4KiB +shop_db +- +never`));
     expect(listed).toMatch(/shop_cache +w1, w2 +unpinned +0B +shop_web/);
     expect(await must('volume', 'ls', '-q')).toBe('');
+    const socket = fixture.cluster.node('m1').dockerApiSocketPath;
+    const curl = async (path, ...args) =>
+      JSON.parse(
+        (
+          await runCommand(['curl', '-sS', '--unix-socket', socket, ...args, `http://d${path}`], {
+            timeoutMs: DEADLINE_MS,
+          })
+        ).stdout,
+      );
+    const { Spec, Version } = await curl('/services/shop_web');
+    const { Warnings } = await curl(
+      `/services/shop_web/update?version=${Version.Index}`,
+      '--json',
+      JSON.stringify(Spec),
+    );
+    expect(Warnings).toEqual([expect.stringContaining('each node has its own copy')]);
     await must('service', 'rm', 'shop_web');
+  });
+
+  it("warn once of an image's volume without a mount, whether or not the manager could see the image", async () => {
+    const [task] = await fixture.running('shop_db', 1);
+    const commit = new URLSearchParams({
+      container: containerOf(task),
+      repo: 'stateful',
+      changes: 'VOLUME /state',
+      pause: '0',
+    });
+    await home.host.engine.json('POST', `/commit?${commit.toString()}`, {});
+    const flags = [
+      '--no-resolve-image',
+      '--stop-grace-period=0s',
+      '--update-monitor=1s',
+      `--constraint=node.hostname==${home.name}`,
+    ];
+    const created = await swarmctl('service', 'create', '--name=lossy', ...flags, 'stateful');
+    // This update changes neither the image nor the mounts, so only the task's node warns.
+    const updated = await swarmctl('service', 'update', '--force', 'lossy');
+    for (const { stderr } of [created, updated])
+      expect(stderr.match(/declares a volume at \/state/g), stderr).toHaveLength(1);
+    await must('service', 'rm', 'lossy');
   });
 
   it('keep the data that is in use', async () => {

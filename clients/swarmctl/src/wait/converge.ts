@@ -16,6 +16,7 @@ import { listNodes, listTasks, READ } from '../client/listing.ts';
 import { describeState, type ProgressDisplay } from '../output/progress.ts';
 import { withoutDigest } from '../output/service-rows.ts';
 import { EARLY_EXITS_MAX, TaskMonitor } from './task-monitor.ts';
+import { TaskWarnings } from './task-warnings.ts';
 
 /** The least time that a changed service must stay settled, however short its monitor period is. */
 export const STABLE_MS = 1_000;
@@ -40,6 +41,8 @@ export interface ConvergeOptions {
   readonly needsRollout: boolean;
   readonly wallTimeMs: () => number;
   readonly display: ProgressDisplay;
+  /** Warnings that the command has printed, and that tasks need not repeat. */
+  readonly printedWarnings?: readonly string[];
   /** The run of a job to wait for; absent: that of the spec given. */
   readonly iteration?: number;
   /** Ends the waiting; the service goes on. */
@@ -67,6 +70,7 @@ class Waiting {
   private readonly changes: Changes;
   private readonly meter = new MovementMeter();
   private readonly monitor: TaskMonitor;
+  private readonly warnings: TaskWarnings;
   private isMonitoringAnnounced = false;
   /** Why the managers rolled back: the status drops the reason when the rollback completes. */
   private rollbackReason: string | undefined;
@@ -84,6 +88,7 @@ class Waiting {
     this.changes = changes;
     this.specVersion = service.specVersion;
     this.monitor = new TaskMonitor(options.wallTimeMs);
+    this.warnings = new TaskWarnings(nameOf(service), options.printedWarnings ?? []);
   }
 
   async run(): Promise<void> {
@@ -112,6 +117,8 @@ class Waiting {
       this.specVersion = service.specVersion;
       this.meter.reset();
     }
+    // At once, because the service may never converge. An older task's warning may be what this update fixes.
+    this.noteWarnings(snapshot.tasks.filter(({ specVersion }) => specVersion === service.specVersion));
     if (isJob(service.spec.mode)) return this.lookAtJob(snapshot, nowMs);
     const progress = measureProgress(snapshot);
     this.progress = progress;
@@ -126,10 +133,10 @@ class Waiting {
     return true;
   }
 
-  /** What a node could not apply to a task that runs all the same. */
+  /** What a node has to say about a task that runs all the same. */
   private noteWarnings(tasks: readonly Task[]): void {
-    const current = tasks.filter(({ desiredState }) => desiredState === 'running');
-    for (const warning of new Set(current.flatMap(({ status }) => status.warning || []))) {
+    const current = tasks.filter(({ desiredState }) => desiredState === 'running' || desiredState === 'complete');
+    for (const warning of this.warnings.newIn(current)) {
       this.options.display.note(`${nameOf(this.service)}: warning: ${warning}`);
     }
   }

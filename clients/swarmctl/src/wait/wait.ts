@@ -7,6 +7,7 @@ import { escapeLine } from '../cli/escape.ts';
 import { progressDisplay } from '../output/progress.ts';
 import { accept } from '../spec/flag-reader.ts';
 import type { Terminal } from '../cli/terminal.ts';
+import { printedWarnings } from '../cli/warning.ts';
 
 /** The flags of `addProgressFlags`. */
 export interface ProgressFlags {
@@ -66,7 +67,11 @@ export async function waitForAll(
         const display = progressDisplay(terminal.err, { quiet: options.quiet, prefix });
         const { stallMs } = options;
         const wanted = { stallMs, stableMs, needsRollout, display, interrupted, ...present('iteration', iteration) };
-        return converge(connection, service, { ...wanted, wallTimeMs: () => terminal.now() });
+        return converge(connection, service, {
+          ...wanted,
+          printedWarnings: printedWarnings(terminal),
+          wallTimeMs: () => terminal.now(),
+        });
       }),
     ),
   );

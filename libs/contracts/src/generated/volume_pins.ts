@@ -90,7 +90,7 @@ export interface ReleaseVolumeRequest {
 }
 
 export interface ReleaseVolumeResponse {
-  /** The node that it was pinned to. Empty if it had been released already. */
+  /** The node that it was pinned to, or without a pin those with a copy. Empty if it had been released already. */
   readonly formerHostname: string;
 }
 

@@ -3,6 +3,7 @@ import type { ListLocalVolumesRequest, ListLocalVolumesResponse, LocalVolume } f
 import { DockerError } from '@skep/docker-api';
 import type { StoreView } from '@skep/store';
 import type { EnginePool } from '../../pool/engine-pool.ts';
+import { volumeUsage } from '../../pool/engine-volumes.ts';
 import { computeLocalVolumes, type ListedVolume } from './volume-listing.ts';
 
 /** An engine walks all of its volumes' directories to measure one. */
@@ -45,26 +46,22 @@ async function measured(
   );
   const { answers } = await pool.askAll(
     async (engine, within) => {
-      if (!nodeIds.has(engine.nodeId)) return [];
-      const request = { path: '/system/df', query: { type: 'volume' }, apiMinor: 47, signal: within };
       // An old engine refuses a second measurement while one is running.
-      return (await engine.json<VolumeList>(request).catch(unmeasured)).Volumes ?? [];
+      return nodeIds.has(engine.nodeId) ? volumeUsage(engine, within).catch(unmeasured) : undefined;
     },
     AbortSignal.any([signal, AbortSignal.timeout(SIZE_DEADLINE_MS)]),
   );
-  const sizes = new Map(
-    answers.flatMap(({ engine, value }) => value.map((one) => [`${engine.nodeId}/${one.Name}`, one.UsageData?.Size])),
-  );
+  const usage = new Map(answers.map(({ engine, value }) => [engine.nodeId, value]));
   return volumes.map((volume) => ({
     ...volume,
     copies: volume.copies.map((copy) => {
-      const sizeBytes = sizes.get(`${copy.nodeId}/${copy.name}`) ?? -1;
+      const sizeBytes = usage.get(copy.nodeId)?.get(copy.name)?.Size ?? -1;
       return sizeBytes < 0 ? copy : { ...copy, sizeBytes };
     }),
   }));
 }
 
-function unmeasured(error: unknown): VolumeList {
-  if (error instanceof DockerError) return { Volumes: null };
+function unmeasured(error: unknown): undefined {
+  if (error instanceof DockerError) return undefined;
   throw error;
 }

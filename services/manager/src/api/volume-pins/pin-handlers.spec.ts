@@ -35,7 +35,10 @@ function cluster({
       status: { state: down.includes(hostname) ? 'down' : 'ready' },
     }),
   );
-  const pins = pin === null ? [] : [{ id: 'db', meta: META, nodeId: anId('w1'), unused: false, created: true, ...pin }];
+  const pins =
+    pin === null
+      ? []
+      : [{ id: 'db', meta: META, nodeId: anId('w1'), hostname: 'w1', unused: false, created: true, ...pin }];
   store.seed(
     { action: 'update', kind: 'cluster', object: aCluster({ featureLevel: level }) },
     ...[...nodes.map((one) => ['node', one]), ...pins.map((one) => ['pin', one]), ...objects].map(([kind, object]) => ({
@@ -51,6 +54,7 @@ function cluster({
     engine.json = async ({ method, path }) => {
       if (method === 'DELETE') return void deleted.push(`${engine.name}${path}`);
       if (path === '/volumes') return { Volumes: volumes };
+      if (path === '/images/postgres%3A17/json') return { Config: { Volumes: { '/db/': {}, '/wal': {} } } };
       if (path === '/containers/json') return containers;
       if (path === '/system/df' && engine.name === 'w2') throw new DockerError(409, 'already running');
       if (path === '/system/df') return { Volumes: volumes.map((one) => ({ ...one, UsageData: { Size: 7 } })) };
@@ -88,6 +92,16 @@ describe('the list of local volumes', () => {
     ]);
   });
 
+  it('calls no copy stale that replicas still use', async () => {
+    const replicas = { ...service({}, { annotations: { name: 'cache' }, mode: { replicas: 2 } }), id: anId('cache') };
+    const objects = [
+      ['service', service()],
+      ['service', replicas],
+    ];
+    const [db] = await cluster({ pin: { perNode: true }, objects }).list();
+    expect(db).toMatchObject({ state: 'pinned', copies: [{ stale: false }, { stale: false }] });
+  });
+
   it("takes a down node's copies from its last report", async () => {
     const [db] = await cluster({ down: ['w1'], w1: [volume('db'), volume('db.before-12345678')] }).list();
     expect(db.copies.map(({ confirmed }) => confirmed)).toEqual([false, false, true]);
@@ -95,6 +109,7 @@ describe('the list of local volumes', () => {
 
   it.each([
     ['unpinned', { pin: null }],
+    ['unpinned', { pin: { definition: { ...PLAIN, driverOptions: { type: 'nfs' } } } }],
     ['released', { pin: { nodeId: '' } }],
     ['missing', { w1: [] }],
     ['pinned', { w1: [], pin: { created: undefined } }],
@@ -145,6 +160,14 @@ describe('releasing and adopting', () => {
     expect(await adopt('w2')).toEqual(OK);
     expect(pin()).toMatchObject({ nodeId: anId('w2'), hostname: 'w2', created: true });
     expect(deleted).toEqual([]);
+  });
+
+  it('release a volume that has copies but no pin, unless one is in use', async () => {
+    expect(await cluster({ pin: null, objects: running }).release()).toEqual(refused('in use by task'));
+    expect((await cluster({ pin: null, w1: [], w2: [] }).release()).code).toBe('not-found');
+    const { release, pin } = cluster({ pin: null });
+    expect(await release()).toEqual(OK);
+    expect(pin().nodeId).toBe('');
   });
 
   it('adopt only what the engine has, and what the caller may mount', async () => {
@@ -223,6 +246,7 @@ describe('the warnings of a service', () => {
       { ...three, ...startFirst },
       'both write',
     ],
+    ['replicas that ignore a pin', { perNode: true }, {}, three, 'each node has its own copy'],
     ['one replica', {}, {}, {}, undefined],
     ['replicas that chose the pin', {}, pinned('true'), three, undefined],
     ['replicas that chose copies', {}, pinned('false'), three, undefined],
@@ -232,5 +256,11 @@ describe('the warnings of a service', () => {
   ])('%s', async (_, pin, mount, spec, text) => {
     const { warnings } = await cluster({ pin }).api.Control.createService({ spec: service(mount, spec).spec }, call);
     expect(warnings?.items).toEqual(text && [expect.stringContaining(text)]);
+  });
+
+  it("names an image's volume without a mount, if an engine has the image", async () => {
+    const { spec } = aService({ spec: { task: { container: { image: 'postgres:17', mounts: [MOUNT] } } } });
+    const { warnings } = await cluster().api.Control.createService({ spec }, call);
+    expect(warnings.items).toEqual([expect.stringContaining('declares a volume at /wal, which')]);
   });
 });

@@ -3,7 +3,7 @@ import type { AdoptVolumeResponse, Node, ReleaseVolumeResponse, Task, VolumePin 
 import type { VolumeJson } from '@skep/docker-api';
 import { compareTaskStates, fullTaskName, isTerminal, localVolumesOf, pinningOf, STACK_LABEL } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { pinAt, pinWrite, placeOfPin, servicesMounting, tasksMounting } from '@skep/scheduling';
+import { holdersOf, pinAt, pinWrite, placeOfPin, servicesMounting, tasksMounting } from '@skep/scheduling';
 import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 import type { WritePlan } from '../base/store-access.ts';
 
@@ -12,13 +12,15 @@ const USERS_NAMED_MAX = 3;
 export function planRelease(view: StoreView, caller: Principal, name: string): WritePlan<ReleaseVolumeResponse> {
   refuseOldLevel(view, `release volume "${name}"`);
   const pin = changeablePin(view, caller, name);
-  if (pin === undefined) {
-    throw new RpcError('not-found', `There is no pinned volume "${name}". See "swarmctl volume ls".`);
+  const holders = holdersOf(view, name).map(({ id, description }) => description?.hostname || id);
+  if (pin === undefined && holders.length === 0) {
+    throw new RpcError('not-found', `There is no local volume "${name}". See "swarmctl volume ls".`);
   }
-  if (pin.nodeId === '') return { kind: 'unchanged', result: { formerHostname: '' } };
-  refuseUsers(view, name, 'release', (nodeId) => nodeId === pin.nodeId);
-  const formerHostname = placeOfPin(view, pin);
-  const change = pinWrite(pinAt(view, name, '', { created: false }));
+  if (pin?.nodeId === '') return { kind: 'unchanged', result: { formerHostname: '' } };
+  // Without a settled pin, the copy in use may be on any node.
+  refuseUsers(view, name, 'release', (nodeId) => pin?.hostname === undefined || nodeId === pin.nodeId);
+  const formerHostname = pin === undefined ? holders.sort().join(', ') : placeOfPin(view, pin);
+  const change = pinWrite(pinAt(view, name, '', { created: false, stack: stackOfUsers(view, name) }));
   return { kind: 'change', change, result: () => ({ formerHostname }) };
 }
 
@@ -32,14 +34,13 @@ export function planAdoption(
   const name = copy.Name;
   const pin = changeablePin(view, caller, name);
   const result = { hostname: node.description?.hostname || node.id };
-  if (pin?.nodeId === node.id && pin.created === true && pin.missing !== true) return { kind: 'unchanged', result };
+  const isSettled = pin?.hostname !== undefined && pin.created === true && pin.missing !== true && pin.perNode !== true;
+  if (isSettled && pin.nodeId === node.id) return { kind: 'unchanged', result };
   refuseUsers(view, name, 'adopt', (nodeId) => nodeId !== node.id);
   const stack = copy.Labels?.[STACK_LABEL] ?? stackOfUsers(view, name);
-  return {
-    kind: 'change',
-    change: pinWrite(pinAt(view, name, node.id, { created: true, stack })),
-    result: () => result,
-  };
+  // No other copy is in use, so the pin binds every user from now on.
+  const { perNode: _, ...adopted } = pinAt(view, name, node.id, { created: true, stack });
+  return { kind: 'change', change: pinWrite(adopted), result: () => result };
 }
 
 export function refuseOldLevel(view: StoreView, action: string): void {

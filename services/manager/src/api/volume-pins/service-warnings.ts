@@ -1,23 +1,35 @@
 import type { ControlMethods, Service, ServiceWarnings } from '@skep/contracts';
+import { deepEqual } from '@skep/objects';
 import type { RpcHandlers } from '@skep/ports';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
+import { findImageVolumeWarnings } from './image-volumes.ts';
 import { computeVolumeWarnings } from './volume-warnings.ts';
 
 /** Adds the warnings about volumes to the answers of service writes, so that every client gets the same. */
 export function withVolumeWarnings(
   handlers: RpcHandlers<ControlMethods>,
-  { store }: ControlDependencies & VolumeDataDependencies,
+  { store, pool }: ControlDependencies & VolumeDataDependencies,
 ): RpcHandlers<ControlMethods> {
-  const warned = <T extends { readonly service: Service }>(
+  const warned = async <T extends { readonly service: Service }>(
     response: T,
-  ): T & { readonly warnings?: ServiceWarnings } => {
-    const items = computeVolumeWarnings(store.view, response.service);
+    before?: Service,
+  ): Promise<T & { readonly warnings?: ServiceWarnings }> => {
+    const { container } = response.service.spec.task;
+    const former = before?.spec.task.container;
+    const asksEngines = container.image !== former?.image || !deepEqual(container.mounts, former.mounts);
+    const items = [
+      ...computeVolumeWarnings(store.view, response.service),
+      ...(asksEngines ? await findImageVolumeWarnings(store.view, pool, container) : []),
+    ];
     return items.length === 0 ? response : { ...response, warnings: { items } };
   };
   return {
     ...handlers,
     createService: async (request, context) => warned(await handlers.createService(request, context)),
-    updateService: async (request, context) => warned(await handlers.updateService(request, context)),
+    updateService: async (request, context) => {
+      const before = store.view.get('service', request.serviceId);
+      return warned(await handlers.updateService(request, context), before);
+    },
   };
 }

@@ -2,8 +2,8 @@ import { hasRole, isInScope, type Principal, redactOptions, stackOf, volumeScope
 import { compareText } from '@skep/base';
 import type { LocalVolume, LocalVolumeCopy, LocalVolumeState, StandaloneContainer, VolumePin } from '@skep/contracts';
 import type { VolumeJson } from '@skep/docker-api';
-import { STACK_LABEL, VOLUME_COPY_OF_LABEL, volumeRemedy } from '@skep/objects';
-import { placeOfPin, servicesMounting } from '@skep/scheduling';
+import { isOnNodeDisk, STACK_LABEL, VOLUME_COPY_OF_LABEL, volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
+import { placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
 const ANONYMOUS_NAME = /^[0-9a-f]{64}$/;
@@ -79,28 +79,34 @@ function isVisible(view: StoreView, caller: Principal, { name: Name, pin, copies
 }
 
 function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principal, found: Found): LocalVolume {
-  const { name, pin } = found;
-  const isStale = (copy: Copy): boolean => copy.name !== name || (pin !== undefined && copy.nodeId !== pin.nodeId);
+  const { name, pin: stored } = found;
+  const { pin, hasOneCopy } = bindingOf(view, found);
+  const isStale = (copy: Copy): boolean => copy.name !== name || (hasOneCopy && copy.nodeId !== pin?.nodeId);
   const copies = found.copies.toSorted(
     (a, b) =>
-      Number(isStale(a)) - Number(isStale(b)) || compareText(a.hostname, b.hostname) || compareText(a.name, b.name),
+      Number(isStale(a)) - Number(isStale(b)) ||
+      Number(b.nodeId === pin?.nodeId) - Number(a.nodeId === pin?.nodeId) ||
+      compareText(a.hostname, b.hostname) ||
+      compareText(a.name, b.name),
   );
-  const listed = copies.find((copy) => !isStale(copy) && copy.listed !== undefined)?.listed;
-  const options = (listed === undefined ? pin?.definition?.driverOptions : listed.Options) ?? {};
-  const labels = (listed === undefined ? pin?.definition?.labels : listed.Labels) ?? {};
+  const listed = copies.find(
+    (copy) => copy.name === name && copy.listed && (!pin || copy.nodeId === pin.nodeId),
+  )?.listed;
+  const options = (listed === undefined ? stored?.definition?.driverOptions : listed.Options) ?? {};
+  const labels = (listed === undefined ? stored?.definition?.labels : listed.Labels) ?? {};
   const state =
     pin === undefined ? 'unpinned' : stateOf(view, pin, engines.has(pin.nodeId) ? listed !== undefined : undefined);
   const services = servicesMounting(view, name)
     .filter(({ service }) => isInScope(caller, stackOf(view, { kind: 'service', object: service })))
     .map(({ service }) => service.spec.annotations.name);
-  const backedUpAtMs = pin?.backup?.succeededAtMs;
+  const backedUpAtMs = stored?.backup?.succeededAtMs;
   return {
     name,
     state,
     nodeId: pin?.nodeId ?? '',
     hostname: pin?.nodeId ? placeOfPin(view, pin) : '',
-    stack: pin?.stack ?? labels[STACK_LABEL] ?? '',
-    driver: listed?.Driver ?? pin?.definition?.driver ?? '',
+    stack: stored?.stack ?? labels[STACK_LABEL] ?? '',
+    driver: listed?.Driver ?? stored?.definition?.driver ?? '',
     driverOptions: hasRole(caller, 'operator') ? options : redactOptions(options),
     labels,
     copies: copies.map((copy) => toCopy(copy, isStale(copy))),
@@ -111,6 +117,23 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
     ...(backedUpAtMs === undefined ? {} : { backedUpAtMs }),
     remedy: remedyFor(name, state),
   };
+}
+
+/**
+ * The pin, unless it binds nothing: it may only keep the options of a network volume, or be ignored by all users.
+ * Copies on other nodes are stale only if no service may use them.
+ */
+function bindingOf(
+  view: StoreView,
+  { name, pin, containers }: Found,
+): { readonly pin: VolumePin | undefined; readonly hasOneCopy: boolean } {
+  if (pin === undefined) return { pin, hasOneCopy: false };
+  const sites = servicesMounting(view, name).map(({ service, mount }) => siteOf(view, service.spec, { name, mount }));
+  const freeCount = sites.filter(({ kind }) => kind === 'free' || kind === 'except').length;
+  const isIgnored =
+    sites.length === 0 ? !isOnNodeDisk(pin.definition) : freeCount === sites.length && containers.length === 0;
+  if (isIgnored && pin.operation === undefined) return { pin: undefined, hasOneCopy: false };
+  return { pin, hasOneCopy: freeCount === 0 };
 }
 
 /** `exists` is undefined if the engine of the pin's node did not answer. */
@@ -127,11 +150,7 @@ function stateOf(view: StoreView, pin: VolumePin, exists: boolean | undefined): 
 function remedyFor(name: string, state: LocalVolumeState): string {
   if (state === 'node-down') return volumeRemedy(name, 'unreachable');
   if (state === 'node-removed') return volumeRemedy(name, 'removed');
-  if (state !== 'missing') return '';
-  return (
-    `Restore a backup ("swarmctl volume restore ${name}"), adopt another copy ("swarmctl volume adopt ${name} NODE"), ` +
-    `or start empty ("swarmctl volume release ${name}").`
-  );
+  return state === 'missing' ? volumeRemedyWhenVanished(name) : '';
 }
 
 function toCopy({ name, nodeId, hostname, listed }: Copy, stale: boolean): LocalVolumeCopy {

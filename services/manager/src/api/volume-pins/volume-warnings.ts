@@ -1,6 +1,14 @@
 import type { Mount, Service } from '@skep/contracts';
-import { isExternalVolume, isJob, isOnNodeDisk, pinningOf, volumeNameOf, volumeScopeOf } from '@skep/objects';
-import { placeOfPin, servicesMounting } from '@skep/scheduling';
+import {
+  isExternalVolume,
+  isJob,
+  isOnNodeDisk,
+  pinningOf,
+  runsOneTask,
+  volumeNameOf,
+  volumeScopeOf,
+} from '@skep/objects';
+import { placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
 import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 
 /** What may surprise a user about a service's local volumes. The sentences do not name the service. */
@@ -16,12 +24,14 @@ function warningOf(view: StoreView, service: Service, mount: Mount): string | un
   const name = volumeNameOf(service, mount, 1) ?? mount.source;
   const pin = view.get('pin', name);
   if (!isOnNodeDisk(mount.volume) || !isOnNodeDisk(pin?.definition)) return undefined;
-  const subject = `volume "${volumeScopeOf(mount) === 'slot' ? mount.source : name}"`;
-  const isPinned =
-    pin !== undefined ||
-    servicesMounting(view, name).some((use) => pinningOf(use.service.spec, use.mount) === 'claims');
-  if (pinning === 'follows' && isShared(service, mount)) {
-    if (isPinned) {
+  const isPerSlot = volumeScopeOf(mount) === 'slot';
+  const subject = `volume "${isPerSlot ? mount.source : name}"`;
+  if (pinning === 'follows' && !isPerSlot && !runsOneTask(spec)) {
+    const site = siteOf(view, spec, { name, mount });
+    const isFree = site.kind === 'free' || site.kind === 'except';
+    // Its replicas keep to the nodes that have the volume, which somebody created there on purpose.
+    if (site.kind === 'only' && (!site.pins || (pin === undefined && !isClaimed(view, name)))) return undefined;
+    if (!isFree) {
       const place = pin?.nodeId ? `node ${placeOfPin(view, pin)}` : 'one node';
       return (
         `${subject} is pinned to ${place}, so all replicas run there and share it. For a separate copy on each ` +
@@ -42,7 +52,6 @@ function warningOf(view: StoreView, service: Service, mount: Mount): string | un
   );
 }
 
-/** Whether several tasks mount the volume at a time, which is when a plain writable mount would not claim it. */
-function isShared({ spec }: Service, { volume: _, ...mount }: Mount): boolean {
-  return pinningOf(spec, { ...mount, readOnly: false }) === 'follows';
+function isClaimed(view: StoreView, name: string): boolean {
+  return servicesMounting(view, name).some(({ service, mount }) => pinningOf(service.spec, mount) === 'claims');
 }

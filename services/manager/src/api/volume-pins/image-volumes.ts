@@ -1,0 +1,41 @@
+import { posix } from 'node:path';
+import type { ContainerSpec } from '@skep/contracts';
+import { listedImageName } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { imagePath } from '../../pool/engine-images.ts';
+import type { EnginePool } from '../../pool/engine-pool.ts';
+
+/** A write waits for this, and a task's node gives the same warning later, so few engines are asked, and briefly. */
+const ENGINES_MAX = 8;
+const DEADLINE_MS = 500;
+
+interface ImageJson {
+  readonly Config?: { readonly Volumes?: Readonly<Record<string, unknown>> | null } | null;
+}
+
+/** Warns if an engine already has the image, and the image declares a volume that the service does not mount. */
+export async function findImageVolumeWarnings(
+  view: StoreView,
+  pool: EnginePool,
+  { image, mounts }: ContainerSpec,
+): Promise<readonly string[]> {
+  // A target with placeholders is known only on the task's node.
+  if (mounts.some(({ target }) => target.includes('{{'))) return [];
+  const path = imagePath(view.get('image', listedImageName(image) ?? '')?.imageId || image, '/json');
+  const signal = AbortSignal.timeout(DEADLINE_MS);
+  const engines = pool.engines().slice(0, ENGINES_MAX);
+  // The service has been written, so no failure here may fail the call.
+  const found = await Promise.any(engines.map((engine) => engine.json<ImageJson | undefined>({ path, signal }))).catch(
+    () => undefined,
+  );
+  const mounted = new Set(mounts.map(({ target }) => posix.resolve('/', target)));
+  const targets = Object.keys(found?.Config?.Volumes ?? {})
+    .map((target) => posix.resolve('/', target))
+    .filter((target) => !mounted.has(target));
+  if (targets.length === 0) return [];
+  // In the worker's words, by which a waiting client recognises the task's warning as a repetition.
+  return [
+    `the image declares a volume at ${targets.sort().join(', ')}, which has no named mount, so data there ends with ` +
+      'the task; mount a named volume at that path to keep it',
+  ];
+}
