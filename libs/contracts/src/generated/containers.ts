@@ -113,7 +113,10 @@ export interface VolumePin {
   readonly operation?: VolumeOperation;
   readonly history?: VolumeOperationHistory;
   readonly backup?: VolumeBackupStatus;
-  /** Replicas were using copies on other nodes when the pin was made. Services with several replicas ignore such a pin. */
+  /**
+   * Tasks were using copies on other nodes when the pin was made. Services with several replicas ignore such a pin,
+   * and other services keep to the copy that they last used.
+   */
   readonly perNode?: boolean;
 }
 

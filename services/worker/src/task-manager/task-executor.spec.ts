@@ -139,6 +139,7 @@ describe('what goes wrong on the node', () => {
     world.volumeWarnings = ['volume "data" differs'];
     const volume = { driver: 'nfs', driverOptions: {}, labels: {}, noCopy: false, subpath: '' };
     const mount = { type: 'volume', source: 'data', target: '/d', readOnly: false, tmpfsSizeBytes: 0, volume } as const;
+    world.executor?.takeDirectives({ credentials: [], keptImages: [] });
     await world.assign(task('t1', {}, { mounts: [mount] }));
     await world.clock.advance(1_000);
     expect(world.saved[0]?.status).toMatchObject({ state: 'running', error: '', warning: 'volume "data" differs' });

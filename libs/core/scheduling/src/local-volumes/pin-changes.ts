@@ -1,6 +1,7 @@
 import type { VolumePin } from '@skep/contracts';
+import { isTerminal, pinSettingOf } from '@skep/objects';
 import type { Change, StoreView } from '@skep/store';
-import { nodesOfReplicas } from './volume-users.ts';
+import { tasksWithVolume } from './volume-users.ts';
 
 const NO_META = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
 
@@ -36,7 +37,12 @@ export function pinAt(view: StoreView, name: string, nodeId: string, facts: PinF
 export function firstPinAt(view: StoreView, name: string, nodeId: string, facts: PinFacts): VolumePin {
   const { formerNodeId: _, perNode: __, definition, ...pin } = pinAt(view, name, nodeId, facts);
   const isSameCopy = definition !== undefined && view.get('pin', name)?.nodeId === nodeId;
-  const isPerNode = [...nodesOfReplicas(view, name)].some((id) => id !== nodeId);
+  const isPerNode = tasksWithVolume(view, name).some(({ service, mount, task }) => {
+    // An update is about to replace the tasks of a service that has just asked for the pin.
+    const staysElsewhere =
+      task.nodeId !== nodeId && (pinSettingOf(mount) !== true || task.specVersion === service.specVersion);
+    return staysElsewhere && !isTerminal(task.desiredState) && !isTerminal(task.status.state);
+  });
   return { ...pin, ...(isSameCopy ? { definition } : {}), ...(isPerNode ? { perNode: true } : {}) };
 }
 

@@ -53,6 +53,10 @@ function siteAtRest(view: StoreView, spec: ServiceSpec, use: LocalVolumeUse, pin
     return siteWithoutPin(view, spec, use);
   }
   if (pin?.hostname === undefined) return siteToPin(view, spec, use, pin);
+  const ownCopy = pin.perNode === true ? lastUserOf(view, name, spec.annotations.name)?.task.nodeId : undefined;
+  if (ownCopy !== undefined && ownCopy !== pin.nodeId && ownCopy !== pin.formerNodeId) {
+    return { kind: 'only', nodeIds: [ownCopy], pins: false };
+  }
   if (pin.nodeId === '') return { kind: 'new', nodeIds: holdersOf(view, name).map(({ id }) => id) };
   return pin.missing === true ? { kind: 'missing', pin } : { kind: 'only', nodeIds: [pin.nodeId], pins: true };
 }
@@ -92,7 +96,8 @@ function siteToPin(
 ): VolumeSite {
   const holders = holdersOf(view, name);
   const isUsable = pin !== undefined && (!pin.unused || holders.length === 0);
-  const known = lastUserOf(view, name)?.task.nodeId ?? (isUsable ? pin.nodeId : undefined);
+  const user = lastUserOf(view, name, spec.annotations.name) ?? lastUserOf(view, name);
+  const known = user?.task.nodeId ?? (isUsable ? pin.nodeId : undefined);
   if (known !== undefined) return { kind: 'only', nodeIds: [known], pins: true };
   if (holders.length === 0) return { kind: 'new', nodeIds: [] };
   const eligible = holders.filter((node) => meetsConstraintsOf(spec.task, node));
@@ -106,8 +111,8 @@ function acceptsAnyCopy(holders: readonly Node[], name: string, { existingVolume
   return existingVolume === true || holders.every((node) => isConfiguredOn(node, name));
 }
 
-/** The task that shows best where a volume's current data is. Undefined if no task has started with it. */
-export function lastUserOf(view: StoreView, name: string): VolumeTask | undefined {
+/** The task that shows best where a volume's current data is, of one service or of any. Undefined if none has started. */
+export function lastUserOf(view: StoreView, name: string, serviceName?: string): VolumeTask | undefined {
   const isEvidence = ({ status, desiredState, nodeId }: Task): boolean => {
     if (desiredState === 'remove' || (status.state !== 'running' && status.container === undefined)) return false;
     return !isTerminal(status.state) || holdersOf(view, name).some(({ id }) => id === nodeId);
@@ -116,7 +121,10 @@ export function lastUserOf(view: StoreView, name: string): VolumeTask | undefine
     (pinningOf(service.spec, mount) === 'claims' ? 4 : 0) +
     (task.status.state === 'running' ? 1 + Number(task.desiredState === 'running') : 0);
   return tasksWithVolume(view, name)
-    .filter(({ task }) => isEvidence(task))
+    .filter(
+      ({ service, task }) =>
+        (serviceName ?? service.spec.annotations.name) === service.spec.annotations.name && isEvidence(task),
+    )
     .sort((a, b) => weightOf(b) - weightOf(a) || b.task.meta.createdAtMs - a.task.meta.createdAtMs)[0];
 }
 

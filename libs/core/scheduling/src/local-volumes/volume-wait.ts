@@ -66,7 +66,12 @@ export function describeVolumeWait(
     return `${place}, which is ${state}. ${volumeRemedy(first.name, 'reachable')}`;
   }
   const refusal = refusalOn(node);
-  if (refusal !== undefined) return `${place} (${refusal}). Make the task fit there, or move the volume (${move}).`;
+  if (refusal !== undefined) {
+    return (
+      `${place} (${refusal}). Make the task fit there, move the volume (${move}), ` +
+      'or use a separate copy on each node ("x-pin: false" or "volume-pin=false").'
+    );
+  }
   const written = needs.stillWrittenOn(nodeId);
   return written && `${describeNeed(view, written)}, where the previous task has yet to stop`;
 }

@@ -1,6 +1,6 @@
 import type { PlaceContainerRequest } from '@skep/contracts';
 import { aCluster, aContainer, aNetwork, aNode, anId } from '@skep/objects/testing';
-import { LEVEL_OF_CONTAINERS } from '@skep/store';
+import { LEVEL_OF_CONTAINERS, LEVEL_OF_TASK_PINS } from '@skep/store';
 import { describe, expect, it, vi } from 'vitest';
 import { aCall, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
 import { type ContainerDependencies, createContainerHandlers } from './container-handlers.ts';
@@ -117,5 +117,58 @@ describe('the records of standalone containers', () => {
     expect((await failureOf(at('10.64.0.10', 'node==first'))).message).toContain('10.64.0.10, which is on second');
     expect((await failureOf(at('10.9.9.9'))).message).toContain('outside its subnet');
     expect((await failureOf(at('10.64.0.1'))).message).toContain('is its gateway');
+  });
+});
+
+describe('a standalone container with a pinned volume', () => {
+  const withData = { spec: { ...spec, volumes: ['data'] } };
+  const copiesOn = (...nodes: string[]) => [{ name: 'data', nodeIds: nodes.map(anId), empty: false }];
+  const pin = {
+    id: 'data',
+    meta: aNode().meta,
+    nodeId: anId('node'),
+    unused: false,
+    hostname: 'second',
+    created: true,
+  };
+
+  function pinned(change = {}) {
+    const made = fixture(LEVEL_OF_TASK_PINS);
+    made.store.seed({ action: 'create', kind: 'pin', object: { ...pin, ...change } });
+    return made;
+  }
+
+  it("goes to the pin's node and not to a stale copy, and keeps what the pin knows", async () => {
+    const { place, store } = pinned({ stack: 'shop' });
+    const { container } = await place({
+      ...withData,
+      foundVolumes: copiesOn('self', 'node'),
+      entryNodeId: anId('self'),
+    });
+    expect(container.nodeId).toBe(anId('node'));
+    expect(store.view.get('pin', 'data')).toMatchObject({ stack: 'shop', created: true });
+  });
+
+  it('avoids stale copies after a release', async () => {
+    const { place } = pinned({ nodeId: '', created: undefined });
+    const { container } = await place({ ...withData, foundVolumes: copiesOn('self'), entryNodeId: anId('self') });
+    expect(container.nodeId).toBe(anId('node'));
+  });
+
+  it.each([
+    [{ missing: true }, 'Volume "data" was not found on node second'],
+    [{ nodeId: anId('gone'), hostname: 'old' }, 'Volume "data" is on node old, which has left the cluster'],
+    [{ operation: { kind: 'move', stopsUsers: true } }, 'Volume "data" is in use by a move'],
+  ])('is refused with %j', async (change, message) => {
+    const { place } = pinned(change);
+    expect((await failureOf(place({ ...withData, foundVolumes: copiesOn('self') }))).message).toContain(message);
+  });
+
+  it('does not start again on the copy that the pin has left', async () => {
+    const { place, handlers, store } = pinned();
+    const { id } = (await place({ ...withData, foundVolumes: copiesOn('node') })).container;
+    store.seed({ action: 'update', kind: 'pin', object: { ...pin, nodeId: anId('self'), formerNodeId: anId('node') } });
+    const start = handlers.leaseContainer({ id, start: true, addresses: [] }, call);
+    expect((await failureOf(start)).message).toContain('is now on node first, and this container has a stale copy');
   });
 });
