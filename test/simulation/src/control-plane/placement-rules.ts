@@ -1,6 +1,7 @@
 import type { Node, Task } from '@skep/contracts';
 import { compareTaskStates, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { volumeOf } from './volume-checker.ts';
 
 /** What keeps a task off a node. */
 export type Obstacle =
@@ -12,7 +13,8 @@ export type Obstacle =
   | 'pids'
   | 'generic'
   | 'host-port'
-  | 'max-replicas';
+  | 'max-replicas'
+  | 'volume';
 
 export const OBSTACLES: readonly Obstacle[] = [
   'node',
@@ -24,6 +26,7 @@ export const OBSTACLES: readonly Obstacle[] = [
   'generic',
   'host-port',
   'max-replicas',
+  'volume',
 ];
 
 /**
@@ -32,7 +35,7 @@ export const OBSTACLES: readonly Obstacle[] = [
  */
 export function obstacleTo(task: Task, node: Node, view: StoreView): Obstacle | undefined {
   const others = view.tasksOnNode(node.id).filter((other) => other.id !== task.id && holdsItsNode(other));
-  return OBSTACLES.find((obstacle) => !RULES[obstacle](task, node, others));
+  return OBSTACLES.find((obstacle) => !RULES[obstacle](task, node, others, view));
 }
 
 /** From when a task is given to its node until it is known to have ended there, whatever it was told meanwhile. */
@@ -40,7 +43,7 @@ function holdsItsNode({ status }: Task): boolean {
   return compareTaskStates(status.state, 'assigned') >= 0 && !isTerminal(status.state);
 }
 
-type Rule = (task: Task, node: Node, others: readonly Task[]) => boolean;
+type Rule = (task: Task, node: Node, others: readonly Task[], view: StoreView) => boolean;
 
 const RULES: Readonly<Record<Obstacle, Rule>> = {
   node: (_task, { status, spec, description }) => {
@@ -68,6 +71,12 @@ const RULES: Readonly<Record<Obstacle, Rule>> = {
     const most = spec.placement?.maxReplicasPerNode ?? 0;
     const copies = others.filter((other) => other.serviceId === serviceId && isMeantToRun(other));
     return most === 0 || copies.length < most;
+  },
+  volume: (task, { id, description }, _others, view) => {
+    const pin = view.get('pin', volumeOf(task) ?? '');
+    if (pin === undefined) return true;
+    if (pin.operation !== undefined) return false;
+    return pin.nodeId === '' ? description?.volumes?.names.includes(pin.id) !== true : pin.nodeId === id;
   },
 };
 

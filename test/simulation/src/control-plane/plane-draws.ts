@@ -2,6 +2,7 @@ import type { SeededRandom } from '@skep/base';
 import type {
   Dependencies,
   JobSchedule,
+  Mount,
   NodeDescription,
   PortConfig,
   Resources,
@@ -65,8 +66,8 @@ export function drawMachine(random: SeededRandom, at: number): NodeDescription {
 /** `others` are there already, and may be depended on. */
 export function drawService(random: SeededRandom, at: number, others: readonly Service[]): Service {
   const { task } = aService().spec;
-  const mode = drawMode(random);
-  const isAutoscaled = mode.kind === 'replicated' && random.chance(0.2);
+  const { mode, mounts } = drawStorage(random, drawMode(random), others);
+  const isAutoscaled = mode.kind === 'replicated' && mounts.length === 0 && random.chance(0.2);
   const isFenced = mode.kind === 'replicated' && random.chance(0.4);
   const update = {
     parallelism: random.nextInt(0, 3),
@@ -75,8 +76,8 @@ export function drawService(random: SeededRandom, at: number, others: readonly S
     monitorMs: random.pick([1_000, 5_000]),
     // A tenth of the usual: a stalled update has to end while a run still waits for it.
     progressDeadlineMs: 60_000,
-    // With a limit for nodes that are cut off there must never be two.
-    order: isFenced ? 'stop-first' : random.pick(['stop-first', 'start-first'] as const),
+    // With a limit for nodes that are cut off there must never be two, and with a volume the checker allows none.
+    order: isFenced || mounts.length > 0 ? 'stop-first' : random.pick(['stop-first', 'start-first'] as const),
     maxFailureRatio: random.pick([0, 0.3]),
   };
   const placement = {
@@ -102,7 +103,14 @@ export function drawService(random: SeededRandom, at: number, others: readonly S
     spec: {
       annotations: { name: `service-${at}`, labels: {} },
       mode,
-      task: { ...task, placement, resources: { reservations }, restart, ...limit },
+      task: {
+        ...task,
+        container: { ...task.container, mounts },
+        placement,
+        resources: { reservations },
+        restart,
+        ...limit,
+      },
       update,
       ...(mode.kind === 'replicated' ? { rebalance: random.pick(['off', 'on-join', 'continuous'] as const) } : {}),
       ...(dependsOn === undefined ? {} : { dependsOn }),
@@ -111,6 +119,19 @@ export function drawService(random: SeededRandom, at: number, others: readonly S
       endpoint: { ports: isJob(mode) ? [] : drawPorts(random) },
     },
   });
+}
+
+/** A volume has one service at a time, and goes to the next one after that service is removed. */
+function drawStorage(
+  random: SeededRandom,
+  mode: ServiceMode,
+  others: readonly Service[],
+): { readonly mode: ServiceMode; readonly mounts: readonly Mount[] } {
+  const taken = others.map(({ spec }) => spec.task.container.mounts[0]?.source);
+  const source = random.pick(['data', 'data', 'shard-{{.Task.Slot}}']);
+  if (mode.kind !== 'replicated' || taken.includes(source) || !random.chance(0.6)) return { mode, mounts: [] };
+  const mounts: Mount[] = [{ type: 'volume', source, target: '/data', readOnly: false, tmpfsSizeBytes: 0 }];
+  return { mode: source === 'data' ? { ...mode, replicas: 1 } : mode, mounts };
 }
 
 function drawDependencies(random: SeededRandom, others: readonly Service[]): Dependencies | undefined {

@@ -19,6 +19,7 @@ import { canBePulled, drawEnd } from './sim-image.ts';
 import { SimLoad } from './sim-load.ts';
 import type { SimLog } from './sim-log.ts';
 import { SimWorker } from './sim-worker.ts';
+import type { VolumeChecker } from './volume-checker.ts';
 
 /** By this label a container is known to belong to a task. */
 const TASK_ID_LABEL = 'com.docker.swarm.task.id';
@@ -30,6 +31,7 @@ export interface PlaneMachinesDependencies {
   readonly leaders: PlaneLeaders;
   readonly findings: Findings;
   readonly checker: () => ContainerChecker;
+  readonly volumeChecker: VolumeChecker;
   readonly logger: (process: SimProcess) => Logger;
   readonly mark: (what: string, detail: string) => void;
 }
@@ -119,6 +121,7 @@ export class PlaneMachines {
       if (event.action === 'create') checker().created(taskId);
       if (event.action !== 'start') return;
       checker().started(taskId);
+      this.parts.volumeChecker.started(engine, nodeId, event.containerId, taskId);
       this.runProgram(engine, event.containerId, taskId);
     });
     return engine;

@@ -1,3 +1,4 @@
+import { VolumeNeeds } from '@skep/scheduling';
 import { TaskExecutor, TaskRunner } from '@skep/worker/agent';
 import { type Mutation, replaceMethod } from '../mutation-tools.ts';
 
@@ -9,12 +10,14 @@ interface Runner {
 /** The same of a node's. */
 interface Executor {
   sweep(signal: AbortSignal): Promise<void>;
+  takeDirectives(directives: object): void;
+  stoppingTasks(): readonly unknown[] | undefined;
 }
 
 const runnerClass = TaskRunner.prototype as unknown as Runner;
 const executorClass = TaskExecutor.prototype as unknown as Executor;
 
-/** Deliberate bugs of a worker. Each must be found by some checker of the control plane. */
+/** Deliberate bugs of a worker or a leader. Each must be found by some checker of the control plane. */
 export const PLANE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'says that a task has stopped before it has',
@@ -33,5 +36,29 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
         return (signal: AbortSignal) =>
           new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
       }),
+  },
+  {
+    name: 'creates a vanished volume again',
+    install: () =>
+      replaceMethod(executorClass, 'takeDirectives', (take) => {
+        return function spoiled(this: Executor, directives) {
+          take.call(this, { ...directives, knownVolumes: undefined });
+        };
+      }),
+  },
+  {
+    name: 'lets a task start beside the previous writer of its volume',
+    install: () => {
+      const restoreWorker = replaceMethod(executorClass, 'stoppingTasks', () => () => []);
+      const restoreLeader = replaceMethod(VolumeNeeds.prototype, 'stillWrittenOn', () => () => undefined);
+      return () => {
+        restoreWorker();
+        restoreLeader();
+      };
+    },
+  },
+  {
+    name: 'places a task without regard to its volume',
+    install: () => replaceMethod(VolumeNeeds, 'for', () => () => undefined),
   },
 ];

@@ -21,9 +21,11 @@ import { findMissing } from './plane-goal.ts';
 import { PlaneLeaders } from './plane-leaders.ts';
 import { PlaneMachines } from './plane-machines.ts';
 import { PlaneUsers } from './plane-users.ts';
+import { PlaneVolumes } from './plane-volumes.ts';
 import { ScheduleChecker } from './schedule-checker.ts';
 import { SimLog } from './sim-log.ts';
 import { type SimWorker, STOP_MS } from './sim-worker.ts';
+import { VolumeChecker } from './volume-checker.ts';
 
 /** A run has about so many faults, however slowly they follow each other: that leaves time for hangs of minutes. */
 const FAULT_COUNT_MIN = 20;
@@ -100,6 +102,7 @@ class PlaneRun {
   private readonly scheduleChecker: ScheduleChecker;
   private readonly leaders: PlaneLeaders;
   private readonly users: PlaneUsers;
+  private readonly volumes: PlaneVolumes;
   private readonly machines: PlaneMachines;
   private readonly faultPeriodMs: number;
 
@@ -136,6 +139,8 @@ class PlaneRun {
       onFailure: (text) => this.findings.report('unexpected-stop', text),
     });
     const mark = (what: string, detail: string): void => this.mark(what, detail);
+    const view = (): StoreView => this.log.store;
+    const volumeChecker = new VolumeChecker(this.findings, view, mark);
     this.machines = new PlaneMachines({
       scheduler: this.scheduler,
       random: this.random,
@@ -143,11 +148,13 @@ class PlaneRun {
       leaders: this.leaders,
       findings: this.findings,
       checker: () => this.containerChecker,
+      volumeChecker,
       logger: (process) => this.logger(process),
       mark,
     });
     this.users = new PlaneUsers({ random: this.random, log: this.log, nowMs: () => this.clock.wallTimeMs(), mark });
-    const view = (): StoreView => this.log.store;
+    const { scheduler, random, log, machines } = this;
+    this.volumes = new PlaneVolumes({ scheduler, random, log, machines, checker: volumeChecker, mark });
     this.checker = new PlaneChecker(this.findings, view, mark);
     this.containerChecker = new ContainerChecker({
       findings: this.findings,
@@ -209,6 +216,7 @@ class PlaneRun {
     this.leaders.lead();
     this.plan(this.faultPeriodMs, () => this.inflict());
     this.plan(this.faultPeriodMs * random.pick([1, 3]), () => this.users.wish());
+    this.plan(this.faultPeriodMs * 5, () => this.volumes.disturb());
   }
 
   private isCalm = false;
@@ -305,6 +313,7 @@ class PlaneRun {
 
   private lookAfterServices(): void {
     this.users.lookAfter();
+    this.volumes.lookAfter();
     this.scheduler.schedule(LOOK_AFTER_PERIOD_MS, undefined, () => this.lookAfterServices());
   }
 

@@ -100,7 +100,9 @@ export class PlaneUsers {
   private scale(service: Service): void {
     const { spec } = service;
     if (spec.mode.kind !== 'replicated' || spec.autoscale !== undefined) return;
-    const mode = { kind: 'replicated', replicas: drawReplicas(this.random) } as const;
+    const hasOneVolume = spec.task.container.mounts[0]?.source === 'data';
+    const replicas = hasOneVolume ? this.random.pick([0, 1, 1]) : drawReplicas(this.random);
+    const mode = { kind: 'replicated', replicas } as const;
     this.write(withSpec(service, { ...spec, mode }, { now: this.nowMs() }));
   }
 

@@ -45,6 +45,10 @@ const MUST_HAVE_HAPPENED = [
   'held-for-dependency',
   'run-scheduled',
   'autoscaled',
+  'volume-reused',
+  'volume-moved',
+  'volume-released',
+  'volume-vanished',
   'no-more-faults',
   // Each rule of placement has kept a task off a node.
   ...OBSTACLES.map((obstacle) => `refused-${obstacle}`),
