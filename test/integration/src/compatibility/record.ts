@@ -1,14 +1,18 @@
-// Records what the released commit offers and writes, for the tests that also run without Git history.
-// Usage, as root, after "npm run build": npm run record -w @skep/integration
+// Records what a release offers and writes, for the tests that also run without Git history.
+// Usage, as root, after "npm run build": npm run record -w @skep/integration -- RELEASE
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { ensureDebianPackages, eventually, mustRunCommand, TEST_PACKAGES } from '@skep/testing';
 import { ADDRESSES, createRecordedCluster, type RecordedCluster } from './recorded-cluster.ts';
-import { buildReleasedCommit, RECORDED } from './released-commit.ts';
+import { buildRelease, recordingsOf, RELEASES } from './releases.ts';
 import { readSurface } from './surface.ts';
 import { createWorkload, describeNodes, describeWorkload, EARLY_SNAPSHOTS, TIMEOUT_MS } from './workload.ts';
 
 const YEAR_MS = 365 * 24 * 60 * 60_000;
+
+const release = RELEASES.find(({ name }) => name === process.argv[2]);
+if (release === undefined) throw new Error(`Name one of the releases ${RELEASES.map(({ name }) => name).join(', ')}.`);
+const RECORDED = recordingsOf(release);
 
 function clockBehindBy(years: number): Record<string, string> {
   return { NODE_OPTIONS: `--import=data:text/javascript,(now=>Date.now=()=>now()-${years * YEAR_MS})(Date.now)` };
@@ -51,11 +55,11 @@ async function recordState(cluster: RecordedCluster): Promise<void> {
 await ensureDebianPackages(TEST_PACKAGES);
 const checkout = mkdtempSync(`${tmpdir()}/skep-release-`);
 try {
-  const release = await buildReleasedCommit(checkout);
+  const programs = await buildRelease(release, checkout);
   rmSync(RECORDED, { recursive: true, force: true });
   mkdirSync(RECORDED, { recursive: true });
   writeFileSync(`${RECORDED}/surface.txt`, `${(await readSurface(checkout)).join('\n')}\n`);
-  const cluster = await createRecordedCluster('record', release);
+  const cluster = await createRecordedCluster('record', programs);
   await recordState(cluster).finally(() => cluster.lab.destroy());
   process.stdout.write(`Recorded ${RECORDED}.\n`);
 } finally {
