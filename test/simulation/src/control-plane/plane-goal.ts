@@ -60,7 +60,7 @@ function isHeldBack({ spec, jobStatus, updateStatus }: Service, live: readonly T
     if (isJob(other.spec.mode)) {
       const run = other.jobStatus?.runs.findLast(({ endedAtMs }) => endedAtMs !== undefined);
       // One that no node qualifies for succeeds without ever having been started.
-      return run?.state !== 'succeeded' || run.desiredTasks === 0;
+      return run?.state !== 'succeeded' || run.desiredTasks === 0 || run.specVersion !== other.specVersion;
     }
     return !view.tasksOfService(other.id).some((task) => task.status.state === 'running');
   });

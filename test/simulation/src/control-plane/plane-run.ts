@@ -216,7 +216,7 @@ class PlaneRun {
     this.leaders.lead();
     this.plan(this.faultPeriodMs, () => this.inflict());
     this.plan(this.faultPeriodMs * random.pick([1, 3]), () => this.users.wish());
-    this.plan(this.faultPeriodMs * 5, () => this.volumes.disturb());
+    this.plan(this.faultPeriodMs * 4, () => this.volumes.disturb());
   }
 
   private isCalm = false;

@@ -9,6 +9,24 @@ import type { SimWorker } from './sim-worker.ts';
 import { type VolumeChecker, volumeOf } from './volume-checker.ts';
 
 const MOVE_POLL_MS = 300;
+/** Long enough for the managers to give up on a node's tasks, which run on. */
+const OUTAGE_MS = 8_000;
+
+const FINAL_COPY: Omit<VolumeOperation, 'volumes' | 'sourceNodeId' | 'targetNodeId'> = {
+  id: 'move',
+  kind: 'move',
+  state: 'running',
+  phase: 'final-copy',
+  stopsUsers: true,
+  startedAtMs: 0,
+  endedAtMs: 0,
+  error: '',
+  notes: [],
+  parameters: {},
+  cancelRequested: false,
+  stoppedContainerIds: [],
+  needsCleanup: false,
+};
 
 export interface PlaneVolumesDependencies {
   readonly scheduler: SimScheduler;
@@ -19,7 +37,7 @@ export interface PlaneVolumesDependencies {
   readonly mark: (what: string, detail: string) => void;
 }
 
-/** What happens to pinned volumes from outside: they vanish, and users move or release them. */
+/** What happens to pinned volumes from outside: they vanish, their nodes are partitioned, and users move or release them. */
 export class PlaneVolumes {
   private readonly parts: PlaneVolumesDependencies;
 
@@ -33,7 +51,8 @@ export class PlaneVolumes {
     if (pins.length === 0) return;
     const pin = random.pick(pins);
     if (log.store.get('node', pin.nodeId)?.status.state !== 'ready') this.release(pin);
-    else if (random.chance(0.3)) this.destroy(pin);
+    else if (random.chance(0.4)) this.machineOf(pin.nodeId)?.partition(OUTAGE_MS);
+    else if (random.chance(0.4)) this.destroy(pin);
     else this.beginMove(pin);
   }
 
@@ -67,7 +86,7 @@ export class PlaneVolumes {
     const { random, machines } = this.parts;
     const { nodeId: targetNodeId } = random.pick(machines.all);
     if (targetNodeId === pin.nodeId || pin.created !== true) return;
-    const operation = { id: 'move', kind: 'move', targetNodeId, stopsUsers: true } as VolumeOperation;
+    const operation = { ...FINAL_COPY, targetNodeId, volumes: [pin.id], sourceNodeId: pin.nodeId };
     this.write({ ...pin, operation }, 'volume-move-begun');
     this.finishMove(pin.id, targetNodeId);
   }
