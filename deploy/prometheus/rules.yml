@@ -306,14 +306,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The latest backup of volume {{ $labels.volume }} failed.
-          description: Run "swarmctl volume inspect {{ $labels.volume }}" to see why.
+          description: Run "swarmctl volume backups {{ $labels.volume }}" to see why.
       - alert: SkepVolumeBackupOverdue
         expr: max by (volume) (skep_volume_backup_overdue and on (instance) skep_manager_leader == 1) == 1
         labels: { severity: critical }
         annotations:
           summary: A scheduled backup of volume {{ $labels.volume }} is more than six hours late.
           description: >-
-            Run "swarmctl volume inspect {{ $labels.volume }}" to see whether backups fail or never start, then
+            Run "swarmctl volume backups {{ $labels.volume }}" to see whether backups fail or never start, then
             "swarmctl volume backup {{ $labels.volume }}".
       - alert: SkepStateBackupFailed
         expr: max(skep_state_backup_failed and on (instance) skep_manager_leader == 1) == 1

@@ -1,6 +1,7 @@
 import { formatBytes, formatDuration } from '@skep/compose/values';
 import type { Cluster, ClusterSpec, GetClusterResponse, GetManagerStatusResponse } from '@skep/contracts';
 import { DEFAULT_NODE_CERTIFICATE_GRACE_MS, resolveImageCollection, resolveRebalance } from '@skep/objects';
+import { describeBackupSettings } from './backup-description.ts';
 import { capitalise } from './format.ts';
 import { renderPairs, renderTable } from './table.ts';
 
@@ -38,6 +39,7 @@ export function describeCluster(
     ['Log driver', cluster.spec.defaultLogDriver?.name],
     ['Archive', describeArchive(cluster)],
     ['Archive error', archiveProblem],
+    ...describeBackupSettings(cluster),
     ['Answered by', `${nameOf(status.nodeId)} (${status.role}, ${status.version})`],
     ['Term', String(status.term)],
     ['Committed', String(status.commitIndex)],

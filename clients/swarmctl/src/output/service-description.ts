@@ -32,6 +32,7 @@ import {
 import { nodeName } from '../client/listing.ts';
 import { describeAge } from './age.ts';
 import { describeAutoscaling } from './autoscale-description.ts';
+import { describeBackupPolicies } from './backup-description.ts';
 import { describeJob } from './job-rows.ts';
 import { renderPairs } from './table.ts';
 import { describeGeneric } from './task-description.ts';
@@ -65,6 +66,7 @@ export function describeService(
     ['Environment', container.env.join(' ')],
     ['User', container.user],
     ['Mounts', container.mounts.map((mount) => `${mount.type} ${mount.source} at ${mount.target}`).join(', ')],
+    ['Backups', describeBackupPolicies(spec)],
     ['Secrets', describeFiles(container, 'secret')],
     ['Configs', describeFiles(container, 'config')],
     ...describeNodeAccess(spec.task),

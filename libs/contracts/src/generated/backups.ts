@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
+import type { VolumeOperation } from './volume_operations.ts';
 
 /** Callers: operators. */
 export interface BackupsMethods {
@@ -23,8 +24,10 @@ export interface BackupSettings {
   readonly credentialsSecretId: string;
   /** Unset if the cluster's state is not backed up. */
   readonly state?: StateBackups;
-  /** When unused data was last deleted from the repository, or when the repository was set. */
+  /** When the leader last tried to delete unused data from the repository, or when the repository was set. */
   readonly prunedAtMs: number;
+  /** Why that failed. Empty if it succeeded. */
+  readonly pruneError: string;
 }
 
 /** Scheduled backups of the cluster's state. */
@@ -114,20 +117,6 @@ export interface VolumeBackupStatus {
   readonly restoredAtMs?: number;
 }
 
-/** The parameters of a backup operation. */
-export interface BackupParameters {
-  readonly method: BackupMethod;
-  readonly scheduled: boolean;
-  readonly allowEmpty: boolean;
-}
-
-/** The parameters of a restore operation. */
-export interface RestoreParameters {
-  readonly snapshot: VolumeSnapshot;
-  /** The service whose restore command loads the dump. Empty if files are restored. */
-  readonly serviceId: string;
-}
-
 /** A complete backup of a volume. */
 export interface VolumeSnapshot {
   /** restic's ID. */
@@ -172,8 +161,8 @@ export interface BackUpVolumeRequest {
 }
 
 export interface BackUpVolumeResponse {
-  /** See WatchVolumeOperation. */
-  readonly operationId: string;
+  /** When it has succeeded, its parameter `snapshot` is the snapshot's ID. */
+  readonly operation: VolumeOperation;
   readonly warnings: readonly string[];
 }
 
@@ -185,6 +174,8 @@ export interface ListVolumeBackupsRequest {
 export interface ListVolumeBackupsResponse {
   /** Oldest first. Only those of the caller's stacks. */
   readonly snapshots: readonly VolumeSnapshot[];
+  /** The named volume's backups that have failed since its last success, newest first. */
+  readonly failures: readonly VolumeOperation[];
 }
 
 export interface RestoreVolumeRequest {
@@ -198,8 +189,7 @@ export interface RestoreVolumeRequest {
 }
 
 export interface RestoreVolumeResponse {
-  /** See WatchVolumeOperation. */
-  readonly operationId: string;
+  readonly operation: VolumeOperation;
   readonly snapshot: VolumeSnapshot;
   readonly warnings: readonly string[];
 }

@@ -4300,6 +4300,10 @@ export const descriptor = {
         "prunedAtMs": {
          "type": "int64",
          "id": 5
+        },
+        "pruneError": {
+         "type": "string",
+         "id": 6
         }
        }
       },
@@ -4512,35 +4516,6 @@ export const descriptor = {
         }
        }
       },
-      "BackupParameters": {
-       "fields": {
-        "method": {
-         "type": "BackupMethod",
-         "id": 1
-        },
-        "scheduled": {
-         "type": "bool",
-         "id": 2
-        },
-        "allowEmpty": {
-         "type": "bool",
-         "id": 3
-        }
-       }
-      },
-      "RestoreParameters": {
-       "fields": {
-        "snapshot": {
-         "type": "VolumeSnapshot",
-         "id": 1,
-         "options": {}
-        },
-        "serviceId": {
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
       "VolumeSnapshot": {
        "oneofs": {
         "_stack": {
@@ -4711,9 +4686,10 @@ export const descriptor = {
       },
       "BackUpVolumeResponse": {
        "fields": {
-        "operationId": {
-         "type": "string",
-         "id": 1
+        "operation": {
+         "type": "VolumeOperation",
+         "id": 1,
+         "options": {}
         },
         "warnings": {
          "rule": "repeated",
@@ -4736,6 +4712,11 @@ export const descriptor = {
          "rule": "repeated",
          "type": "VolumeSnapshot",
          "id": 1
+        },
+        "failures": {
+         "rule": "repeated",
+         "type": "VolumeOperation",
+         "id": 2
         }
        }
       },
@@ -4761,9 +4742,10 @@ export const descriptor = {
       },
       "RestoreVolumeResponse": {
        "fields": {
-        "operationId": {
-         "type": "string",
-         "id": 1
+        "operation": {
+         "type": "VolumeOperation",
+         "id": 1,
+         "options": {}
         },
         "snapshot": {
          "type": "VolumeSnapshot",
@@ -4774,6 +4756,192 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 3
+        }
+       }
+      },
+      "VolumeOperations": {
+       "methods": {
+        "MoveVolume": {
+         "requestType": "MoveVolumeRequest",
+         "responseType": "MoveVolumeResponse"
+        },
+        "WatchVolumeOperation": {
+         "requestType": "WatchVolumeOperationRequest",
+         "responseType": "WatchVolumeOperationResponse",
+         "responseStream": true
+        },
+        "CancelVolumeOperation": {
+         "requestType": "CancelVolumeOperationRequest",
+         "responseType": "CancelVolumeOperationResponse"
+        }
+       }
+      },
+      "VolumeOperationKind": {
+       "values": {
+        "VOLUME_OPERATION_KIND_UNSPECIFIED": 0,
+        "VOLUME_OPERATION_KIND_MOVE": 1,
+        "VOLUME_OPERATION_KIND_BACKUP": 2,
+        "VOLUME_OPERATION_KIND_RESTORE": 3
+       }
+      },
+      "VolumeOperationState": {
+       "values": {
+        "VOLUME_OPERATION_STATE_UNSPECIFIED": 0,
+        "VOLUME_OPERATION_STATE_RUNNING": 1,
+        "VOLUME_OPERATION_STATE_SUCCEEDED": 2,
+        "VOLUME_OPERATION_STATE_FAILED": 3,
+        "VOLUME_OPERATION_STATE_CANCELLED": 4
+       }
+      },
+      "VolumeOperation": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "kind": {
+         "type": "VolumeOperationKind",
+         "id": 2
+        },
+        "targetNodeId": {
+         "type": "string",
+         "id": 3
+        },
+        "stopsUsers": {
+         "type": "bool",
+         "id": 4
+        },
+        "state": {
+         "type": "VolumeOperationState",
+         "id": 5
+        },
+        "phase": {
+         "type": "string",
+         "id": 6
+        },
+        "volumes": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 7
+        },
+        "sourceNodeId": {
+         "type": "string",
+         "id": 8
+        },
+        "startedAtMs": {
+         "type": "int64",
+         "id": 9
+        },
+        "endedAtMs": {
+         "type": "int64",
+         "id": 10
+        },
+        "error": {
+         "type": "string",
+         "id": 11
+        },
+        "notes": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 12
+        },
+        "parameters": {
+         "keyType": "string",
+         "type": "string",
+         "id": 13
+        },
+        "cancelRequested": {
+         "type": "bool",
+         "id": 14
+        },
+        "stoppedContainerIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 15
+        },
+        "needsCleanup": {
+         "type": "bool",
+         "id": 16
+        }
+       }
+      },
+      "VolumeOperationHistory": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "VolumeOperation",
+         "id": 1
+        }
+       }
+      },
+      "MoveVolumeRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "node": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "MoveVolumeResponse": {
+       "fields": {
+        "operation": {
+         "type": "VolumeOperation",
+         "id": 1,
+         "options": {}
+        }
+       }
+      },
+      "WatchVolumeOperationRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "operationId": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "WatchVolumeOperationResponse": {
+       "fields": {
+        "operation": {
+         "type": "VolumeOperation",
+         "id": 1,
+         "options": {}
+        },
+        "doneBytes": {
+         "type": "int64",
+         "id": 2
+        },
+        "totalBytes": {
+         "type": "int64",
+         "id": 3
+        },
+        "awaitedNode": {
+         "type": "string",
+         "id": 4
+        }
+       }
+      },
+      "CancelVolumeOperationRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "CancelVolumeOperationResponse": {
+       "fields": {
+        "operation": {
+         "type": "VolumeOperation",
+         "id": 1,
+         "options": {}
         }
        }
       },
@@ -8743,192 +8911,6 @@ export const descriptor = {
       },
       "UnpinVolumesResponse": {
        "fields": {}
-      },
-      "VolumeOperations": {
-       "methods": {
-        "MoveVolume": {
-         "requestType": "MoveVolumeRequest",
-         "responseType": "MoveVolumeResponse"
-        },
-        "WatchVolumeOperation": {
-         "requestType": "WatchVolumeOperationRequest",
-         "responseType": "WatchVolumeOperationResponse",
-         "responseStream": true
-        },
-        "CancelVolumeOperation": {
-         "requestType": "CancelVolumeOperationRequest",
-         "responseType": "CancelVolumeOperationResponse"
-        }
-       }
-      },
-      "VolumeOperationKind": {
-       "values": {
-        "VOLUME_OPERATION_KIND_UNSPECIFIED": 0,
-        "VOLUME_OPERATION_KIND_MOVE": 1,
-        "VOLUME_OPERATION_KIND_BACKUP": 2,
-        "VOLUME_OPERATION_KIND_RESTORE": 3
-       }
-      },
-      "VolumeOperationState": {
-       "values": {
-        "VOLUME_OPERATION_STATE_UNSPECIFIED": 0,
-        "VOLUME_OPERATION_STATE_RUNNING": 1,
-        "VOLUME_OPERATION_STATE_SUCCEEDED": 2,
-        "VOLUME_OPERATION_STATE_FAILED": 3,
-        "VOLUME_OPERATION_STATE_CANCELLED": 4
-       }
-      },
-      "VolumeOperation": {
-       "fields": {
-        "id": {
-         "type": "string",
-         "id": 1
-        },
-        "kind": {
-         "type": "VolumeOperationKind",
-         "id": 2
-        },
-        "targetNodeId": {
-         "type": "string",
-         "id": 3
-        },
-        "stopsUsers": {
-         "type": "bool",
-         "id": 4
-        },
-        "state": {
-         "type": "VolumeOperationState",
-         "id": 5
-        },
-        "phase": {
-         "type": "string",
-         "id": 6
-        },
-        "volumes": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 7
-        },
-        "sourceNodeId": {
-         "type": "string",
-         "id": 8
-        },
-        "startedAtMs": {
-         "type": "int64",
-         "id": 9
-        },
-        "endedAtMs": {
-         "type": "int64",
-         "id": 10
-        },
-        "error": {
-         "type": "string",
-         "id": 11
-        },
-        "notes": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 12
-        },
-        "parameters": {
-         "keyType": "string",
-         "type": "string",
-         "id": 13
-        },
-        "cancelRequested": {
-         "type": "bool",
-         "id": 14
-        },
-        "stoppedContainerIds": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 15
-        },
-        "needsCleanup": {
-         "type": "bool",
-         "id": 16
-        }
-       }
-      },
-      "VolumeOperationHistory": {
-       "fields": {
-        "items": {
-         "rule": "repeated",
-         "type": "VolumeOperation",
-         "id": 1
-        }
-       }
-      },
-      "MoveVolumeRequest": {
-       "fields": {
-        "name": {
-         "type": "string",
-         "id": 1
-        },
-        "node": {
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "MoveVolumeResponse": {
-       "fields": {
-        "operation": {
-         "type": "VolumeOperation",
-         "id": 1,
-         "options": {}
-        }
-       }
-      },
-      "WatchVolumeOperationRequest": {
-       "fields": {
-        "name": {
-         "type": "string",
-         "id": 1
-        },
-        "operationId": {
-         "type": "string",
-         "id": 2
-        }
-       }
-      },
-      "WatchVolumeOperationResponse": {
-       "fields": {
-        "operation": {
-         "type": "VolumeOperation",
-         "id": 1,
-         "options": {}
-        },
-        "doneBytes": {
-         "type": "int64",
-         "id": 2
-        },
-        "totalBytes": {
-         "type": "int64",
-         "id": 3
-        },
-        "awaitedNode": {
-         "type": "string",
-         "id": 4
-        }
-       }
-      },
-      "CancelVolumeOperationRequest": {
-       "fields": {
-        "name": {
-         "type": "string",
-         "id": 1
-        }
-       }
-      },
-      "CancelVolumeOperationResponse": {
-       "fields": {
-        "operation": {
-         "type": "VolumeOperation",
-         "id": 1,
-         "options": {}
-        }
-       }
       },
       "CsiIdentity": {
        "options": {},

@@ -263,9 +263,11 @@ export {
 } from './backups/backup-settings.ts';
 export {
   chooseSnapshot,
+  findTakeoverProblem,
   GOOD_TAG,
   latestSnapshot,
   type RepositorySnapshot,
+  seriesTags,
   snapshotTag,
   toVolumeSnapshots,
   volumeTags,

@@ -1,10 +1,19 @@
 import type { Runnable } from '@skep/ports';
-import type { ControlDependencies } from '../api/base/control-dependencies.ts';
-import type { VolumeDataContext } from '../volume-data/volume-data-context.ts';
+import { KeyedController } from '../reconcile/keyed-controller.ts';
+import { OperationController } from '../volume-data/operations/operation-controller.ts';
+import { backupRunner } from './backup-runner.ts';
+import { backupSchedules } from './backup-schedules.ts';
+import { RepositoryTurns } from './repository-turns.ts';
+import { RepositoryUpkeep, type UpkeepContext } from './repository-upkeep.ts';
+import { restoreRunner } from './restore-runner.ts';
 
 /** The leader's loops that back up and restore. */
-export function createBackupComponents(
-  _context: VolumeDataContext & Pick<ControlDependencies['raft'], 'captureState'>,
-): readonly Runnable[] {
-  return [];
+export function createBackupComponents(context: UpkeepContext): readonly Runnable[] {
+  const turns = new RepositoryTurns();
+  return [
+    new OperationController(context, backupRunner(turns)),
+    new OperationController(context, restoreRunner(turns)),
+    new KeyedController({ ...context, decision: backupSchedules(() => context.random.objectId()) }),
+    new RepositoryUpkeep(context, turns),
+  ];
 }

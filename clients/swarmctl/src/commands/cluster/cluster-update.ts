@@ -13,6 +13,7 @@ import { withFreshRead } from '@skep/deploy/control';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
+import { REPOSITORY_CALL } from '../../client/repository-call.ts';
 import { FlagReader } from '../../spec/flag-reader.ts';
 import { malformedLogOptions } from '../../spec/ineffective-flags.ts';
 import { changeLogDriver } from '../../spec/node-access.ts';
@@ -21,6 +22,7 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { addArchiveFlags, readArchiveFlags } from './cluster-archive.ts';
 import { setAutolock } from './cluster-autolock.ts';
+import { addBackupFlags, readBackupFlags } from './cluster-backup-flags.ts';
 
 /** `swarmctl cluster update` */
 export function addClusterUpdate(parent: Command, terminal: Terminal): void {
@@ -55,13 +57,15 @@ export function addClusterUpdate(parent: Command, terminal: Terminal): void {
     .addOption(repeatable('--log-opt <NAME=VALUE>', 'Log driver option'));
   addImageCollectionFlags(command);
   addArchiveFlags(command);
+  addBackupFlags(command);
   addHostFlag(command);
   command.addHelpText('after', EXAMPLES);
   command.action(async (flags: Readonly<Record<string, unknown>>) => {
     const reader = new FlagReader(flags, 'update');
     const autolock = reader.switch('autolock');
     const archive = readArchiveFlags(reader);
-    if (!reader.hasAny(NAMES) && autolock === undefined && archive === undefined) {
+    const backups = readBackupFlags(reader);
+    if (!reader.hasAny(NAMES) && (autolock ?? archive ?? backups) === undefined) {
       throw new CliError(
         'usage',
         'No setting was specified. See "swarmctl cluster update --help" for the available flags.',
@@ -69,7 +73,9 @@ export function addClusterUpdate(parent: Command, terminal: Terminal): void {
     }
     warn(terminal, ...malformedLogOptions(reader));
     await withConnection(addressFor(command, terminal), async (connection) => {
-      // First, because it is the most likely to be refused.
+      // First, because they are the most likely to be refused.
+      if (backups !== undefined)
+        warn(terminal, ...(await connection.backups.updateBackupSettings(backups, REPOSITORY_CALL)).warnings);
       if (archive !== undefined) await connection.archiveSettings.updateArchive(archive, READ);
       if (reader.hasAny(NAMES)) await update(connection, reader);
       if (autolock !== undefined) await setAutolock(connection, terminal, autolock);
@@ -109,6 +115,7 @@ Examples:
   swarmctl cluster update --log-driver local --log-opt max-size=10m
   swarmctl cluster update --prometheus-url http://prometheus.example.com:9090
   swarmctl cluster update --archive redis://redis.example.com --archive-password-secret redis-password
+  swarmctl cluster update --backup-repository s3:https://s3.example.com/skep --backup-password-secret restic
   swarmctl cluster update --allow-privileged`;
 
 /** Adds the image cleanup flags, for the cluster or for one node. */

@@ -30,8 +30,8 @@ export function computeScheduleStep(
   const windowStartMs = Math.max(before.handledUntilMs, nowMs - DEFAULT_MISSED_RUN_WINDOW_MS);
   if ((firstAfter(schedule, windowStartMs) ?? Number.POSITIVE_INFINITY) <= nowMs) return { kind: 'run', status };
   const error =
-    `The backup that was due at ${new Date(untilMs).toISOString()} was skipped, because the cluster had no leader ` +
-    'or was busy with another operation for an hour. Take one by hand, or wait for the next.';
+    `The backup that was due at ${new Date(untilMs).toISOString()} was skipped, because it could not start within ` +
+    'an hour. Check that the nodes are ready, and take one by hand.';
   return { kind: 'miss', status, error };
 }
 

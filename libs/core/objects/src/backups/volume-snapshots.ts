@@ -16,15 +16,19 @@ export function snapshotTag(name: string, value: string | number): string {
   return `${name}=${encodeURIComponent(value)}`;
 }
 
+/** The tags that select the snapshots which one retention rule counts. */
+export function seriesTags(facts: Pick<VolumeSnapshot, 'volume' | 'clusterId' | 'stack'>): readonly string[] {
+  const { volume, clusterId, stack = '' } = facts;
+  return [snapshotTag('volume', volume), snapshotTag('cluster', clusterId), snapshotTag('stack', stack)];
+}
+
 /** The tags that a volume's snapshot has from the start. */
 export function volumeTags(
   facts: Pick<VolumeSnapshot, 'volume' | 'clusterId' | 'method' | 'stack' | 'labels'>,
 ): readonly string[] {
   return [
-    snapshotTag('volume', facts.volume),
-    snapshotTag('cluster', facts.clusterId),
+    ...seriesTags(facts),
     snapshotTag('method', facts.method),
-    ...(facts.stack === undefined ? [] : [snapshotTag('stack', facts.stack)]),
     ...Object.entries(facts.labels).map(([key, value]) => snapshotTag(`label:${encodeURIComponent(key)}`, value)),
   ];
 }
@@ -36,7 +40,7 @@ export function toVolumeSnapshots(snapshots: readonly RepositorySnapshot[]): rea
 
 function toVolumeSnapshot({ id, takenAtMs, tags }: RepositorySnapshot): VolumeSnapshot | undefined {
   const values = new Map(tags.flatMap(parseTag));
-  const [volume, stack] = [values.get('volume'), values.get('stack')];
+  const [volume, stack = ''] = [values.get('volume'), values.get('stack')];
   const method: BackupMethod | undefined = BACKUP_METHODS.find((one) => one === values.get('method'));
   if (!tags.includes(GOOD_TAG) || volume === undefined || method === undefined) return undefined;
   const count = (name: string): number => Number(/^\d{1,15}$/.exec(values.get(name) ?? '')?.[0] ?? 0);
@@ -49,7 +53,7 @@ function toVolumeSnapshot({ id, takenAtMs, tags }: RepositorySnapshot): VolumeSn
     sizeBytes: count('size'),
     fileCount: count('files'),
     clusterId: values.get('cluster') ?? '',
-    ...(stack === undefined ? {} : { stack }),
+    ...(stack === '' ? {} : { stack }),
     labels: Object.fromEntries(labels.map(([name, value]) => [name.slice('label:'.length), value])),
   };
 }
@@ -67,6 +71,20 @@ function parseTag(tag: string): readonly (readonly [string, string])[] {
 /** A cluster prefers its own backups, because another that shares the repository may have a volume of the same name. */
 export function latestSnapshot(snapshots: readonly VolumeSnapshot[], clusterId: string): VolumeSnapshot | undefined {
   return snapshots.findLast((one) => one.clusterId === clusterId) ?? snapshots.at(-1);
+}
+
+/**
+ * On a new cluster, a scheduled backup of a freshly initialised volume would become the one that a restore picks.
+ * `snapshots` are those of the volume.
+ */
+export function findTakeoverProblem(snapshots: readonly VolumeSnapshot[], clusterId: string): string | undefined {
+  const latest = latestSnapshot(snapshots, clusterId);
+  if (latest === undefined || latest.clusterId === clusterId) return undefined;
+  return (
+    'The repository has backups of this volume from another cluster, and none has been restored here. ' +
+    `Run "swarmctl volume restore ${latest.volume}". ` +
+    `If the present data is right, run "swarmctl volume backup ${latest.volume}" once.`
+  );
 }
 
 /** The snapshot to restore, among those of one volume. `reference` is the start of an ID, or empty for the latest. */

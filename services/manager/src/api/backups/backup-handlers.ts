@@ -1,18 +1,124 @@
-import type { BackupsMethods } from '@skep/contracts';
-import { RpcError, type RpcHandlers } from '@skep/ports';
+import { isInScope, volumeScopeDenial } from '@skep/access';
+import type { BackupSettings, BackupsMethods, Node, VolumeOperation } from '@skep/contracts';
+import { repositoryDirectoryOf } from '@skep/objects';
+import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
+import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { volumesWithPolicies } from '../../backups/volume-policies.ts';
+import { OperationFailure } from '../../volume-data/operation-errors.ts';
+import { VolumeNode } from '../../volume-data/volume-node.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { resolveNode } from '../base/references.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
+import { deny, planBackup } from './backup-plan.ts';
+import { RepositoryQueries } from './repository-queries.ts';
+import { checkRestoredVolume, planRestore, resolveSnapshot } from './restore-plan.ts';
+import { restoreTargets } from './restore-target.ts';
+import { computeSettings, hasSameAccess, planSettings } from './settings-plan.ts';
 
 export function backupHandlers(
-  _access: StoreAccess,
-  _dependencies: ControlDependencies & VolumeDataDependencies,
+  access: StoreAccess,
+  dependencies: ControlDependencies & VolumeDataDependencies,
 ): RpcHandlers<BackupsMethods> {
-  const refuse = (): Promise<never> => Promise.reject(new RpcError('unimplemented', 'Not implemented.'));
+  const { store, clock, random, guard, pool, selfNodeId } = dependencies;
+  const queries = new RepositoryQueries(dependencies);
+  /** Restic's failures and malformed secrets become errors of the call. */
+  const handle =
+    <Request, Response>(run: (request: Request, context: CallContext, view: StoreView) => Promise<Response>) =>
+    async (request: Request, context: CallContext): Promise<Response> => {
+      const view = await access.read(context);
+      refuseEarlyLevel(view);
+      try {
+        return await run(request, context, view);
+      } catch (error) {
+        throw error instanceof OperationFailure ? new RpcError('failed-precondition', error.message) : error;
+      }
+    };
   return {
-    updateBackupSettings: refuse,
-    backUpVolume: refuse,
-    listVolumeBackups: refuse,
-    restoreVolume: refuse,
+    updateBackupSettings: handle(async (request, context, view) => {
+      const nowMs = clock.wallTimeMs();
+      const checked = computeSettings(view, request, nowMs);
+      const isNamed = (request.repository ?? request.passwordSecret ?? request.credentialsSecret) !== undefined;
+      const found =
+        checked !== undefined && isNamed ? await queries.check(checked, pool.engines(), context.signal) : [];
+      await access.write(context, (now) => {
+        const after = computeSettings(now, request, nowMs);
+        if (hasSameAccess(after, checked)) return planSettings(now, after);
+        throw new RpcError('aborted', 'The backup settings or secrets were changed at the same time. Try again.');
+      });
+      return { warnings: [...found, ...(isNamed ? settingsWarnings(store.view, checked) : [])] };
+    }),
+
+    backUpVolume: handle((request, context) => {
+      const facts = { principal: guard.principalOf(context), id: random.objectId(), nowMs: clock.wallTimeMs() };
+      return access.write(context, (view) => planBackup(view, request, facts));
+    }),
+
+    listVolumeBackups: handle(async ({ name }, context, view) => {
+      const pin = view.get('pin', name);
+      const engines = pool
+        .engines()
+        .toSorted((a, b) => Number(b.nodeId === pin?.nodeId) - Number(a.nodeId === pin?.nodeId));
+      const { snapshots } = await queries.list(name, engines, context.signal);
+      const principal = guard.principalOf(context);
+      const isFailure = ({ kind, state, endedAtMs }: VolumeOperation): boolean =>
+        kind === 'backup' && state === 'failed' && endedAtMs > (pin?.backup?.succeededAtMs ?? 0);
+      return {
+        snapshots: snapshots.filter(({ stack }) => isInScope(principal, stack)),
+        failures: isInScope(principal, pin?.stack) ? (pin?.history?.items ?? []).filter(isFailure) : [],
+      };
+    }),
+
+    restoreVolume: handle(async (request, context, view) => {
+      const { name, node, source } = request;
+      const targetsIn = (now: StoreView, wanted: Node | undefined): readonly Node[] => {
+        checkRestoredVolume(now, guard.principalOf(context), name);
+        return restoreTargets(
+          now,
+          name,
+          wanted,
+          pool.engines().map((engine) => engine.node),
+        );
+      };
+      const targets = targetsIn(view, node === '' ? undefined : resolveNode(view, node, selfNodeId));
+      const engines = targets.map(({ id }) => pool.engine(id));
+      // The node that could read the repository is the one that restores.
+      const { snapshots, engine } = await queries.list(source || name, engines, context.signal);
+      const existing = await new VolumeNode(engine, context.signal).inspect(name);
+      const id = random.objectId();
+      return access.write(context, (now) => {
+        const principal = guard.principalOf(context);
+        targetsIn(now, engine.node);
+        if (existing !== undefined && now.get('pin', name) === undefined) {
+          deny(volumeScopeDenial(now, principal, { Name: name, Labels: existing.labels }));
+        }
+        const choice = {
+          name,
+          snapshot: resolveSnapshot(now, principal, request, snapshots),
+          targetNodeId: engine.nodeId,
+        };
+        return planRestore(now, choice, { principal, id, nowMs: clock.wallTimeMs() });
+      });
+    }),
   };
+}
+
+function refuseEarlyLevel(view: StoreView): void {
+  if (featureLevelOf(view.cluster()) >= LEVEL_OF_TASK_PINS) return;
+  throw new RpcError(
+    'failed-precondition',
+    'Cannot use backups: a manager runs a version without them. Upgrade every manager.',
+  );
+}
+
+function settingsWarnings(view: StoreView, settings: BackupSettings | undefined): readonly string[] {
+  if (settings === undefined) {
+    const { size } = volumesWithPolicies(view);
+    return size === 0 ? [] : [`Backups of the volumes that have a policy (${size}) fail until a repository is set.`];
+  }
+  if (repositoryDirectoryOf(settings.repository) === undefined) return [];
+  return [
+    `${settings.repository} is a directory on each node, so a backup does not survive its node. ` +
+      'Use remote storage, or mount shared storage there on every node.',
+  ];
 }

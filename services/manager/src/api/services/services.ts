@@ -1,5 +1,5 @@
-import type { ControlMethods, RegistryCredentials, Service, ServiceSpec } from '@skep/contracts';
-import { applyChanges, changesOf, deepEqual, registryOf } from '@skep/objects';
+import type { ControlMethods, RegistryCredentials, Service, ServiceSpec, ServiceWarnings } from '@skep/contracts';
+import { applyChanges, changesOf, deepEqual, NO_BACKUP_REPOSITORY, registryOf } from '@skep/objects';
 import { isRolledOut, withSpec } from '@skep/orchestration';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
@@ -92,7 +92,7 @@ export function planCreate(
       preconditions: filesPresent(view, spec),
       actions: [{ action: 'create', kind: 'service', object: service }],
     },
-    result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)) }),
+    result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)), ...backupWarnings(view, spec) }),
   };
 }
 
@@ -133,8 +133,19 @@ export function planUpdate(
       preconditions: [{ kind: 'service', id: serviceId, versionIndex }, ...filesPresent(view, spec)],
       actions: [{ action: 'update', kind: 'service', object: after }],
     },
-    result: (commit) => ({ service: withoutFormer(redactService(objectIn(commit, 'service', serviceId))) }),
+    result: (commit) => ({
+      service: withoutFormer(redactService(objectIn(commit, 'service', serviceId))),
+      ...backupWarnings(view, spec),
+    }),
   };
+}
+
+function backupWarnings(view: StoreView, { backups }: ServiceSpec): { readonly warnings?: ServiceWarnings } {
+  if (backups === undefined || view.cluster()?.backups !== undefined) return {};
+  const items = backups.items.map(
+    ({ volume }) => `The volume "${volume}" cannot be backed up. ${NO_BACKUP_REPOSITORY}`,
+  );
+  return { warnings: { items } };
 }
 
 function withoutFinishedUpdate(service: Service): Service {

@@ -1,0 +1,34 @@
+import type { BackupRetention, BackupSchedule, Cluster, ServiceSpec } from '@skep/contracts';
+import { RETENTION_PERIODS } from '@skep/objects';
+
+type Pair = readonly [string, string | undefined];
+
+/** The lines on backups in a cluster's description. */
+export function describeBackupSettings({ backups }: Cluster): readonly Pair[] {
+  const state = backups?.state;
+  const [run] = state?.runs ?? [];
+  return [
+    ['Backups', backups?.repository],
+    ['Prune error', backups?.pruneError],
+    ['State backups', state && describePlan(state.schedule, state.retention)],
+    [
+      'Last state backup',
+      state && (state.succeededAtMs === undefined ? 'never' : new Date(state.succeededAtMs).toISOString()),
+    ],
+    ['State backup error', run?.error],
+  ];
+}
+
+export function describeBackupPolicies({ backups }: ServiceSpec): string | undefined {
+  return backups?.items
+    .map((one) => `${one.volume}: ${one.method}, ${describePlan(one.schedule, one.retention)}`)
+    .join('; ');
+}
+
+function describePlan(schedule: BackupSchedule | undefined, retention: BackupRetention): string {
+  const when = schedule === undefined ? 'on request' : `"${schedule.cron}" (${schedule.timeZone || 'UTC'})`;
+  const counts = RETENTION_PERIODS.filter((period) => retention[period] > 0).map(
+    (period) => `${period}=${retention[period]}`,
+  );
+  return `${when}, keeping ${counts.join(',')}`;
+}

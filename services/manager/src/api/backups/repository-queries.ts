@@ -1,0 +1,69 @@
+import { Permits } from '@skep/adapter-system';
+import type { BackupSettings, VolumeSnapshot } from '@skep/contracts';
+import { GOOD_TAG, snapshotTag, toVolumeSnapshots } from '@skep/objects';
+import { onAnyNode, ResticUnavailable } from '../../backups/restic/any-node.ts';
+import { repositoryOf } from '../../backups/restic/repository.ts';
+import { Restic, ResticFailure } from '../../backups/restic/restic.ts';
+import type { NodeEngine } from '../../pool/node-engine.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+
+/** Each runs a container, and viewers can ask for them. The others wait until their calls' deadlines. */
+const PARALLEL_QUERIES_MAX = 2;
+
+/** What the API asks the repository while its caller waits. Rejects with OperationFailure. */
+export class RepositoryQueries {
+  private readonly dependencies: Pick<ControlDependencies, 'store' | 'random'>;
+  private readonly turns = new Permits(PARALLEL_QUERIES_MAX);
+
+  constructor(dependencies: RepositoryQueries['dependencies']) {
+    this.dependencies = dependencies;
+  }
+
+  /** The backups of one volume or of all, as the first of the engines that can run restic sees them. */
+  list(
+    volume: string,
+    engines: readonly NodeEngine[],
+    signal: AbortSignal,
+  ): Promise<{ readonly snapshots: readonly VolumeSnapshot[]; readonly engine: NodeEngine }> {
+    const tags = [GOOD_TAG, ...(volume === '' ? [] : [snapshotTag('volume', volume)])];
+    return this.ask(undefined, engines, signal, async (restic) => {
+      try {
+        return { snapshots: toVolumeSnapshots(await restic.snapshots(tags)), engine: restic.engine };
+      } catch (error) {
+        const isElsewhere = restic.repository.isDirectory && error instanceof ResticFailure && error.mayLackRepository;
+        throw isElsewhere ? new ResticUnavailable(error.message) : error;
+      }
+    });
+  }
+
+  /** Opens the repository, or creates it. Returns warnings. */
+  async check(
+    settings: BackupSettings,
+    engines: readonly NodeEngine[],
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    try {
+      const found = await this.ask(settings, engines, signal, (restic) => restic.open(['state']));
+      if (found !== undefined) return [];
+      return [
+        `Created a new repository at ${settings.repository}. Keep its password outside the cluster: no restore works without it.`,
+      ];
+    } catch (error) {
+      if (!(error instanceof ResticUnavailable)) throw error;
+      return [`The repository could not be checked. ${error.message}`];
+    }
+  }
+
+  private ask<T>(
+    settings: BackupSettings | undefined,
+    engines: readonly NodeEngine[],
+    signal: AbortSignal,
+    work: (restic: Restic) => Promise<T>,
+  ): Promise<T> {
+    const { store, random } = this.dependencies;
+    const repository = repositoryOf(store.view, settings);
+    return this.turns.hold(signal, () =>
+      onAnyNode(engines, (engine) => work(new Restic(engine, repository, random.objectId(), { signal }))),
+    );
+  }
+}

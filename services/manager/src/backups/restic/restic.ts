@@ -1,0 +1,160 @@
+import { createInterface } from 'node:readline';
+import type { Writable } from 'node:stream';
+import type { RepositorySnapshot } from '@skep/objects';
+import type { NodeEngine } from '../../pool/node-engine.ts';
+import { type Helper, type HelperOptions, startHelper } from '../../volume-data/helpers/helper-container.ts';
+import type { HelperSpec } from '../../volume-data/helpers/helper-spec.ts';
+import { OperationFailure } from '../../volume-data/operation-errors.ts';
+import type { Repository } from './repository.ts';
+import { describeErrors, parseProgress, parseSnapshots } from './restic-output.ts';
+
+/** restic itself retries an unreachable repository for up to a quarter of an hour. */
+const QUERY_DEADLINE_MS = 120_000;
+/** Failed requests after which a query gives up. */
+const QUERY_RETRIES_MAX = 3;
+const OUTPUT_BYTES_MAX = 32 * 1024 * 1024;
+const ERROR_LINES_MAX = 6;
+const MISSING_REPOSITORY = 'Is there a repository at the following location?';
+
+/** restic ran, and failed. */
+export class ResticFailure extends OperationFailure {
+  readonly stderr: string;
+
+  constructor(message: string, stderr: string) {
+    super(message);
+    this.stderr = stderr;
+  }
+
+  /** It is also what restic says about a repository that it may not read. */
+  get mayLackRepository(): boolean {
+    return this.stderr.includes(MISSING_REPOSITORY);
+  }
+
+  get isLocked(): boolean {
+    return this.stderr.includes('repository is already locked');
+  }
+}
+
+export interface ResticCall extends Pick<HelperSpec, 'volumes' | 'capabilities'> {
+  /** Completes the sentence "restic could not …". */
+  readonly purpose: string;
+  readonly command: readonly string[];
+  /** It transfers little, so it gets a short deadline. */
+  readonly isQuery?: boolean;
+  readonly toleratedExitCode?: number;
+  /** Writes restic's input. If it rejects, restic is killed before it sees the end. */
+  readonly feed?: (stdin: Writable, signal: AbortSignal) => Promise<void>;
+  readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
+}
+
+/** The restic of one node, run in helper containers. */
+export class Restic {
+  readonly engine: NodeEngine;
+  readonly repository: Repository;
+  readonly options: Pick<HelperOptions, 'signal' | 'confirm'>;
+  private readonly operationId: string;
+
+  constructor(engine: NodeEngine, repository: Repository, operationId: string, options: Restic['options']) {
+    this.engine = engine;
+    this.repository = repository;
+    this.operationId = operationId;
+    this.options = options;
+  }
+
+  /** The lines of its output, without those on progress. Rejects with ResticFailure, or as a helper does. */
+  async run(call: ResticCall): Promise<readonly string[]> {
+    const abandoned = new AbortController();
+    const recent: string[] = [];
+    const giveUp = (why: string): void => abandoned.abort(this.failure(call, [...recent.slice(-1), why].join('\n')));
+    let retries = 0;
+    const onErrorLine = (line: string): boolean => {
+      if (!line.includes('retrying after')) return false;
+      recent[0] = line.replace(/ returned error, retrying after [^:]*/, '');
+      if (call.isQuery === true && ++retries === QUERY_RETRIES_MAX) giveUp('');
+      return true;
+    };
+    const silence = `no answer within ${QUERY_DEADLINE_MS / 1000} s`;
+    const timer = call.isQuery === true ? setTimeout(giveUp, QUERY_DEADLINE_MS, silence) : undefined;
+    const signal = AbortSignal.any([this.options.signal, abandoned.signal]);
+    try {
+      const helper = await this.start(call, { signal, onErrorLine });
+      const fed = (call.feed?.(helper.stdin, signal) ?? Promise.resolve()).then(
+        () => void helper.stdin.end(),
+        (error: unknown) => abandoned.abort(error),
+      );
+      const lines = await readLines(helper, call, () => giveUp('it printed too much'));
+      const { exitCode, stderr } = await helper.exited;
+      if (exitCode !== 0 && exitCode !== call.toleratedExitCode) throw this.failure(call, stderr);
+      await fed;
+      signal.throwIfAborted();
+      return lines;
+    } finally {
+      clearTimeout(timer);
+      abandoned.abort();
+    }
+  }
+
+  start({ command, volumes = [], capabilities = [] }: ResticCall, options: Partial<HelperOptions>): Promise<Helper> {
+    const { environment, binds, isDirectory } = this.repository;
+    const spec: HelperSpec = {
+      operationId: this.operationId,
+      role: 'restic',
+      command,
+      programs: ['restic'],
+      environment,
+      volumes,
+      binds,
+      capabilities: [...new Set([...capabilities, ...(isDirectory ? ['DAC_OVERRIDE'] : [])])],
+      hostNetwork: true,
+    };
+    return startHelper(this.engine, spec, { ...this.options, ...options });
+  }
+
+  failure({ purpose }: Pick<ResticCall, 'purpose'>, stderr: string): ResticFailure {
+    const lines = stderr.split(MISSING_REPOSITORY, 1)[0]?.split('\n').slice(-ERROR_LINES_MAX) ?? [];
+    const reason = this.repository.redact(describeErrors(lines.map((line) => this.repository.redact(line))));
+    const problem = `restic on node ${this.engine.name} could not ${purpose}: ${reason}.`;
+    return new ResticFailure(
+      `${problem} Check the node, and the repository ${this.repository.address} and its secrets.`,
+      stderr,
+    );
+  }
+
+  /** The snapshots that have all of the tags. It takes no lock, so it can run at any time. */
+  async snapshots(tags: readonly string[]): Promise<readonly RepositorySnapshot[]> {
+    const command = ['restic', 'snapshots', '--json', '--no-lock', '--tag', tags.join(',')];
+    const call = { purpose: 'read the repository', command, isQuery: true };
+    const snapshots = (await this.run(call)).map(parseSnapshots).find((one) => one !== undefined);
+    if (snapshots === undefined) throw this.failure(call, 'it printed no list of snapshots');
+    return snapshots;
+  }
+
+  /** As `snapshots`. If there is no repository, it creates one and returns undefined. */
+  async open(tags: readonly string[]): Promise<readonly RepositorySnapshot[] | undefined> {
+    try {
+      return await this.snapshots(tags);
+    } catch (error) {
+      if (!(error instanceof ResticFailure && error.mayLackRepository)) throw error;
+      await this.run({ purpose: 'open or create the repository', command: ['restic', 'init'], isQuery: true });
+      return undefined;
+    }
+  }
+}
+
+async function readLines({ stdout }: Helper, call: ResticCall, overflow: () => void): Promise<readonly string[]> {
+  const lines: string[] = [];
+  let sizeBytes = 0;
+  const reader = createInterface({ input: stdout });
+  stdout.on('data', ({ length }: Buffer) => {
+    if ((sizeBytes += length) > OUTPUT_BYTES_MAX) overflow();
+  });
+  for await (const line of reader) {
+    const progress = line.startsWith('{') ? parseProgress(line) : undefined;
+    if (progress === undefined) lines.push(line);
+    else {
+      sizeBytes -= Buffer.byteLength(line);
+      call.onProgress?.(...progress);
+    }
+  }
+  return lines;
+}
