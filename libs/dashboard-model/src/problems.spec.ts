@@ -1,3 +1,4 @@
+import { volumeRemedy } from '@skep/objects';
 import { aNode, aService, aTask } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
 import { ClusterPicture } from './cluster-picture.ts';
@@ -77,4 +78,13 @@ it('reports a lost quorum, and counts only voters', () => {
 it('lists errors before warnings', () => {
   const problems = problemsOf({ nodes: [node({ faults: ['disk full'] })], services: [web()] });
   expect(problems.map((text) => text.split(':')[0])).toEqual(['error', 'warning']);
+});
+
+it('gives the whole reason of a task or an update that waits for a volume', () => {
+  const name = 'a-long-name'.repeat(10);
+  const error = `volume "${name}" is on node alpha, which is down. ${volumeRemedy(name, 'unreachable')}`;
+  const tasks = [task(1, 'pending', { error })];
+  expect(problemsOf({ services: [web({ replicas: 1 })], tasks })).toEqual([`error: web runs 0 of 1 tasks: ${error}`]);
+  const services = [web({ update: { state: 'updating', message: `volume: ${error}` } })];
+  expect(problemsOf({ services, tasks: RUNNING })).toEqual([`warning: The update of web waits for a volume: ${error}`]);
 });

@@ -2,6 +2,9 @@ import type { GetManagerStatusResponse } from '@skep/contracts';
 import type { ClusterPicture } from './cluster-picture.ts';
 import type { NodeSummary, ServiceSummary } from './summaries.ts';
 
+/** How the message of an update begins whose new task could not run where its volume is. */
+const VOLUME_HOLD = 'volume: ';
+
 export interface Problem {
   /** An error means that something does not work. A warning may become one, or pass by itself. */
   readonly severity: 'error' | 'warning';
@@ -61,6 +64,9 @@ export function serviceProblems(picture: ClusterPicture, service: ServiceSummary
   if (update?.state === 'paused' || update?.state === 'rollback-paused') {
     const title = `The ${update.state === 'paused' ? 'update' : 'rollback'} of ${name} is paused`;
     problems.push({ severity: 'warning', subject, title, reason: update.message });
+  } else if (update?.message.startsWith(VOLUME_HOLD) === true) {
+    const reason = update.message.slice(VOLUME_HOLD.length);
+    problems.push({ severity: 'warning', subject, title: `The update of ${name} waits for a volume`, reason });
   }
   return problems;
 }

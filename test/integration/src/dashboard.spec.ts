@@ -248,6 +248,21 @@ describe('the dashboard', () => {
     await see('No tasks', page.getByRole('article', { name: 'w1' }));
   });
 
+  it('names the volume and the node that a task waits for, and the ways out', async () => {
+    const flags = ['--no-resolve-image', '--stop-grace-period=0s', '--update-monitor=1s', '--mount=src=rows,dst=/rows'];
+    await root('service', 'create', '--name=db', ...flags, 'skep/web:1');
+    await root('service', 'scale', 'db=0');
+    await root('node', 'update', '--availability=pause', 'w2');
+    await root('service', 'scale', '-d', 'db=1');
+    const reason = /volume "rows" is on node w2, which is paused.*swarmctl volume release rows/;
+    await see(reason, page.getByRole('region', { name: 'Problems' }));
+    await link('db runs 0 of 1 tasks').click();
+    await see(reason, page.getByRole('table'));
+    await snapshot('volume-wait');
+    await root('service', 'rm', 'db');
+    await root('node', 'update', '--availability=active', 'w2');
+  });
+
   it('lists events and audit records, and adds new ones as they happen', async () => {
     await link('Events').click();
     await see('ready, drain');

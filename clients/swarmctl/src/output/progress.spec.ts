@@ -13,4 +13,13 @@ describe('progress on a terminal', () => {
     expect(text.replaceAll('\n', ' ').split(error)).toHaveLength(2);
     expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThan(80);
   });
+
+  it('shows in full why an update is held', () => {
+    const remark = `volume: volume "shop_db" is on node w1, which is paused. ${volumeRemedy('shop_db', 'reachable')}`;
+    let text = '';
+    const sink = { isTty: true, columns: 80, writeRaw: (data) => (text += data) };
+    const progress = { kind: 'service', slots: [], settledCount: 0, desiredCount: 1, surplusCount: 0, remark };
+    progressDisplay(sink, { quiet: false, prefix: '' }).show(progress);
+    expect(text.replaceAll('\n', ' ')).toContain(remark);
+  });
 });

@@ -50,6 +50,7 @@ class TtyDisplay implements ProgressDisplay {
     const reasons = new Set(
       progress.slots.filter((place) => place.error !== '' && isCut(place)).map(({ error }) => error),
     );
+    if (progress.remark !== '' && escapeLine(overallLine(progress)).length > width) reasons.add(progress.remark);
     this.#replace([
       ...lines.map((line) => truncate(escapeLine(line), width)),
       ...[...reasons].slice(0, REASONS_SHOWN_MAX).flatMap((reason) => wrap(escapeLine(reason), width)),

@@ -316,7 +316,11 @@ function describeLack(progress: ServiceProgress | undefined): string {
   const REASONS_MAX = 3;
   if (progress === undefined) return '';
   const lacking = progress.slots.filter((place) => !place.isSettled);
-  const reasons = [...new Set(lacking.map((place) => place.error || `${place.label} is ${describeState(place)}`))];
+  // An update that a volume holds up has no waiting task that could say so.
+  const held = progress.remark.startsWith('volume: ') ? [progress.remark] : [];
+  const reasons = [
+    ...new Set([...held, ...lacking.map((place) => place.error || `${place.label} is ${describeState(place)}`)]),
+  ];
   const shown = reasons.slice(0, REASONS_MAX).map((reason) => `; ${reason.replace(/\.$/, '')}`);
   const more = reasons.length > REASONS_MAX ? `; and ${reasons.length - REASONS_MAX} more` : '';
   const done = progress.kind === 'job' ? 'completed' : 'running';
