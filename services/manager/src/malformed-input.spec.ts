@@ -1,12 +1,25 @@
 import { gzipSync } from 'node:zlib';
 import { DockerError } from '@skep/docker-api';
-import { findTemplateProblem, parseConstraint, parseImageReference, parseJobSchedule } from '@skep/objects';
+import {
+  findTemplateProblem,
+  parseConstraint,
+  parseImageReference,
+  parseJobSchedule,
+  toVolumeSnapshots,
+} from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { Store } from '@skep/store';
 import { checkParser, inChunks, malformedBytes, malformedJson, malformedText } from '@skep/testing/malformed';
 import { Header } from 'tar';
 import { expect, it } from 'vitest';
 import { PagedView } from './api/base/paging.ts';
+import {
+  describeErrors,
+  parseLocks,
+  parseProgress,
+  parseSnapshots,
+  parseSummary,
+} from './backups/restic/restic-output.ts';
 import { readAnswer } from './controllers/autoscaling/prometheus-query.ts';
 import { decodeBuild, decodeFrontendOptions, decodeResultDigests } from './http/images/buildkit.ts';
 import { scanContext } from './http/images/context-scan.ts';
@@ -36,6 +49,17 @@ it.each([decodeBuild, decodeFrontendOptions, decodeResultDigests])(
   'reads or refuses any BuildKit message: %o',
   (decode) => checkParser(malformedBytes(SOLVE, field(1, field(1, 'a') + field(2, 'b'))), decode, DockerError),
 );
+
+it('reads or skips any output of restic', () => {
+  const time = '2026-03-01T03:00:00.1+01:00';
+  const snapshots = [{ id: 'a'.repeat(64), time, tags: ['good', 'volume=db', 'method=stop', 'size=1'] }];
+  const line = { message_type: 'summary', snapshot_id: 'ab', time, pid: 1, error: { message: 'gone' }, item: '/a' };
+  return checkParser(malformedText(JSON.stringify(snapshots), JSON.stringify(line)), (text) => [
+    toVolumeSnapshots(parseSnapshots(text) ?? []),
+    [parseSummary, parseProgress, parseLocks].map((parse) => parse(text)),
+    describeErrors([text]),
+  ]);
+});
 
 it('takes a number or a failure from any Prometheus response', () => {
   const vector = { status: 'success', data: { resultType: 'vector', result: [{ value: [1, '2'] }] } };

@@ -64,6 +64,7 @@ const SKEP_ONLY: readonly Edit[] = [
   ['disruption', { maxUnavailable: 1 }],
   ['onNodeDown', { action: 'keep' }],
   ['rebalance', 'off'],
+  ['backups', { items: [{ volume: 'data', method: 'dump', dumpCommand: ['pg_dump'], restoreCommand: [] }] }],
   ['autoscale', { minReplicas: 1, maxReplicas: 9, cpuPercent: 50 }],
 ];
 

@@ -127,10 +127,10 @@ async function saveFiles(
 ): Promise<readonly [Draft, Draft?]> {
   // A file that changed while it was read can look unchanged afterwards, so a live copy is no parent for a safe one.
   const parent = earlier.findLast((one) => ['stop', 'pause', method].includes(one.method))?.id;
-  const copy = (): Promise<Draft> => series.saveVolume(volume, { ...options, parent });
+  const copy = (): Promise<Draft> => series.saveVolume(volume, { ...options, parent, pass: 'final' });
   await run.save({ phase: 'copying' });
-  if (method === 'live') return [await copy()];
-  const firstPass = await series.saveVolume(volume, { ...options, parent, isFirstPass: true });
+  if (method === 'live') return [await series.saveVolume(volume, { ...options, parent })];
+  const firstPass = await series.saveVolume(volume, { ...options, parent, pass: 'first' });
   if (method === 'stop') {
     await run.save({ phase: 'stopping' });
     await stopUsers(run, 'stop');

@@ -41,6 +41,8 @@ export interface ResticCall extends Pick<HelperSpec, 'volumes' | 'capabilities'>
   readonly command: readonly string[];
   /** It transfers little, so it gets a short deadline. */
   readonly isQuery?: boolean;
+  /** Failed requests after which it gives up. Default: as many as restic allows, or few for a query. */
+  readonly retriesMax?: number;
   readonly toleratedExitCode?: number;
   /** Writes restic's input. If it rejects, restic is killed before it sees the end. */
   readonly feed?: (stdin: Writable, signal: AbortSignal) => Promise<void>;
@@ -66,11 +68,12 @@ export class Restic {
     const abandoned = new AbortController();
     const recent: string[] = [];
     const giveUp = (why: string): void => abandoned.abort(this.failure(call, [...recent.slice(-1), why].join('\n')));
-    let retries = 0;
+    let retriesLeft = call.retriesMax ?? (call.isQuery === true ? QUERY_RETRIES_MAX : Number.POSITIVE_INFINITY);
     const onErrorLine = (line: string): boolean => {
       if (!line.includes('retrying after')) return false;
       recent[0] = line.replace(/ returned error, retrying after [^:]*/, '');
-      if (call.isQuery === true && ++retries === QUERY_RETRIES_MAX) giveUp('');
+      retriesLeft -= 1;
+      if (retriesLeft === 0) giveUp('');
       return true;
     };
     const silence = `no answer within ${QUERY_DEADLINE_MS / 1000} s`;

@@ -15,6 +15,8 @@ export const DUMP_FILE = 'dump';
 const HOST = 'skep';
 /** restic saved a snapshot without some of the files. */
 const INCOMPLETE = 3;
+/** The volume's users wait for the final pass, so it does not sit out an outage of the storage. */
+const FINAL_RETRIES_MAX = 10;
 const FORGOTTEN_AT_ONCE_MAX = 500;
 
 /** A snapshot that does not count yet. */
@@ -44,14 +46,15 @@ export class SnapshotSeries {
   /** Files that have not changed since `parent` are not read. Without one, all are. */
   saveVolume(
     name: string,
-    options: SaveOptions & { readonly parent: string | undefined; readonly isFirstPass?: boolean },
+    options: SaveOptions & { readonly parent: string | undefined; readonly pass?: 'first' | 'final' },
   ): Promise<Draft> {
     const source = [...(options.parent === undefined ? ['--force'] : ['--parent', options.parent]), DATA_PATH];
     return this.save(source, options, {
       purpose: 'back up the volume',
       volumes: [{ name, target: DATA_PATH, readOnly: true }],
       capabilities: READ_CAPABILITIES,
-      ...(options.isFirstPass === true && { toleratedExitCode: INCOMPLETE }),
+      ...(options.pass === 'first' && { toleratedExitCode: INCOMPLETE }),
+      ...(options.pass === 'final' && { retriesMax: FINAL_RETRIES_MAX }),
     });
   }
 
