@@ -149,7 +149,7 @@ describe.skipIf(RCLONE === undefined)('backups', () => {
     await until('a backup', async () =>
       expect(await metrics()).toContain('backup_failed{volume="shop_files",process="manager"} 0'),
     );
-    await deploy();
+    await deploy('{ keep: { last: 2 } }');
     await must('volume', 'wait', 'shop_files');
     const all = JSON.parse((await restic('restic snapshots --json --tag volume=shop_files')).stdout);
     expect(all.map(({ tags }) => tags.includes('good'))).toEqual([true, true]);
