@@ -20,6 +20,7 @@ import { benchReplicas } from './replicas.ts';
 import { benchRollouts } from './rollouts.ts';
 import { benchScale } from './scale.ts';
 import { benchSnapshot } from './snapshot.ts';
+import { benchVolumeMove } from './volume-move.ts';
 import { benchSwarm, benchWrites } from './writes.ts';
 
 const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
@@ -40,6 +41,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   programming: benchProgramming,
   rollouts: () => benchRollouts(parseBenchOptions(options)),
   snapshot: benchSnapshot,
+  'volume-move': () => benchVolumeMove(options),
   outages: benchOutages,
   'long-outage': benchLongOutage,
 };
@@ -51,7 +53,7 @@ const ONLY_WHEN_ASKED: ReadonlySet<string> = new Set(['long-outage']);
 const WITHOUT_LAB: ReadonlySet<string> = new Set(['placements', 'scale', 'dashboard', 'snapshot']);
 
 /** What benchmarks run beside the lab's own programs. */
-const PACKAGES = ['etcd-server', 'gcc', 'libc6-dev', 'wrk', 'haproxy', 'nginx-light', 'libnginx-mod-stream'];
+const PACKAGES = ['etcd-server', 'gcc', 'libc6-dev', 'wrk', 'haproxy', 'nginx-light', 'libnginx-mod-stream', 'rsync'];
 
 /** Options belong to the benchmark before them. */
 const firstOption = process.argv.findIndex((argument) => argument.startsWith('--'));

@@ -33,8 +33,8 @@ export interface VolumeOperation {
   readonly stopsUsers: boolean;
   readonly state: VolumeOperationState;
   /**
-   * The current step, or the last one. It starts as "waiting". A move continues with "copying", "stopping",
-   * "final-copy", "verifying", "installing" and "starting".
+   * The current step, or the last one. It starts as "waiting". A move continues with "copying", possibly
+   * "catching-up", "stopping", "final-copy", "verifying", "installing" and "starting".
    */
   readonly phase: string;
   /** Names of the volumes, sorted. */

@@ -11,6 +11,7 @@ import type { Pass } from './rsync-commands.ts';
 import type { PassResult } from './rsync-pass.ts';
 
 const COPYING = 'copying';
+const CATCHING_UP = 'catching-up';
 const STOPPING = 'stopping';
 const FINAL_COPY = 'final-copy';
 const VERIFYING = 'verifying';
@@ -41,7 +42,7 @@ export class MoveRunner implements OperationRunner {
 
   async run(run: OperationRun): Promise<void> {
     const isIn = (...phases: string[]): boolean => phases.includes(run.operation.phase);
-    if (isIn(WAITING, COPYING)) await this.copyLive(run);
+    if (isIn(WAITING, COPYING, CATCHING_UP)) await this.copyLive(run);
     if (isIn(STOPPING, FINAL_COPY, VERIFYING)) await this.copyStopped(run);
     if (!isIn(STARTING)) {
       const labels = JSON.parse(run.operation.parameters['labels'] ?? '[]') as Record<string, string>[];
@@ -58,6 +59,7 @@ export class MoveRunner implements OperationRunner {
     await createStaging(run);
     await run.save({ phase: COPYING, parameters: { labels } });
     for (let passes = 0; passes < LIVE_PASSES_MAX; passes += 1) {
+      if (passes === 1) await run.save({ phase: CATCHING_UP });
       const startedAtMs = clock.monotonicMs();
       const { mark = 0 } = await this.runPass(run, { kind: 'tree', mode: 'live', measures: isStagingEmpty });
       // Files that were staged earlier may differ although their size and time are the same.

@@ -7,6 +7,8 @@ export const VOLUMES_PATH = '/volumes';
 export const MARK_LINE = 'skep-mark ';
 export const SIZE_LINE = 'skep-size ';
 export const DIFFERENCE_LINE = 'skep-differs ';
+/** A line of `--info=progress2`, which starts with the bytes done. */
+export const PROGRESS_LINE = /^\s*(\d+) +\d+% /;
 
 /** Covers file systems that keep whole seconds, and the kernel's coarse clock. */
 const MARK_MARGIN_S = 2;
@@ -49,6 +51,9 @@ const COMMON_OPTIONS = [
   // Each engine labels its own volumes. Any filter replaces rsync's default, which is the second one.
   '--filter=-x security.selinux',
   '--filter=-x system.*',
+  // The tunnels cost more CPU time than this, and the holes of sparse files would travel as zeros.
+  '--compress',
+  '--compress-level=1',
   // The bridge cannot write to a non-blocking socket.
   '--blocking-io',
   `--timeout=${IO_TIMEOUT_S}`,
@@ -74,7 +79,10 @@ export function receiverCommand(pass: Pass, volumeCount: number): readonly strin
     pass.kind === 'tree'
       ? ['--delete', ...Array.from({ length: volumeCount }, (_, index) => `source:${VOLUMES_PATH}/${index}`)]
       : ['--checksum', '--from0', '--files-from=:/tmp/changed', '--ignore-missing-args', `source:${VOLUMES_PATH}/`];
-  const compare = pass.mode === 'compare' ? ['--dry-run', `--out-format=${DIFFERENCE_LINE}%i %n`] : [];
+  const output =
+    pass.mode === 'compare'
+      ? ['--dry-run', `--out-format=${DIFFERENCE_LINE}%i %n`]
+      : ['--info=progress2', '--no-human-readable'];
   const flush = pass.mode === 'live' ? `; code=$?; sync -f ${VOLUMES_PATH}/* || exit 11; exit $code` : '';
-  return ['sh', '-c', CONNECT + flush, 'receiver', ...COMMON_OPTIONS, ...compare, ...sources, `${VOLUMES_PATH}/`];
+  return ['sh', '-c', CONNECT + flush, 'receiver', ...COMMON_OPTIONS, ...output, ...sources, `${VOLUMES_PATH}/`];
 }

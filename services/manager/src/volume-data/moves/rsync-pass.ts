@@ -7,6 +7,7 @@ import {
   DIFFERENCE_LINE,
   MARK_LINE,
   type Pass,
+  PROGRESS_LINE,
   receiverCommand,
   SIZE_LINE,
   senderCommand,
@@ -36,11 +37,12 @@ export async function runPass(run: OperationRun, pass: Pass): Promise<PassResult
   const mounts = (nameOf: (volume: string) => string, readOnly: boolean): HelperVolume[] =>
     volumes.map((volume, index) => ({ name: nameOf(volume), target: `${VOLUMES_PATH}/${index}`, readOnly }));
   const seen: { mark?: number; difference?: string } = {};
-  const progress = { doneBytes: 0, totalBytes: 0 };
+  let totalBytes = 0;
   const onErrorLine = (line: string): boolean => {
     if (line.startsWith(MARK_LINE)) seen.mark ??= Number(line.slice(MARK_LINE.length));
-    else if (line.startsWith(SIZE_LINE)) progress.totalBytes = Number.parseInt(line.slice(SIZE_LINE.length), 10) || 0;
+    else if (line.startsWith(SIZE_LINE)) totalBytes = Number.parseInt(line.slice(SIZE_LINE.length), 10) || 0;
     else if (line.startsWith(DIFFERENCE_LINE)) seen.difference ??= line.slice(DIFFERENCE_LINE.length);
+    else if (PROGRESS_LINE.test(line)) run.report(Number.parseInt(line, 10), totalBytes);
     else return false;
     return true;
   };
@@ -73,8 +75,6 @@ export async function runPass(run: OperationRun, pass: Pass): Promise<PassResult
     const connected = Promise.all([sending, receiving]).then(([sender, receiver]) => {
       connect(sender, receiver);
       connect(receiver, sender);
-      if (pass.mode === 'compare') return;
-      sender.stdout.on('data', ({ length }: Buffer) => run.report((progress.doneBytes += length), progress.totalBytes));
     });
     const [results] = await Promise.all([Promise.all(exits), connected]);
     return { ...seen, isComplete: judge(run, pass, results) };

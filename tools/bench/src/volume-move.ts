@@ -1,0 +1,121 @@
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { loadavg } from 'node:os';
+import { parseArgs } from 'node:util';
+import { buildTestImage, type ClusterNode, eventually, mustRunCommand } from '@skep/testing';
+import { BenchCluster } from './bench-cluster.ts';
+import { parseCpuMs, parseMemory } from './process-usage.ts';
+
+const FILES_PER_MEGABYTE = 10;
+const FILE_BYTES = 100_000;
+const FILES_PER_DIRECTORY = 200;
+const SAMPLE_PERIOD_MS = 200;
+const COPY_TIMEOUT_MS = 30 * 60_000;
+const RSYNC_PORT = 8730;
+
+/** Appends the machine's uptime to a file ten times a second. The longest gap is the downtime. */
+const WRITER = `trap 'exit 0' TERM; while :; do read now _ < /proc/uptime; echo $now >> /data/ticks; usleep 100000; done`;
+
+/** `swarmctl volume move` beside plain rsync between the same two hosts. */
+export async function benchVolumeMove(words: readonly string[]): Promise<void> {
+  const { values } = parseArgs({ args: [...words], options: { megabytes: { type: 'string', default: '2000' } } });
+  const fileCount = Number(values.megabytes) * FILES_PER_MEGABYTE;
+  if (!Number.isInteger(fileCount) || fileCount < 1 || fileCount > 1_000_000) {
+    throw new Error(`Invalid value "${values.megabytes}" for --megabytes. Use a number from 1 to 100000.`);
+  }
+  console.log(`\nVolume move: ${values.megabytes} MB of random bytes in ${fileCount} files`);
+  const image = await buildTestImage();
+  const cluster = await BenchCluster.create({ name: 'bench-move', managerCount: 1, workerCount: 2, images: [image] });
+  try {
+    const mount = ['--no-healthcheck', '--mount', 'type=volume,src=data,dst=/data'];
+    const [task] = await cluster.createService('writer', 1, [...mount, image.reference, 'sh', '-c', WRITER]);
+    const target = cluster.lab.workers.find((node) => node !== task?.node);
+    if (task === undefined || target === undefined) throw new Error('the service has no task');
+    await fill(dataPathOf(task.node), fileCount);
+    const plain = await timePlainRsync(task.node, target);
+    const nodes = [...cluster.lab.managers, task.node, target];
+    const { tookMs, usages } = await measure(nodes, async () => {
+      await cluster.lab.mustSwarmctl(['volume', 'move', '--detach', 'data', target.name]);
+      const wait = (): Promise<string> => cluster.lab.mustSwarmctl(['volume', 'wait', '--quiet', 'data']);
+      // The lab ends a single command after four minutes.
+      await eventually(wait, { timeoutMs: COPY_TIMEOUT_MS, what: 'the volume has moved' });
+    });
+    const seconds = (ms: number): string => `${(ms / 1000).toFixed(1).padStart(6)} s`;
+    console.log(`  plain rsync            ${seconds(plain.copiedMs)}`);
+    console.log(`  plain rsync and sync   ${seconds(plain.flushedMs)}`);
+    console.log(`  volume move            ${seconds(tookMs)}   ratio ${(tookMs / plain.flushedMs).toFixed(2)}`);
+    console.log(`  downtime               ${seconds(longestGapMs(`${dataPathOf(target)}/ticks`))}`);
+    for (const [index, role] of ['leader', 'source worker', 'target worker'].entries()) {
+      const { cpuMs = 0, extraBytes = 0 } = usages[index] ?? {};
+      console.log(`  ${role.padEnd(22)} ${seconds(cpuMs)} of CPU, ${(extraBytes / 1e6).toFixed(0)} MB more memory`);
+    }
+    console.log(`  load average ${loadavg()[0]?.toFixed(1)}`);
+  } finally {
+    await cluster.destroy();
+  }
+}
+
+function dataPathOf({ host }: ClusterNode): string {
+  return `${host.directory}/engine/volumes/data/_data`;
+}
+
+async function fill(path: string, fileCount: number): Promise<void> {
+  for (let index = 0; index < fileCount; index += 1) {
+    const directory = `${path}/${Math.floor(index / FILES_PER_DIRECTORY)}`;
+    mkdirSync(directory, { recursive: true });
+    writeFileSync(`${directory}/${index}`, randomBytes(FILE_BYTES));
+  }
+  await mustRunCommand(['sync', '-f', path], { timeoutMs: COPY_TIMEOUT_MS });
+}
+
+/** From an rsync daemon, over TCP without encryption. */
+async function timePlainRsync(
+  source: ClusterNode,
+  target: ClusterNode,
+): Promise<{ readonly copiedMs: number; readonly flushedMs: number }> {
+  const config = `${source.host.directory}/rsyncd.conf`;
+  writeFileSync(config, `[data]\npath = ${dataPathOf(source)}\nuid = 0\ngid = 0\nreverse lookup = no\n`);
+  const listen = [`--address=${source.host.address}`, `--port=${RSYNC_PORT}`];
+  const daemon = await source.host.spawn(['rsync', '--daemon', '--no-detach', `--config=${config}`, ...listen]);
+  const url = `rsync://${source.host.address}:${RSYNC_PORT}/`;
+  const run = (argv: readonly string[]): Promise<string> =>
+    mustRunCommand([...target.host.enterCommand, ...argv], { timeoutMs: COPY_TIMEOUT_MS });
+  await eventually(() => run(['rsync', url]), { timeoutMs: 30_000, what: 'the rsync daemon answers' });
+  const copy = `${target.host.directory}/plain-copy`;
+  const beganAtMs = performance.now();
+  await run(['rsync', '-aHAXS', '--numeric-ids', `${url}data/`, copy]);
+  const copiedMs = performance.now() - beganAtMs;
+  await run(['sync', '-f', copy]);
+  const flushedMs = performance.now() - beganAtMs;
+  await daemon.stop();
+  rmSync(copy, { recursive: true });
+  await run(['sync', '-f', target.host.directory]);
+  return { copiedMs, flushedMs };
+}
+
+interface Measurement {
+  readonly tookMs: number;
+  /** For each node's process: its CPU time, and its highest RSS above that at the start. */
+  readonly usages: readonly { readonly cpuMs: number; readonly extraBytes: number }[];
+}
+
+async function measure(nodes: readonly ClusterNode[], act: () => Promise<void>): Promise<Measurement> {
+  const read = ({ process }: ClusterNode, file: string): string => readFileSync(`/proc/${process.pid}/${file}`, 'utf8');
+  const rssOf = (node: ClusterNode): number => parseMemory(read(node, 'smaps_rollup')).rssBytes;
+  const cpuOf = (node: ClusterNode): number => parseCpuMs(read(node, 'stat'));
+  const watched = nodes.map((node) => ({ node, cpuMs: cpuOf(node), rssBytes: rssOf(node), peakBytes: rssOf(node) }));
+  const timer = setInterval(() => {
+    for (const one of watched) one.peakBytes = Math.max(one.peakBytes, rssOf(one.node));
+  }, SAMPLE_PERIOD_MS);
+  const beganAtMs = performance.now();
+  await act().finally(() => clearInterval(timer));
+  return {
+    tookMs: performance.now() - beganAtMs,
+    usages: watched.map((one) => ({ cpuMs: cpuOf(one.node) - one.cpuMs, extraBytes: one.peakBytes - one.rssBytes })),
+  };
+}
+
+function longestGapMs(ticksPath: string): number {
+  const ticks = readFileSync(ticksPath, 'utf8').trim().split('\n').map(Number);
+  return ticks.reduce((longest, tick, index) => Math.max(longest, tick - (ticks[index - 1] ?? tick)), 0) * 1000;
+}
