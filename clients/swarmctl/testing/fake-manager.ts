@@ -17,6 +17,7 @@ import type {
   UsageMethods,
   Task,
   UpdateServiceRequest,
+  VolumeOperationsMethods,
   VolumePinsMethods,
   WatchResponse,
 } from '@skep/contracts';
@@ -92,6 +93,7 @@ export class FakeManager {
   recovery: Partial<RpcHandlers<RecoveryMethods>> = {};
   /** Without them it answers as a manager that predates local volumes. */
   volumePins: Partial<RpcHandlers<VolumePinsMethods>> = {};
+  volumeOperations: Partial<RpcHandlers<VolumeOperationsMethods>> = {};
   /** Sent with each write of a service. */
   serviceWarnings: readonly string[] = [];
   /** What a subscription to logs is answered with; when it follows, it then stays open. */
@@ -137,6 +139,7 @@ export class FakeManager {
     manager.server.addService<UsageMethods>('Usage', { watchUsage: (...call) => manager.watchUsage(...call) }, allow);
     manager.server.addService<RecoveryMethods>('Recovery', manager.recoveryHandlers(), allow);
     manager.server.addService<VolumePinsMethods>('VolumePins', manager.volumePinHandlers(), allow);
+    manager.server.addService<VolumeOperationsMethods>('VolumeOperations', manager.operationHandlers(), allow);
     await manager.server.listenUnix(`${manager.directory}/manager.sock`);
     return manager;
   }
@@ -363,6 +366,15 @@ export class FakeManager {
       releaseVolume: (...call) => this.volumePins.releaseVolume?.(...call) ?? unused(),
       adoptVolume: (...call) => this.volumePins.adoptVolume?.(...call) ?? unused(),
       removeVolumeCopy: (...call) => this.volumePins.removeVolumeCopy?.(...call) ?? unused(),
+    };
+  }
+
+  private operationHandlers(): RpcHandlers<VolumeOperationsMethods> {
+    const unused = () => Promise.reject(new RpcError('unimplemented', 'The test needs no such method.'));
+    return {
+      moveVolume: (...call) => this.volumeOperations.moveVolume?.(...call) ?? unused(),
+      watchVolumeOperation: (...call) => this.volumeOperations.watchVolumeOperation?.(...call) ?? unused(),
+      cancelVolumeOperation: (...call) => this.volumeOperations.cancelVolumeOperation?.(...call) ?? unused(),
     };
   }
 

@@ -1,3 +1,4 @@
+import { PassThrough } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { DockerError } from '@skep/docker-api';
 import {
@@ -24,6 +25,7 @@ import { readAnswer } from './controllers/autoscaling/prometheus-query.ts';
 import { decodeBuild, decodeFrontendOptions, decodeResultDigests } from './http/images/buildkit.ts';
 import { scanContext } from './http/images/context-scan.ts';
 import { framed, messagesOf } from './http/images/grpc-relay.ts';
+import { demultiplex, ErrorLines } from './volume-data/helpers/helper-output.ts';
 
 /** A protobuf field of less than 128 bytes. */
 const field = (number, text) => String.fromCharCode(number * 8 + 2, text.length) + text;
@@ -60,6 +62,14 @@ it('reads or skips any output of restic', () => {
     describeErrors([text]),
   ]);
 });
+
+it("passes on no more than it was given from any helper's output", () =>
+  checkParser(malformedBytes('\x01\0\0\0\0\0\0\x03out\x02\0\0\0\0\0\0\x04err\n'), async (bytes) => {
+    const stdout = new PassThrough();
+    const stderr = new ErrorLines();
+    await demultiplex(inChunks(bytes), { stdout, stderr }, new AbortController().signal);
+    expect(stdout.readableLength + stderr.end().length).toBeLessThanOrEqual(bytes.length);
+  }));
 
 it('takes a number or a failure from any Prometheus response', () => {
   const vector = { status: 'success', data: { resultType: 'vector', result: [{ value: [1, '2'] }] } };

@@ -28,7 +28,8 @@ const DESCRIBE = `cd "$0" && pack() { tar -c --sort=name --numeric-owner --acls 
   --xattrs-exclude=security.selinux --pax-option=exthdr.name=header,delete=atime,delete=ctime .; }
 pack | tar -tvv --full-time --numeric-owner --xattrs --xattrs-include='*' && find . -type f -exec sha256sum {} + | sort`;
 
-const volumesPath = (node: ClusterNode) => `${node.host.directory}/engine/volumes`;
+const engineRoots = new Map<ClusterNode, string>();
+const volumesPath = (node: ClusterNode) => `${engineRoots.get(node)}/volumes`;
 const dataPath = (node: ClusterNode, volume: string) => `${volumesPath(node)}/${volume}/_data`;
 const describeCopy = (node: ClusterNode, volume: string) =>
   mustRunCommand(['sh', '-c', DESCRIBE, dataPath(node, volume)]);
@@ -89,6 +90,9 @@ async function reboot(node: ClusterNode): Promise<void> {
 }
 
 beforeAll(async () => {
+  for (const node of fixture.cluster.workers) {
+    engineRoots.set(node, (await node.host.engine.json<{ DockerRootDir: string }>('GET', '/info')).DockerRootDir);
+  }
   const mounts = VOLUMES.flatMap((name) => [
     '--mount',
     `type=volume,src=${name},dst=/${name},volume-label=kind=${name}`,
@@ -106,8 +110,7 @@ it('moves the volumes of a service together, with every attribute and the last w
   expect({ code, stdout }, stderr).toEqual({ code: 0, stdout: 'data\nwal\n' });
   expect(stderr).toContain(`The old copy stays on node ${source.name}.`);
   await expectMoved(source, target);
-  expect(await describeCopy(target, 'data')).toMatch(/drwxr-s--- +7\/8[^]*user\.colour/);
-  expect(await describeCopy(target, 'data')).toContain('trusted.size');
+  expect(await describeCopy(target, 'data')).toMatch(/trusted\.size[^]*user\.colour[^]*drwxr-s--- +7\/8/);
   expect(readFileSync(`${dataPath(target, 'data')}/last`, 'utf8')).not.toContain('nobody');
   expect(statSync(`${dataPath(target, 'data')}/sparse`).blocks).toBeLessThan(1024);
   expect(await target.host.engine.json('GET', '/volumes/wal')).toMatchObject({ Labels: { kind: 'wal' } });

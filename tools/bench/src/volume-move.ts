@@ -31,7 +31,7 @@ export async function benchVolumeMove(words: readonly string[]): Promise<void> {
     const [task] = await cluster.createService('writer', 1, [...mount, image.reference, 'sh', '-c', WRITER]);
     const target = cluster.lab.workers.find((node) => node !== task?.node);
     if (task === undefined || target === undefined) throw new Error('the service has no task');
-    await fill(dataPathOf(task.node), fileCount);
+    await fill(await dataPathOf(task.node), fileCount);
     const plain = await timePlainRsync(task.node, target);
     const nodes = [...cluster.lab.managers, task.node, target];
     const { tookMs, usages } = await measure(nodes, async () => {
@@ -44,7 +44,7 @@ export async function benchVolumeMove(words: readonly string[]): Promise<void> {
     console.log(`  plain rsync            ${seconds(plain.copiedMs)}`);
     console.log(`  plain rsync and sync   ${seconds(plain.flushedMs)}`);
     console.log(`  volume move            ${seconds(tookMs)}   ratio ${(tookMs / plain.flushedMs).toFixed(2)}`);
-    console.log(`  downtime               ${seconds(longestGapMs(`${dataPathOf(target)}/ticks`))}`);
+    console.log(`  downtime               ${seconds(longestGapMs(`${await dataPathOf(target)}/ticks`))}`);
     for (const [index, role] of ['leader', 'source worker', 'target worker'].entries()) {
       const { cpuMs = 0, extraBytes = 0 } = usages[index] ?? {};
       console.log(`  ${role.padEnd(22)} ${seconds(cpuMs)} of CPU, ${(extraBytes / 1e6).toFixed(0)} MB more memory`);
@@ -55,8 +55,8 @@ export async function benchVolumeMove(words: readonly string[]): Promise<void> {
   }
 }
 
-function dataPathOf({ host }: ClusterNode): string {
-  return `${host.directory}/engine/volumes/data/_data`;
+async function dataPathOf({ host }: ClusterNode): Promise<string> {
+  return (await host.engine.json<{ Mountpoint: string }>('GET', '/volumes/data')).Mountpoint;
 }
 
 async function fill(path: string, fileCount: number): Promise<void> {
@@ -74,7 +74,7 @@ async function timePlainRsync(
   target: ClusterNode,
 ): Promise<{ readonly copiedMs: number; readonly flushedMs: number }> {
   const config = `${source.host.directory}/rsyncd.conf`;
-  writeFileSync(config, `[data]\npath = ${dataPathOf(source)}\nuid = 0\ngid = 0\nreverse lookup = no\n`);
+  writeFileSync(config, `[data]\npath = ${await dataPathOf(source)}\nuid = 0\ngid = 0\nreverse lookup = no\n`);
   const listen = [`--address=${source.host.address}`, `--port=${RSYNC_PORT}`];
   const daemon = await source.host.spawn(['rsync', '--daemon', '--no-detach', `--config=${config}`, ...listen]);
   const url = `rsync://${source.host.address}:${RSYNC_PORT}/`;

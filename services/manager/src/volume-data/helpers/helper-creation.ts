@@ -26,8 +26,9 @@ export async function createHelper(
     } catch (error) {
       if (!(error instanceof DockerError)) throw error;
       const missing = MISSING_PATH.exec(error.message)?.[1];
-      if (binds.some(({ source, optional }) => source === missing && optional === true)) {
-        binds = binds.filter(({ source }) => source !== missing);
+      const kept = binds.filter(({ source, optional }) => source !== missing || optional !== true);
+      if (kept.length < binds.length) {
+        binds = kept;
         continue;
       }
       if (missing !== undefined) throw new OperationFailure(`Node ${engine.name} has no path ${missing}. Create it.`);

@@ -1,0 +1,169 @@
+import { describe, expect, it } from 'vitest';
+import { VolumeWorld } from '../../../testing/volume-world.ts';
+import { Interruption } from '../operation-errors.ts';
+import { isCancellable, writePins } from '../operations/operation-records.ts';
+import { stagingNameOf } from '../operations/staging.ts';
+import { INTERRUPTIONS_MAX, NODE_AWAY_MS_MAX } from '../operations/supervision.ts';
+import { LIVE_PASSES_MAX, MoveRunner, SHORT_PASS_MS } from './move-runner.ts';
+
+const VOLUMES = ['data', 'wal'];
+const describePass = ({ kind, mode, since }) => [kind, mode, ...(since === undefined ? [] : [since])].join(' ');
+
+/** A move onto a stale copy of "data". The volumes' task writes once more when it is stopped. */
+function aMove(around = (_pass, copy) => copy()) {
+  const passes = [];
+  const copy = async (run, pass) => {
+    const staged = VOLUMES.map((name) => [name, stagingNameOf(run.operation, name)]);
+    for (const [name, staging] of staged) {
+      await world.source.step(run.signal);
+      await world.target.step(run.signal);
+      const data = world.source.volumes.get(name);
+      if (pass.mode === 'compare' && world.target.volumes.get(staging) !== data) return { difference: name };
+      if (pass.mode === 'compare') continue;
+      world.target.volumes.set(staging, 'partial');
+      await world.source.step(run.signal);
+      await world.target.step(run.signal);
+      world.target.volumes.set(staging, data);
+    }
+    return { isComplete: true, mark: 100 + passes.length };
+  };
+  const world = new VolumeWorld(
+    new MoveRunner((run, pass) => {
+      passes.push(describePass(pass));
+      return around(pass, () => copy(run, pass), run);
+    }),
+  );
+  world.target.volumes.set('data', 'stale');
+  const task = { Id: 'task', volume: 'data', Labels: { 'com.docker.swarm.task.id': 't' }, isRunning: true };
+  world.source.containers.push(task);
+  world.store.subscribe(() => {
+    if (!world.operation?.stopsUsers || !task.isRunning) return;
+    void world.clock.sleep(300, new AbortController().signal).then(() => {
+      for (const name of VOLUMES) world.source.volumes.set(name, `${name} 2`);
+      task.isRunning = false;
+    });
+  });
+  return { world, passes };
+}
+
+async function runToEnd(world) {
+  for (let waitedMs = 0; world.operation.state === 'running' && waitedMs < 2 * NODE_AWAY_MS_MAX; waitedMs += 2_000) {
+    await world.clock.advance(2_000);
+  }
+  world.source.isUp = true;
+  world.target.isUp = true;
+  await world.clock.advance(6_000);
+  await world.stop();
+}
+
+/** Both pins are on one node, which has the last write. No other data was lost, and nothing temporary is left. */
+function expectOneCompleteCopy({ operation, pins, source, target }) {
+  const holder = operation.state === 'succeeded' ? target : source;
+  expect(operation).toMatchObject({ stopsUsers: false, needsCleanup: false });
+  expect(pins.map(({ nodeId, operation }) => [nodeId, operation])).toEqual(
+    VOLUMES.map(() => [holder.nodeId, undefined]),
+  );
+  for (const name of VOLUMES) {
+    expect(source.volumes.get(name)).toBe(`${name} ${source.containers[0].isRunning ? 1 : 2}`);
+    expect(holder.volumes.get(name)).toBe(source.volumes.get(name));
+  }
+  expect([...target.volumes.values()]).toContain('stale');
+  expect([...target.volumes.values()]).not.toContain('partial');
+  expect([...target.volumes.keys()].filter((name) => name.includes('staging'))).toEqual([]);
+}
+
+/** Runs one move for each step, with a failure at that step. Returns the states in which they ended. */
+async function failAtEveryStep(fail) {
+  const states = new Set();
+  for (let failing = 1; ; failing += 1) {
+    const { world } = aMove();
+    let steps = 0;
+    world.onStep = () => void ((steps += 1) === failing && fail(world));
+    world.start();
+    await runToEnd(world);
+    if (steps < failing) return [...states].sort();
+    expectOneCompleteCopy(world);
+    states.add(world.operation.state);
+  }
+}
+
+describe('at every step, a move survives', { timeout: 120_000 }, () => {
+  it('a change of leader', async () => {
+    expect(await failAtEveryStep((world) => world.changeLeader())).toEqual(['succeeded']);
+  });
+
+  it.each(['source', 'target'])('a restart of the %s node', async (node) => {
+    const restart = (world) => {
+      world[node].isUp = false;
+      void world.clock.sleep(3_000, new AbortController().signal).then(() => (world[node].isUp = true));
+    };
+    expect(await failAtEveryStep(restart)).toEqual(['succeeded']);
+  });
+
+  it.each(['source', 'target'])('the loss of the %s node', async (node) => {
+    expect(await failAtEveryStep((world) => (world[node].isUp = false))).toEqual(['failed', 'succeeded']);
+  });
+
+  it('a cancellation, which is never ignored', async () => {
+    const cancelled = [];
+    const cancel = (world) => {
+      if (!isCancellable(world.operation)) return;
+      const operation = { ...world.operation, cancelRequested: true };
+      world.store.seed(...writePins(world.pins.map((pin) => ({ ...pin, operation }))).actions);
+      cancelled.push(world);
+    };
+    await failAtEveryStep(cancel);
+    expect(new Set(cancelled.map(({ operation }) => operation.state))).toEqual(new Set(['cancelled']));
+  });
+});
+
+it('copies once while the users run, and then checks the contents of what has changed since', async () => {
+  const { world, passes } = aMove();
+  world.start();
+  await runToEnd(world);
+  expect(passes).toEqual(['tree live', 'tree final', 'tree compare', 'contents compare 101']);
+  expect(world.operation.notes).toEqual([
+    expect.stringContaining('had in "data" is kept there as the volume "data.before-'),
+    expect.stringContaining('"swarmctl volume rm --node source data wal"'),
+  ]);
+});
+
+it('checks the contents of every file after an interrupted first copy', async () => {
+  const { world, passes } = aMove((_pass, copy) => (passes.length === 1 ? Promise.reject(new Interruption()) : copy()));
+  world.start();
+  await runToEnd(world);
+  expect(passes.slice(0, 3)).toEqual(['tree live', 'tree live', 'contents live 0']);
+  expect(passes.at(-1)).toBe('contents compare 102');
+});
+
+it('repeats a slow copy a limited number of times before it stops the users', async () => {
+  const { world, passes } = aMove(async (_pass, copy, { signal }) => {
+    await world.clock.sleep(SHORT_PASS_MS + 1, signal);
+    return copy();
+  });
+  world.start();
+  await runToEnd(world);
+  expect(passes.filter((pass) => pass === 'tree live')).toHaveLength(LIVE_PASSES_MAX);
+  expect(world.operation.state).toBe('succeeded');
+});
+
+it.each([
+  ['keeps differing', (pass, copy) => (pass.mode === 'compare' ? { difference: 'x' } : copy()), /still differs/],
+  ['keeps breaking', () => Promise.reject(new Interruption('it broke')), `${INTERRUPTIONS_MAX + 1} times`],
+])('leaves the pins where they are when the copy %s', async (_what, around, error) => {
+  const { world } = aMove(around);
+  world.start();
+  await runToEnd(world);
+  expect(world.operation.error).toMatch(error);
+  expectOneCompleteCopy(world);
+});
+
+it.each(['source', 'target'])('fails without downtime if a standalone container runs on the %s', async (node) => {
+  const { world } = aMove();
+  world[node].containers.push({ Id: 'tool', volume: 'wal', Labels: {}, isRunning: true });
+  world.start();
+  await runToEnd(world);
+  expect(world.operation.error).toContain(`The container tool on node ${node} uses the volume`);
+  expect(world.source.containers.every(({ isRunning }) => isRunning)).toBe(true);
+  expectOneCompleteCopy(world);
+});
