@@ -167,3 +167,19 @@ it.each(['source', 'target'])('fails without downtime if a standalone container 
   expect(world.source.containers.every(({ isRunning }) => isRunning)).toBe(true);
   expectOneCompleteCopy(world);
 });
+
+it('does not take the users of an unreachable source node for stopped', async () => {
+  const { world } = aMove((pass, copy) => {
+    world.source.isUp = true;
+    return pass.mode === 'final' && world.source.containers[0].isRunning ? Promise.reject(new Error('in use')) : copy();
+  });
+  const unsubscribe = world.store.subscribe(() => {
+    if (!world.operation?.stopsUsers) return;
+    unsubscribe();
+    world.source.isUp = false;
+    void world.clock.sleep(500, new AbortController().signal).then(() => (world.source.isUp = true));
+  });
+  world.start();
+  await runToEnd(world);
+  expect(world.operation).toMatchObject({ state: 'succeeded', error: '' });
+});

@@ -1,7 +1,7 @@
 import type { VolumeOperation } from '@skep/contracts';
 import { isJob, localVolumesOf } from '@skep/objects';
 import { servicesMounting } from '@skep/scheduling';
-import { OperationFailure } from '../operation-errors.ts';
+import { Interruption, OperationFailure } from '../operation-errors.ts';
 import { INSTALLING, STARTING, WAITING } from '../operations/operation-records.ts';
 import type { OperationRun, OperationRunner } from '../operations/operation-run.ts';
 import { createStaging, installStaging } from '../operations/staging.ts';
@@ -121,7 +121,10 @@ async function readLabels(run: OperationRun): Promise<readonly object[]> {
 }
 
 /** The first copy can take hours, in which the reasons to accept the move may have gone. */
-function refuseChangedCluster({ view, operation: { volumes, sourceNodeId, targetNodeId } }: OperationRun): void {
+function refuseChangedCluster(run: OperationRun): void {
+  const { view } = run;
+  const { volumes, sourceNodeId, targetNodeId } = run.operation;
+  if (!run.isReachable(targetNodeId)) throw new Interruption('the target node is unreachable');
   const changed = volumes.find((name) => view.get('pin', name)?.nodeId !== sourceNodeId);
   if (changed !== undefined) throw new OperationFailure(`The pin of volume "${changed}" has changed. Try again.`);
   const target = view.get('node', targetNodeId);

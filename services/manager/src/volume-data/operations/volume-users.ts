@@ -18,12 +18,15 @@ export function liveTasks(view: StoreView, volumes: readonly string[], nodeId: s
 }
 
 /**
- * Resolves when no container runs with the volumes on those of the operation's nodes that can be reached. Standalone
- * containers on the source node are stopped, or make it fail. On any other node they always make it fail.
+ * Resolves when no container runs with the volumes on the operation's nodes. Standalone containers on the source node
+ * are stopped, or make it fail. On any other node they always make it fail.
  */
 export async function stopUsers(run: OperationRun, standalone: 'stop' | 'refuse'): Promise<void> {
-  const { volumes, sourceNodeId, targetNodeId, stopsUsers } = run.operation;
-  const nodeIds = (): string[] => [...new Set([sourceNodeId, targetNodeId])].filter((id) => run.isReachable(id));
+  const { kind, volumes, sourceNodeId, targetNodeId, stopsUsers } = run.operation;
+  // A restore does not read the source's data, and must work without that node.
+  const isSkipped = (id: string): boolean => kind === 'restore' && id !== targetNodeId && !run.isReachable(id);
+  const nodeIds = (): string[] =>
+    [...new Set([sourceNodeId, targetNodeId])].filter((id) => id !== '' && !isSkipped(id));
   const tasks = (): Task[] => nodeIds().flatMap((id) => liveTasks(run.view, volumes, id));
   const standaloneOn = async (nodeId: string): Promise<readonly VolumeUser[]> => {
     const node = run.node(nodeId);
