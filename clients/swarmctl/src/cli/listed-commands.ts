@@ -30,7 +30,7 @@ const LISTED_COMMANDS = {
     ['network', 'Manage networks'],
     ['secret', 'Manage secrets'],
     ['config', 'Manage configs'],
-    ['volume', 'Manage cluster volumes (CSI)'],
+    ['volume', 'Manage local volumes and cluster volumes (CSI)'],
     ['image', 'Manage images'],
   ],
   'Cluster commands:': [
