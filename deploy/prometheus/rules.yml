@@ -320,10 +320,10 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The latest scheduled backup of the cluster's state failed.
-          description: Run "swarmctl cluster inspect" to see why.
+          description: Run "swarmctl cluster inspect --pretty" to see why.
       - alert: SkepStateBackupOverdue
         expr: max(skep_state_backup_overdue and on (instance) skep_manager_leader == 1) == 1
         labels: { severity: critical }
         annotations:
           summary: A scheduled backup of the cluster's state is more than six hours late.
-          description: Run "swarmctl cluster inspect" to see why, and "swarmctl cluster backup FILE" in the meantime.
+          description: Run "swarmctl cluster inspect --pretty" to see why, and "swarmctl cluster backup FILE" meanwhile.

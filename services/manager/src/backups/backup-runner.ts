@@ -92,8 +92,9 @@ async function backUp(run: OperationRun): Promise<void> {
   const snapshot = await series.commit(draft);
   const created = found === undefined ? `Created the repository ${restic.repository.address}.` : undefined;
   await run.save({ parameters: { snapshot, size: String(draft.sizeBytes) }, notes: defined(created, untidy) });
-  // Without a policy, nobody has asked for anything to be deleted.
-  const retention = policyOf(view, volume)?.policy.retention;
+  // A backup taken by hand after an accident must not displace that day's scheduled one.
+  const policy = policyOf(view, volume)?.policy;
+  const retention = isScheduled || policy?.schedule === undefined ? policy?.retention : undefined;
   const notes = defined(
     await series.forget(defined(firstPass?.snapshotId)),
     retention && (await series.retain(retention)),

@@ -45,7 +45,7 @@ export function parseBackupPassword(text: string): { readonly password: string }
   return { problem: 'must be one line of UTF-8 text. Create one with "openssl rand -base64 32".' };
 }
 
-/** Reads NAME=value lines. Nothing is expanded. A problem names the line, and never quotes a value. */
+/** Reads NAME=value lines, with optional quotes and comments. Nothing is expanded. A problem names the line, and never quotes a value. */
 export function parseBackupCredentials(
   text: string,
 ): { readonly variables: Readonly<Record<string, string>> } | { readonly problem: string } {
@@ -58,7 +58,7 @@ export function parseBackupCredentials(
     if (name === undefined) return { problem: `has no NAME=value ${where}. Write one such as AWS_ACCESS_KEY_ID=KEY.` };
     if (RESERVED_VARIABLE.test(name)) return { problem: `sets ${name} ${where}, which Skep sets. Remove the line.` };
     if (variables.has(name)) return { problem: `sets a variable again ${where}. Remove one of the lines.` };
-    variables.set(name, /^(["'])(.*)\1$/.exec(value)?.[2] ?? value);
+    variables.set(name, /^(["'])(.*?)\1(\s+#.*)?$/.exec(value)?.[2] ?? value.replace(/\s#.*/, '').trimEnd());
   }
   if (variables.size === 0) return { problem: 'sets no variable. Write lines such as AWS_ACCESS_KEY_ID=KEY.' };
   return { variables: Object.fromEntries(variables) };

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { toBackupRetention, validateBackupPolicy } from './backup-policy.ts';
 import { computeScheduleStep, isBackupOverdue } from './backup-schedule.ts';
 import { findRepositoryProblem, parseBackupCredentials, parseBackupPassword } from './backup-settings.ts';
-import { chooseSnapshot, GOOD_TAG, toVolumeSnapshots, volumeTags } from './volume-snapshots.ts';
+import { chooseSnapshot, findTakeoverProblem, GOOD_TAG, toVolumeSnapshots, volumeTags } from './volume-snapshots.ts';
 
 const at = (time) => Date.parse(`2026-03-${time}Z`);
 
@@ -83,8 +83,8 @@ describe('the secrets of a repository', () => {
   });
 
   it('reads credentials as text, without expanding anything', () => {
-    const text = '\uFEFF# keys\r\nexport A="x y"\r\n\r\nB = $HOME#`id`=\r\n';
-    expect(parseBackupCredentials(text)).toEqual({ variables: { A: 'x y', B: '$HOME#`id`=' } });
+    const text = '\uFEFF# keys\r\nexport A="x #y" # one\r\n\r\nB = $HOME#`id`=  # two\r\n';
+    expect(parseBackupCredentials(text)).toEqual({ variables: { A: 'x #y', B: '$HOME#`id`=' } });
   });
 
   it.each(['A=1\nhunter2', 'A=1\nRESTIC_PASSWORD=hunter2', 'A=1\nA=hunter2'])('names only the line of %j', (text) => {
@@ -105,6 +105,13 @@ describe('the snapshots of a volume', () => {
     const found = toVolumeSnapshots([snapshot('a', 1, {}, [GOOD_TAG, 'size=5', '%=%']), snapshot('b', 2, {}, [])]);
     expect(found).toEqual([{ ...facts, id: 'a', takenAtMs: 1, sizeBytes: 5, fileCount: 0 }]);
     expect(volumeTags(facts).join()).not.toMatch(/,good/);
+  });
+
+  it('hold back a schedule only while all of them are from another cluster', () => {
+    const foreign = snapshot('b', 2, { clusterId: 'c2' });
+    const problemWith = (...snapshots) => findTakeoverProblem(toVolumeSnapshots(snapshots), 'c1');
+    expect(problemWith(foreign)).toContain('swarmctl volume restore db');
+    expect([problemWith(), problemWith(snapshot('a', 1), foreign)]).toEqual([undefined, undefined]);
   });
 
   it("default to the cluster's own newest, and are chosen by an unambiguous ID", () => {

@@ -37,6 +37,7 @@ export function backupHandlers(
   return {
     updateBackupSettings: handle(async (request, context, view) => {
       const nowMs = clock.wallTimeMs();
+      const before = view.cluster()?.backups;
       const checked = computeSettings(view, request, nowMs);
       const isNamed = (request.repository ?? request.passwordSecret ?? request.credentialsSecret) !== undefined;
       const found =
@@ -46,7 +47,7 @@ export function backupHandlers(
         if (hasSameAccess(after, checked)) return planSettings(now, after);
         throw new RpcError('aborted', 'The backup settings or secrets were changed at the same time. Try again.');
       });
-      return { warnings: [...found, ...(isNamed ? settingsWarnings(store.view, checked) : [])] };
+      return { warnings: [...found, ...(isNamed ? settingsWarnings(store.view, before, checked) : [])] };
     }),
 
     backUpVolume: handle((request, context) => {
@@ -111,10 +112,17 @@ function refuseEarlyLevel(view: StoreView): void {
   );
 }
 
-function settingsWarnings(view: StoreView, settings: BackupSettings | undefined): readonly string[] {
+function settingsWarnings(
+  view: StoreView,
+  before: BackupSettings | undefined,
+  settings: BackupSettings | undefined,
+): readonly string[] {
   if (settings === undefined) {
     const { size } = volumesWithPolicies(view);
-    return size === 0 ? [] : [`Backups of the volumes that have a policy (${size}) fail until a repository is set.`];
+    return [
+      ...(size === 0 ? [] : [`Backups of the volumes that have a policy (${size}) fail until a repository is set.`]),
+      ...(before?.state === undefined ? [] : ["The schedule for the cluster's state was removed with the repository."]),
+    ];
   }
   if (repositoryDirectoryOf(settings.repository) === undefined) return [];
   return [

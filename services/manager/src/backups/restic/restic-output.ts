@@ -1,5 +1,8 @@
 import type { RepositorySnapshot } from '@skep/objects';
 
+/** Follows restic's error if it cannot read a repository's configuration. */
+export const MISSING_REPOSITORY = 'Is there a repository at the following location?';
+
 /** What `restic backup` reports at its end. */
 export interface BackupSummary {
   readonly snapshotId: string;
@@ -63,8 +66,9 @@ export function describeErrors(lines: readonly string[]): string {
     const cause = textOf(message ?? fieldsOf(error)['message']);
     return cause || (item === undefined ? line : `cannot process ${textOf(item)}`);
   });
-  const plain = texts.map((text) => text.replace(/^Fatal: |\s*Is there a repository at[^]*/g, '').replace(/\s+/g, ' '));
-  return [...new Set(plain.map((text) => text.trim().replace(/\.$/, '')))].filter((text) => text !== '').join('; ');
+  const [relevant = ''] = texts.join('\n').split(MISSING_REPOSITORY);
+  const plain = relevant.split('\n').map((text) => text.trim().replace(/^Fatal: |\.$/g, ''));
+  return [...new Set(plain)].filter((text) => text !== '').join('; ');
 }
 
 function parseJson(text: string): unknown {

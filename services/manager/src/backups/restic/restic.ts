@@ -6,7 +6,7 @@ import { type Helper, type HelperOptions, startHelper } from '../../volume-data/
 import type { HelperSpec } from '../../volume-data/helpers/helper-spec.ts';
 import { OperationFailure } from '../../volume-data/operation-errors.ts';
 import type { Repository } from './repository.ts';
-import { describeErrors, parseProgress, parseSnapshots } from './restic-output.ts';
+import { describeErrors, MISSING_REPOSITORY, parseProgress, parseSnapshots } from './restic-output.ts';
 
 /** restic itself retries an unreachable repository for up to a quarter of an hour. */
 const QUERY_DEADLINE_MS = 120_000;
@@ -14,7 +14,6 @@ const QUERY_DEADLINE_MS = 120_000;
 const QUERY_RETRIES_MAX = 3;
 const OUTPUT_BYTES_MAX = 32 * 1024 * 1024;
 const ERROR_LINES_MAX = 6;
-const MISSING_REPOSITORY = 'Is there a repository at the following location?';
 
 /** restic ran, and failed. */
 export class ResticFailure extends OperationFailure {
@@ -114,8 +113,7 @@ export class Restic {
   }
 
   failure({ purpose }: Pick<ResticCall, 'purpose'>, stderr: string): ResticFailure {
-    const lines = stderr.split(MISSING_REPOSITORY, 1)[0]?.split('\n').slice(-ERROR_LINES_MAX) ?? [];
-    const reason = this.repository.redact(describeErrors(lines.map((line) => this.repository.redact(line))));
+    const reason = this.repository.redact(describeErrors(stderr.split('\n').slice(-ERROR_LINES_MAX)));
     const problem = `restic on node ${this.engine.name} could not ${purpose}: ${reason}.`;
     return new ResticFailure(
       `${problem} Check the node, and the repository ${this.repository.address} and its secrets.`,
