@@ -60,7 +60,7 @@ export function serviceLines(answer: ServiceExplanation, nowMs: number): readonl
   return [
     ...(update === '' ? [] : [`Update: ${update}`]),
     ...waiting.flatMap(({ task, summary }) => [
-      `${nameOf(task)} (${task.status.state}): ${capitalise(summary)}.`,
+      `${nameOf(task)} (${task.status.state}): ${capitalise(summary).replace(/\.?$/, '.')}`,
       ...(task.status.state === 'pending' || task.status.message === '' ? [] : [`  Status: ${task.status.message}`]),
       ...taskLines(task).map((line) => `  ${line}`),
     ]),

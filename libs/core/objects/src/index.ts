@@ -226,6 +226,7 @@ export {
 export { changedFields } from './changed-fields.ts';
 export { attemptStartedAtMs, hasFormerImage, prepullOrderOf } from './prepull.ts';
 export {
+  anonymousVolumeWarning,
   hasDriverSettings,
   isExternalVolume,
   isLocalVolume,

@@ -147,3 +147,15 @@ export function volumeRemedyWhenVanished(name: string): string {
     `("swarmctl volume adopt ${name} NODE"), or start empty ("swarmctl volume release ${name}").`
   );
 }
+
+/** The warning for those of an image's volumes that no mount covers exactly. Empty if there are none. */
+export function anonymousVolumeWarning(mounts: readonly Mount[], volumeTargets: readonly string[]): string {
+  const clean = (target: string): string => `/${target}/`.replace(/\/(\.?\/)+/g, '/').replace(/(.)\/$/, '$1');
+  const mounted = new Set(mounts.map(({ target }) => clean(target)));
+  const targets = volumeTargets.map(clean).filter((target) => !mounted.has(target));
+  if (targets.length === 0) return '';
+  return (
+    `the image declares a volume at ${targets.sort().join(', ')}, which has no named mount, so data there ends with ` +
+    'the task; mount a named volume at that path to keep it'
+  );
+}

@@ -1,6 +1,6 @@
+import { anonymousVolumeWarning } from '@skep/objects';
 import { afterEach, describe, expect, it } from 'vitest';
 import { endWorlds, task, World } from '../../testing/executor-world.ts';
-import { anonymousVolumeWarning } from './local-volumes.ts';
 
 afterEach(endWorlds);
 

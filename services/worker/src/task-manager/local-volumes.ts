@@ -1,4 +1,3 @@
-import path from 'node:path';
 import type { KnownVolume, Mount, Task, VolumeOptions } from '@skep/contracts';
 import { hasDriverSettings, isLocalVolume, localVolumesOf, volumeRemedyWhenVanished } from '@skep/objects';
 import { type Clock, type ContainerCreation, type ContainerEngine, EngineError } from '@skep/ports';
@@ -79,17 +78,6 @@ export async function awaitEarlierWriters(
 
 function writtenVolumes(task: Task): readonly string[] {
   return localVolumesOf(task).flatMap(({ name, mount }) => (mount.readOnly ? [] : [name]));
-}
-
-/** The warning for the volumes that a container has only because its image declares them. Empty if there are none. */
-export function anonymousVolumeWarning(mounts: readonly Mount[], volumeTargets: readonly string[]): string {
-  const mounted = new Set(mounts.map(({ target }) => path.posix.resolve('/', target)));
-  const targets = volumeTargets.filter((target) => !mounted.has(path.posix.resolve('/', target)));
-  if (targets.length === 0) return '';
-  return (
-    `the image declares a volume at ${targets.join(', ')}, which has no named mount, so data there ends with the ` +
-    'task; mount a named volume at that path to keep it'
-  );
 }
 
 async function until(clock: Clock, isDone: () => boolean, signal: AbortSignal): Promise<void> {

@@ -1,6 +1,7 @@
 import type { Permits } from '@skep/adapter-system';
 import type { LogDriver, Task } from '@skep/contracts';
 import {
+  anonymousVolumeWarning,
   fullTaskName,
   type PredefinedNetwork,
   predefinedNetworkOf,
@@ -19,12 +20,7 @@ import type { OutputCapture } from '../logs/output-shipper.ts';
 import type { NetworkAgent, TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import { TASK_ID_LABEL, toContainerCreation, type WorkerIdentity } from './container-creation.ts';
-import {
-  anonymousVolumeWarning,
-  awaitEarlierWriters,
-  type LocalVolumeDependencies,
-  withKnownVolumes,
-} from './local-volumes.ts';
+import { awaitEarlierWriters, type LocalVolumeDependencies, withKnownVolumes } from './local-volumes.ts';
 import type { ImageDependencies } from './prepare-image.ts';
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';
 

@@ -1,6 +1,5 @@
-import { posix } from 'node:path';
 import type { ContainerSpec } from '@skep/contracts';
-import { listedImageName } from '@skep/objects';
+import { anonymousVolumeWarning, listedImageName } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { imagePath } from '../../pool/engine-images.ts';
 import type { EnginePool } from '../../pool/engine-pool.ts';
@@ -28,14 +27,6 @@ export async function findImageVolumeWarnings(
   const found = await Promise.any(engines.map((engine) => engine.json<ImageJson | undefined>({ path, signal }))).catch(
     () => undefined,
   );
-  const mounted = new Set(mounts.map(({ target }) => posix.resolve('/', target)));
-  const targets = Object.keys(found?.Config?.Volumes ?? {})
-    .map((target) => posix.resolve('/', target))
-    .filter((target) => !mounted.has(target));
-  if (targets.length === 0) return [];
-  // In the worker's words, by which a waiting client recognises the task's warning as a repetition.
-  return [
-    `the image declares a volume at ${targets.sort().join(', ')}, which has no named mount, so data there ends with ` +
-      'the task; mount a named volume at that path to keep it',
-  ];
+  const warning = anonymousVolumeWarning(mounts, Object.keys(found?.Config?.Volumes ?? {}));
+  return warning === '' ? [] : [warning];
 }
