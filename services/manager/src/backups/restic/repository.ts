@@ -25,7 +25,7 @@ export interface Repository {
   readonly environment: Readonly<Record<string, string>>;
   readonly binds: readonly HelperBind[];
   /** Removes the password and the credentials from a text. */
-  redact(text: string): string;
+  readonly redact: (text: string) => string;
 }
 
 /** Throws OperationFailure if there is none, or if one of its secrets is malformed. */
