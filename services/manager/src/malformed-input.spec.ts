@@ -25,7 +25,7 @@ import { readAnswer } from './controllers/autoscaling/prometheus-query.ts';
 import { decodeBuild, decodeFrontendOptions, decodeResultDigests } from './http/images/buildkit.ts';
 import { scanContext } from './http/images/context-scan.ts';
 import { framed, messagesOf } from './http/images/grpc-relay.ts';
-import { demultiplex, ErrorLines } from './volume-data/helpers/helper-output.ts';
+import { demultiplex, ErrorLines } from './volume-data/helper-containers/helper-output.ts';
 
 /** A protobuf field of less than 128 bytes. */
 const field = (number, text) => String.fromCharCode(number * 8 + 2, text.length) + text;

@@ -14,7 +14,8 @@ const COPY_TIMEOUT_MS = 30 * 60_000;
 const RSYNC_PORT = 8730;
 
 /** Appends the machine's uptime to a file ten times a second. The longest gap is the downtime. */
-const WRITER = `trap 'exit 0' TERM; while :; do read now _ < /proc/uptime; echo $now >> /data/ticks; usleep 100000; done`;
+const WRITER = `trap 'exit 0' TERM
+while :; do read now _ < /proc/uptime; echo $now >> /data/ticks; usleep 100000; done`;
 
 /** `swarmctl volume move` beside plain rsync between the same two hosts. */
 export async function benchVolumeMove(words: readonly string[]): Promise<void> {

@@ -2,7 +2,7 @@ import type { Mount, Service, ServiceSpec, Task } from '@skep/contracts';
 import { emptyPlacement, isTerminal, mountsVolume, normaliseServiceSpec, VOLUME_PIN_LABEL } from '@skep/objects';
 import type { StoreAction } from '@skep/store';
 import { proposeChanges } from '../reconcile/propose-changes.ts';
-import { OPERATION_LABEL } from '../volume-data/helpers/helper-spec.ts';
+import { OPERATION_LABEL } from '../volume-data/helper-containers/helper-spec.ts';
 import { Interruption, OperationFailure } from '../volume-data/operation-errors.ts';
 import type { OperationRun } from '../volume-data/operations/operation-run.ts';
 

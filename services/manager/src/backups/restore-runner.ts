@@ -1,6 +1,6 @@
 import { mustExist } from '@skep/base';
 import { mountsVolume } from '@skep/objects';
-import { WRITE_CAPABILITIES } from '../volume-data/helpers/helper-spec.ts';
+import { WRITE_CAPABILITIES } from '../volume-data/helper-containers/helper-spec.ts';
 import { OperationFailure } from '../volume-data/operation-errors.ts';
 import { INSTALLING, STARTING } from '../volume-data/operations/operation-records.ts';
 import type { OperationRun, OperationRunner } from '../volume-data/operations/operation-run.ts';

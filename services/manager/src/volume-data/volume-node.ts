@@ -1,7 +1,7 @@
 import { DockerError } from '@skep/docker-api';
 import type { EngineRequest, NodeEngine } from '../pool/node-engine.ts';
-import { removeHelper } from './helpers/helper-creation.ts';
-import { OPERATION_LABEL } from './helpers/helper-spec.ts';
+import { removeHelper } from './helper-containers/helper-creation.ts';
+import { OPERATION_LABEL } from './helper-containers/helper-spec.ts';
 
 const ANSWER_DEADLINE_MS = 30_000;
 /** For stopping a container, and for deleting a volume's files. */

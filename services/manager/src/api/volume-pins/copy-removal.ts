@@ -7,7 +7,7 @@ import { placeOfPin } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import type { EnginePool } from '../../pool/engine-pool.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
-import { OPERATION_LABEL } from '../../volume-data/helpers/helper-spec.ts';
+import { OPERATION_LABEL } from '../../volume-data/helper-containers/helper-spec.ts';
 import { findCopy, mustFindCopy, volumePath } from './node-copies.ts';
 import { changeablePin } from './pin-plans.ts';
 import { originOf } from './volume-listing.ts';

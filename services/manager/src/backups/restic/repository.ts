@@ -7,7 +7,7 @@ import {
   repositoryDirectoryOf,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import type { HelperBind } from '../../volume-data/helpers/helper-spec.ts';
+import type { HelperBind } from '../../volume-data/helper-containers/helper-spec.ts';
 import { OperationFailure } from '../../volume-data/operation-errors.ts';
 
 const DIRECTORY_TARGET = '/repository';

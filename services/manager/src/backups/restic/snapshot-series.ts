@@ -1,6 +1,6 @@
 import type { BackupRetention } from '@skep/contracts';
 import { GOOD_TAG, RETENTION_PERIODS, type RepositorySnapshot, snapshotTag } from '@skep/objects';
-import { READ_CAPABILITIES } from '../../volume-data/helpers/helper-spec.ts';
+import { READ_CAPABILITIES } from '../../volume-data/helper-containers/helper-spec.ts';
 import { Interruption } from '../../volume-data/operation-errors.ts';
 import type { VolumeDataContext } from '../../volume-data/volume-data-context.ts';
 import { writeChunk } from '../command-streams.ts';

@@ -58,7 +58,8 @@ export function targetRefusal(view: StoreView, volumes: readonly string[], node:
     const unmet = constraints.find((text) => !holds(text, node));
     if (unmet === undefined && hasAnyPlatform(node, platforms)) continue;
     const demand = unmet === undefined ? 'have the platform' : `meet the constraint "${unmet}"`;
-    return `Node ${name} does not ${demand} of service ${spec.annotations.name}. Update the service, or choose another node.`;
+    const remedy = 'Update the service, or choose another node.';
+    return `Node ${name} does not ${demand} of service ${spec.annotations.name}. ${remedy}`;
   }
   return undefined;
 }

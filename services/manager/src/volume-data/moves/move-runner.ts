@@ -87,8 +87,8 @@ export class MoveRunner implements OperationRunner {
     if (difference === undefined) return;
     throw new OperationFailure(
       `The copy still differs from the volume after it was repeated (${difference}). Check that no process on node ` +
-        `${run.node(run.operation.sourceNodeId).name} writes to the volume, and that both nodes have the same kind of ` +
-        'file system.',
+        `${run.node(run.operation.sourceNodeId).name} writes to the volume, and that both nodes have the same ` +
+        'kind of file system.',
     );
   }
 

@@ -33,8 +33,8 @@ const LIST_CHANGED = `find ${VOLUMES_PATH} -ignore_readdir_race -type f -newerct
 const SERVE = 'IFS= read -r options; set -f; exec rsync --server --sender $options';
 
 /**
- * rsync's remote shell. Its arguments are "HOST rsync --server --sender OPTION...". It connects rsync to the container's
- * stdin (3) and stdout (4), and ends with the server's output, as ssh would.
+ * rsync's remote shell. Its arguments are "HOST rsync --server --sender OPTION...". It connects rsync to the
+ * container's stdin (3) and stdout (4), and ends with the server's output, as ssh would.
  */
 const BRIDGE = 'shift 4; echo "$*" >&4; exec 5<&0; cat <&5 >&4 & exec cat <&3';
 const CONNECT = `exec 3<&0 4>&1 </dev/null >&2; rsync --rsh="sh -c '${BRIDGE.replace(/["$]/g, '\\$&')}' bridge" "$@"`;

@@ -1,5 +1,5 @@
-import type { Helper, HelperExit } from '../helpers/helper-container.ts';
-import { type HelperVolume, READ_CAPABILITIES, WRITE_CAPABILITIES } from '../helpers/helper-spec.ts';
+import type { Helper, HelperExit } from '../helper-containers/helper-container.ts';
+import { type HelperVolume, READ_CAPABILITIES, WRITE_CAPABILITIES } from '../helper-containers/helper-spec.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
 import { stagingNameOf } from '../operations/staging.ts';

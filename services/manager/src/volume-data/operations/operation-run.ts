@@ -2,8 +2,8 @@ import type { VolumeOperation, VolumeOperationKind, VolumePin } from '@skep/cont
 import { pinAt } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { proposeChanges } from '../../reconcile/propose-changes.ts';
-import { type Helper, type HelperOptions, runHelper, startHelper } from '../helpers/helper-container.ts';
-import type { HelperSpec } from '../helpers/helper-spec.ts';
+import { type Helper, type HelperOptions, runHelper, startHelper } from '../helper-containers/helper-container.ts';
+import type { HelperSpec } from '../helper-containers/helper-spec.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { VolumeNode } from '../volume-node.ts';

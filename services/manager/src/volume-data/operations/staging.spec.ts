@@ -19,7 +19,8 @@ const filesOf = (name) => readdirSync(`${root}/${name}/_data`);
 
 /** The shell exits after so many renames. It does not flush this machine's disk. */
 function swap(renameCount = -1) {
-  const prelude = `left=${renameCount}; sync() { :; }; mv() { command mv "$@"; left=$((left - 1)); [ $left != 0 ] || exit 9; }`;
+  const prelude = `left=${renameCount}; sync() { :; }
+    mv() { command mv "$@"; left=$((left - 1)); [ $left != 0 ] || exit 9; }`;
   const names = ['a', 'staged-a', 'old-a', 'b', 'staged-b', 'old-b'];
   return spawnSync('sh', ['-c', prelude + SWAP_SCRIPT, 'swap', root, ...names], { encoding: 'utf8' });
 }

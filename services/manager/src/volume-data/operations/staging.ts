@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { mustExist } from '@skep/base';
 import type { VolumeOperation } from '@skep/contracts';
 import { STACK_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
-import { OPERATION_LABEL, WRITE_CAPABILITIES } from '../helpers/helper-spec.ts';
+import { OPERATION_LABEL, WRITE_CAPABILITIES } from '../helper-containers/helper-spec.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { NodeVolume, VolumeNode } from '../volume-node.ts';
 import { INSTALLING } from './operation-records.ts';

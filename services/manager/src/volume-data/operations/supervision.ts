@@ -5,7 +5,7 @@ import { Cancellation, type OperationRun, type OperationRunner } from './operati
 
 /** How long a node may be away before its operation fails, while the volume's users run and while they are stopped. */
 export const NODE_AWAY_MS_MAX = 120_000;
-export const NODE_AWAY_WHILE_STOPPED_MS_MAX = 20_000;
+const NODE_AWAY_WHILE_STOPPED_MS_MAX = 20_000;
 /** Interruptions of one operation under one leader. */
 export const INTERRUPTIONS_MAX = 5;
 /** Doubles each time. Together the pauses outlast the time in which a lost node is noticed. */
