@@ -7,7 +7,7 @@ const TRAILER_SCRIPT = 'marker=$1; shift; "$@" </dev/null; printf "%s%03d" "$mar
 
 /**
  * A command whose output is known to be complete. When a process exits while its reader is slow, the engine drops the
- * rest of its output and still reports success. So a shell appends a marker and the exit code, and waits for the reader.
+ * rest of its output and still reports success. So a shell appends a marker and the exit code, and then waits.
  */
 export class TrailedCommand {
   readonly command: readonly string[];

@@ -34,7 +34,8 @@ export async function loadDump(
     const problem = exitCode === 0 ? 'did not read the whole dump' : `exited with code ${exitCode}`;
     const errors = exec.errors().replace(/\.$/, '');
     throw new OperationFailure(
-      `The restore command ${problem}${errors && `: ${errors}`}. The volume has not changed. Correct the command in x-backup, and deploy.`,
+      `The restore command ${problem}${errors && `: ${errors}`}. ` +
+        'The volume has not changed. Correct the command in x-backup, and deploy.',
     );
   } finally {
     over.abort();

@@ -48,7 +48,8 @@ function addBackup(parent: Command, terminal: Terminal): void {
   command.addHelpText(
     'after',
     `
-The method stop copies the volume while its services run, and stops them to copy what has changed. Its node needs restic.
+The method stop copies the volume while its services run, and stops them to copy what has changed.
+The volume's node needs restic.
 
 Examples:
   swarmctl volume backup notes_db

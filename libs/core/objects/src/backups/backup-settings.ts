@@ -45,7 +45,7 @@ export function parseBackupPassword(text: string): { readonly password: string }
   return { problem: 'must be one line of UTF-8 text. Create one with "openssl rand -base64 32".' };
 }
 
-/** Reads NAME=value lines, with optional quotes and comments. Nothing is expanded. A problem names the line, and never quotes a value. */
+/** Reads NAME=value lines, with optional quotes and comments. Nothing is expanded. A problem never quotes a value. */
 export function parseBackupCredentials(
   text: string,
 ): { readonly variables: Readonly<Record<string, string>> } | { readonly problem: string } {

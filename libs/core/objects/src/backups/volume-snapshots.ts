@@ -93,7 +93,7 @@ export function chooseSnapshot(
   { volume, reference, clusterId }: { readonly volume: string; readonly reference: string; readonly clusterId: string },
 ): VolumeSnapshot | { readonly problem: string } {
   if (reference === '' || reference === 'latest') {
-    const problem = `The repository has no backup of the volume "${volume}". Run "swarmctl volume backups" to list all.`;
+    const problem = `There is no backup of the volume "${volume}". Run "swarmctl volume backups" to list all.`;
     return latestSnapshot(snapshots, clusterId) ?? { problem };
   }
   const [first, second] = snapshots.filter(({ id }) => id.startsWith(reference));

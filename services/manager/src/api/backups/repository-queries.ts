@@ -46,7 +46,8 @@ export class RepositoryQueries {
       const found = await this.ask(settings, engines, signal, (restic) => restic.open(['state']));
       if (found !== undefined) return [];
       return [
-        `Created a new repository at ${settings.repository}. Keep its password outside the cluster: no restore works without it.`,
+        `Created a new repository at ${settings.repository}. ` +
+          'Keep its password outside the cluster: no restore works without it.',
       ];
     } catch (error) {
       if (!(error instanceof ResticUnavailable)) throw error;

@@ -11,7 +11,8 @@ const LOCK_RETRY_MS = 10_000;
 /** restic's own limit. A running process refreshes its lock every five minutes. */
 const STALE_AFTER_MS = 30 * 60_000;
 const LIST_LOCKS =
-  'ids=$(restic list locks --no-lock --quiet) || exit; for id in $ids; do restic cat lock --no-lock "$id" || exit; done';
+  'ids=$(restic list locks --no-lock --quiet) || exit; ' +
+  'for id in $ids; do restic cat lock --no-lock "$id" || exit; done';
 
 /** The host names of the cluster's nodes, and of those on which no helper can be holding an exclusive lock. */
 interface OwnHosts {
