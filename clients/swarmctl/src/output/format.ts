@@ -113,6 +113,11 @@ export function capitalise(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 
+/** With a capital letter and one full stop. */
+export function asSentence(text: string): string {
+  return capitalise(text.endsWith('.') ? text : `${text}.`);
+}
+
 /** Truncates a text to a length, ending it with an ellipsis. */
 export function truncate(text: string, length: number): string {
   return text.length <= length ? text : `${text.slice(0, length - 1)}…`;

@@ -1,6 +1,6 @@
 import type { ExplainTaskResponse, NodeVerdict } from '@skep/contracts';
 import { escapeLine } from '../cli/escape.ts';
-import { capitalise } from './format.ts';
+import { asSentence } from './format.ts';
 import { renderTable } from './table.ts';
 import { taskName } from './task-rows.ts';
 
@@ -11,7 +11,7 @@ const NODE_HEADER = ['NODE', 'FITS', 'FAILURES', 'AFFINITY', 'COPIES', 'TASKS', 
 export function describeWhy(answer: ExplainTaskResponse, nameOf: (nodeId: string) => string): string {
   const { task, summary, reasons, nodes, strategy, nodeCount } = answer;
   const parts = [
-    `${taskName(task, { noResolve: false })} (${task.status.state}): ${escapeLine(capitalise(summary))}.\n`,
+    `${taskName(task, { noResolve: false })} (${task.status.state}): ${escapeLine(asSentence(summary))}\n`,
   ];
   if (reasons.length > 0) {
     const rows = reasons.map(({ nodeCount: count, text, nodeIds }) => {

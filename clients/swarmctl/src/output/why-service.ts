@@ -1,7 +1,7 @@
 import type { ExplainTaskResponse, Node, NodeFault, ServiceStatus, Task } from '@skep/contracts';
 import { nodeName } from '../client/listing.ts';
 import { describeAge } from './age.ts';
-import { capitalise } from './format.ts';
+import { asSentence } from './format.ts';
 import { faultsOf } from './node-faults.ts';
 import { taskName } from './task-rows.ts';
 
@@ -60,7 +60,7 @@ export function serviceLines(answer: ServiceExplanation, nowMs: number): readonl
   return [
     ...(update === '' ? [] : [`Update: ${update}`]),
     ...waiting.flatMap(({ task, summary }) => [
-      `${nameOf(task)} (${task.status.state}): ${capitalise(summary).replace(/\.?$/, '.')}`,
+      `${nameOf(task)} (${task.status.state}): ${asSentence(summary)}`,
       ...(task.status.state === 'pending' || task.status.message === '' ? [] : [`  Status: ${task.status.message}`]),
       ...taskLines(task).map((line) => `  ${line}`),
     ]),
