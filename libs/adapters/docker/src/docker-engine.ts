@@ -98,7 +98,7 @@ export class DockerEngine implements ContainerEngine {
     return toVolumeOptions(parseReply<VolumeJson>(reply));
   }
 
-  /** Yields whenever a named volume was created or removed, or that may have been missed. Ends when the signal aborts. */
+  /** Yields whenever a named volume may have been created or removed. Ends when the signal aborts. */
   volumeChanges(signal: AbortSignal): AsyncGenerator<void> {
     return this.changes({ type: ['volume'], event: ['create', 'destroy'] }, readVolumeChanges, undefined, signal);
   }

@@ -1,3 +1,4 @@
+import { compareText } from '@skep/base';
 import type { Mount, Node, Service, ServiceSpec, Task, TaskSpec, VolumeOptions } from '@skep/contracts';
 import { resolveReplicas, resolveReplicatedJob } from './defaults.ts';
 import { STACK_LABEL } from './stack.ts';
@@ -155,7 +156,7 @@ export function anonymousVolumeWarning(mounts: readonly Mount[], volumeTargets: 
   const targets = volumeTargets.map(clean).filter((target) => !mounted.has(target));
   if (targets.length === 0) return '';
   return (
-    `the image declares a volume at ${targets.sort().join(', ')}, which has no named mount, so data there ends with ` +
+    `the image declares a volume at ${targets.sort(compareText).join(', ')}, which has no named mount, so data there ends with ` +
     'the task; mount a named volume at that path to keep it'
   );
 }

@@ -37,7 +37,7 @@ export interface PlaneVolumesDependencies {
   readonly mark: (what: string, detail: string) => void;
 }
 
-/** What happens to pinned volumes from outside: they vanish, their nodes are partitioned, and users move or release them. */
+/** Disturbs pinned volumes: they vanish, their nodes are partitioned, and users move or release them. */
 export class PlaneVolumes {
   private readonly parts: PlaneVolumesDependencies;
 

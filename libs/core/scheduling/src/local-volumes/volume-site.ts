@@ -111,7 +111,7 @@ function acceptsAnyCopy(holders: readonly Node[], name: string, { existingVolume
   return existingVolume === true || holders.every((node) => isConfiguredOn(node, name));
 }
 
-/** The task that shows best where a volume's current data is, of one service or of any. Undefined if none has started. */
+/** The task that shows best where a volume's current data is, of one service or of any. It has started. */
 export function lastUserOf(view: StoreView, name: string, serviceName?: string): VolumeTask | undefined {
   const isEvidence = ({ status, desiredState, nodeId }: Task): boolean => {
     if (desiredState === 'remove' || (status.state !== 'running' && status.container === undefined)) return false;

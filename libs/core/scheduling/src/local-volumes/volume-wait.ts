@@ -1,3 +1,4 @@
+import { compareText } from '@skep/base';
 import type { Node, VolumeOperationKind } from '@skep/contracts';
 import { volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -110,5 +111,5 @@ function nodeNames(view: StoreView, name: string, nodeIds: readonly string[]): s
     .slice(0, NODES_NAMED_MAX)
     .map((id) => (pin?.nodeId === id ? placeOfPin(view, pin) : view.get('node', id)?.description?.hostname || id));
   const more = nodeIds.length > NODES_NAMED_MAX ? ` and ${nodeIds.length - NODES_NAMED_MAX} more` : '';
-  return `${nodeIds.length === 1 ? 'node' : 'nodes'} ${names.sort().join(', ')}${more}`;
+  return `${nodeIds.length === 1 ? 'node' : 'nodes'} ${names.sort(compareText).join(', ')}${more}`;
 }

@@ -31,7 +31,7 @@ export async function mustFindCopy(
   if (copy !== undefined) return copy;
   throw new RpcError(
     'not-found',
-    `Node ${node.description?.hostname || node.id} has no volume "${name}". "swarmctl volume ls" shows where volumes are.`,
+    `Node ${node.description?.hostname || node.id} has no volume "${name}". "swarmctl volume ls" lists the volumes.`,
   );
 }
 

@@ -11,14 +11,15 @@ export function withVolumeWarnings(
   handlers: RpcHandlers<ControlMethods>,
   { store, pool }: ControlDependencies & VolumeDataDependencies,
 ): RpcHandlers<ControlMethods> {
-  const warned = async <T extends { readonly service: Service }>(
+  const warned = async <T extends { readonly service: Service; readonly warnings?: ServiceWarnings }>(
     response: T,
     before?: Service,
-  ): Promise<T & { readonly warnings?: ServiceWarnings }> => {
+  ): Promise<T> => {
     const { container } = response.service.spec.task;
     const former = before?.spec.task.container;
     const asksEngines = container.image !== former?.image || !deepEqual(container.mounts, former.mounts);
     const items = [
+      ...(response.warnings?.items ?? []),
       ...computeVolumeWarnings(store.view, response.service),
       ...(asksEngines ? await findImageVolumeWarnings(store.view, pool, container) : []),
     ];
