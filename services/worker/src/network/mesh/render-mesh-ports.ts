@@ -7,9 +7,9 @@ import { renderSpread } from '../model/spread.ts';
 
 /**
  * Where connections to published ports come from. Not from the overlays' bridges: a container of an internal network
- * must not get out that way.
+ * must not get out that way. Two comparisons, because nft 1.0.2 cannot put a name with a wildcard into a set.
  */
-export const FROM_OUTSIDE = `iifname != { "${MESH_DEVICE}", "${BRIDGE_PREFIX}*" }`;
+export const FROM_OUTSIDE = `iifname != "${MESH_DEVICE}" iifname != "${BRIDGE_PREFIX}*"`;
 
 /** The chains that pick a place for each connection: `public` of all replicas, `local` of this node's own. */
 export function renderPortChains(port: MeshPort, family: AddressFamily): string[] {

@@ -73,7 +73,7 @@ describe('renderMeshTable', () => {
     expect(body).toContain('  set dead_pub {\n    type inet_proto . inet_service\n    elements = { tcp . 9090 }\n  }');
     expect(body).not.toContain('public_tcp_9090');
     expect(body).toContain(
-      'meta l4proto . th dport @dead_pub iifname != { "skep-ing0", "skb-*" } fib daddr type local reject with icmp',
+      'meta l4proto . th dport @dead_pub iifname != "skep-ing0" iifname != "skb-*" fib daddr type local reject with icmp',
     );
   });
 
@@ -143,9 +143,9 @@ describe('renderMeshTable', () => {
   it('takes nothing from the bridges of overlay networks', () => {
     expect(body).toContain(
       '    fib daddr type != local accept\n' +
-        '    iifname != { "skep-ing0", "skb-*" } ip daddr . meta l4proto . th dport vmap @pub_at\n' +
+        '    iifname != "skep-ing0" iifname != "skb-*" ip daddr . meta l4proto . th dport vmap @pub_at\n' +
         '    iifname . ip daddr . meta l4proto . th dport vmap @pub_on\n' +
-        '    iifname != { "skep-ing0", "skb-*" } meta l4proto . th dport vmap @pub\n',
+        '    iifname != "skep-ing0" iifname != "skb-*" meta l4proto . th dport vmap @pub\n',
     );
   });
 
