@@ -3564,6 +3564,11 @@ export const descriptor = {
          "oneof": [
           "skippedAtMs"
          ]
+        },
+        "_rewoundFromMs": {
+         "oneof": [
+          "rewoundFromMs"
+         ]
         }
        },
        "fields": {
@@ -3585,6 +3590,13 @@ export const descriptor = {
         "skipReason": {
          "type": "string",
          "id": 4
+        },
+        "rewoundFromMs": {
+         "type": "int64",
+         "id": 440,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -3794,6 +3806,10 @@ export const descriptor = {
         "autoscaleStatus": {
          "type": "AutoscaleStatus",
          "id": 12
+        },
+        "formerCredentials": {
+         "type": "FormerCredentials",
+         "id": 440
         }
        },
        "reserved": [
@@ -3806,6 +3822,15 @@ export const descriptor = {
          6
         ]
        ]
+      },
+      "FormerCredentials": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "RegistryCredentials",
+         "id": 1
+        }
+       }
       },
       "Task": {
        "oneofs": {
@@ -6114,6 +6139,13 @@ export const descriptor = {
        }
       },
       "PrepullStatus": {
+       "oneofs": {
+        "_aheadBytes": {
+         "oneof": [
+          "aheadBytes"
+         ]
+        }
+       },
        "fields": {
         "orderedAtMs": {
          "type": "int64",
@@ -6130,6 +6162,13 @@ export const descriptor = {
         "error": {
          "type": "string",
          "id": 4
+        },
+        "aheadBytes": {
+         "type": "uint64",
+         "id": 440,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -9992,6 +10031,19 @@ export const descriptor = {
         "knownVolumes": {
          "type": "KnownVolumes",
          "id": 320
+        },
+        "credentialsByRegistry": {
+         "type": "CredentialsByRegistry",
+         "id": 440
+        }
+       }
+      },
+      "CredentialsByRegistry": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "ServiceCredentials",
+         "id": 1
         }
        }
       },
@@ -11315,6 +11367,11 @@ export const descriptor = {
          "oneof": [
           "image"
          ]
+        },
+        "_acceptsUnnamed": {
+         "oneof": [
+          "acceptsUnnamed"
+         ]
         }
        },
        "fields": {
@@ -11328,14 +11385,35 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "acceptsUnnamed": {
+         "type": "bool",
+         "id": 440,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
       "FetchImageResponse": {
+       "oneofs": {
+        "_imageId": {
+         "oneof": [
+          "imageId"
+         ]
+        }
+       },
        "fields": {
         "copiedBytes": {
          "type": "uint64",
          "id": 1
+        },
+        "imageId": {
+         "type": "string",
+         "id": 440,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

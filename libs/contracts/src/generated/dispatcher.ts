@@ -211,6 +211,15 @@ export interface NodeDirectives {
   readonly prepulls?: PrepullOrders;
   /** What the cluster knows about the local volumes of tasks still to be prepared on this node. Unset if nothing. */
   readonly knownVolumes?: KnownVolumes;
+  /**
+   * Credentials of services for which the node may pull from several registries. They are not in `credentials`,
+   * because an older worker sends those to any registry that the service's images name.
+   */
+  readonly credentialsByRegistry?: CredentialsByRegistry;
+}
+
+export interface CredentialsByRegistry {
+  readonly items: readonly ServiceCredentials[];
 }
 
 export interface KnownVolumes {

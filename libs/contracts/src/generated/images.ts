@@ -83,9 +83,13 @@ export interface FetchImageRequest {
   readonly taskId: string;
   /** The image of a PrepullOrder for this task. Default: the task's own image. */
   readonly image?: string;
+  /** The registry has failed, and the node accepts a copy without a name from a node that ran the image for the service. */
+  readonly acceptsUnnamed?: boolean;
 }
 
 /** Progress. The stream ends without an error once the engine has the image under the task's name for it. */
 export interface FetchImageResponse {
   readonly copiedBytes: number;
+  /** In the last message, if the copy has no name: its ID on the node. */
+  readonly imageId?: string;
 }

@@ -72,11 +72,16 @@ export interface JobRun {
 export interface JobScheduleStatus {
   /** The schedule that `settled_until_ms` refers to, as text. If the spec's schedule differs, tracking restarts. */
   readonly schedule: string;
-  /** Every scheduled time up to this one has run or been skipped, and is never evaluated again. */
+  /** Every scheduled time up to this one has run or been skipped. It moves back only after the clock was wrong. */
   readonly settledUntilMs: number;
   /** The last skipped time, and the reason. Unset if there is none, or it cannot be determined. */
   readonly skippedAtMs?: number;
   readonly skipReason: string;
+  /**
+   * Set when `settled_until_ms` was moved back because it was ahead of the clock: the latest time that may have had a
+   * run. Times up to it run only if they are met on time, so that a clock that jumps forward again repeats none.
+   */
+  readonly rewoundFromMs?: number;
 }
 
 export interface JobStatus {
@@ -176,6 +181,16 @@ export interface Service {
   readonly registryCredentials?: RegistryCredentials;
   /** Autoscaled services only. Unset before the first evaluation. */
   readonly autoscaleStatus?: AutoscaleStatus;
+  /**
+   * Credentials for the other registries that its former versions use. Unset in every Control API response, and until
+   * a service with credentials is updated at feature level 9.
+   */
+  readonly formerCredentials?: FormerCredentials;
+}
+
+export interface FormerCredentials {
+  /** At most one for each registry. */
+  readonly items: readonly RegistryCredentials[];
 }
 
 /** One attempt to run a service's container on one node. A task is replaced, never restarted. */

@@ -122,6 +122,8 @@ export interface PrepullStatus {
   readonly pulledBytes: number;
   /** Why the image could not be pulled. Empty if nothing is wrong. */
   readonly error: string;
+  /** Bytes that the node's other pulls received while this one waited for them. Unset if it has not waited. */
+  readonly aheadBytes?: number;
 }
 
 /** Includes the published ports that the engine chose. */
