@@ -36,6 +36,24 @@ describe.each([
     expect(results.map(({ stdout }) => stdout)).toEqual(inputs);
   });
 
+  it.each([1, 20_000])('gives %i lines of input as a file that can be opened, not as a socket', async (count) => {
+    const input = '$HOME `id` \\ "é"\nEND\n'.repeat(count);
+    const result = await commands.run(['sh', '-c', '[ ! -S /dev/stdin ] && cat /dev/stdin'], {
+      input,
+      timeoutMs: 20_000,
+      signal,
+    });
+    expect(result).toEqual({ code: 0, stdout: input, stderr: '' });
+  });
+
+  it('treats a program with long input like any other: missing, failing or late', async () => {
+    const options = { input: 'line\n'.repeat(50_000), timeoutMs: 20_000, signal };
+    await expect(commands.run(['/no/such/program'], options)).rejects.toMatchObject({ code: 'not-found' });
+    expect(await commands.run(['sh', '-c', 'exit 127'], options)).toMatchObject({ code: 127 });
+    const late = commands.run(['sleep', '60'], { ...options, timeoutMs: 200 });
+    await expect(late).rejects.toMatchObject({ code: 'timed-out' });
+  });
+
   it('says that a program is not there', async () => {
     await expect(commands.run(['/no/such/program'], { timeoutMs: 5_000, signal })).rejects.toMatchObject({
       code: 'not-found',

@@ -7,6 +7,18 @@ import { spawnPiped } from './spawn-piped.ts';
  */
 export const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 
+/** What THROUGH_PIPE prints when the program is not installed. */
+const NOT_FOUND = 'skep: no such program';
+
+/**
+ * Passes the shell's input to a program through a real pipe. Node's own "pipes" are sockets, which nft 1.0.9 refuses to
+ * read, and which cannot be opened as /dev/stdin. The program replaces the shell, so signals reach it.
+ */
+const THROUGH_PIPE = `command -v "$0" >/dev/null || { printf '${NOT_FOUND}' >&2; exit 127; }
+exec "$0" "$@" <<END
+$(cat)
+END`;
+
 /** Runs programs as child processes of this one, in its network namespace. */
 export class ProcessCommandRunner implements CommandRunner {
   run(argv: readonly [program: string, ...args: string[]], options: CommandOptions): Promise<CommandResult> {
@@ -16,7 +28,7 @@ export class ProcessCommandRunner implements CommandRunner {
         reject(new CommandError('aborted', `Cannot run "${program}": the request was cancelled before it started.`));
         return;
       }
-      const child = spawnPiped(program, args);
+      const child = options.input ? spawnPiped('/bin/sh', ['-c', THROUGH_PIPE, ...argv]) : spawnPiped(program, args);
       let failure: CommandError | undefined;
       const giveUp = (error: CommandError): void => {
         failure ??= error;
@@ -45,6 +57,9 @@ export class ProcessCommandRunner implements CommandRunner {
       });
       child.once('close', (code) => {
         release();
+        if (code === 127 && stderr() === NOT_FOUND) {
+          failure ??= new CommandError('not-found', `Cannot run "${program}": there is no such program.`);
+        }
         if (failure !== undefined) reject(failure);
         else resolve({ code: code ?? -1, stdout: stdout(), stderr: stderr() });
       });

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError, type CommandResult, type CommandRunner } from '@skep/ports';
 import { HostNetworkError } from './iproute-host.ts';
@@ -12,8 +13,8 @@ const COMMAND_TIMEOUT_MS = 10_000;
 const START_TIMEOUT_MS = 5_000;
 const START_CHECK_MS = 20;
 
-/** Made and removed again to see whether the kernel knows its kind. */
-const TRIAL_DEVICE = 'skwtrial';
+/** Succeeds when the kernel has WireGuard. The device ends with its namespace, however the command ends. */
+const KERNEL_TRIAL = ['unshare', '--net', 'ip', 'link', 'add', 'trial', 'type', 'wireguard'] as const;
 
 /** How WireGuard can be had on this machine. */
 export type WireguardSupport =
@@ -25,8 +26,7 @@ export type WireguardSupport =
 
 /**
  * WireGuard devices of the network namespace this process runs in: the kernel's own, or those of `wireguard-go`; `wg`
- * sets up both alike. Needs CAP_NET_ADMIN. Private keys pass through it as files alone: never in an argument, an error
- * or a log.
+ * sets up both alike. Needs CAP_NET_ADMIN. Private keys are never in an argument, an error or a log.
  */
 export class WireguardHost {
   private readonly commands: CommandRunner;
@@ -85,17 +85,23 @@ export class WireguardHost {
     return result.code === 0 ? parseWireguardDump(result.stdout) : undefined;
   }
 
-  /** Runs `wg set` on a device. Settings name a private key by its file. */
+  /**
+   * Runs `wg set` on a device. Settings name a private key by its file. `wg` gets the key on its standard input,
+   * because AppArmor on Ubuntu 25.04 and later lets it open files only in /etc/wireguard.
+   */
   async set(device: string, settings: readonly string[], signal: AbortSignal): Promise<void> {
     if (settings.length === 0) return;
-    const result = await this.run(['wg', 'set', device, ...settings], signal);
+    const isKeyFile = (_word: string, index: number): boolean => settings[index - 1] === 'private-key';
+    const keyFile = settings.find(isKeyFile);
+    const input = keyFile === undefined ? '' : await readFile(keyFile, { encoding: 'utf8', signal });
+    const words = settings.map((word, index) => (isKeyFile(word, index) ? '/dev/stdin' : word));
+    const options = { input, timeoutMs: COMMAND_TIMEOUT_MS, signal };
+    const result = await this.commands.run(['wg', 'set', device, ...words], options);
     if (result.code !== 0) throw failureOf(`wg set ${device}`, result);
   }
 
   private async isInKernel(signal: AbortSignal): Promise<boolean> {
-    const { code } = await this.run(['ip', 'link', 'add', TRIAL_DEVICE, 'type', 'wireguard'], signal);
-    if (code === 0) await this.run(['ip', 'link', 'del', TRIAL_DEVICE], signal);
-    return code === 0;
+    return (await this.run(KERNEL_TRIAL, signal)).code === 0;
   }
 
   private async hasProgram(program: string, signal: AbortSignal): Promise<boolean> {
