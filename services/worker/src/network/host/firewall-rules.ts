@@ -1,9 +1,13 @@
-import { HostNetworkError, type IprouteHost, isProgramMissing } from '@skep/adapter-iproute';
+import { deletionsFor, HostNetworkError, type IprouteHost, isProgramMissing } from '@skep/adapter-iproute';
 import type { Logger, PacketFilter } from '@skep/ports';
+import { mayDropPackets } from './firewall-failures.ts';
 import { type FirewallNeeds, hasEngineChain, NO_NEEDS, planFirewall } from './firewall-plan.ts';
 import { GATEWAY_BRIDGE } from '../model/data-plane-names.ts';
 import type { HostPlan } from './host-plan.ts';
 import { MadeChains } from './made-chains.ts';
+
+/** Start of the comments of the rules that admit the probes of a diagnosis while it runs. */
+export const PROBE_RULE_PREFIX = 'skep-probe-';
 
 /** Our rules among those of others, in iptables' filter tables. */
 export class FirewallRules {
@@ -13,6 +17,9 @@ export class FirewallRules {
   private isChainMissed = false;
   /** Whether rules for IPv6 may be there: also those of an agent before this one. */
   private mayHaveIpv6 = true;
+  /** Whether a worker that ended during a diagnosis may have left rules. */
+  private mayHaveProbeRules = true;
+  private isRefusalLogged = false;
 
   /** `directory` is where it is written down what was there before. */
   constructor(
@@ -35,15 +42,23 @@ export class FirewallRules {
     // An engine that uses nftables, or no firewall, has no such chain; one that is starting makes it soon.
     if (!hasEngineChain(listing) && !this.isChainMissed) this.logger.info('network.engine-chain-missing', {});
     this.isChainMissed = !hasEngineChain(listing);
+    if (this.mayHaveProbeRules) await this.removeProbeRules(listing, signal);
     const isChanged = await this.apply('iptables', listing, needs, signal);
     return (await this.reconcileIpv6(plan, needs, signal)) || isChanged;
   }
 
   async removeAll(signal: AbortSignal): Promise<void> {
-    await this.apply('iptables', await this.host.filterRules(signal), NO_NEEDS, signal);
+    const ipv4Listing = await this.host.filterRules(signal);
+    await this.removeProbeRules(ipv4Listing, signal);
+    await this.apply('iptables', ipv4Listing, NO_NEEDS, signal);
     const listing = this.host.hasIpv6 ? await this.ipv6Rules(signal) : undefined;
     if (listing !== undefined) await this.apply('ip6tables', listing, NO_NEEDS, signal);
     await this.madeChains.removeAll(signal);
+  }
+
+  private async removeProbeRules(listing: string, signal: AbortSignal): Promise<void> {
+    await this.host.changeFilterRules('iptables', deletionsFor(listing, PROBE_RULE_PREFIX), signal);
+    this.mayHaveProbeRules = false;
   }
 
   private async reconcileIpv6(plan: HostPlan, needs: FirewallNeeds, signal: AbortSignal): Promise<boolean> {
@@ -78,7 +93,15 @@ export class FirewallRules {
     const commands = planFirewall(listing, needs);
     const filled = commands.flatMap(([verb, chain = '']) => (verb === '-I' ? [chain] : []));
     await this.madeChains.note(program, new Set(filled), signal);
-    await this.host.changeFilterRules(program, commands, signal);
+    try {
+      await this.host.changeFilterRules(program, commands, signal);
+    } catch (error) {
+      // As on a kernel without iptables' extensions, where the engine and the firewall use nftables.
+      if (!(error instanceof HostNetworkError) || mayDropPackets(listing)) throw error;
+      if (!this.isRefusalLogged) this.logger.warn('network.iptables-rules-skipped', { error: error.message });
+      this.isRefusalLogged = true;
+      return false;
+    }
     return commands.length > 0;
   }
 }
