@@ -13,7 +13,13 @@ async function begin(parts: Partial<NodeHealthDependencies>) {
   const [error, onChange] = [vi.fn(), vi.fn()];
   const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error, child: () => logger };
   const validity = { fromMs: clock.wallTimeMs(), untilMs: clock.wallTimeMs() + 60_000 };
-  const usual = { checks: [], certificate: () => validity, renewalRefusal: () => undefined, networkFaults: () => [] };
+  const usual = {
+    checks: [],
+    certificate: () => validity,
+    renewalRefusal: () => undefined,
+    networkFaults: () => [],
+    blockingNetworkFaults: () => [],
+  };
   const health = new NodeHealth({ ...usual, onChange, clock, logger, ...parts });
   const stop = new AbortController();
   const running = health.run(stop.signal);
@@ -49,6 +55,14 @@ describe('the health of a node', () => {
     read.mockResolvedValue({ availableBytes: 500 * MIB, totalBytes: 10_000 * MIB });
     await clock.advance(5_000);
     expect([health.faults, onChange.mock.calls.length]).toEqual([[], 2]);
+  });
+
+  it('has only the network faults that stop all tasks block them, and never leaves these out', async () => {
+    const networkFaults = () => [...Array.from({ length: 20 }, (_, index) => `network ${index}`), 'no isolation'];
+    const { health } = await begin({ networkFaults, blockingNetworkFaults: () => ['no isolation'] });
+    expect(health.faults.filter(({ blocksTasks }) => blocksTasks)).toEqual([
+      { kind: 'network fault', message: 'no isolation', blocksTasks: true },
+    ]);
   });
 
   it('bounds what it tells the managers', async () => {

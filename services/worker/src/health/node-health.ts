@@ -14,6 +14,8 @@ export interface NodeHealthDependencies {
   /** Why the managers refuse to renew the certificate, with the remedy. */
   readonly renewalRefusal: () => string | undefined;
   readonly networkFaults: () => readonly string[];
+  /** Those of `networkFaults` that keep every new task from starting. */
+  readonly blockingNetworkFaults: () => readonly string[];
   readonly onChange: () => void;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -53,8 +55,11 @@ export class NodeHealth implements Runnable {
   }
 
   private update(): void {
-    const { networkFaults, logger, onChange } = this.parts;
-    const network = networkFaults().map((message) => ({ kind: 'network fault', message, blocksTasks: false }));
+    const { networkFaults, blockingNetworkFaults, logger, onChange } = this.parts;
+    const blocking = blockingNetworkFaults();
+    const network = [...new Set([...blocking, ...networkFaults()])].map((message) => {
+      return { kind: 'network fault', message, blocksTasks: blocking.includes(message) };
+    });
     const faults = [this.certificateFault(), ...this.checked, ...network]
       .filter((fault) => fault !== undefined)
       .slice(0, FAULTS_MAX)
@@ -86,5 +91,8 @@ export class NodeHealth implements Runnable {
 
 /** The faults that `known` lacks. */
 function missingIn(known: readonly NodeFault[], faults: readonly NodeFault[]): readonly NodeFault[] {
-  return faults.filter(({ message }) => !known.some((other) => other.message === message));
+  return faults.filter(
+    ({ message, blocksTasks }) =>
+      !known.some((other) => other.message === message && other.blocksTasks === blocksTasks),
+  );
 }

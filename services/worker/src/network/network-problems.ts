@@ -1,4 +1,5 @@
-import type { Clock } from '@skep/ports';
+import { type Clock, EngineError } from '@skep/ports';
+import { explainFirewallFailure } from './host/firewall-failures.ts';
 
 /** What passes sooner is not reported: a removed network is in the way of its successor until its tasks have ended. */
 const REPORT_AFTER_MS = 5_000;
@@ -10,6 +11,7 @@ export const WHOLE_NODE = '';
 export class NetworkProblems {
   private readonly clock: Clock;
   private known = new Map<string, { readonly message: string; readonly sinceMs: number }>();
+  private isStuck = false;
 
   constructor(clock: Clock) {
     this.clock = clock;
@@ -19,8 +21,24 @@ export class NetworkProblems {
   replace(problems: ReadonlyMap<string, string>): void {
     const nowMs = this.clock.monotonicMs();
     this.known = new Map(
-      [...problems].map(([id, message]) => [id, { message, sinceMs: this.known.get(id)?.sinceMs ?? nowMs }]),
+      [...problems].map(([id, message]) => [
+        id,
+        { message: explained(message), sinceMs: this.known.get(id)?.sinceMs ?? nowMs },
+      ]),
     );
+  }
+
+  /**
+   * Takes the failures that kept the latest pass from applying its state. An engine that is down is reported as a fault
+   * of its own, which ends as soon as the engine is back.
+   */
+  noteFailures(failures: readonly unknown[]): void {
+    this.isStuck = failures.some((failure) => !(failure instanceof EngineError && failure.code === 'unavailable'));
+  }
+
+  /** The messages of the lasting problems that keep every new task from starting. */
+  blocking(): readonly string[] {
+    return this.isStuck ? this.lasting([]) : [];
   }
 
   /** The messages of those that have lasted: all, or those of the given networks and of the whole node. */
@@ -30,4 +48,10 @@ export class NetworkProblems {
       .filter(([id, { sinceMs }]) => sinceMs <= untilMs && (id === WHOLE_NODE || networkIds?.includes(id) !== false))
       .map(([, { message }]) => message);
   }
+}
+
+/** Puts the cause and the remedy before the program's own words, because long messages are cut. */
+function explained(message: string): string {
+  const explanation = explainFirewallFailure(message);
+  return explanation === undefined ? message : `${explanation} ${message}`;
 }
