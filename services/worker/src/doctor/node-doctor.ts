@@ -1,5 +1,5 @@
 import type { NetworkProbeReport, ProbeNetwork } from '@skep/contracts';
-import { finding } from '../network/doctor/finding.ts';
+import { BoundedChecks, reportLimitMs } from '../network/doctor/bounded-checks.ts';
 import type { NetworkDoctor } from '../network/doctor/network-doctor.ts';
 import { findOptionalPrograms, readSystemFacts, type SystemFactsDependencies } from './system-facts.ts';
 import { summariseSystem, systemFindings } from './system-findings.ts';
@@ -13,34 +13,18 @@ export async function diagnoseNode(
   const { network, clock } = dependencies;
   if (request.systemChecks !== true) return await network.probe(request, signal);
   const heardAtMs = Math.round(clock.wallTimeMs());
+  const checks = new BoundedChecks(clock, reportLimitMs(request), signal);
   const [report, facts, optionalPrograms] = await Promise.all([
-    // A missing program or kernel module is the likely cause, and must not go unreported for it.
-    network.probe(request, signal).catch(failedReport),
-    readSystemFacts(dependencies, signal),
+    network.probe(request, signal),
+    readSystemFacts(dependencies, checks),
     findOptionalPrograms(),
   ]);
   return {
     ...report,
     heardAtMs,
     answeredAtMs: Math.round(clock.wallTimeMs()),
-    findings: [...systemFindings(facts), ...report.findings],
+    findings: [...systemFindings(facts), ...report.findings, ...checks.findings],
     system: summariseSystem(facts),
     optionalPrograms,
-  };
-}
-
-function failedReport(error: unknown): Omit<NetworkProbeReport, 'heardAtMs' | 'answeredAtMs'> {
-  const message = `Its network could not be checked: ${error instanceof Error ? error.message : String(error)}`;
-  const findings = [
-    finding('check-failed', 'error', message, "Fix the node's other findings, then run the check again."),
-  ];
-  return {
-    paths: [],
-    managers: [],
-    findings,
-    rulesDigest: '',
-    wantedRulesDigest: '',
-    underlayMtuBytes: 0,
-    checksumErrors: 0,
   };
 }

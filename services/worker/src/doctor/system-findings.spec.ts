@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { OLDEST_VERSIONS } from './machine-findings.ts';
 import { summariseSystem, type SystemFacts, systemFindings } from './system-findings.ts';
 
 const DAY_MS = 86_400_000;
@@ -8,9 +9,9 @@ const healthy: SystemFacts = {
   nowMs: 80 * DAY_MS,
   engine: { version: '29.7.0' },
   missingPrograms: [],
-  nftVersion: '1.0.6',
-  kernelRelease: '6.1.0',
+  versions: { nft: '1.0.6', iptables: '1.8.10', iproute2: '5.15.0', wg: '', Linux: '6.1.0' },
   missingFeatures: [],
+  refusedRules: [],
   stateDisk: { usedBytes: 10 * GIB, totalBytes: 100 * GIB },
   imageDisk: { usedBytes: 89.9 * GIB, totalBytes: 100 * GIB },
   certificate: { fromMs: 0, untilMs: 100 * DAY_MS },
@@ -24,7 +25,14 @@ describe('the system checks', () => {
     ['an unknown engine', { engine: { version: '30.0.1' } }, ['warning engine-version']],
     ['an engine built from source', { engine: { version: 'dev' } }, []],
     ['a missing program', { missingPrograms: [{ name: 'nft', package: 'nftables' }] }, ['error tool-missing']],
-    ['an old nft', { nftVersion: '0.9.8' }, ['error tool-version']],
+    ['an old nft', { versions: { ...healthy.versions, nft: '0.9.8' } }, ['error tool-version']],
+    ['an old kernel', { versions: { ...healthy.versions, Linux: '5.4.0-216-generic' } }, ['warning tool-version']],
+    ['the oldest versions', { versions: OLDEST_VERSIONS }, []],
+    [
+      'rules that only some networks need',
+      { refusedRules: [{ program: 'nft', purpose: 'IPv6', loss: 'No IPv6.', error: '' }] },
+      ['warning rules-refused'],
+    ],
     [
       'a missing module',
       { missingFeatures: [{ feature: 'VXLAN', modules: 'vxlan', error: '' }] },

@@ -2,6 +2,7 @@ import type { Validity } from '@skep/adapter-x509';
 import type { NetworkFinding, SystemSummary } from '@skep/contracts';
 import type { DiskUsage } from '@skep/ports';
 import { finding } from '../network/doctor/finding.ts';
+import { type MachineFacts, machineFindings } from './machine-findings.ts';
 
 /** The newest major version of the Docker Engine whose behaviour Skep was checked against. */
 const ENGINE_MAJOR_KNOWN = 29;
@@ -12,22 +13,10 @@ const DISK_ERROR_FREE_BYTES = 256 * 1024 * 1024;
 const RENEWAL_OVERDUE_SHARE = 0.85;
 const ROOT_WARNING_MS = 90 * 24 * 60 * 60_000;
 
-export interface Program {
-  readonly name: string;
-  /** The Debian package that has it. */
-  readonly package: string;
-}
-
 /** What a node is found to have. A string in place of a value says why it could not be read. */
-export interface SystemFacts {
+export interface SystemFacts extends MachineFacts {
   readonly nowMs: number;
   readonly engine: { readonly version: string } | string;
-  readonly missingPrograms: readonly Program[];
-  /** Empty when nft is missing. */
-  readonly nftVersion: string;
-  readonly kernelRelease: string;
-  /** Kernel features that were tried and failed. */
-  readonly missingFeatures: readonly { readonly feature: string; readonly modules: string; readonly error: string }[];
   readonly stateDisk: DiskUsage | string;
   readonly imageDisk: DiskUsage | string;
   readonly certificate: Validity;
@@ -38,8 +27,8 @@ export function summariseSystem(facts: SystemFacts): SystemSummary {
   const disks = [facts.stateDisk, facts.imageDisk].filter((disk) => typeof disk !== 'string');
   return {
     engineVersion: typeof facts.engine === 'string' ? '' : facts.engine.version,
-    nftVersion: facts.nftVersion,
-    kernelRelease: facts.kernelRelease,
+    nftVersion: facts.versions.nft,
+    kernelRelease: facts.versions.Linux,
     diskUsedPercent: Math.max(0, ...disks.map(usedPercent)),
     certificateExpiresAtMs: facts.certificate.untilMs,
   };
@@ -48,13 +37,7 @@ export function summariseSystem(facts: SystemFacts): SystemSummary {
 export function systemFindings(facts: SystemFacts): NetworkFinding[] {
   return [
     ...engineFindings(facts.engine),
-    ...toolFindings(facts),
-    ...facts.missingFeatures.map(({ feature, modules, error }) => {
-      const remedy =
-        `Run "modprobe -a ${modules}". If that fails, install the kernel's modules, ` +
-        'or reboot after a kernel upgrade.';
-      return finding('kernel-module', 'error', `The kernel does not provide ${feature}: ${error}`, remedy);
-    }),
+    ...machineFindings(facts),
     ...diskFindings("Skep's state", facts.stateDisk, 'Free space there, or enlarge the disk.'),
     // An engine that is down has been reported, and cannot say where its images are.
     ...(typeof facts.engine === 'string'
@@ -73,22 +56,6 @@ function engineFindings(engine: SystemFacts['engine']): NetworkFinding[] {
   const message =
     `Docker Engine ${engine.version} is newer than any that this release of Skep ` + `knows (${ENGINE_MAJOR_KNOWN}).`;
   return [finding('engine-version', 'warning', message, 'If other checks fail on this node, upgrade Skep.')];
-}
-
-function toolFindings({ missingPrograms, nftVersion }: SystemFacts): NetworkFinding[] {
-  const findings = missingPrograms.map(({ name, package: debianPackage }) =>
-    finding(
-      'tool-missing',
-      'error',
-      `The program "${name}" is not installed.`,
-      `Install the package ${debianPackage}.`,
-    ),
-  );
-  if (!nftVersion.startsWith('0.')) return findings;
-  return [
-    ...findings,
-    finding('tool-version', 'error', `nft ${nftVersion} is too old.`, 'Install nftables 1.0 or newer.'),
-  ];
 }
 
 function diskFindings(content: string, disk: DiskUsage | string, remedy: string): NetworkFinding[] {

@@ -117,3 +117,18 @@ describe('the findings of a diagnosis', () => {
     expect(codesOf(answered('n1', 'n2', { tcp: false }), silent)).toEqual(['node-silent']);
   });
 });
+
+it.each([
+  [true, ['node-fault']],
+  [false, []],
+])('reports a fault with blocksTasks %s that no check has found as %j', (blocksTasks, codes) => {
+  const system = {
+    engineVersion: '',
+    nftVersion: '',
+    kernelRelease: '',
+    diskUsedPercent: 0,
+    certificateExpiresAtMs: 0,
+  };
+  const faults = { items: [{ kind: 'disk fault', message: 'It is read-only.', blocksTasks }] };
+  expect(codesOf({ ...answered('a', 'b', {}, { system }), node: aNode({ description: { faults } }) })).toEqual(codes);
+});

@@ -170,7 +170,23 @@ function nodeFindings(answer: NodeAnswered): NetworkFinding[] {
       remedy: 'Run time synchronisation on every node (chrony or systemd-timesyncd).',
     });
   }
-  return findings;
+  return findings.some(({ severity }) => severity === 'error')
+    ? findings
+    : [...findings, ...faultFindings(node, report)];
+}
+
+/** A node that gets no tasks is an error, also when none of its own checks has found the cause. */
+function faultFindings(node: Node, report: NetworkProbeReport): NetworkFinding[] {
+  if (report.system === undefined) return [];
+  const blocking = node.description?.faults?.items.filter(({ blocksTasks }) => blocksTasks) ?? [];
+  return blocking.map(({ message }) => ({
+    code: 'node-fault',
+    severity: 'error',
+    nodeId: node.id,
+    peerNodeId: '',
+    message: `Node ${nameOf(node)} cannot run tasks: ${message}`,
+    remedy: 'Fix the cause. The node takes tasks again a few seconds later.',
+  }));
 }
 
 function pathFindings(

@@ -1,28 +1,23 @@
 import type { IprouteHost } from '@skep/adapter-iproute';
-import type { NetworkProbeReport, ProbeNetwork } from '@skep/contracts';
-import type { Clock, PacketFilter } from '@skep/ports';
+import type { NetworkFinding, NetworkProbeReport, ProbeNetwork } from '@skep/contracts';
+import type { Clock, Logger, PacketFilter } from '@skep/ports';
+import { BoundedChecks, reportLimitMs } from './bounded-checks.ts';
 import type { ContainerDoctor } from './container-doctor.ts';
-import { MESH_DEVICE, WIREGUARD_PREFIX } from '../model/data-plane-names.ts';
 import type { EncryptionPlane } from '../encryption/encryption-plane.ts';
 import { findSilentTunnels } from '../encryption/tunnel-probe.ts';
 import type { FilterPlane } from '../filter/filter-plane.ts';
 import { NetworkProbe, type ProbeOrigin } from './network-probe.ts';
-import {
-  acceleratorFindings,
-  type AgentFacts,
-  findOnNode,
-  type NodeDiagnosis,
-  tunnelFindings,
-} from './node-diagnosis.ts';
+import { acceleratorFindings, type AgentFacts, agentFindings, findOnNode, tunnelFindings } from './node-diagnosis.ts';
+import { ProbeOpenings } from './probe-openings.ts';
 
-/** Start of the comments of the rules that stand for the time of a diagnosis, and the time to take them away. */
-const PROBE_RULE_PREFIX = 'skep-probe-';
-const PROBE_CLEANUP_MS = 5_000;
+/** The other nodes have begun to probe, so this one does not wait longer for its firewall. */
+const OPENING_LIMIT_MS = 3_000;
 
 export interface NetworkDoctorDependencies {
   readonly host: IprouteHost;
   readonly filter: PacketFilter;
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly filterPlane: FilterPlane;
   readonly containerDoctor: ContainerDoctor;
   readonly encryption: Pick<EncryptionPlane, 'destinations'>;
@@ -30,62 +25,59 @@ export interface NetworkDoctorDependencies {
   readonly facts: () => AgentFacts & ProbeOrigin & { readonly underlayMtuBytes: number };
 }
 
-const INPUT_CHAIN = { program: 'iptables', chain: 'INPUT' } as const;
-
 /** This node's part in a diagnosis of the cluster's network. */
 export class NetworkDoctor {
   private readonly parts: NetworkDoctorDependencies;
+  private readonly openings: ProbeOpenings;
 
   constructor(parts: NetworkDoctorDependencies) {
     this.parts = parts;
+    this.openings = new ProbeOpenings(parts);
   }
 
-  /** Takes as long as the request says; see NetworkProbe. */
+  /** Answers within `reportLimitMs`, with the results of the checks that have finished by then. */
   async probe(request: ProbeNetwork, signal: AbortSignal): Promise<NetworkProbeReport> {
-    const { host, clock, facts } = this.parts;
-    const { port, durationMs, targets } = request;
-    const opening = (name: string, device: string, protocol: 'udp' | 'tcp') => ({
-      comment: `${PROBE_RULE_PREFIX}${name}`,
-      match: ['-i', device, '-p', protocol, '--dport', String(port), '-j', 'ACCEPT'],
-    });
-    const openings = [
-      opening('udp', MESH_DEVICE, 'udp'),
-      opening('tcp', MESH_DEVICE, 'tcp'),
-      opening('tunnel', `${WIREGUARD_PREFIX}+`, 'udp'),
-    ];
-    // A firewall that lets nobody in from a device it does not know says nothing of the tunnels.
-    await host.ensureChainRules(INPUT_CHAIN, PROBE_RULE_PREFIX, openings, signal);
-    try {
-      const tunnels = this.parts.encryption.destinations;
-      const destinations = new Map(
-        targets.flatMap(({ nodeId }) => {
-          const address = tunnels?.get(nodeId);
-          return address === undefined ? [] : [[nodeId, address] as const];
-        }),
-      );
-      const silent = findSilentTunnels({ destinations, port, durationMs }, clock, signal);
-      const inContainers = this.parts.containerDoctor.diagnose(request, signal);
-      const diagnose = async (): Promise<NodeDiagnosis> => {
-        const silentIds = new Set(await silent);
-        const behind = targets.filter(({ nodeId }) => silentIds.has(nodeId));
-        const diagnosis = await this.diagnose(signal);
-        const tunnels = tunnelFindings(behind, facts().vxlanPort);
-        return { ...diagnosis, findings: [...diagnosis.findings, ...tunnels, ...(await inContainers)] };
-      };
-      return await new NetworkProbe(clock, request, facts()).run(diagnose, signal);
-    } finally {
-      await host.removeChainRules(INPUT_CHAIN, PROBE_RULE_PREFIX, AbortSignal.timeout(PROBE_CLEANUP_MS));
-    }
+    const { host, filter, filterPlane, containerDoctor, clock, facts } = this.parts;
+    const heardAtMs = Math.round(clock.wallTimeMs());
+    const checks = new BoundedChecks(clock, reportLimitMs(request), signal);
+    await checks.run('the firewall', (within) => this.openings.open(request.port, within), OPENING_LIMIT_MS);
+    const probing = Promise.all([
+      checks.run('the paths to other nodes', (within) => new NetworkProbe(clock, request, facts()).run(within)),
+      checks.run('the encrypted tunnels', (within) => this.probeTunnels(request, within)),
+    ]);
+    const closing = probing.then(() => this.openings.close());
+    const [[paths, inTunnels = []], inContainers = [], digests, onNode = []] = await Promise.all([
+      probing,
+      checks.run('the containers', (within) => containerDoctor.diagnose(request, within)),
+      checks.run('the loaded rules', (within) => filterPlane.digests(within)),
+      checks.run("the node's settings", (within) => findOnNode(facts(), { host, filter }, within)),
+      checks.run("the removal of the probes' firewall rules", () => closing),
+    ]);
+    const ofAgent = [...agentFindings(facts()), ...acceleratorFindings(filterPlane.accelerator.problem)];
+    return {
+      heardAtMs,
+      ...(paths ?? { paths: [], managers: [], checksumErrors: 0 }),
+      findings: [...ofAgent, ...onNode, ...inTunnels, ...inContainers, ...checks.findings],
+      rulesDigest: digests?.found ?? '',
+      wantedRulesDigest: digests?.wanted ?? '',
+      underlayMtuBytes: facts().underlayMtuBytes,
+      answeredAtMs: Math.round(clock.wallTimeMs()),
+    };
   }
 
-  private async diagnose(signal: AbortSignal): Promise<NodeDiagnosis> {
-    const { host, filter, filterPlane, facts } = this.parts;
-    const { found, wanted } = await filterPlane.digests(signal);
-    const findings = [
-      ...(await findOnNode(facts(), { host, filter }, signal)),
-      ...acceleratorFindings(filterPlane.accelerator.problem),
-    ];
-    const { underlayMtuBytes } = facts();
-    return { findings, rulesDigest: found, wantedRulesDigest: wanted, underlayMtuBytes };
+  private async probeTunnels(
+    { targets, port, durationMs }: ProbeNetwork,
+    signal: AbortSignal,
+  ): Promise<NetworkFinding[]> {
+    const { encryption, clock, facts } = this.parts;
+    const destinations = new Map(
+      targets.flatMap(({ nodeId }) => {
+        const address = encryption.destinations?.get(nodeId);
+        return address === undefined ? [] : [[nodeId, address] as const];
+      }),
+    );
+    const silentIds = new Set(await findSilentTunnels({ destinations, port, durationMs }, clock, signal));
+    const silent = targets.filter(({ nodeId }) => silentIds.has(nodeId));
+    return tunnelFindings(silent, facts().vxlanPort);
   }
 }

@@ -4,7 +4,6 @@ import { createConnection, createServer, type Server } from 'node:net';
 import type { ManagerProbe, NetworkPeer, NetworkProbeReport, PathProbe, ProbeNetwork } from '@skep/contracts';
 import type { Clock } from '@skep/ports';
 import { meshAddress } from '../model/data-plane-names.ts';
-import type { NodeDiagnosis } from './node-diagnosis.ts';
 
 /** Between two rounds of datagrams to everybody. */
 const ROUND_MS = 200;
@@ -52,19 +51,14 @@ export class NetworkProbe {
     this.peers = new Map(request.targets.map((target) => [target.nodeId, target]));
   }
 
-  async run(diagnose: () => Promise<NodeDiagnosis>, signal: AbortSignal): Promise<NetworkProbeReport> {
-    const heardAtMs = Math.round(this.clock.wallTimeMs());
+  async run(signal: AbortSignal): Promise<Pick<NetworkProbeReport, 'paths' | 'managers' | 'checksumErrors'>> {
     const checksumsBefore = await countChecksumErrors();
     const managers = Promise.all(this.request.managerAddresses.map((address) => probeManager(address)));
     if (this.place.meshIndex > 0) await this.probePaths(signal);
-    const report = await diagnose();
     return {
-      heardAtMs,
       paths: [...this.tallies].map(([nodeId, tally]): PathProbe => ({ nodeId, ...tally })),
       managers: await managers,
-      ...report,
       checksumErrors: Math.max(0, (await countChecksumErrors()) - checksumsBefore),
-      answeredAtMs: Math.round(this.clock.wallTimeMs()),
     };
   }
 

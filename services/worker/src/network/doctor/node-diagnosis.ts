@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { HostNetworkError, type IprouteHost } from '@skep/adapter-iproute';
-import type { FindingSeverity, NetworkFinding, NetworkPeer, NetworkProbeReport, PublishFinding } from '@skep/contracts';
+import type { FindingSeverity, NetworkFinding, NetworkPeer, PublishFinding } from '@skep/contracts';
 import type { PacketFilter } from '@skep/ports';
 import { NAME_PORT } from '../dns/container-names.ts';
 import { KEY_SLOTS, MESH_DEVICE, wireguardPort } from '../model/data-plane-names.ts';
@@ -11,11 +11,8 @@ import { findHolder } from '../model/host-ports.ts';
 import { findClosedChains } from './nft-firewalls.ts';
 import { PUBLISH_REMEDIES } from '../mesh/publish-findings.ts';
 
-/** What a node says of itself in a diagnosis. */
-export type NodeDiagnosis = Pick<
-  NetworkProbeReport,
-  'findings' | 'rulesDigest' | 'wantedRulesDigest' | 'underlayMtuBytes'
->;
+/** More failed networks than this have the same cause. */
+const PROBLEMS_MAX = 10;
 
 /** What the agent knows of its own work. */
 export interface AgentFacts {
@@ -29,6 +26,8 @@ export interface AgentFacts {
   readonly engineConflicts: ReadonlyMap<string, string>;
   /** Addresses at which containers are to find names and don't: address -> error. */
   readonly nameFailures: ReadonlyMap<string, string>;
+  /** Why networks have not been set up for some time, with the words of the program that failed. */
+  readonly problems: readonly string[];
   /** Why the node cannot isolate networks, with the remedy; undefined when it can. */
   readonly isolationProblem: string | undefined;
   /** Why the kernel does not translate MAC addresses for attached containers; undefined when it does. */
@@ -45,6 +44,8 @@ interface Setting {
   readonly isOk: (value: string) => boolean;
   readonly severity: FindingSeverity;
   readonly why: string;
+  /** Who sets the other value, where that is known. */
+  readonly origin?: string;
 }
 
 /** Everything on the node itself that is not as it should be. Reads only. */
@@ -55,7 +56,6 @@ export async function findOnNode(
 ): Promise<NetworkFinding[]> {
   const ruleset = (await filter.hostRules(signal)) ?? '';
   const findings = [
-    ...kernelFindings(facts),
     ...(await settingFindings(facts)),
     ...(await addressFindings(facts, host, signal)),
     ...(await firewallFindings(facts, host, ruleset, signal)),
@@ -120,8 +120,11 @@ export function tunnelFindings(silent: readonly NetworkPeer[], vxlanPort: number
   });
 }
 
-function kernelFindings({ isolationProblem, macProblem }: AgentFacts): NetworkFinding[] {
-  const findings: NetworkFinding[] = [];
+/** What keeps the agent from doing its work. Needs no program, so it is reported however slow the node is. */
+export function agentFindings({ problems, isolationProblem, macProblem }: AgentFacts): NetworkFinding[] {
+  const remedy =
+    'Tasks that need these networks cannot start here. Fix the cause; the worker retries every 10 seconds.';
+  const findings = problems.slice(0, PROBLEMS_MAX).map((problem) => finding('network-fault', 'error', problem, remedy));
   if (isolationProblem !== undefined) {
     findings.push(finding('isolation-unavailable', 'error', 'The node cannot start tasks.', isolationProblem));
   }
@@ -147,6 +150,9 @@ async function settingFindings(facts: AgentFacts): Promise<NetworkFinding[]> {
       isOk: (value) => value === '0' || value === '',
       severity: 'warning',
       why: 'frames between containers go through iptables, which costs a quarter of the throughput and may drop them',
+      origin:
+        '1 is the default of the module br_netfilter, which Docker loads. ' +
+        'Keep it if the node has Docker networks with icc=false, or runs Kubernetes.',
     },
   ];
   if (facts.meshIndex > 0) {
@@ -159,14 +165,13 @@ async function settingFindings(facts: AgentFacts): Promise<NetworkFinding[]> {
     });
   }
   const findings: NetworkFinding[] = [];
-  for (const { path, wanted, isOk, severity, why } of settings) {
+  for (const { path, wanted, isOk, severity, why, origin } of settings) {
     const value = await readSetting(path);
     if (isOk(value)) continue;
     const name = path.replaceAll('/', '.');
     const message = `The kernel setting ${name} is ${value || 'missing'}, but should be ${wanted}: ${why}.`;
-    findings.push(
-      finding('kernel-setting', severity, message, `Run "sysctl -w ${name}=${wanted}", and find what changed it.`),
-    );
+    const remedy = `Run "sysctl -w ${name}=${wanted}"${origin === undefined ? ', and find what changed it.' : `. ${origin}`}`;
+    findings.push(finding('kernel-setting', severity, message, remedy));
   }
   return findings;
 }
@@ -222,8 +227,10 @@ async function firewallFindings(
 /** An engine keeps its rules in iptables, where it has the chain DOCKER-USER, or in an nftables table of its own. */
 export function engineFirewallFindings(iptablesRules: string, nftRuleset: string): NetworkFinding[] {
   if (hasEngineChain(iptablesRules) || /^table ip docker-bridges \{/m.test(nftRuleset)) return [];
-  const message = 'The Docker Engine has no firewall rules, neither in iptables nor in nftables.';
-  const remedy = 'Remove "iptables": false from its daemon.json if that is set, and restart the engine.';
+  const message =
+    'The Docker Engine has no firewall rules, neither in iptables nor in nftables. ' +
+    'After "nft flush ruleset", which nftables.service runs, it cannot create networks or bind host ports.';
+  const remedy = 'Run "systemctl restart docker". If its daemon.json has "iptables": false, remove that first.';
   return [finding('engine-chain-missing', 'warning', message, remedy)];
 }
 
