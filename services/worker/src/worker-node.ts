@@ -246,6 +246,7 @@ export class WorkerNode implements Runnable {
       certificate: node.certificate,
       renewalRefusal: () => node.renewal.refusal,
       networkFaults: () => node.network.faults,
+      blockingNetworkFaults: () => node.network.blockingFaults,
       onChange: () => node.descriptionChanged.raise(),
       clock,
       logger,

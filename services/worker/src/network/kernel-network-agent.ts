@@ -184,6 +184,12 @@ export class KernelNetworkAgent implements NetworkAgent {
     ];
   }
 
+  /** Those of `faults` that keep every new task from starting. */
+  get blockingFaults(): readonly string[] {
+    const { isolationProblem } = this.hostPlane;
+    return [...this.problems.blocking(), ...(isolationProblem === undefined ? [] : [isolationProblem])];
+  }
+
   get publishFindings(): readonly PublishFinding[] {
     return this.filterPlane.publishFindings;
   }
@@ -221,6 +227,7 @@ export class KernelNetworkAgent implements NetworkAgent {
       publishFindings: this.publishFindings,
       engineConflicts: this.hostPlane.engineConflicts,
       isolationProblem: this.hostPlane.isolationProblem,
+      problems: this.problems.lasting(),
       macProblem: this.filterPlane.macProblem,
       nameFailures: this.names.failures,
       desiredVersion: this.desired?.version,
@@ -421,6 +428,7 @@ export class KernelNetworkAgent implements NetworkAgent {
     if (state !== undefined) await attemptSlow(() => this.passAttached(state, checksDrift, signal));
     const remaining = state && this.remainingOf(state);
     await attempt(() => this.passFilters(remaining, checksDrift, signal));
+    this.problems.noteFailures(failures);
     if (failures.length > 0) throw failures[0];
     if (remaining !== undefined) await this.noteApplied(remaining);
     // Only now, and without holding anybody up: what was in the way has gone already.
