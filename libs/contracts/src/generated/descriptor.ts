@@ -12247,7 +12247,22 @@ export const descriptor = {
        }
       },
       "GetLocalStatusRequest": {
-       "fields": {}
+       "oneofs": {
+        "_checkMachine": {
+         "oneof": [
+          "checkMachine"
+         ]
+        }
+       },
+       "fields": {
+        "checkMachine": {
+         "type": "bool",
+         "id": 400,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
       },
       "GetLocalStatusResponse": {
        "oneofs": {
@@ -12264,6 +12279,11 @@ export const descriptor = {
         "_locked": {
          "oneof": [
           "locked"
+         ]
+        },
+        "_machineProblems": {
+         "oneof": [
+          "machineProblems"
          ]
         }
        },
@@ -12301,6 +12321,13 @@ export const descriptor = {
         "locked": {
          "type": "bool",
          "id": 180,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "machineProblems": {
+         "type": "string",
+         "id": 400,
          "options": {
           "proto3_optional": true
          }

@@ -114,7 +114,10 @@ export interface RejoinResponse {
   readonly managerAddresses: readonly string[];
 }
 
-export type GetLocalStatusRequest = Readonly<Record<never, never>>;
+export interface GetLocalStatusRequest {
+  /** Makes a worker try the machine's programs and kernel with a sample of its rules, which can take 30 s. */
+  readonly checkMachine?: boolean;
+}
 
 export interface GetLocalStatusResponse {
   /** manager or worker. */
@@ -130,6 +133,8 @@ export interface GetLocalStatusResponse {
   readonly managerAddress?: string;
   /** Set while the process waits for the manager to be unlocked. */
   readonly locked?: boolean;
+  /** With `check_machine`: why the machine cannot run tasks, with remedies. Unset when nothing was found. */
+  readonly machineProblems?: string;
 }
 
 export type StartManagerRequest = Readonly<Record<never, never>>;

@@ -2,6 +2,7 @@ import { JoinError } from '@skep/adapter-grpc';
 import { isLockedError, type NodeState } from '@skep/adapter-state-dir';
 import type { JoinRequest, LocalNodeMethods } from '@skep/contracts';
 import { type CallContext, RpcError, type RpcErrorCode, type RpcHandlers } from '@skep/ports';
+import { findMachineProblems } from '../doctor/machine-check.ts';
 import { portOf, withPort } from '../identity/advertise-address.ts';
 import type { Membership } from '../identity/membership.ts';
 import { VERSION } from '../version.ts';
@@ -55,13 +56,15 @@ export function createLocalNodeHandlers(membership: Membership, setup: MachineSe
     leave: async ({ force }) => await membership.leave(force),
     unlock: refuseAsWorker,
     getNodeKey: refuseAsWorker,
-    getLocalStatus: async () => {
+    getLocalStatus: async ({ checkMachine }, { signal }) => {
+      const problems = checkMachine === true ? await findMachineProblems(signal) : [];
       const settings = membership.current?.settings ?? membership.locked;
       return {
         process: 'worker',
         nodeId: settings?.nodeId ?? '',
         clusterId: settings?.clusterId ?? '',
         version: VERSION,
+        ...(problems.length === 0 ? {} : { machineProblems: problems.join('\n') }),
         ...(membership.locked && { locked: true }),
         ...(settings === undefined ? {} : { role: settings.role, managerAddress: settings.managerAddresses[0] ?? '' }),
       };

@@ -2,6 +2,7 @@ import { type Command, Option } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, localManagerAddress } from '../../client/host-flag.ts';
 import { joinSibling, startLocalManager } from '../../client/local-processes.ts';
+import { mustBeAbleToRunTasks } from '../../client/machine-check.ts';
 import { parseInteger } from '../../spec/flag-reader.ts';
 import { accept } from '../../spec/flag-reader.ts';
 import { repeatable } from '../../spec/service-flags.ts';
@@ -58,6 +59,7 @@ Examples:
     const subnetSize = flags.subnetSize ?? flags.defaultAddrPoolMaskLength ?? '0';
     const subnetPrefixLength = accept('subnet-size', subnetSize, parseInteger(subnetSize));
     const address = localManagerAddress(command, terminal);
+    await mustBeAbleToRunTasks(address);
     await startLocalManager(address);
     await withConnection(address, async (connection) => {
       const made = await connection.localNode.init(

@@ -9,6 +9,7 @@ import {
   printWarnings,
   untilDaemonListens,
 } from '../../client/local-processes.ts';
+import { mustBeAbleToRunTasks } from '../../client/machine-check.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 
 /** Instead of the flag, where others see the command lines of this machine. */
@@ -49,6 +50,7 @@ Examples:
     const token = flags.token ?? terminal.environment[TOKEN_VARIABLE];
     if (token === undefined) throw new CliError('usage', `A join token is required. Use --token or ${TOKEN_VARIABLE}.`);
     await untilDaemonListens(localManagerAddress(command, terminal));
+    await mustBeAbleToRunTasks(machineAddress(command, terminal));
     await withConnection(machineAddress(command, terminal), async (connection) => {
       const joined = await connection.localNode.join(
         {

@@ -1,0 +1,22 @@
+import path from 'node:path';
+import { CliError } from '../cli/cli-error.ts';
+import { isListening, siblingSocket, withConnection } from './connection.ts';
+import { untilDaemonListens } from './local-processes.ts';
+
+/** Longer than the worker allows its trials. */
+const CHECK_DEADLINE_MS = 45_000;
+
+/**
+ * Has this machine's worker try its programs and kernel. Throws CliError `failed` when it could not run tasks. Passes
+ * without a worker, and with one that is too old for the check. `address` is that of either local process.
+ */
+export async function mustBeAbleToRunTasks(address: string): Promise<void> {
+  await untilDaemonListens(address);
+  const worker = path.basename(address) === 'worker.sock' ? address : siblingSocket(address, 'worker');
+  if (worker === undefined || !(await isListening(worker))) return;
+  const { machineProblems } = await withConnection(worker, ({ localNode }) =>
+    localNode.getLocalStatus({ checkMachine: true }, { deadlineMs: CHECK_DEADLINE_MS }),
+  );
+  if (machineProblems === undefined) return;
+  throw new CliError('failed', `This machine cannot run tasks, so nothing was changed.\n${machineProblems}`);
+}
