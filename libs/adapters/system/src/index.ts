@@ -1,4 +1,5 @@
 export { countBuffersAsHeap, whileFillingHeap } from './collector.ts';
+export { type LocalAddress, systemAddresses, systemNetworks } from './machine-network.ts';
 export { nextTurn } from './next-turn.ts';
 export { Permits } from './permits.ts';
 export { type LogLevel, PinoLogger, type PinoLoggerOptions } from './pino-logger.ts';

@@ -1,7 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
-import type { NodeRole } from './types.ts';
+import type { NodeRole, NodeRoute } from './types.ts';
 
 /** Issues node certificates. */
 export interface CaMethods {
@@ -34,6 +34,19 @@ export interface IssueNodeCertificateRequest {
   readonly hostname: string;
   /** For a renewal. Identifies the node if TLS does not, because its certificate has expired. */
   readonly proof?: RenewalProof;
+  /** For a join. Unset if the machine is too old to use another reserved range than the default. */
+  readonly machine?: JoiningMachine;
+}
+
+/** What a machine says about itself when it joins. */
+export interface JoiningMachine {
+  /** Its IPv4 addresses, as /32, and its routes. The join is refused if one overlaps the cluster's reserved range. */
+  readonly networks: readonly NodeRoute[];
+  /**
+   * A random secret that the machine keeps until it has stored its identity. A join that is repeated with the same
+   * key gets the same node, unless that node is already in use.
+   */
+  readonly joinKey: string;
 }
 
 /** Shows that the holder of a node certificate's key made a certificate request. */
@@ -54,6 +67,8 @@ export interface IssueNodeCertificateResponse {
   readonly rootCertificate: string;
   /** host:port of every manager. */
   readonly managerAddresses: readonly string[];
+  /** The cluster's reserved range. Unset for the default. */
+  readonly reservedRange?: string;
 }
 
 export interface ConfirmRootRequest {

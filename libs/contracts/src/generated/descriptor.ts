@@ -4233,6 +4233,11 @@ export const descriptor = {
          "oneof": [
           "rebalanceRequestedAtMs"
          ]
+        },
+        "_reservedRange": {
+         "oneof": [
+          "reservedRange"
+         ]
         }
        },
        "fields": {
@@ -4281,6 +4286,13 @@ export const descriptor = {
         "backups": {
          "type": "BackupSettings",
          "id": 281
+        },
+        "reservedRange": {
+         "type": "string",
+         "id": 420,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -6570,6 +6582,11 @@ export const descriptor = {
          "oneof": [
           "prepullsImages"
          ]
+        },
+        "_reservedRange": {
+         "oneof": [
+          "reservedRange"
+         ]
         }
        },
        "fields": {
@@ -6677,6 +6694,13 @@ export const descriptor = {
         "prepullsImages": {
          "type": "bool",
          "id": 230,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "reservedRange": {
+         "type": "string",
+         "id": 420,
          "options": {
           "proto3_optional": true
          }
@@ -8255,6 +8279,23 @@ export const descriptor = {
         "proof": {
          "type": "RenewalProof",
          "id": 200
+        },
+        "machine": {
+         "type": "JoiningMachine",
+         "id": 420
+        }
+       }
+      },
+      "JoiningMachine": {
+       "fields": {
+        "networks": {
+         "rule": "repeated",
+         "type": "NodeRoute",
+         "id": 1
+        },
+        "joinKey": {
+         "type": "string",
+         "id": 2
         }
        }
       },
@@ -8271,6 +8312,13 @@ export const descriptor = {
        }
       },
       "IssueNodeCertificateResponse": {
+       "oneofs": {
+        "_reservedRange": {
+         "oneof": [
+          "reservedRange"
+         ]
+        }
+       },
        "fields": {
         "nodeId": {
          "type": "string",
@@ -8296,6 +8344,13 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 6
+        },
+        "reservedRange": {
+         "type": "string",
+         "id": 420,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -12077,6 +12132,10 @@ export const descriptor = {
          "requestType": "RejoinRequest",
          "responseType": "RejoinResponse"
         },
+        "SetAddress": {
+         "requestType": "SetAddressRequest",
+         "responseType": "SetAddressResponse"
+        },
         "GetLocalStatus": {
          "requestType": "GetLocalStatusRequest",
          "responseType": "GetLocalStatusResponse"
@@ -12096,6 +12155,13 @@ export const descriptor = {
        }
       },
       "InitRequest": {
+       "oneofs": {
+        "_reservedRange": {
+         "oneof": [
+          "reservedRange"
+         ]
+        }
+       },
        "fields": {
         "advertiseAddress": {
          "type": "string",
@@ -12113,6 +12179,13 @@ export const descriptor = {
         "subnetPrefixLength": {
          "type": "uint32",
          "id": 4
+        },
+        "reservedRange": {
+         "type": "string",
+         "id": 420,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -12261,6 +12334,34 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        }
+       }
+      },
+      "SetAddressRequest": {
+       "fields": {
+        "address": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "SetAddressResponse": {
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        },
+        "role": {
+         "type": "NodeRole",
+         "id": 2
+        },
+        "advertiseAddress": {
+         "type": "string",
+         "id": 3
+        },
+        "translated": {
+         "type": "bool",
+         "id": 4
         }
        }
       },

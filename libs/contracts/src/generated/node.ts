@@ -31,6 +31,12 @@ export interface LocalNodeMethods {
    * cluster or the process is a manager (use Recovery.RejoinCluster).
    */
   readonly rejoin: Rpc<'one-one', RejoinRequest, RejoinResponse>;
+  /**
+   * Changes the address that this node advertises. The machine's manager and worker take it up within seconds, and
+   * containers keep running. FAILED_PRECONDITION if the machine is not in a cluster, or the worker was started with
+   * --advertise-address. INVALID_ARGUMENT for an address that cannot be used.
+   */
+  readonly setAddress: Rpc<'one-one', SetAddressRequest, SetAddressResponse>;
   /** Returns the process's version and the node's identity and role. */
   readonly getLocalStatus: Rpc<'one-one', GetLocalStatusRequest, GetLocalStatusResponse>;
   /**
@@ -60,6 +66,8 @@ export interface InitRequest {
   readonly addressPools: readonly string[];
   /** The prefix length of a network's subnet. 0 means the default. */
   readonly subnetPrefixLength: number;
+  /** The IPv4 /14 that every node uses for its data plane. Default: 10.196.0.0/14. */
+  readonly reservedRange?: string;
 }
 
 export interface InitResponse {
@@ -117,6 +125,20 @@ export interface RejoinResponse {
 export interface GetLocalStatusRequest {
   /** Makes a worker try the machine's programs and kernel with a sample of its rules, which can take 30 s. */
   readonly checkMachine?: boolean;
+}
+
+export interface SetAddressRequest {
+  /** An IPv4 address, or the name of an interface whose address the node then follows. The port stays. */
+  readonly address: string;
+}
+
+export interface SetAddressResponse {
+  readonly nodeId: string;
+  readonly role: NodeRole;
+  /** host:port. */
+  readonly advertiseAddress: string;
+  /** Whether no interface has the address, so that it is taken for that of a 1:1 NAT. */
+  readonly translated: boolean;
 }
 
 export interface GetLocalStatusResponse {

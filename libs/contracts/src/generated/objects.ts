@@ -386,4 +386,6 @@ export interface Cluster {
   readonly redisArchive?: RedisArchiveSettings;
   /** Unset without a backup repository. */
   readonly backups?: BackupSettings;
+  /** The IPv4 /14 that every node uses for its data plane. It never changes. Unset for the default, 10.196.0.0/14. */
+  readonly reservedRange?: string;
 }

@@ -61,6 +61,7 @@ export type {
   GetRootCertificateResponse,
   IssueNodeCertificateRequest,
   IssueNodeCertificateResponse,
+  JoiningMachine,
   RenewalProof,
 } from './ca.ts';
 export type {
@@ -460,6 +461,8 @@ export type {
   LocalNodeMethods,
   RejoinRequest,
   RejoinResponse,
+  SetAddressRequest,
+  SetAddressResponse,
   StartManagerRequest,
   StartManagerResponse,
 } from './node.ts';

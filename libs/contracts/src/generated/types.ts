@@ -335,6 +335,8 @@ export interface NodeDescription {
   readonly servesApiSockets?: boolean;
   /** Whether the worker follows PrepullOrders. */
   readonly prepullsImages?: boolean;
+  /** The reserved range that the worker uses. It must be the cluster's. Unset for the default. */
+  readonly reservedRange?: string;
 }
 
 export interface NodeFaults {

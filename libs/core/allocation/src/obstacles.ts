@@ -1,5 +1,13 @@
 import type { Network, Node, NodeRoute } from '@skep/contracts';
-import { formatIpv6Range, type Ipv6Range, parseIpv6Range, parseSubnet, type Subnet } from '@skep/objects';
+import {
+  formatIpv6Range,
+  type Ipv6Range,
+  parseIpv6Range,
+  parseSubnet,
+  type ReservedRanges,
+  type Subnet,
+  toReservedRanges,
+} from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
 /** Addresses that no network may have, and whose they are, for people. */
@@ -13,13 +21,16 @@ export interface Ipv6Obstacle extends Ipv6Range {
   readonly owner: string;
 }
 
-/** What every node's data plane has for itself. The worker's data-plane names have the same. */
-const RESERVED: readonly { readonly subnet: string; readonly owner: string }[] = [
-  { subnet: '10.196.0.0/15', owner: 'the tunnels of encrypted networks (10.196.0.0/15)' },
-  { subnet: '10.198.0.0/16', owner: 'the mesh between nodes (10.198.0.0/16)' },
-  { subnet: '10.199.0.0/20', owner: "every node's gateway network (10.199.0.0/20)" },
-  { subnet: '10.199.16.0/20', owner: "every node's gateway network with IPv6 (10.199.16.0/20)" },
-];
+/** What every node's data plane has for itself. */
+function reservedObstacles({ tunnels, mesh, gateway, dualGateway }: ReservedRanges): Obstacle[] {
+  return [
+    ...toObstacle(tunnels, `the tunnels of encrypted networks (${tunnels})`),
+    ...toObstacle(mesh, `the mesh between nodes (${mesh})`),
+    ...toObstacle(gateway, `every node's gateway network (${gateway})`),
+    ...toObstacle(dualGateway, `every node's gateway network with IPv6 (${dualGateway})`),
+  ];
+}
+
 const RESERVED_IPV6: readonly { readonly subnet: string; readonly owner: string }[] = [
   { subnet: 'fd7c:51a4:c09e::/48', owner: "every node's data plane (fd7c:51a4:c09e::/48)" },
 ];
@@ -29,7 +40,7 @@ const RESERVED_IPV6: readonly { readonly subnet: string; readonly owner: string 
  * would cut nodes off from machines they could reach before.
  */
 export function foreignObstacles(view: StoreView): Obstacle[] {
-  const reserved = RESERVED.flatMap(({ subnet, owner }) => toObstacle(subnet, owner));
+  const reserved = reservedObstacles(toReservedRanges(view.cluster()?.reservedRange));
   const routes = routeOwners(view).flatMap(([destination, owner]) => toObstacle(destination, owner));
   return [...reserved, ...routes];
 }

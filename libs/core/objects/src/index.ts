@@ -144,6 +144,16 @@ export {
   resolveJobSchedule,
   type ScheduleTimes,
 } from './job-schedule.ts';
+export {
+  asNetwork,
+  DEFAULT_RESERVED_RANGES,
+  findReservedOverlap,
+  findReservedRangeProblem,
+  RESERVED_OVERLAP_REMEDY,
+  type ReservedRanges,
+  suggestReservedRange,
+  toReservedRanges,
+} from './ip/reserved-ranges.ts';
 export { isIpAddress, isIpv4, isIpv6 } from './ip/network-address.ts';
 export {
   HEARTBEAT_PERIOD_MS_BOUNDS,
