@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { CaMethods, IssueNodeCertificateResponse } from '@skep/contracts';
+import type { CaMethods, IssueNodeCertificateResponse, JoiningMachine } from '@skep/contracts';
 import { RpcError, type Signer } from '@skep/ports';
 import { RpcChannel } from './channel.ts';
 import {
@@ -24,6 +24,8 @@ export interface IssuedIdentity {
   readonly role: 'worker' | 'manager';
   /** host:port of every manager the cluster has now. */
   readonly managerAddresses: readonly string[];
+  /** Absent for the default. */
+  readonly reservedRange?: string;
 }
 
 /** How to read join tokens; the adapter of certificates knows. */
@@ -56,6 +58,7 @@ export interface JoinOptions {
   readonly token: string;
   /** The machine's name, for people. */
   readonly hostname?: string;
+  readonly machine?: JoiningMachine;
   readonly tokens: TokenReader;
   readonly signer: Signer;
   /** For everything together. */
@@ -88,7 +91,12 @@ export async function joinCluster(options: JoinOptions): Promise<IssuedIdentity>
     }
     const response = await withCa(address, { kind: 'anonymous', rootCertificatePem }, (ca) =>
       ca.issueNodeCertificate(
-        { certificateRequest: requestPem, token: options.token.trim(), hostname: options.hostname ?? '' },
+        {
+          certificateRequest: requestPem,
+          token: options.token.trim(),
+          hostname: options.hostname ?? '',
+          ...(options.machine && { machine: options.machine }),
+        },
         attempt,
       ),
     );
@@ -97,7 +105,7 @@ export async function joinCluster(options: JoinOptions): Promise<IssuedIdentity>
 }
 
 /** Options of renewCertificate. */
-export interface RenewalOptions extends Omit<JoinOptions, 'token' | 'tokens' | 'hostname'> {
+export interface RenewalOptions extends Omit<JoinOptions, 'token' | 'tokens' | 'hostname' | 'machine'> {
   /** The identity that asks. Not changed: the caller saves the answer, then updates. */
   readonly credentials: NodeCredentials;
 }
@@ -172,6 +180,7 @@ function toIssuedIdentity(response: IssueNodeCertificateResponse, privateKeyPem:
     clusterId: response.clusterId,
     role: response.role,
     managerAddresses: response.managerAddresses,
+    ...(response.reservedRange === undefined ? {} : { reservedRange: response.reservedRange }),
   };
 }
 

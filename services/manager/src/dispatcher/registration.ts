@@ -1,14 +1,22 @@
 import type { ContainerAttachmentReport, DescriptionChanged, Node, Register } from '@skep/contracts';
-import { deepEqual } from '@skep/objects';
+import { deepEqual, toReservedRanges } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { Change, StoreView } from '@skep/store';
 import type { NodeReport } from './node-reports.ts';
 
-/** Writes a node as ready. Throws for one that was removed. */
+/** Writes a node as ready. Throws for one that was removed, or that would use other addresses than the rest. */
 export function registrationOf(view: StoreView, nodeId: string, register: Register, nowMs: number): Change {
   const node = view.get('node', nodeId);
   if (node === undefined) {
     throw new RpcError('permission-denied', `Cannot register node ${nodeId}: it was removed from the cluster.`);
+  }
+  const reservedRange = view.cluster()?.reservedRange;
+  if (register.description.reservedRange !== reservedRange) {
+    throw new RpcError(
+      'permission-denied',
+      `Cannot register node ${nodeId}: its worker does not use the cluster's reserved range, ` +
+        `${toReservedRanges(reservedRange).whole}. Upgrade Skep on that node.`,
+    );
   }
   const isBack = node.status.state === 'down' || node.usableSinceAtMs === undefined;
   const comeback = isBack ? { usableSinceAtMs: nowMs } : {};
