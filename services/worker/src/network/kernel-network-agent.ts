@@ -1,6 +1,7 @@
 import type { BpfHost, IprouteHost, WireguardHost } from '@skep/adapter-iproute';
 import { AssertionError } from '@skep/base';
 import type { NetworkState, PublishFinding, Task } from '@skep/contracts';
+import type { ReservedRanges } from '@skep/objects';
 import {
   type Clock,
   type CommandRunner,
@@ -22,7 +23,7 @@ import type { DriftKind } from './model/drift.ts';
 import { type FilterPass, FilterPlane } from './filter/filter-plane.ts';
 import { EncryptionPlane } from './encryption/encryption-plane.ts';
 import {
-  DUAL_GATEWAY,
+  dualGateway,
   formerNeighbour,
   nameAddressesOf,
   needsIpv6Mesh,
@@ -69,12 +70,14 @@ export interface KernelNetworkAgentDependencies {
 }
 
 export interface KernelNetworkAgentOptions {
-  /** Underlay IPv4 address that this node advertises. */
+  /** The IPv4 address, on one of the node's interfaces, from which its tunnels send. */
   readonly nodeAddress: string;
+  /** The address by which other nodes know it, if a NAT translates `nodeAddress`. */
+  readonly translatedAddress?: string | undefined;
   /** Where the worker keeps its state, for example /var/lib/skep/worker. */
   readonly directory: string;
-  /** CIDR of the bridge behind every task's default route. The same on all nodes is fine: it is never seen outside. */
-  readonly gatewaySubnet?: string;
+  /** The cluster's. Absent for the default. */
+  readonly ranges?: ReservedRanges;
   /** This node's id, by which it knows its own block of addresses in attachable networks. */
   readonly nodeId?: string;
   /** Directory of the accelerator's program; absent when it is disabled. */
@@ -143,7 +146,7 @@ export class KernelNetworkAgent implements NetworkAgent {
     });
     this.problems = new NetworkProblems(parts.clock);
     this.departure = new WakeSignal(parts.clock);
-    this.nodeNames = parts.names ?? new NodeNames(parts, this.options.directory, this.options.gatewaySubnet);
+    this.nodeNames = parts.names ?? new NodeNames(parts, this.options.directory, this.options.ranges);
     ({ containers: this.containers, server: this.names, file: this.file } = this.nodeNames);
     const onDrift = (what: DriftKind): void => {
       this.logger.warn('network.drift', { what });
@@ -154,12 +157,12 @@ export class KernelNetworkAgent implements NetworkAgent {
     this.encryption = new EncryptionPlane(shared, this.options);
     this.relays = createRelays(parts.logger, this.options);
     this.filterPlane = new FilterPlane({ ...shared, relays: this.relays }, this.options);
-    this.attached = new AttachedContainers({ ...shared, names: this.names }, this.options.gatewaySubnet);
+    this.attached = new AttachedContainers({ ...shared, names: this.names }, this.options.ranges.gateway);
     const { encryption, filterPlane } = this;
     const containerDoctor = new ContainerDoctor({
       ...shared,
       state: () => this.applied,
-      gatewaySubnet: this.options.gatewaySubnet,
+      ranges: this.options.ranges,
       hasOwnResolvConf: (container) => this.attached.hasOwnResolvConf(container),
     });
     this.doctor = new NetworkDoctor({ ...parts, encryption, filterPlane, containerDoctor, facts: () => this.facts() });
@@ -220,6 +223,7 @@ export class KernelNetworkAgent implements NetworkAgent {
     return {
       nodeId: this.options.nodeId,
       nodeAddress: this.options.nodeAddress,
+      ranges: this.options.ranges,
       vxlanPort: this.desired?.vxlanPort ?? 0,
       meshIndex: this.applied?.meshIndex ?? 0,
       meshMtuBytes: meshMtuOf(this.applied, facts),
@@ -271,7 +275,7 @@ export class KernelNetworkAgent implements NetworkAgent {
       this.refuse(task);
       placement = locateTask(task, this.applied);
     }
-    const gateway = placement.hasIpv6 ? DUAL_GATEWAY : plainGateway(this.options.gatewaySubnet);
+    const gateway = placement.hasIpv6 ? dualGateway(this.options.ranges) : plainGateway(this.options.ranges);
     const own = task.spec.container.dns;
     const host = await readHostResolvConf();
     const conf = taskResolvConf(own, nameserverFor(placement, gateway.address), host);
@@ -477,7 +481,7 @@ export class KernelNetworkAgent implements NetworkAgent {
       await this.hostPlane.removeObsolete(state, true, signal);
       await carryOut();
     }
-    await this.names.listenOn(nameAddressesOf(state, this.options.gatewaySubnet));
+    await this.names.listenOn(nameAddressesOf(state, this.options.ranges));
     this.structure = structure;
     this.madeStructure = structure;
   }

@@ -2,11 +2,10 @@ import { readFile } from 'node:fs/promises';
 import { type DnsAnswer, type DnsQuestion, DnsServer, parseResolvConf, type ResolvConf } from '@skep/adapter-dns';
 import { compareText } from '@skep/base';
 import type { NetworkState, NodeNetwork } from '@skep/contracts';
-import { containsAddress, mustParseSubnet, parseIpv4, STARTUP_DOMAIN } from '@skep/objects';
+import { containsAddress, mustParseSubnet, parseIpv4, type ReservedRanges, STARTUP_DOMAIN } from '@skep/objects';
 import type { Clock, Logger } from '@skep/ports';
 import type { HostListener } from '../mesh/mesh-port.ts';
 import { engineNetworkOf } from '../model/data-plane-names.ts';
-import { DUAL_GATEWAY } from '../model/gateways.ts';
 import { gatewayAddressOf, type LocalContainer, type LocalContainers, networksOf } from '../model/local-containers.ts';
 import { hasInternalOnly, type TaskNaming } from '../model/task-networking.ts';
 import { answerName } from './zone.ts';
@@ -31,17 +30,17 @@ export class ContainerNames {
   private readonly containers: LocalContainers;
   private readonly clock: Clock;
   private readonly namings = new Map<string, TaskNaming>();
-  private readonly gatewaySubnet: string;
+  private readonly ranges: ReservedRanges;
   private state: NetworkState | undefined;
   private hostServers: { readonly readAtMs: number; readonly servers: readonly string[] } | undefined;
 
   constructor(
     parts: { readonly containers: LocalContainers; readonly clock: Clock; readonly logger: Logger },
-    gatewaySubnet: string,
+    ranges: ReservedRanges,
   ) {
     this.containers = parts.containers;
     this.clock = parts.clock;
-    this.gatewaySubnet = gatewaySubnet;
+    this.ranges = ranges;
     this.server = new DnsServer({
       resolve: (question, client, signal) => this.answer(question, client, signal),
       logger: parts.logger,
@@ -121,8 +120,8 @@ export class ContainerNames {
     const address = parseIpv4(client);
     if (address === undefined) return false;
     const subnets = [
-      this.gatewaySubnet,
-      DUAL_GATEWAY.subnet,
+      this.ranges.gateway,
+      this.ranges.dualGateway,
       ...(this.state?.networks ?? []).map((network) => network.subnet),
     ];
     return subnets.some((subnet) => containsAddress(mustParseSubnet(subnet), address));

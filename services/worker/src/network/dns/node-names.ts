@@ -1,5 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import type { IprouteHost } from '@skep/adapter-iproute';
+import type { ReservedRanges } from '@skep/objects';
 import type { Clock, Logger } from '@skep/ports';
 import { NETWORK_AGENT_DEFAULTS } from '../model/defaults.ts';
 import { ContainerNames } from './container-names.ts';
@@ -23,19 +24,19 @@ export class NodeNames {
   readonly containers: LocalContainers;
   readonly server: ContainerNames;
   readonly file: StateFile<SavedNetworkState>;
-  private readonly gatewaySubnet: string;
+  readonly ranges: ReservedRanges;
   private readonly host: NodeNamesDependencies['host'];
   private readonly logger: Logger;
   private resuming: Promise<SavedNetworkState | undefined> | undefined;
 
   /** `directory` is where the worker keeps its state. */
-  constructor(parts: NodeNamesDependencies, directory: string, gatewaySubnet = NETWORK_AGENT_DEFAULTS.gatewaySubnet) {
+  constructor(parts: NodeNamesDependencies, directory: string, ranges = NETWORK_AGENT_DEFAULTS.ranges) {
     const { clock, logger } = parts;
-    this.gatewaySubnet = gatewaySubnet;
+    this.ranges = ranges;
     this.host = parts.host;
     this.logger = logger;
     this.containers = new LocalContainers(clock);
-    this.server = new ContainerNames({ containers: this.containers, clock, logger }, this.gatewaySubnet);
+    this.server = new ContainerNames({ containers: this.containers, clock, logger }, this.ranges);
     this.file = new StateFile(`${directory}/network-state.json`);
   }
 
@@ -58,7 +59,7 @@ export class NodeNames {
     this.server.setState(state);
     await this.containers.recall(containers, this.host);
     const present = new Set(Object.values(networkInterfaces()).flatMap((all = []) => all.map((one) => one.address)));
-    await this.server.listenOn(nameAddressesOf(state, this.gatewaySubnet).filter((address) => present.has(address)));
+    await this.server.listenOn(nameAddressesOf(state, this.ranges).filter((address) => present.has(address)));
     this.logger.debug('network.names-resumed', { containers: this.containers.running().length });
     return saved;
   }

@@ -2,6 +2,7 @@ import { constants, open, stat } from 'node:fs/promises';
 import { parseResolvConf } from '@skep/adapter-dns';
 import type { IprouteHost } from '@skep/adapter-iproute';
 import type { NetworkFinding, NetworkState, ProbeNetwork } from '@skep/contracts';
+import type { ReservedRanges } from '@skep/objects';
 import type { CommandRunner } from '@skep/ports';
 import { type ContainerProbe, nameOfContainer, planContainerProbes, probeFindings } from './container-probe-plan.ts';
 import { finding } from './finding.ts';
@@ -21,7 +22,7 @@ export interface ContainerDoctorDependencies {
   readonly containers: Pick<LocalContainers, 'programmed'>;
   /** The state that the kernel has now. */
   readonly state: () => NetworkState | undefined;
-  readonly gatewaySubnet: string;
+  readonly ranges: ReservedRanges;
   /** Whether its user has mounted a resolv.conf, which Skep leaves alone. */
   readonly hasOwnResolvConf: (container: LocalContainer) => boolean;
 }
@@ -35,11 +36,11 @@ export class ContainerDoctor {
   }
 
   async diagnose({ targets, port }: ProbeNetwork, signal: AbortSignal): Promise<NetworkFinding[]> {
-    const { containers, gatewaySubnet, hasOwnResolvConf } = this.dependencies;
+    const { containers, ranges, hasOwnResolvConf } = this.dependencies;
     const state = this.dependencies.state();
     if (state === undefined) return [];
     const running = containers.programmed();
-    const nameAddresses = nameAddressesOf(state, gatewaySubnet);
+    const nameAddresses = nameAddressesOf(state, ranges);
     const servers = new Map<LocalContainer, string>();
     const problems: string[] = [];
     for (const container of running.filter((one) => !hasOwnResolvConf(one))) {

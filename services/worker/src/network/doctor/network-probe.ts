@@ -2,6 +2,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { readFile } from 'node:fs/promises';
 import { createConnection, createServer, type Server } from 'node:net';
 import type { ManagerProbe, NetworkPeer, NetworkProbeReport, PathProbe, ProbeNetwork } from '@skep/contracts';
+import type { ReservedRanges } from '@skep/objects';
 import type { Clock } from '@skep/ports';
 import { meshAddress } from '../model/data-plane-names.ts';
 
@@ -17,6 +18,7 @@ const CONNECTIONS_MAX = 256;
 
 /** A node's position in the mesh, for its probes. */
 export interface ProbeOrigin {
+  readonly ranges: ReservedRanges;
   readonly nodeId: string;
   readonly meshIndex: number;
   readonly meshMtuBytes: number;
@@ -64,7 +66,7 @@ export class NetworkProbe {
 
   private async probePaths(signal: AbortSignal): Promise<void> {
     const { durationMs, port, targets } = this.request;
-    const own = meshAddress(this.place.meshIndex);
+    const own = meshAddress(this.place.meshIndex, this.place.ranges);
     for (const { nodeId } of targets) this.tally(nodeId);
     const socket = await listenUdp(own, port);
     let server: Server | undefined;
@@ -91,7 +93,7 @@ export class NetworkProbe {
       const text = `ask ${this.request.probeId} ${this.place.nodeId} ${size} ${round} `;
       const length =
         size === 'small' ? text.length : Math.max(text.length, this.place.meshMtuBytes - UDP_OVERHEAD_BYTES);
-      send(socket, text.padEnd(length, '.'), this.request.port, meshAddress(meshIndex));
+      send(socket, text.padEnd(length, '.'), this.request.port, meshAddress(meshIndex, this.place.ranges));
     }
   }
 
@@ -120,7 +122,7 @@ export class NetworkProbe {
   private async probeTcp(target: NetworkPeer, own: string, until: number, signal: AbortSignal): Promise<void> {
     const tally = this.tally(target.nodeId);
     while (!tally.tcp && this.clock.monotonicMs() < until && !signal.aborted) {
-      tally.tcpError = await carryBytes(meshAddress(target.meshIndex), this.request.port, own);
+      tally.tcpError = await carryBytes(meshAddress(target.meshIndex, this.place.ranges), this.request.port, own);
       tally.tcp = tally.tcpError === '';
       if (!tally.tcp) await this.clock.sleep(ROUND_MS, signal);
     }

@@ -1,9 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { HostNetworkError, type IprouteHost } from '@skep/adapter-iproute';
+import { systemNetworks } from '@skep/adapter-system';
 import type { FindingSeverity, NetworkFinding, NetworkPeer, PublishFinding } from '@skep/contracts';
+import type { ReservedRanges } from '@skep/objects';
 import type { PacketFilter } from '@skep/ports';
 import { NAME_PORT } from '../dns/container-names.ts';
 import { KEY_SLOTS, MESH_DEVICE, wireguardPort } from '../model/data-plane-names.ts';
+import { addressFindings } from './address-findings.ts';
 import { finding } from './finding.ts';
 import { hasEngineChain } from '../host/firewall-plan.ts';
 import { describeOwner } from '../mesh/host-port-holders.ts';
@@ -17,6 +20,7 @@ const PROBLEMS_MAX = 10;
 /** What the agent knows of its own work. */
 export interface AgentFacts {
   readonly nodeAddress: string;
+  readonly ranges: ReservedRanges;
   readonly vxlanPort: number;
   /** 0 while the node has no place in the mesh. */
   readonly meshIndex: number;
@@ -57,7 +61,7 @@ export async function findOnNode(
   const ruleset = (await filter.hostRules(signal)) ?? '';
   const findings = [
     ...(await settingFindings(facts)),
-    ...(await addressFindings(facts, host, signal)),
+    ...addressFindings(facts, await host.addresses(signal), systemNetworks()),
     ...(await firewallFindings(facts, host, ruleset, signal)),
     ...nftFindings(facts, ruleset),
     ...publishFindings(facts.publishFindings),
@@ -174,24 +178,6 @@ async function settingFindings(facts: AgentFacts): Promise<NetworkFinding[]> {
     findings.push(finding('kernel-setting', severity, message, remedy));
   }
   return findings;
-}
-
-async function addressFindings(
-  { nodeAddress }: AgentFacts,
-  host: IprouteHost,
-  signal: AbortSignal,
-): Promise<NetworkFinding[]> {
-  const addresses = await host.addresses(signal);
-  if (addresses.some(({ address }) => address === nodeAddress)) return [];
-  const message = `No interface of the node has its advertised address, ${nodeAddress}.`;
-  return [
-    finding(
-      'advertise-address',
-      'error',
-      message,
-      "Restart the worker with --advertise-address set to one of the node's addresses.",
-    ),
-  ];
 }
 
 /** Firewalls drop tunnelled packets without a word, and whose rules come first can't be told for certain. */

@@ -7,6 +7,7 @@ import type {
 } from '@skep/adapter-iproute';
 import { mustExist } from '@skep/base';
 import type { NetworkState, NodeEncryption } from '@skep/contracts';
+import type { ReservedRanges } from '@skep/objects';
 import type { Clock, FilterTable, Logger, PacketFilter } from '@skep/ports';
 import {
   ENCRYPTION_TABLE,
@@ -55,6 +56,7 @@ export interface EncryptionPlaneDependencies {
 export interface EncryptionPlaneOptions {
   readonly nodeId: string;
   readonly nodeAddress: string;
+  readonly ranges: ReservedRanges;
   /** Where the keys are. */
   readonly directory: string;
 }
@@ -237,19 +239,19 @@ export class EncryptionPlane {
     signal: AbortSignal,
   ): Promise<void> {
     const { host, clock } = this.parts;
-    const peers = withKeysInUse(announced, this.currentPeers, this.currentWays ?? new Map());
+    const peers = withKeysInUse(announced, this.currentPeers, this.currentWays ?? new Map(), this.options.ranges);
     // Before any device that could send, and changed whole: there is no moment without it.
     await this.guard(state, checksDrift, signal);
     const tunnels: Tunnel[] = [];
     const routes: ObservedRoute[] = [];
     for (const key of this.keys) {
       const device = this.deviceOf(key);
-      await this.ensureDevice(device, tunnelAddress(state.meshIndex, key.slot), signal);
+      await this.ensureDevice(device, tunnelAddress(state.meshIndex, key.slot, this.options.ranges), signal);
       tunnels.push({ key, device, observed: mustShow(device, await this.parts.wireguard.show(device, signal)) });
       routes.push(...(await host.routes(device, signal)));
     }
     const own = tunnels.map(toOwnTunnel);
-    const chosen = chooseWays(own, peers, state.meshIndex);
+    const chosen = chooseWays(own, peers, state.meshIndex, this.options.ranges);
     // Before the peers: one that is let in may send at once, and what comes from where no route leads is dropped.
     await host.runIpBatch(planTunnelRoutes(chosen.routes, routes), signal);
     for (const tunnel of tunnels) await this.setUp(tunnel, state, peers, signal);
@@ -267,7 +269,13 @@ export class EncryptionPlane {
   ): Promise<void> {
     const listenPort = wireguardPort(state.vxlanPort, key.slot);
     const want = { publicKey: key.publicKey, keyFile: key.file, listenPort };
-    const { settings, endpoints } = planDevice(want, peers, observed, this.endpoints.get(device) ?? new Map());
+    const { settings, endpoints } = planDevice(
+      want,
+      peers,
+      observed,
+      this.endpoints.get(device) ?? new Map(),
+      this.options.ranges,
+    );
     await this.parts.wireguard.set(device, settings, signal);
     this.endpoints.set(device, endpoints);
   }
@@ -303,7 +311,7 @@ export class EncryptionPlane {
 
   private async guard(state: NetworkState, checksDrift: boolean, signal: AbortSignal): Promise<void> {
     const { filter, onDrift } = this.parts;
-    const table = renderEncryptionTable(this.options.nodeId, state.vxlanPort, vnisOf(state));
+    const table = renderEncryptionTable(this.options.nodeId, state.vxlanPort, vnisOf(state), this.options.ranges);
     if (table.body === this.table?.body) {
       if (!checksDrift || (await filter.tableRevision(HOST, table, signal)) === 'current') return;
       onDrift('host-table');

@@ -1,6 +1,7 @@
 import type { ObservedRoute, ObservedWireguard } from '@skep/adapter-iproute';
 import { mustExist } from '@skep/base';
 import type { NetworkState, TunnelKey } from '@skep/contracts';
+import { DEFAULT_RESERVED_RANGES, type ReservedRanges } from '@skep/objects';
 import { type KeySlot, tunnelAddress, WIREGUARD_PREFIX } from '../model/data-plane-names.ts';
 import { reachablePeers } from '../host/host-plan.ts';
 
@@ -81,12 +82,13 @@ export function withKeysInUse(
   peers: readonly EncryptedPeer[],
   before: readonly EncryptedPeer[],
   ways: ReadonlyMap<string, Way>,
+  ranges: ReservedRanges = DEFAULT_RESERVED_RANGES,
 ): EncryptedPeer[] {
   const known = new Map(before.map((peer) => [peer.nodeId, peer.keys]));
   return peers.map((peer) => {
     const { nodeId, meshIndex, keys } = peer;
     const destination = ways.get(nodeId)?.destination;
-    const used = known.get(nodeId)?.find((key) => tunnelAddress(meshIndex, slotOf(key)) === destination);
+    const used = known.get(nodeId)?.find((key) => tunnelAddress(meshIndex, slotOf(key), ranges) === destination);
     // Another key in the same place has taken the address over.
     if (used === undefined || keys.length === 0 || keys.some(({ slot }) => slot === used.slot)) return peer;
     return { ...peer, keys: [...keys, used] };
@@ -99,6 +101,7 @@ export function planDevice(
   peers: readonly EncryptedPeer[],
   observed: ObservedWireguard,
   given: ReadonlyMap<string, string>,
+  ranges: ReservedRanges = DEFAULT_RESERVED_RANGES,
 ): { readonly settings: readonly string[]; readonly endpoints: ReadonlyMap<string, string> } {
   const settings: string[] = [];
   if (observed.publicKey !== want.publicKey) settings.push('private-key', want.keyFile);
@@ -112,7 +115,7 @@ export function planDevice(
   const endpoints = new Map<string, string>();
   for (const { peer, key } of keys) {
     const endpoint = `${peer.address}:${key.listenPort}`;
-    const allowed = `${tunnelAddress(peer.meshIndex, slotOf(key))}/32`;
+    const allowed = `${tunnelAddress(peer.meshIndex, slotOf(key), ranges)}/32`;
     endpoints.set(key.publicKey, endpoint);
     const has = present.get(key.publicKey);
     const isSame = has?.allowedIps.length === 1 && has.allowedIps[0] === allowed;
@@ -132,6 +135,7 @@ export function chooseWays(
   tunnels: readonly OwnTunnel[],
   peers: readonly EncryptedPeer[],
   ownMeshIndex: number,
+  ranges: ReservedRanges = DEFAULT_RESERVED_RANGES,
 ): TunnelWays {
   const ways = new Map<string, Way>();
   const routes: TunnelRoute[] = [];
@@ -139,8 +143,8 @@ export function chooseWays(
     const candidates = keys.map((key) => {
       const heard = tunnels.find((tunnel) => (tunnel.handshakesAtS.get(key.publicKey) ?? 0) > 0);
       const tunnel = heard ?? mustExist(tunnels.at(-1), 'an own tunnel');
-      const destination = tunnelAddress(meshIndex, slotOf(key));
-      routes.push({ destination, device: tunnel.device, source: tunnelAddress(ownMeshIndex, tunnel.slot) });
+      const destination = tunnelAddress(meshIndex, slotOf(key), ranges);
+      routes.push({ destination, device: tunnel.device, source: tunnelAddress(ownMeshIndex, tunnel.slot, ranges) });
       return { destination, slot: tunnel.slot, hasHandshake: heard !== undefined };
     });
     const way = candidates.find(({ hasHandshake }) => hasHandshake) ?? candidates[0];

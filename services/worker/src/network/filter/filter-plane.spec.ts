@@ -1,5 +1,6 @@
 import type { ConnectionMatch, IprouteHost } from '@skep/adapter-iproute';
 import type { NetworkState } from '@skep/contracts';
+import { DEFAULT_RESERVED_RANGES } from '@skep/objects';
 import type { FilterTable, Logger, PacketFilter } from '@skep/ports';
 import { VirtualClock } from '@skep/testing';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -9,7 +10,7 @@ import { createRelays } from '../mesh/relays-by-family.ts';
 
 const { signal } = new AbortController();
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}, child: () => logger };
-const facts = { nodeAddress: '192.0.2.1', underlayMtuBytes: 1500, gatewaySubnet: '10.199.0.0/20' };
+const facts = { nodeAddress: '192.0.2.1', underlayMtuBytes: 1500, ranges: DEFAULT_RESERVED_RANGES };
 const state: NetworkState = {
   version: 1,
   vxlanPort: 7789,

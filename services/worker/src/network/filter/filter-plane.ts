@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
 import { type BpfHost, type IprouteHost, isProgramMissing } from '@skep/adapter-iproute';
 import type { NetworkState, PublishedPort, PublishFinding } from '@skep/contracts';
+import type { ReservedRanges } from '@skep/objects';
 import { type Clock, type FilterTable, type Logger, type PacketFilter, PacketFilterError } from '@skep/ports';
 import type { HostListener } from '../mesh/mesh-port.ts';
 import { Accelerator, type AcceleratorOptions } from './accelerator/accelerator.ts';
-import { type AddressFamily, IPV4, IPV6 } from '../model/address-family.ts';
+import { type AddressFamily, ipv4Family, IPV6 } from '../model/address-family.ts';
 import { AttemptTimeout } from './attempt-timeout.ts';
 import { ContainerContents } from './container-contents.ts';
 import { ContainerTables } from './container-tables.ts';
@@ -21,7 +22,7 @@ import {
 import type { DriftKind } from '../model/drift.ts';
 import { encryptedNetworks, encryptedPeers } from '../encryption/tunnel-plan.ts';
 import { gatewaysFor, needsIpv6Mesh } from '../model/gateways.ts';
-import { type HostFacts, meshMtuOf, reachablePeers } from '../host/host-plan.ts';
+import { clientAddressOf, type HostFacts, meshMtuOf, reachablePeers } from '../host/host-plan.ts';
 import { HostTable } from '../host/host-table.ts';
 import { inParallel } from '../model/in-parallel.ts';
 import {
@@ -193,7 +194,7 @@ export class FilterPlane {
       this.hostText = text;
       this.loadedTables = tables;
     }
-    await this.forget(stalePublished(before, pass.state), signal);
+    await this.forget(stalePublished(before, pass.state, pass.facts.ranges), signal);
     await this.loopback.reconcile(this.openPorts, pass.checksDrift, signal);
   }
 
@@ -277,11 +278,11 @@ export class FilterPlane {
   private async hostTables(pass: FilterPass, signal: AbortSignal): Promise<FilterTable[]> {
     const { state, facts } = pass;
     const peers = reachablePeers(state);
-    const gateways = gatewaysFor(state, facts.gatewaySubnet);
+    const gateways = gatewaysFor(state, facts.ranges);
     const guard = renderGuardTable({
       nodeAddress: facts.nodeAddress,
       vxlanPort: state.vxlanPort,
-      peerAddresses: [...peers.map((peer) => peer.address), ...tunnelAddressesOf(state)],
+      peerAddresses: [...peers.map((peer) => peer.address), ...tunnelAddressesOf(state, facts.ranges)],
       nameAddresses: [...gateways.map(({ address }) => address), ...state.networks.map(({ gateway }) => gateway)],
     });
     // Without a place in the mesh the node takes no published ports: it could neither pass them on nor get any.
@@ -292,14 +293,18 @@ export class FilterPlane {
     await this.relays.ip.reconcile(relayedPorts(state.ports, addresses));
     await this.relays.ip6.reconcile(relayedPorts(state.ports, ipv6Addresses));
     const ports = meshPortsOf(state);
-    const plan = await this.planPorts(pass, ports, { addresses, family: IPV4 }, signal);
-    const mesh = renderMeshTable({
-      ...place,
-      ...plan,
-      nodeAddress: facts.nodeAddress,
-      peers,
-      gatewaySubnets: gateways.map((gateway) => gateway.subnet),
-    });
+    const family = ipv4Family(facts.ranges);
+    const plan = await this.planPorts(pass, ports, { addresses, family }, signal);
+    const mesh = renderMeshTable(
+      {
+        ...place,
+        ...plan,
+        nodeAddress: clientAddressOf(facts),
+        peers,
+        gatewaySubnets: gateways.map((gateway) => gateway.subnet),
+      },
+      family,
+    );
     if (!needsIpv6Mesh(state)) {
       this.openPorts = { ipv4: plan.ports, ipv6: [] };
       await this.noteObstacles(plan.obstacles);
@@ -393,10 +398,10 @@ export class FilterPlane {
 }
 
 /** Addresses from which frames of encrypted networks come; the table of those lets them in by the tunnels alone. */
-function tunnelAddressesOf(state: NetworkState): string[] {
+function tunnelAddressesOf(state: NetworkState, ranges: ReservedRanges): string[] {
   return encryptedNetworks(state).length === 0
     ? []
-    : encryptedPeers(state).flatMap(({ meshIndex }) => KEY_SLOTS.map((slot) => tunnelAddress(meshIndex, slot)));
+    : encryptedPeers(state).flatMap(({ meshIndex }) => KEY_SLOTS.map((slot) => tunnelAddress(meshIndex, slot, ranges)));
 }
 
 function digestOf(text: string): string {

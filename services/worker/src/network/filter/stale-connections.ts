@@ -1,6 +1,7 @@
 import type { ConnectionMatch } from '@skep/adapter-iproute';
 import type { NetworkState, NodeNetwork, PublishedPort } from '@skep/contracts';
-import { IPV4, IPV6 } from '../model/address-family.ts';
+import { DEFAULT_RESERVED_RANGES, type ReservedRanges } from '@skep/objects';
+import { type AddressFamily, ipv4Family, IPV6 } from '../model/address-family.ts';
 import { needsIpv6Mesh } from '../model/gateways.ts';
 import { reachablePeers } from '../host/host-plan.ts';
 import type { LocalContainer } from '../model/local-containers.ts';
@@ -81,8 +82,12 @@ function backendsByAddress(network: NodeNetwork | undefined): Map<string, Set<st
 }
 
 /** Connections to published ports that would go on to a place where nobody is. */
-export function stalePublished(before: NetworkState | undefined, after: NetworkState): StaleConnections[] {
-  const matches = [...staleDatagrams(before, after), ...lostStreams(before, after)];
+export function stalePublished(
+  before: NetworkState | undefined,
+  after: NetworkState,
+  ranges: ReservedRanges = DEFAULT_RESERVED_RANGES,
+): StaleConnections[] {
+  const matches = [...staleDatagrams(before, after), ...lostStreams(before, after, ipv4Family(ranges))];
   return matches.length === 0 ? [] : [{ where: { kind: 'host' }, matches }];
 }
 
@@ -106,10 +111,10 @@ function staleDatagrams(before: NetworkState | undefined, after: NetworkState): 
 }
 
 /** TCP connections that were passed on to a node whose replicas have been lost with it since. */
-function lostStreams(before: NetworkState | undefined, after: NetworkState): ConnectionMatch[] {
+function lostStreams(before: NetworkState | undefined, after: NetworkState, ipv4: AddressFamily): ConnectionMatch[] {
   const had = portsOf(before, 'tcp');
   const meshIndexes = new Map(reachablePeers(after).map((peer) => [peer.nodeId, peer.meshIndex]));
-  const families = needsIpv6Mesh(after) ? [IPV4, IPV6] : [IPV4];
+  const families = needsIpv6Mesh(after) ? [ipv4, IPV6] : [ipv4];
   return [...portsOf(after, 'tcp')].flatMap(([originalPort, { lostNodes }]) => {
     const known = had.get(originalPort)?.lostNodes?.nodeIds ?? [];
     const lost = (lostNodes?.nodeIds ?? []).filter((nodeId) => !known.includes(nodeId));

@@ -1,9 +1,10 @@
+import { DEFAULT_RESERVED_RANGES } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { type FirewallNeeds, NO_NEEDS, planFirewall } from './firewall-plan.ts';
-import { DUAL_GATEWAY, plainGateway } from '../model/gateways.ts';
+import { dualGateway, plainGateway } from '../model/gateways.ts';
 
 const needs: FirewallNeeds = {
-  gateways: [plainGateway('10.199.0.0/20')],
+  gateways: [plainGateway(DEFAULT_RESERVED_RANGES)],
   overlayBridges: ['skb-a'],
   hasMesh: true,
   vxlanPort: 7789,
@@ -99,7 +100,7 @@ describe('planFirewall', () => {
   });
 
   it('lets in for IPv6 what goes to relays, and nothing else', () => {
-    const ipv6Needs = { ...needs, gateways: [DUAL_GATEWAY], isIpv6: true } as const;
+    const ipv6Needs = { ...needs, gateways: [dualGateway(DEFAULT_RESERVED_RANGES)], isIpv6: true } as const;
     const after = carryOut(POLICIES, planFirewall(POLICIES.join('\n'), ipv6Needs));
     expect(commentsOf(after, 'INPUT')).toEqual(['skep-node-relays-skep-gw6']);
     expect(after.join('\n')).toContain('-d fd7c:51a4:c09e:c7::1/128 -p tcp -m conntrack --ctstate DNAT -j ACCEPT');

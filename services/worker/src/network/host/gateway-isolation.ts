@@ -1,5 +1,4 @@
 import { ISOLATION_TABLE } from '../model/data-plane-names.ts';
-import { DUAL_GATEWAY } from '../model/gateways.ts';
 import type { HostFacts } from './host-plan.ts';
 import { HostTable, type HostTableDependencies } from './host-table.ts';
 import { renderBridgedIsolation, renderRoutedIsolation } from './render-isolation-tables.ts';
@@ -34,7 +33,7 @@ export class GatewayIsolation {
   async reconcile(facts: HostFacts, checksDrift: boolean, signal: AbortSignal): Promise<void> {
     this.lacksBridgeNetfilter = facts.lacksBridgeNetfilter === true;
     await this.routed.reconcile(renderRoutedIsolation(), checksDrift, signal);
-    const subnets = [facts.gatewaySubnet, DUAL_GATEWAY.subnet];
+    const subnets = [facts.ranges.gateway, facts.ranges.dualGateway];
     await this.bridged.reconcile(renderBridgedIsolation(subnets), checksDrift, signal);
   }
 

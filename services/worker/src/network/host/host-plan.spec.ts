@@ -1,9 +1,10 @@
 import type { NetworkState } from '@skep/contracts';
+import { DEFAULT_RESERVED_RANGES } from '@skep/objects';
 import { aNodeNetwork } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { planHost } from './host-plan.ts';
 
-const facts = { nodeAddress: '10.1.0.1', underlayMtuBytes: 1500, gatewaySubnet: '10.199.0.0/20' };
+const facts = { nodeAddress: '10.1.0.1', underlayMtuBytes: 1500, ranges: DEFAULT_RESERVED_RANGES };
 const state: NetworkState = {
   version: 4,
   vxlanPort: 7789,

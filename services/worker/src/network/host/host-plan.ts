@@ -1,6 +1,13 @@
 import { mustExist } from '@skep/base';
 import type { NetworkPeer, NetworkState, NodeNetwork } from '@skep/contracts';
-import { formatIpv4, formatIpv6Range, mustParseSubnet, parseIpv4, parseIpv6Range } from '@skep/objects';
+import {
+  formatIpv4,
+  formatIpv6Range,
+  mustParseSubnet,
+  parseIpv4,
+  parseIpv6Range,
+  type ReservedRanges,
+} from '@skep/objects';
 import type { EngineNetwork } from '@skep/ports';
 import {
   bridgeName,
@@ -30,13 +37,14 @@ const IPV6_MTU_MIN_BYTES = 1_280;
 
 /** What is particular to this node. */
 export interface HostFacts {
-  /** Underlay IPv4 address that the node advertises. */
+  /** The IPv4 address, on one of the node's interfaces, from which its tunnels send. */
   readonly nodeAddress: string;
+  /** The address by which other nodes know it, if a NAT translates `nodeAddress`. */
+  readonly translatedAddress?: string | undefined;
   /** IPv6 address of the same device, as peers are told it; undefined when there is none. */
   readonly nodeIpv6Address?: string | undefined;
   readonly underlayMtuBytes: number;
-  /** CIDR of the gateway bridge. */
-  readonly gatewaySubnet: string;
+  readonly ranges: ReservedRanges;
   /** This node's id; empty or absent where it does not matter: without attachable networks. */
   readonly nodeId?: string;
   /** The kernel module br_netfilter is not loaded: no bridged frame passes iptables. */
@@ -55,6 +63,11 @@ export interface HostPlan {
   readonly hasIpv6Mesh: boolean;
   /** The tunnels of encrypted networks; absent without any. */
   readonly wireguard?: { readonly devices: readonly string[]; readonly ports: readonly number[] };
+}
+
+/** The address that replicas see for clients on this node; undefined if they could not answer to it. */
+export function clientAddressOf({ nodeAddress, translatedAddress = nodeAddress }: HostFacts): string | undefined {
+  return translatedAddress.startsWith('127.') ? undefined : translatedAddress;
 }
 
 /** Peers that can be reached: with an index and an IPv4 address. */
@@ -76,7 +89,7 @@ export function planHost(
   const peers = state === undefined ? [] : reachablePeers(state);
   const hasMesh = state !== undefined && state.meshIndex > 0;
   const hasIpv6Mesh = state !== undefined && needsIpv6Mesh(state);
-  const gateways = gatewaysFor(state, facts.gatewaySubnet);
+  const gateways = gatewaysFor(state, facts.ranges);
   const port = state?.vxlanPort ?? 0;
   const sizes = new Map(networks.map((network) => [network, mtuOf(network, peers, facts)]));
   const sizeOf = (network: NodeNetwork): number => mustExist(sizes.get(network), 'the size of packets');
@@ -103,7 +116,7 @@ export function planHost(
         ...farBlocks(network, nodesOf(network)),
         ...farContainers(network, nodesOf(network)),
       ]),
-      ...(hasMesh ? peers.map((peer) => farNode(peer, meshAddress(peer.meshIndex))) : []),
+      ...(hasMesh ? peers.map((peer) => farNode(peer, meshAddress(peer.meshIndex, facts.ranges))) : []),
       ...(hasIpv6Mesh ? peers.map((peer) => farNode(peer, meshIpv6Address(peer.meshIndex))) : []),
     ],
     meshPeers: hasMesh ? peers.map((peer) => peer.meshIndex) : [],
@@ -183,7 +196,9 @@ function largestPacket(
 ): number {
   const smallest = peers.reduce((least, { underlayMtuBytes = own }) => Math.min(least, underlayMtuBytes), own);
   const bound = hasIpv6 ? IPV6_MTU_MIN_BYTES + overhead : IPV6_MTU_MIN_BYTES;
-  return Math.min(own, Math.max(smallest, bound)) - overhead;
+  const fitting = Math.min(own, Math.max(smallest, bound)) - overhead;
+  // On a small link, such as a VPN's, the tunnel's packets are fragmented instead.
+  return hasIpv6 ? Math.max(fitting, IPV6_MTU_MIN_BYTES) : fitting;
 }
 
 function ipv6Of(ipv6: { readonly subnet: string; readonly gateway: string } | undefined): { ipv6?: DeviceAddress } {
@@ -229,7 +244,7 @@ function meshTunnel(state: NetworkState, facts: HostFacts): DesiredTunnel {
     use: {
       kind: 'routed',
       mac: meshMac(meshIndex),
-      address: meshAddress(meshIndex),
+      address: meshAddress(meshIndex, facts.ranges),
       prefixLength: MESH_PREFIX_LENGTH,
       ...(needsIpv6Mesh(state) ? { ipv6 } : {}),
     },

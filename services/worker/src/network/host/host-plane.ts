@@ -1,6 +1,7 @@
 import { networkInterfaces } from 'node:os';
 import { HostNetworkError, type IprouteHost } from '@skep/adapter-iproute';
 import type { NetworkState } from '@skep/contracts';
+import type { ReservedRanges } from '@skep/objects';
 import { type ContainerEngine, EngineError, type EngineNetwork, type Logger, type PacketFilter } from '@skep/ports';
 import { ipv6AddressBeside } from '../../identity/advertise-address.ts';
 import {
@@ -15,14 +16,14 @@ import {
   tunnelName,
   WIREGUARD_PREFIX,
 } from '../model/data-plane-names.ts';
-import { IPV6 } from '../model/address-family.ts';
+import { ipv4Family, IPV6 } from '../model/address-family.ts';
 import { ContainerPorts } from './container-ports.ts';
 import type { DriftKind } from '../model/drift.ts';
 import { FirewallRules } from './firewall-rules.ts';
 import { Firewalld } from './firewalld.ts';
 import { entriesFor, planForwarding } from './forwarding-plan.ts';
 import { GatewayIsolation } from './gateway-isolation.ts';
-import { DUAL_GATEWAY, gatewaysFor } from '../model/gateways.ts';
+import { dualGateway, gatewaysFor } from '../model/gateways.ts';
 import { type HostFacts, type HostPlan, planHost, withoutNetworks } from './host-plan.ts';
 import { type DesiredLinks, type DevicePlan, ipv6Devices, type ObservedDevices, planLinks } from './link-plan.ts';
 import { Ipv6Forwarding } from './ipv6-forwarding.ts';
@@ -33,7 +34,8 @@ import { findUnderlay } from './underlay.ts';
 
 export interface HostPlaneOptions {
   readonly nodeAddress: string;
-  readonly gatewaySubnet: string;
+  readonly translatedAddress?: string | undefined;
+  readonly ranges: ReservedRanges;
   readonly nodeId: string;
   /** Where it is written down what was there before. */
   readonly directory: string;
@@ -254,7 +256,7 @@ export class HostPlane {
    * when the networks are others than the last time, or when it is told to.
    */
   async removeObsolete(state: NetworkState | undefined, isDriftCheck: boolean, signal: AbortSignal): Promise<void> {
-    const gateways = gatewaysFor(state, this.options.gatewaySubnet);
+    const gateways = gatewaysFor(state, this.options.ranges);
     const networkIds = (state?.networks ?? []).map((network) => network.networkId);
     const wantedIds = new Set([...gateways.map((gateway) => gateway.label), ...networkIds]);
     const networks = [...wantedIds].join();
@@ -275,7 +277,7 @@ export class HostPlane {
       }
     }
     const keptDevices = new Set([...keptIds].flatMap((id) => [bridgeName(id), tunnelName(id)]));
-    if (keptIds.has(DUAL_GATEWAY.label)) keptDevices.add(DUAL_GATEWAY_BRIDGE);
+    if (keptIds.has(dualGateway(this.options.ranges).label)) keptDevices.add(DUAL_GATEWAY_BRIDGE);
     const links = await this.host.links(signal);
     const isOurs = (name: string): boolean => isOverlayDevice(name) || name === DUAL_GATEWAY_BRIDGE;
     const obsolete = links.filter((link) => isOurs(link.name) && !keptDevices.has(link.name));
@@ -355,7 +357,7 @@ export class HostPlane {
     if (plan.hasMesh) {
       const routes = await this.host.routes(MESH_DEVICE, signal);
       const rules = await this.host.rules(signal);
-      lines.push(...planMeshRoutes(plan.meshPeers, { routes, rules }));
+      lines.push(...planMeshRoutes(plan.meshPeers, { routes, rules }, ipv4Family(this.options.ranges)));
     }
     await this.host.runIpBatch(lines, signal);
     const ipv6 = this.host.hasIpv6 ? await this.planIpv6Routes(plan, signal) : [];

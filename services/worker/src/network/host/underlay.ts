@@ -1,29 +1,33 @@
 import type { IprouteHost, ObservedAddress, ObservedLink } from '@skep/adapter-iproute';
 import { NetworkAgentError } from '../model/network-agent-error.ts';
 
-/** The device that carries the node's advertised address. */
+const LOOPBACK_DEVICE = 'lo';
+/** Stands in for the loopback device's 65,536 bytes, which no bridge takes and no real link carries. */
+const ETHERNET_MTU_BYTES = 1_500;
+
+/** The device that has the address from which the node's tunnels send. */
 export function findUnderlay(
   links: readonly ObservedLink[],
   addresses: readonly ObservedAddress[],
-  nodeAddress: string,
+  localAddress: string,
 ): ObservedLink {
-  const device = addresses.find((one) => one.address === nodeAddress)?.device;
+  const isLoopback = localAddress.startsWith('127.');
+  const device = isLoopback ? LOOPBACK_DEVICE : addresses.find((one) => one.address === localAddress)?.device;
   const link = links.find(({ name }) => name === device);
-  if (link !== undefined) return link;
-  throw new NetworkAgentError(
-    'no-such-address',
-    `No interface of this node has the advertised address ${nodeAddress}.`,
-  );
+  if (link === undefined) {
+    throw new NetworkAgentError('no-such-address', `No interface of this node has the address ${localAddress}.`);
+  }
+  return device === LOOPBACK_DEVICE ? { ...link, mtuBytes: Math.min(link.mtuBytes, ETHERNET_MTU_BYTES) } : link;
 }
 
 /** The largest packet that this device takes, for the managers to tell others; nothing without such a device. */
 export async function describeUnderlay(
   host: Pick<IprouteHost, 'links' | 'addresses'>,
-  nodeAddress: string,
+  localAddress: string,
   signal: AbortSignal,
 ): Promise<{ readonly underlayMtuBytes?: number }> {
   try {
-    const { mtuBytes } = findUnderlay(await host.links(signal), await host.addresses(signal), nodeAddress);
+    const { mtuBytes } = findUnderlay(await host.links(signal), await host.addresses(signal), localAddress);
     return { underlayMtuBytes: mtuBytes };
   } catch (error) {
     if (error instanceof NetworkAgentError) return {};

@@ -1,4 +1,4 @@
-import { firstAddress, mustParseSubnet } from '@skep/objects';
+import { firstAddress, mustParseSubnet, type ReservedRanges } from '@skep/objects';
 import type { Logger } from '@skep/ports';
 import type { AddressFamily } from '../model/address-family.ts';
 import { DUAL_GATEWAY_IPV6_ADDRESS } from '../model/data-plane-names.ts';
@@ -10,10 +10,10 @@ export type RelaysByFamily = Readonly<Record<AddressFamily['name'], PortRelays>>
 /** They listen at the gateways' addresses, which only this node's packet filter leads to. */
 export function createRelays(
   logger: Logger,
-  { gatewaySubnet, nodeAddress }: { readonly gatewaySubnet: string; readonly nodeAddress: string },
+  { ranges, nodeAddress }: { readonly ranges: ReservedRanges; readonly nodeAddress: string },
 ): RelaysByFamily {
   return {
-    ip: new PortRelays({ logger, nodeAddress, address: firstAddress(mustParseSubnet(gatewaySubnet)) }),
+    ip: new PortRelays({ logger, nodeAddress, address: firstAddress(mustParseSubnet(ranges.gateway)) }),
     // The header names the address of the relay: a node need not have an IPv6 address of its own.
     ip6: new PortRelays({ logger, nodeAddress: DUAL_GATEWAY_IPV6_ADDRESS, address: DUAL_GATEWAY_IPV6_ADDRESS }),
   };

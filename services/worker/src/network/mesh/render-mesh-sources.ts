@@ -1,4 +1,4 @@
-import { type AddressFamily, IPV4, IPV6 } from '../model/address-family.ts';
+import { type AddressFamily, IPV6 } from '../model/address-family.ts';
 import {
   DETOUR_CLIENT_ADDRESS,
   DETOUR_DEVICES,
@@ -46,7 +46,7 @@ export function renderSources(input: MeshSourcesInput, family: AddressFamily): s
     ...renderTowardsPeers(input, family),
     ...renderWithinNode(input, family),
     // Containers' way out, which is the engine's to translate while nobody has emptied its tables.
-    ...(family === IPV4
+    ...(family.name === 'ip'
       ? input.gatewaySubnets.map((one) => `    ip saddr ${one} oifname != ${GATEWAYS} masquerade`)
       : []),
     '  }',

@@ -1,11 +1,5 @@
-import { formatIpv6, parseIpv6 } from '@skep/objects';
-import {
-  DETOUR_CLIENT_ADDRESS,
-  MESH_IPV6_SUBNET,
-  MESH_SUBNET,
-  meshAddress,
-  meshIpv6Address,
-} from './data-plane-names.ts';
+import { DEFAULT_RESERVED_RANGES, formatIpv6, parseIpv6, type ReservedRanges } from '@skep/objects';
+import { DETOUR_CLIENT_ADDRESS, MESH_IPV6_SUBNET, meshAddress, meshIpv6Address } from './data-plane-names.ts';
 
 /** What the packet filter's tables say differently for the two kinds of addresses. */
 export interface AddressFamily {
@@ -26,6 +20,7 @@ export interface AddressFamily {
   readonly meshAddress: (meshIndex: number) => string;
 }
 
+/** With the default mesh. What names addresses of the mesh needs `ipv4Family`. */
 export const IPV4: AddressFamily = {
   name: 'ip',
   addressType: 'ipv4_addr',
@@ -36,9 +31,17 @@ export const IPV4: AddressFamily = {
   isLoopback: (address) => address.startsWith('127.'),
   portUnreachable: 'icmp type port-unreachable',
   networkUnreachable: 'icmp type net-unreachable',
-  meshSubnet: MESH_SUBNET,
-  meshAddress,
+  ...meshIn(DEFAULT_RESERVED_RANGES),
 };
+
+/** IPv4 in a cluster with these ranges. */
+export function ipv4Family(ranges: ReservedRanges): AddressFamily {
+  return { ...IPV4, ...meshIn(ranges) };
+}
+
+function meshIn(ranges: ReservedRanges): Pick<AddressFamily, 'meshSubnet' | 'meshAddress'> {
+  return { meshSubnet: ranges.mesh, meshAddress: (meshIndex) => meshAddress(meshIndex, ranges) };
+}
 
 export const IPV6: AddressFamily = {
   name: 'ip6',

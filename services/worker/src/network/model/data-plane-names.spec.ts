@@ -1,3 +1,4 @@
+import { DEFAULT_RESERVED_RANGES } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import {
   bridgeName,
@@ -33,19 +34,22 @@ describe('addresses', () => {
     { index: 256, address: '10.198.1.0', mac: '02:4d:00:00:01:00', mark: 0x0d000100 },
     { index: 65_534, address: '10.198.255.254', mac: '02:4d:00:00:ff:fe', mark: 0x0d00fffe },
   ])('of node $index in the mesh follow from its index', ({ index, address, mac, mark }) => {
-    expect(meshAddress(index)).toBe(address);
+    expect(meshAddress(index, DEFAULT_RESERVED_RANGES)).toBe(address);
     expect(meshMac(index)).toBe(mac);
     expect(peerMark(index)).toBe(mark);
     expect(peerRouteTable(index)).toBeLessThan(2 ** 32);
   });
 
   it('inside the tunnels follow from the index and the slot of the key, and so do device and port', () => {
-    expect([tunnelAddress(1, 0), tunnelAddress(256, 1)]).toEqual(['10.196.0.1', '10.197.1.0']);
+    expect([tunnelAddress(1, 0, DEFAULT_RESERVED_RANGES), tunnelAddress(256, 1, DEFAULT_RESERVED_RANGES)]).toEqual([
+      '10.196.0.1',
+      '10.197.1.0',
+    ]);
     expect(wireguardDevice('3x9k2m1p0q8r7s6t5u4v3w2y1', 1)).toBe('skw1-3x9k2m1p0q');
     expect(wireguardPort(7789, 1)).toBe(7791);
   });
 
   it.each([0, -1, 65_535, 1.5])('do not exist for index %d', (index) => {
-    expect(() => meshAddress(index)).toThrow(/mesh index/);
+    expect(() => meshAddress(index, DEFAULT_RESERVED_RANGES)).toThrow(/mesh index/);
   });
 });

@@ -1,6 +1,6 @@
 import { assert } from '@skep/base';
 import type { NodeNetwork } from '@skep/contracts';
-import { parseIpv4 } from '@skep/objects';
+import { formatIpv4, parseIpv4, type ReservedRanges } from '@skep/objects';
 
 // What the data plane calls the things it makes on a node. All of it starts with a prefix of ours, so that the agent
 // can tell its own from other people's after a restart, and removes nothing else.
@@ -21,7 +21,6 @@ export type KeySlot = (typeof KEY_SLOTS)[number];
 export const MESH_DEVICE = 'skep-ing0';
 export const MESH_VNI = 4096;
 export const MESH_PREFIX_LENGTH = 16;
-export const MESH_SUBNET = `10.198.0.0/${MESH_PREFIX_LENGTH}`;
 /** The last place in the mesh, which no node is given: its address means "the node that receives this". */
 export const STAND_IN_MESH_INDEX = 65_534;
 
@@ -45,10 +44,6 @@ export const TUNNEL_PREFIX = 'skv-';
 
 /** WireGuard devices: this, the key's slot, and as much of the node's id as fits. */
 export const WIREGUARD_PREFIX = 'skw';
-
-/** Addresses inside the tunnels of encrypted networks: a /16 for each slot. The allocator keeps networks off them. */
-export const TUNNEL_SUBNET = '10.196.0.0/15';
-const TUNNEL_FIRST_BYTE = 196;
 
 /** VXLAN over IPv4: outer IP 20, UDP 8, VXLAN 8 and the inner Ethernet header 14. */
 export const VXLAN_OVERHEAD_BYTES = 50;
@@ -119,9 +114,9 @@ export function wireguardDevice(nodeId: string, slot: KeySlot): string {
 /**
  * A node's address inside the tunnels, one for each of its keys: packets from an address are taken by one key alone.
  */
-export function tunnelAddress(meshIndex: number, slot: KeySlot): string {
+export function tunnelAddress(meshIndex: number, slot: KeySlot, ranges: ReservedRanges): string {
   assertMeshIndex(meshIndex);
-  return `10.${TUNNEL_FIRST_BYTE + slot}.${meshIndex >>> 8}.${meshIndex & 255}`;
+  return formatIpv4(ranges.tunnelsBase + slot * 2 ** 16 + meshIndex);
 }
 
 /** The UDP port on which a key is heard: one of the two that follow the tunnels'. */
@@ -162,9 +157,9 @@ export function isConfinedMac(mac: string): boolean {
   return Number.parseInt(mac.replaceAll(':', '').slice(0, 4), 16) === CONFINED_MAC_PREFIX;
 }
 
-export function meshAddress(meshIndex: number): string {
+export function meshAddress(meshIndex: number, ranges: ReservedRanges): string {
   assertMeshIndex(meshIndex);
-  return `10.198.${meshIndex >>> 8}.${meshIndex & 255}`;
+  return formatIpv4(ranges.meshBase + meshIndex);
 }
 
 export function meshIpv6Address(meshIndex: number): string {

@@ -1,5 +1,8 @@
+import { DEFAULT_RESERVED_RANGES } from '@skep/objects';
+
 export const NETWORK_AGENT_DEFAULTS = {
-  gatewaySubnet: '10.199.0.0/20',
+  ranges: DEFAULT_RESERVED_RANGES,
+  translatedAddress: undefined,
   nodeId: '',
   accelerator: undefined,
   // What tables in containers hold is compared in every other look, so twice this and the time that a look takes must

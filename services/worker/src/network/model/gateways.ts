@@ -1,5 +1,5 @@
 import type { NetworkState } from '@skep/contracts';
-import { firstAddress, mustParseSubnet } from '@skep/objects';
+import { firstAddress, mustParseSubnet, type ReservedRanges } from '@skep/objects';
 import {
   DUAL_GATEWAY_BRIDGE,
   DUAL_GATEWAY_IPV6_ADDRESS,
@@ -28,9 +28,6 @@ export interface Gateway {
 const GATEWAY_LABEL_VALUE = 'gateway';
 const DUAL_GATEWAY_LABEL_VALUE = 'gateway6';
 
-/** IPv4 subnet of the gateway with IPv6. The same on all nodes, like the other's: it is never seen outside. */
-const DUAL_GATEWAY_SUBNET = '10.199.16.0/20';
-
 /** Whether the node has a task with IPv6, or is about to get one. */
 function wantsDualGateway(state: NetworkState | undefined): boolean {
   return state?.networks.some((network) => network.ipv6 !== undefined) === true;
@@ -42,7 +39,7 @@ export function needsIpv6Mesh(state: NetworkState): boolean {
   return wantsDualGateway(state) || state.ports.some((port) => port.backends.some((one) => one.hasIpv6 === true));
 }
 
-export function plainGateway(subnet: string): Gateway {
+export function plainGateway({ gateway: subnet }: ReservedRanges): Gateway {
   return {
     bridge: GATEWAY_BRIDGE,
     network: GATEWAY_NETWORK,
@@ -52,23 +49,25 @@ export function plainGateway(subnet: string): Gateway {
   };
 }
 
-export const DUAL_GATEWAY: Gateway = {
-  bridge: DUAL_GATEWAY_BRIDGE,
-  network: DUAL_GATEWAY_NETWORK,
-  label: DUAL_GATEWAY_LABEL_VALUE,
-  subnet: DUAL_GATEWAY_SUBNET,
-  address: firstAddress(mustParseSubnet(DUAL_GATEWAY_SUBNET)),
-  ipv6: { subnet: DUAL_GATEWAY_IPV6_SUBNET, gateway: DUAL_GATEWAY_IPV6_ADDRESS },
-};
+export function dualGateway({ dualGateway: subnet }: ReservedRanges): Gateway {
+  return {
+    bridge: DUAL_GATEWAY_BRIDGE,
+    network: DUAL_GATEWAY_NETWORK,
+    label: DUAL_GATEWAY_LABEL_VALUE,
+    subnet,
+    address: firstAddress(mustParseSubnet(subnet)),
+    ipv6: { subnet: DUAL_GATEWAY_IPV6_SUBNET, gateway: DUAL_GATEWAY_IPV6_ADDRESS },
+  };
+}
 
-/** The gateways that a node has with this state. `subnet` is that of the one without IPv6. */
-export function gatewaysFor(state: NetworkState | undefined, subnet: string): Gateway[] {
-  return wantsDualGateway(state) ? [plainGateway(subnet), DUAL_GATEWAY] : [plainGateway(subnet)];
+/** The gateways that a node has with this state. */
+export function gatewaysFor(state: NetworkState | undefined, ranges: ReservedRanges): Gateway[] {
+  return wantsDualGateway(state) ? [plainGateway(ranges), dualGateway(ranges)] : [plainGateway(ranges)];
 }
 
 /** Where containers ask for names. */
-export function nameAddressesOf(state: NetworkState | undefined, subnet: string): string[] {
-  const gateways = gatewaysFor(state, subnet).map((gateway) => gateway.address);
+export function nameAddressesOf(state: NetworkState | undefined, ranges: ReservedRanges): string[] {
+  const gateways = gatewaysFor(state, ranges).map((gateway) => gateway.address);
   return [...gateways, ...(state?.networks ?? []).map((network) => network.gateway)];
 }
 
