@@ -26,6 +26,7 @@ const COMMANDS: CommandTable = [
   ['join', async () => (await import('./commands/cluster/join.ts')).addJoin],
   ['leave', async () => (await import('./commands/cluster/leave.ts')).addLeave],
   ['rejoin', async () => (await import('./commands/cluster/rejoin.ts')).addRejoin],
+  ['set-address', async () => (await import('./commands/cluster/set-address.ts')).addSetAddress],
   ['swarm', async () => (await import('./commands/cluster/swarm.ts')).addSwarm],
   ['service', async () => (await import('./commands/service/service.ts')).addService],
   ['stack', async () => (await import('./commands/stack/stack.ts')).addStack],

@@ -87,7 +87,7 @@ export class FakeManager {
   readonly joins: JoinRequest[] = [];
   isInCluster = true;
   /** What a test needs of the local node's methods. */
-  localNode: Partial<Pick<RpcHandlers<LocalNodeMethods>, 'join' | 'getLocalStatus'>> = {};
+  localNode: Partial<Pick<RpcHandlers<LocalNodeMethods>, 'init' | 'join' | 'getLocalStatus'>> = {};
   /** What a test needs of the rarer methods. */
   operations: Partial<Pick<RpcHandlers<ControlMethods>, RareMethod>> = {};
   recovery: Partial<RpcHandlers<RecoveryMethods>> = {};
@@ -393,13 +393,14 @@ export class FakeManager {
 
   private localHandlers(): RpcHandlers<LocalNodeMethods> {
     return {
-      init: async ({ advertiseAddress }) => ({
-        nodeId: anId('manager1'),
-        clusterId: anId('cluster'),
-        advertiseAddress: `${advertiseAddress}:2377`,
-        workerJoinToken: 'SWMTKN-1-worker',
-        managerJoinToken: 'SWMTKN-1-manager',
-      }),
+      init: async (request, context) =>
+        this.localNode.init?.(request, context) ?? {
+          nodeId: anId('manager1'),
+          clusterId: anId('cluster'),
+          advertiseAddress: `${request.advertiseAddress}:2377`,
+          workerJoinToken: 'SWMTKN-1-worker',
+          managerJoinToken: 'SWMTKN-1-manager',
+        },
       join: async (request, context) => {
         this.joins.push(request);
         if (this.localNode.join !== undefined) return this.localNode.join(request, context);
@@ -409,6 +410,12 @@ export class FakeManager {
         nodeId: anId('worker1'),
         clusterId: anId('cluster'),
         managerAddresses: [...managerAddresses, '10.0.0.9:2377'],
+      }),
+      setAddress: async ({ address }) => ({
+        nodeId: anId('manager1'),
+        role: 'manager',
+        advertiseAddress: `${address}:2377`,
+        translated: false,
       }),
       leave: async ({ force }) => {
         if (!force) throw new RpcError('failed-precondition', 'Cannot leave: it is the only manager.');

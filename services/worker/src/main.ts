@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { IprouteHost, ShellCommandRunner } from '@skep/adapter-iproute';
 import { StateDirectory } from '@skep/adapter-state-dir';
 import { PinoLogger, SettingsError, SystemClock } from '@skep/adapter-system';
+import { toReservedRanges } from '@skep/objects';
 import { NodeNames } from './network/dns/node-names.ts';
 import { parseSettings, WORKER_HELP, type WorkerSettings } from './settings.ts';
 
@@ -15,7 +16,8 @@ async function run(settings: WorkerSettings): Promise<void> {
   const clock = new SystemClock();
   const state = await StateDirectory.open(settings.stateDirectory);
   const host = new IprouteHost(new ShellCommandRunner());
-  const names = new NodeNames({ host, clock, logger }, state.workerPath);
+  const ranges = toReservedRanges((await state.loadSettings())?.reservedRange);
+  const names = new NodeNames({ host, clock, logger }, state.workerPath, ranges);
   await names.resume();
   for (const load of LARGE_PARTS) {
     // What was asked meanwhile is answered.

@@ -5,16 +5,24 @@ import { resolveImage } from '@skep/adapter-docker';
 import { NodeCredentials, RpcChannel, taskSocketBeside } from '@skep/adapter-grpc';
 import { IprouteHost, ProcessCommandRunner, ShellCommandRunner } from '@skep/adapter-iproute';
 import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
-import { RunnableGroup, SystemBootClock } from '@skep/adapter-system';
+import { RunnableGroup, systemAddresses, SystemBootClock, systemNetworks } from '@skep/adapter-system';
 import { type Validity, validityOf } from '@skep/adapter-x509';
 import type { ImageCopiesMethods, LogBrokerMethods, NetworkState, TaskOutputMethods } from '@skep/contracts';
+import { type ReservedRanges, toReservedRanges } from '@skep/objects';
 import type { Clock, ContainerEngine, EngineDiagnostics, Logger, Random, Runnable, Signer } from '@skep/ports';
 import { createNodeAgent, type NodeAgent, type NodeAgentDependencies } from './agent/node-agent.ts';
 import { diagnoseNode } from './doctor/node-doctor.ts';
 import { ContactFile } from './fencing/contact-file.ts';
 import { tryWriting, watchSpace } from './health/disk-faults.ts';
 import { NodeHealth } from './health/node-health.ts';
-import { hostOf, ipv6AddressBeside, sourceAddressTowards } from './identity/advertise-address.ts';
+import { ipv6AddressBeside, lookUpIpv4, sourceAddressTowards } from './identity/advertise-address.ts';
+import { addressFault, overlapFault } from './identity/address-faults.ts';
+import {
+  AddressGuard,
+  type AddressGuardDependencies,
+  type NodeAddress,
+  toDialAddress,
+} from './identity/address-guard.ts';
 import { CertificateRenewal } from './identity/certificate-renewal.ts';
 import { noticingLeader } from './logs/leader-notice.ts';
 import { LogAgent } from './logs/log-agent.ts';
@@ -25,7 +33,7 @@ import { ImageRecord } from './images/image-record.ts';
 import { LocalManager } from './manager-process/local-manager.ts';
 import { ManagerControl } from './manager-process/manager-control.ts';
 import { RoleController } from './manager-process/role-controller.ts';
-import { KernelNetworkAgent } from './network/kernel-network-agent.ts';
+import { KernelNetworkAgent, type KernelNetworkAgentOptions } from './network/kernel-network-agent.ts';
 import { kernelTools } from './network/kernel-tools.ts';
 import type { NetworkAgent } from './network/model/network-agent.ts';
 import type { NodeNames } from './network/dns/node-names.ts';
@@ -34,7 +42,7 @@ import { describeUnderlay } from './network/host/underlay.ts';
 import { NodeRequestHandler } from './agent/node-requests.ts';
 import { GrpcDispatcherConnector } from './session/grpc-connector.ts';
 import { ManagerList } from './session/manager-list.ts';
-import type { NetworkSink } from './session/session-ports.ts';
+import type { DispatcherConnector, NetworkSink } from './session/session-ports.ts';
 import type { WorkerSettings } from './settings.ts';
 import { TaskApiDialer } from './session/task-api-dialer.ts';
 import { ApiSockets } from './task-manager/api-sockets.ts';
@@ -52,9 +60,6 @@ import type { WorkerMetrics } from './telemetry/worker-metrics.ts';
 
 /** Beside the programs, in a release as here. */
 const ACCELERATOR = fileURLToPath(new URL('../bpf', import.meta.url));
-
-/** Between attempts to find the node's address, as while the machine's network is still coming up. */
-const ADDRESS_RETRY_MS = 2_000;
 
 /** Below the worker's part of the state directory. */
 export const ASSIGNMENT_FILE = 'assignments.json';
@@ -74,6 +79,14 @@ export interface WorkerNodeDependencies {
   readonly metrics: WorkerMetrics;
 }
 
+/** What a node's parts run with, until its address changes. */
+interface NodePlace {
+  readonly address: NodeAddress;
+  readonly credentials: NodeCredentials;
+  /** Where a manager is reached from this machine. */
+  readonly dial: (managerAddress: string) => string;
+}
+
 /**
  * A worker as a member of a cluster: everything that runs from the moment the node has an identity. Its parts stand and
  * fall together; the containers and the kernel's data plane outlive it.
@@ -83,7 +96,8 @@ export class WorkerNode implements Runnable {
   private readonly parts: WorkerNodeDependencies;
   private readonly member: NodeState;
   private readonly managers: ManagerList;
-  private readonly names: NodeNames | undefined;
+  /** For the first network agent. */
+  private names: NodeNames | undefined;
   private findProblems: () => readonly string[] = () => [];
 
   constructor(parts: WorkerNodeDependencies, member: NodeState, names?: NodeNames) {
@@ -104,19 +118,46 @@ export class WorkerNode implements Runnable {
     this.managers.replace(addresses);
   }
 
+  /** The node's parts start again when its address changes, as they do after a restart of the process. */
   async run(signal: AbortSignal): Promise<void> {
-    const { settings, state, engine, signer, clock, random, logger, metrics } = this.parts;
-    const { nodeId, clusterId, managerAddresses } = this.member.settings;
     const credentials = new NodeCredentials(this.member.certificates);
+    const guard = this.createAddressGuard();
+    let address = await guard.locate(signal);
+    while (!signal.aborted) {
+      this.managers.replace(guard.settings.managerAddresses);
+      const over = new AbortController();
+      const within = AbortSignal.any([signal, over.signal]);
+      const changed = guard.untilChanged(address, within).finally(() => over.abort());
+      const at = address;
+      const dial = (manager: string): string => toDialAddress(manager, guard.settings, at);
+      await this.runAt({ address, credentials, dial }, within).finally(() => over.abort());
+      address = await changed;
+      if (address === at) return;
+      this.parts.logger.warn('address-changed', { from: at, to: address });
+      this.names = undefined;
+    }
+  }
+
+  private async runAt({ address, credentials, dial }: NodePlace, signal: AbortSignal): Promise<void> {
+    const { settings, state, engine, signer, clock, random, logger, metrics } = this.parts;
+    const { nodeId, clusterId, reservedRange } = this.member.settings;
+    const ranges = toReservedRanges(reservedRange);
     const { managers } = this;
+    const dialled = {
+      get all(): readonly string[] {
+        return managers.all.map(dial);
+      },
+    };
     const certificate = (): Validity => validityOf(credentials.identity.certificatePem);
     metrics.followHealth(
       () => certificate().untilMs,
       () => this.problems.length,
     );
-    const advertiseAddress = await this.waitForAddress(signal);
-    if (advertiseAddress === undefined) return;
-    const network = createNetworkAgent(this.parts, { nodeAddress: advertiseAddress, nodeId }, this.names);
+    // Without an address, other nodes pass no connections to this one.
+    const advertiseAddress = address.problem === undefined ? address.advertised : '';
+    const translatedAddress = address.advertised === address.local ? undefined : address.advertised;
+    const place = { nodeAddress: address.local, translatedAddress, nodeId, ranges };
+    const network = createNetworkAgent(this.parts, place, this.names);
     const descriptionChanged = new WakeSignal(clock);
     network.encryption.onDescription(() => descriptionChanged.raise());
     const images = new ImageRecord(`${state.workerPath}/images.json`);
@@ -129,14 +170,15 @@ export class WorkerNode implements Runnable {
     const tunnels = new TunnelAgent({ credentials, engine, gate, dockerSocketPath: settings.dockerSocketPath });
     const dockerSocket = this.createDockerSocket(credentials);
     const files = createTaskFiles(this.parts, nodeId);
-    const apiSockets = this.createApiSockets(credentials, files);
-    const renewal = new CertificateRenewal({ credentials, state, managers, signer, clock, random, logger });
+    const apiSockets = this.createApiSockets(credentials, files, dialled);
+    const renewal = new CertificateRenewal({ credentials, state, managers: dialled, signer, clock, random, logger });
     const role = this.createRoleController(renewal);
-    const connector = new GrpcDispatcherConnector(credentials, () => renewal.noteSessionRefused());
+    const grpc = new GrpcDispatcherConnector(credentials, () => renewal.noteSessionRefused());
+    const connector: DispatcherConnector = { connect: (manager) => grpc.connect(dial(manager)) };
     const commands = new ShellCommandRunner();
     const host = new IprouteHost(commands);
     const doctor = { ...this.parts, commands, network: network.doctor, certificates: () => credentials.identity };
-    const describeMachine = machineDescriber({ host, network, plugins, advertiseAddress });
+    const describeMachine = machineDescriber({ host, network, plugins, localAddress: address.local });
     const agent = await createNodeAgent({
       engine,
       diagnostics: this.parts.diagnostics,
@@ -164,8 +206,8 @@ export class WorkerNode implements Runnable {
       genericResources: settings.genericResources,
       sysctl: (path) => host.sysctl(path),
       connector: noticingLeader(connector, (leader) => {
-        logs.followLeader(leader);
-        fetcher.followLeader(leader);
+        logs.followLeader(leader && dial(leader));
+        fetcher.followLeader(leader && dial(leader));
       }),
       managers,
       nodeRequests: new NodeRequestHandler({
@@ -175,7 +217,8 @@ export class WorkerNode implements Runnable {
         probe: (request, within) => diagnoseNode(doctor, request, within),
         findImage: (request, within) =>
           resolveImage({ ...request, socketPath: settings.dockerSocketPath, signal: within }),
-        openTunnel: (request, within) => tunnels.open(request, within),
+        openTunnel: (request, within) =>
+          tunnels.open({ ...request, managerAddress: dial(request.managerAddress) }, within),
         volumes,
       }),
       containers: network.attached,
@@ -184,6 +227,7 @@ export class WorkerNode implements Runnable {
         ...(health.faults.length === 0 ? {} : { faults: { items: health.faults } }),
         certificateExpiresAtMs: certificate().untilMs,
         rootDigest: renewal.rootDigest,
+        ...(reservedRange === undefined ? {} : { reservedRange }),
       }),
       descriptionChanged,
       onDirectives: (directives) => {
@@ -196,7 +240,7 @@ export class WorkerNode implements Runnable {
         collector.wake();
       },
       advertiseAddress,
-      findIpv6Address: () => ipv6AddressBeside(advertiseAddress, networkInterfaces()),
+      findIpv6Address: () => ipv6AddressBeside(address.local, networkInterfaces()),
       onManagersChanged: (addresses) => this.rememberManagers(addresses),
       observer: metrics,
       clock,
@@ -205,7 +249,7 @@ export class WorkerNode implements Runnable {
       logger,
     });
     const { tasks, runnables } = agent;
-    const health = this.watchHealth({ agent, network, certificate, renewal, descriptionChanged });
+    const health = this.watchHealth({ address, ranges, agent, network, certificate, renewal, descriptionChanged });
     const collector = new ImageCollector({
       engine,
       record: images,
@@ -223,12 +267,14 @@ export class WorkerNode implements Runnable {
         for await (const _ of this.parts.volumeChanges(within)) descriptionChanged.raise();
       },
     };
-    logger.info('worker-started', { advertiseAddress, managers: managerAddresses });
+    logger.info('worker-started', { advertiseAddress, managers: managers.all });
     const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket, apiSockets];
     await new RunnableGroup('worker', [...parts, volumeWatch], logger).run(signal);
   }
 
   private watchHealth(node: {
+    readonly address: NodeAddress;
+    readonly ranges: ReservedRanges;
     readonly agent: NodeAgent;
     readonly network: KernelNetworkAgent;
     readonly certificate: () => Validity;
@@ -239,6 +285,8 @@ export class WorkerNode implements Runnable {
     const stateSpace = watchSpace("the worker's state directory", () => state.space());
     const health = new NodeHealth({
       checks: [
+        async () => addressFault(node.address),
+        async () => overlapFault(node.ranges, systemNetworks()),
         async (signal) => (await stateSpace(signal)) ?? (await tryWriting(state.path)),
         node.agent.checkEngine,
         watchSpace("the engine's images and containers", (signal) => diagnostics.freeSpace(signal)),
@@ -259,29 +307,20 @@ export class WorkerNode implements Runnable {
     return health;
   }
 
-  /** Undefined when the signal aborts first. */
-  private async waitForAddress(signal: AbortSignal): Promise<string | undefined> {
-    const { clock, logger } = this.parts;
-    while (!signal.aborted) {
-      try {
-        return await this.advertiseAddress();
-      } catch (error) {
-        const problem = `The node has no route to its manager (${String(error)}). Check its network.`;
-        if (this.problems.length === 0) logger.error('node-fault', { kind: 'network fault', error: problem });
-        this.findProblems = () => [problem];
-      }
-      await clock.sleep(ADDRESS_RETRY_MS, signal);
-    }
-    return undefined;
-  }
-
-  /** What the operator said, now or at the join, else the address that leads to the managers. */
-  private async advertiseAddress(): Promise<string> {
-    const { settings } = this.parts;
-    if (settings.advertiseAddress !== '') return settings.advertiseAddress;
-    const { advertiseAddress, managerAddresses } = this.member.settings;
-    if (advertiseAddress !== '') return hostOf(advertiseAddress);
-    return await sourceAddressTowards(managerAddresses[0] ?? '');
+  private createAddressGuard(): AddressGuard {
+    const { settings, state, clock, logger } = this.parts;
+    const host = new IprouteHost(new ProcessCommandRunner());
+    const parts: AddressGuardDependencies = {
+      state,
+      fixedAddress: settings.advertiseAddress,
+      localAddresses: systemAddresses,
+      isConfigured: async (address, signal) => (await host.addresses(signal)).some((one) => one.address === address),
+      sourceTowards: sourceAddressTowards,
+      lookUp: lookUpIpv4,
+      clock,
+      logger,
+    };
+    return new AddressGuard(parts, this.member.settings);
   }
 
   private createRoleController(certificates: CertificateRenewal): RoleController {
@@ -306,9 +345,13 @@ export class WorkerNode implements Runnable {
     });
   }
 
-  private createApiSockets(credentials: NodeCredentials, files: TaskFiles): ApiSockets {
+  private createApiSockets(
+    credentials: NodeCredentials,
+    files: TaskFiles,
+    managers: Pick<ManagerList, 'all'>,
+  ): ApiSockets {
     const { settings, logger } = this.parts;
-    const dialer = new TaskApiDialer(credentials, this.managers);
+    const dialer = new TaskApiDialer(credentials, managers);
     const dial = (taskId: string): Promise<Duplex> => dialer.dial(taskId);
     return new ApiSockets({ files, engineSocketPath: settings.dockerSocketPath, dial, logger });
   }
@@ -392,12 +435,12 @@ function machineDescriber(parts: {
   readonly host: IprouteHost;
   readonly network: KernelNetworkAgent;
   readonly plugins: VolumePlugins;
-  readonly advertiseAddress: string;
+  readonly localAddress: string;
 }): NodeAgentDependencies['describeMachine'] {
-  const { host, network, plugins, advertiseAddress } = parts;
+  const { host, network, plugins, localAddress } = parts;
   return async (signal) => {
     const routes = await ownRoutes(host, signal);
-    const underlay = await describeUnderlay(host, advertiseAddress, signal);
+    const underlay = await describeUnderlay(host, localAddress, signal);
     const volumePlugins = await plugins.describe(signal);
     const { publishFindings: findings } = network;
     const { description: encryption } = network.encryption;
@@ -418,7 +461,7 @@ function machineDescriber(parts: {
 /** The node's share of the data plane. */
 export function createNetworkAgent(
   parts: Omit<WorkerNodeDependencies, 'signer' | 'random' | 'diagnostics'>,
-  node: { readonly nodeAddress: string; readonly nodeId: string },
+  node: Pick<KernelNetworkAgentOptions, 'nodeAddress' | 'translatedAddress' | 'nodeId' | 'ranges'>,
   names?: NodeNames,
 ): KernelNetworkAgent {
   const { engine, clock, logger, state, metrics, settings } = parts;

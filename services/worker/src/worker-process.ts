@@ -2,7 +2,9 @@ import { hostname } from 'node:os';
 import { RpcServer } from '@skep/adapter-grpc';
 import { ProcessCommandRunner } from '@skep/adapter-iproute';
 import { type FormerNode, LOCKED_MESSAGE, type NodeState } from '@skep/adapter-state-dir';
+import { systemAddresses, systemNetworks } from '@skep/adapter-system';
 import type { LocalNodeMethods } from '@skep/contracts';
+import { toReservedRanges } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { Membership } from './identity/membership.ts';
 import { clearMachine } from './leaving/clear-machine.ts';
@@ -66,6 +68,8 @@ export class WorkerProcess {
       tokens,
       hostname: settings.hostname || hostname(),
       advertiseAddress: settings.advertiseAddress,
+      localAddresses: systemAddresses,
+      machineNetworks: systemNetworks,
       onMember: (member) => this.runNode(member),
       onManagers: (addresses) => this.node.worker?.setManagers(addresses),
       leaveAsManager: (force) => this.leaveAsManager(force),
@@ -136,7 +140,10 @@ export class WorkerProcess {
 
   private runNode(member: NodeState): void {
     const end = new AbortController();
-    const worker = new WorkerNode(this.parts, member, this.takeNames());
+    const names = this.takeNames();
+    // A machine learns its cluster's ranges when it joins, which may be after the start of the process.
+    const areNamesUsable = names?.ranges.whole === toReservedRanges(member.settings.reservedRange).whole;
+    const worker = new WorkerNode(this.parts, member, areNamesUsable ? names : undefined);
     const running = worker
       .run(AbortSignal.any([this.stopping.signal, end.signal]))
       .catch((error: unknown) => this.ended.reject(error));

@@ -11,6 +11,7 @@ const LISTED_COMMANDS = {
     ['join [options] <address...>', 'Join a cluster as a worker or a manager'],
     ['leave [options]', 'Leave the cluster'],
     ['rejoin [options] <address...>', 'Reconnect this worker to its cluster at new manager addresses'],
+    ['set-address [options] <address>', 'Change the address that this node advertises'],
     ['swarm', 'Docker-compatible aliases for init, join, join-token, leave and cluster commands'],
   ],
   'Workload commands:': [

@@ -1,29 +1,25 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, link, mkdir, readdir, rename, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
-import { readIfPresent, readJson, StateError, syncDirectory, writeFileSynced, writeJson } from './atomic-file.ts';
+import {
+  readIfPresent,
+  readJson,
+  StateError,
+  syncDirectory,
+  writeFileAtomic,
+  writeFileSynced,
+  writeJson,
+} from './atomic-file.ts';
 import { CertificateFiles, type NodeCertificates } from './certificate-files.ts';
 import { DiskLock } from './disk-lock.ts';
 import { isEnvelope } from './key-envelope.ts';
+import { type AddressChoice, computeSuccessor, type InterfaceAddress, withAddress } from './node-address.ts';
+import { isNodeSettings, type NodeSettings } from './node-settings.ts';
 
 const DIRECTORY_MODE = 0o700;
 const SECRET_MODE = 0o600;
 const DATA_KEY_BYTES = 32;
-
-/** What a node knows of itself and its cluster, besides its certificates. */
-export interface NodeSettings {
-  readonly nodeId: string;
-  readonly clusterId: string;
-  readonly role: 'worker' | 'manager';
-  /** host:port of the managers last heard of. */
-  readonly managerAddresses: readonly string[];
-  /** host:port at which other nodes reach this one. */
-  readonly advertiseAddress: string;
-  /** host:port the manager listens on. */
-  readonly listenAddress: string;
-  /** Its member id in the raft configuration, while it is one. */
-  readonly raftId?: string;
-}
+const JOIN_KEY_BYTES = 32;
 
 /** A node's whole identity on disk. */
 export interface NodeState {
@@ -58,6 +54,7 @@ export class StateDirectory {
   readonly lock: DiskLock;
   private readonly certificateFiles: CertificateFiles;
   private readonly settingsFile: string;
+  private readonly joinKeyFile: string;
   private lastChange: Promise<unknown> = Promise.resolve();
 
   private constructor(directory: string) {
@@ -66,6 +63,7 @@ export class StateDirectory {
     this.newRaftPath = `${this.raftPath}.new`;
     this.workerPath = path.join(directory, 'worker');
     this.settingsFile = path.join(directory, 'node.json');
+    this.joinKeyFile = path.join(directory, 'join.key');
     this.lock = new DiskLock(directory);
     this.certificateFiles = new CertificateFiles(path.join(directory, 'certificates'), this.lock);
   }
@@ -109,6 +107,16 @@ export class StateDirectory {
   async saveIdentity(state: NodeState): Promise<void> {
     await this.saveCertificates(state.certificates);
     await this.saveSettings(state.settings);
+    await rm(this.joinKeyFile, { force: true });
+  }
+
+  /** A random secret that stays the same until an identity is saved. The cluster knows a repeated join by it. */
+  async joinKey(): Promise<string> {
+    const present = await readIfPresent(this.joinKeyFile);
+    if (present !== undefined) return present;
+    const key = randomBytes(JOIN_KEY_BYTES).toString('hex');
+    await writeFileAtomic(this.joinKeyFile, key, SECRET_MODE);
+    return key;
   }
 
   /** After a renewal: key and certificate change together even if the machine stops in the middle. */
@@ -135,13 +143,25 @@ export class StateDirectory {
    * when there are none.
    */
   async updateSettings(change: Partial<NodeSettings>): Promise<NodeSettings> {
-    return await this.inTurn(() => this.changeSettings(change));
+    return await this.inTurn(() => this.changeSettings((present) => ({ ...present, ...change })));
   }
 
-  private async changeSettings(change: Partial<NodeSettings>): Promise<NodeSettings> {
+  /** Stores another advertised address. Rejects as `updateSettings` does. */
+  async saveAddress(choice: AddressChoice): Promise<NodeSettings> {
+    return await this.inTurn(() => this.changeSettings((present) => withAddress(present, choice)));
+  }
+
+  /** The settings, after storing the successor of a detected address that the machine no longer has. */
+  async followAddress(local: readonly InterfaceAddress[]): Promise<NodeSettings | undefined> {
+    const settings = await this.loadSettings();
+    const successor = settings && computeSuccessor(settings, local);
+    return successor === undefined ? settings : await this.saveAddress(successor);
+  }
+
+  private async changeSettings(change: (present: NodeSettings) => NodeSettings): Promise<NodeSettings> {
     const present = await this.loadSettings();
     if (present === undefined) throw new StateError('corrupt', `${this.settingsFile} is missing.`);
-    const next = { ...present, ...change };
+    const next = change(present);
     await this.saveSettings(next);
     return next;
   }
@@ -239,18 +259,4 @@ function isFormerNode(value: unknown): value is FormerNode {
   if (typeof value !== 'object' || value === null) return false;
   const { nodeId, clusterId } = value as Record<string, unknown>;
   return typeof nodeId === 'string' && typeof clusterId === 'string';
-}
-
-function isNodeSettings(value: unknown): value is NodeSettings {
-  if (typeof value !== 'object' || value === null) return false;
-  const settings = value as Record<string, unknown>;
-  const texts = ['nodeId', 'clusterId', 'advertiseAddress', 'listenAddress'].map((name) => settings[name]);
-  const addresses = settings['managerAddresses'];
-  return (
-    texts.every((text) => typeof text === 'string') &&
-    (settings['role'] === 'worker' || settings['role'] === 'manager') &&
-    Array.isArray(addresses) &&
-    addresses.every((address) => typeof address === 'string') &&
-    (settings['raftId'] === undefined || typeof settings['raftId'] === 'string')
-  );
 }

@@ -44,6 +44,7 @@ export const ACCESS_RULES: Readonly<Record<string, Readonly<Record<string, Acces
     join: 'local',
     leave: 'local',
     rejoin: 'local',
+    setAddress: 'local',
     getLocalStatus: 'local',
     startManager: 'local',
     unlock: 'local',

@@ -36,6 +36,8 @@ export interface BootstrapOptions {
   readonly hostname?: string;
   /** Networks that this machine is in. Its worker tells of them too late for the default network. */
   readonly routes?: readonly NodeRoute[];
+  /** Absent for the default. */
+  readonly reservedRange?: string;
   /** In place of the defaults. */
   readonly spec?: Partial<ClusterSpec>;
 }
@@ -89,6 +91,7 @@ export async function createClusterObjects(options: BootstrapOptions): Promise<C
     defaultNetworkId: networkId,
     // The one member is this program.
     featureLevel: FEATURE_LEVEL_SUPPORTED,
+    ...(options.reservedRange === undefined ? {} : { reservedRange: options.reservedRange }),
   };
   return {
     clusterId,

@@ -26,6 +26,7 @@ import { certify } from './certify.ts';
 import { provenNode } from './proven-node.ts';
 import { rootCaChange } from './root-rotator.ts';
 import { serverRootsOf } from './trust.ts';
+import { findJoinRefusal, isUnclaimed, nodeIdOfJoin } from './joining-machine.ts';
 
 /** However patient the caller: it comes back by itself. */
 const PROPOSAL_DEADLINE_MS_MAX = 5_000;
@@ -132,7 +133,7 @@ class CertificateAuthority {
     return response;
   }
 
-  /** A new node: the token says which role, the cluster which id. */
+  /** A new node: the token says which role, the cluster which id. A repeated join gets the same node. */
   private async admit(
     request: IssueNodeCertificateRequest,
     context: CallContext,
@@ -141,7 +142,15 @@ class CertificateAuthority {
     for (let tries = 1; ; tries += 1) {
       const cluster = this.cluster();
       const role = roleOfToken(request.token, cluster);
-      const node = newNode(random.objectId(), role, request.hostname, clock.wallTimeMs());
+      const refusal = findJoinRefusal(request, cluster);
+      if (refusal !== undefined) throw new RpcError('invalid-argument', refusal);
+      const keyedId = nodeIdOfJoin(request, cluster.id, role);
+      const earlier = keyedId === undefined ? undefined : store.view.get('node', keyedId);
+      if (earlier !== undefined && isUnclaimed(earlier, role, store.members())) {
+        return this.sign(request, { nodeId: earlier.id, role, clusterId: cluster.id }, cluster);
+      }
+      const id = keyedId !== undefined && earlier === undefined ? keyedId : random.objectId();
+      const node = newNode(id, role, request.hostname, clock.wallTimeMs());
       // Signed first: a request that can't be signed must not leave a node behind.
       const response = await this.sign(request, { nodeId: node.id, role, clusterId: cluster.id }, cluster);
       const outcome = await store.propose(
@@ -200,6 +209,7 @@ class CertificateAuthority {
         certificate,
         rootCertificate: serverRootsOf(cluster),
         managerAddresses: managerAddresses.filter((it) => it !== ''),
+        ...(cluster.reservedRange === undefined ? {} : { reservedRange: cluster.reservedRange }),
       };
     } catch (error) {
       if (error instanceof CertificateError && error.code === 'invalid-request') {

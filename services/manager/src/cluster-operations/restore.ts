@@ -7,7 +7,7 @@ import type { Store } from '@skep/store';
 import { newNode } from '../ca/bootstrap.ts';
 import { certify } from '../ca/certify.ts';
 import { serverRootsOf } from '../ca/trust.ts';
-import { type LocalAddress, resolveAddresses } from '../local-node/addresses.ts';
+import { type LocalAddress, resolveAddressSettings } from '../local-node/addresses.ts';
 import { RECEIVED_SNAPSHOT_BYTES_MAX } from '../raft-node/limits.ts';
 import type { Joined } from '../raft-node/membership.ts';
 import type { RaftNode } from '../raft-node/raft-node.ts';
@@ -39,8 +39,9 @@ export async function restoreCluster(
     );
   }
   const { header, store } = await receive(requests);
-  const addresses = resolveAddresses(header, localAddresses());
+  const addresses = resolveAddressSettings(header, localAddresses());
   const cluster = clusterOf(store);
+  const reserved = cluster.reservedRange === undefined ? {} : { reservedRange: cluster.reservedRange };
   const nowMs = clock.wallTimeMs();
   const node = newNode(random.objectId(), 'manager', hostname, nowMs);
   const subject = { nodeId: node.id, clusterId: cluster.id, role: 'manager' } as const;
@@ -49,7 +50,7 @@ export async function restoreCluster(
   const index = nextIndex(header.backup.appliedIndex);
   const formerManagerIds = adoptBackup(store, { node, index, atMs: nowMs });
   const state: NodeState = {
-    settings: { ...subject, managerAddresses: [addresses.advertiseAddress], ...addresses },
+    settings: { ...subject, managerAddresses: [addresses.advertiseAddress], ...addresses, ...reserved },
     certificates: { rootCertificatePem: serverRootsOf(cluster), certificatePem, privateKeyPem },
   };
   // What an attempt that was cut off has left would be in the way.

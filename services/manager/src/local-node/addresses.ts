@@ -1,3 +1,5 @@
+import { type NodeSettings, originOf } from '@skep/adapter-state-dir';
+import type { LocalAddress } from '@skep/adapter-system';
 import type { NodeRoute } from '@skep/contracts';
 import { formatSubnet, parseSubnet } from '@skep/objects';
 import { RpcError } from '@skep/ports';
@@ -7,13 +9,7 @@ const DEFAULT_LISTEN_HOST = '0.0.0.0';
 /** Of a manager that nobody told where: one that was a worker, which does not listen. */
 export const DEFAULT_LISTEN_ADDRESS = `${DEFAULT_LISTEN_HOST}:${DEFAULT_PORT}`;
 
-/** An IPv4 address of this machine. */
-export interface LocalAddress {
-  readonly interfaceName: string;
-  readonly address: string;
-  /** Of the network that the interface is in. */
-  readonly prefixLength: number;
-}
+export type { LocalAddress };
 
 /** Where a manager listens, and where others find it. */
 export interface NodeAddresses {
@@ -109,4 +105,19 @@ function isWildcard(host: string): boolean {
 
 function format({ host, port }: HostAndPort): string {
   return `${host}:${port}`;
+}
+
+/** The addresses for a new identity, with how the advertised one was found. Throws as `resolveAddresses` does. */
+export function resolveAddressSettings(
+  given: NodeAddresses,
+  localAddresses: readonly LocalAddress[],
+): NodeAddresses & Pick<NodeSettings, 'addressInterface' | 'isAddressTranslated'> {
+  const addresses = resolveAddresses(given, localAddresses);
+  const isDetected = given.advertiseAddress === '' && isWildcard(hostOf(addresses.listenAddress));
+  return { ...addresses, ...originOf(hostOf(addresses.advertiseAddress), isDetected, localAddresses) };
+}
+
+/** The host of host:port. */
+export function hostOf(address: string): string {
+  return address.replace(/:\d+$/, '');
 }

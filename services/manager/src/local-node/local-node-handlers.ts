@@ -1,5 +1,5 @@
 import { joinCluster, type JoinError } from '@skep/adapter-grpc';
-import type { NodeSettings, NodeState } from '@skep/adapter-state-dir';
+import { type NodeSettings, type NodeState, parseAddressChoice } from '@skep/adapter-state-dir';
 import { parseJoinToken, rootDigest, splitBundle } from '@skep/adapter-x509';
 import type {
   InitRequest,
@@ -9,12 +9,23 @@ import type {
   LeaveRequest,
   LeaveResponse,
   LocalNodeMethods,
+  NodeRoute,
+  SetAddressRequest,
+  SetAddressResponse,
 } from '@skep/contracts';
+import { asNetwork, findReservedOverlap, toReservedRanges } from '@skep/objects';
 import { type Clock, type Random, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
 import type { Change } from '@skep/store';
 import { createUnlockHandlers, type UnlockDependencies } from '../autolock/unlock-handlers.ts';
 import { createClusterObjects } from '../ca/bootstrap.ts';
-import { type LocalAddress, localNetworks, resolveAddresses, resolveManagerAddress } from './addresses.ts';
+import {
+  hostOf,
+  type LocalAddress,
+  localNetworks,
+  resolveAddressSettings,
+  resolveManagerAddress,
+} from './addresses.ts';
+import { resolveReservedRange } from './reserved-range.ts';
 
 /** For the whole exchange with the cluster. swarmctl waits longer. */
 const JOIN_DEADLINE_MS = 20_000;
@@ -29,6 +40,8 @@ export interface LocalNodeDependencies extends UnlockDependencies {
   readonly hostname: string;
   /** The machine's own IPv4 addresses, now. */
   readonly localAddresses: () => readonly LocalAddress[];
+  /** The machine's addresses and routes, now. */
+  readonly machineNetworks: () => readonly NodeRoute[];
   /**
    * Starts raft as the only member of a new cluster and serves it. Resolves once `change` is applied. The identity is
    * not on disk yet: it is saved when this has succeeded.
@@ -48,9 +61,10 @@ export interface LocalNodeDependencies extends UnlockDependencies {
 export function createLocalNodeHandlers(dependencies: LocalNodeDependencies): RpcHandlers<LocalNodeMethods> {
   const setup = new NodeSetup(dependencies);
   return {
-    init: (request) => setup.exclusively(() => setup.init(request)),
-    join: (request, { signal }) => setup.exclusively(() => setup.join(request, signal)),
-    leave: (request) => setup.exclusively(() => setup.leave(request)),
+    init: (request, { signal }) => setup.inTurn(signal, () => setup.init(request)),
+    join: (request, { signal }) => setup.inTurn(signal, () => setup.join(request, signal)),
+    leave: (request, { signal }) => setup.inTurn(signal, () => setup.leave(request)),
+    setAddress: (request, { signal }) => setup.inTurn(signal, () => setup.setAddress(request)),
     rejoin: async () => {
       throw new RpcError(
         'failed-precondition',
@@ -76,22 +90,20 @@ export function createLocalNodeHandlers(dependencies: LocalNodeDependencies): Rp
 
 class NodeSetup {
   private readonly dependencies: LocalNodeDependencies;
-  private busy = false;
+  private lastTurn: Promise<unknown> = Promise.resolve();
 
   constructor(dependencies: LocalNodeDependencies) {
     this.dependencies = dependencies;
   }
 
-  /** Two at a time would make two identities. */
-  async exclusively<T>(work: () => Promise<T>): Promise<T> {
-    if (this.busy)
-      throw new RpcError('failed-precondition', 'This node is already being set up. Wait for that to finish.');
-    this.busy = true;
-    try {
-      return await work();
-    } finally {
-      this.busy = false;
-    }
+  /** Two at a time would make two identities. A call that is repeated waits for the one whose caller has gone. */
+  async inTurn<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+    const turn = this.lastTurn.then(() => {
+      if (signal.aborted) throw new RpcError('cancelled', 'The call ended while it waited for an earlier one.');
+      return work();
+    });
+    this.lastTurn = turn.catch(() => undefined);
+    return await turn;
   }
 
   async init(request: InitRequest): Promise<InitResponse> {
@@ -99,7 +111,8 @@ class NodeSetup {
     const present = await stateDirectory.loadIdentity();
     if (present !== undefined) throw alreadyMember(present.settings);
     const localAddresses = this.dependencies.localAddresses();
-    const addresses = resolveAddresses(request, localAddresses);
+    const addresses = resolveAddressSettings(request, localAddresses);
+    const reserved = resolveReservedRange(request.reservedRange, this.networksWith(addresses.advertiseAddress));
     const ipv6AddressPools = request.addressPools.filter((pool) => pool.includes(':'));
     const addressPools = request.addressPools.filter((pool) => !pool.includes(':'));
     const spec = {
@@ -109,7 +122,7 @@ class NodeSetup {
     };
     const { hostname } = this.dependencies;
     const routes = localNetworks(localAddresses);
-    const made = await createClusterObjects({ signer, clock, random, spec, hostname, routes });
+    const made = await createClusterObjects({ signer, clock, random, spec, hostname, routes, ...reserved });
     const state: NodeState = {
       settings: {
         nodeId: made.nodeId,
@@ -117,6 +130,7 @@ class NodeSetup {
         role: 'manager',
         managerAddresses: [addresses.advertiseAddress],
         ...addresses,
+        ...reserved,
       },
       certificates: made.identity,
     };
@@ -138,13 +152,14 @@ class NodeSetup {
   async join(request: JoinRequest, signal: AbortSignal): Promise<JoinResponse> {
     const present = await this.dependencies.stateDirectory.loadIdentity();
     if (present !== undefined) return this.takeUp(present, request);
-    const addresses = resolveAddresses(request, this.dependencies.localAddresses());
+    const addresses = resolveAddressSettings(request, this.dependencies.localAddresses());
     const managerAddresses = request.managerAddresses.map(resolveManagerAddress);
     const { signer, stateDirectory, logger } = this.dependencies;
     const issued = await joinCluster({
       managerAddresses,
       token: request.token,
       hostname: this.dependencies.hostname,
+      machine: { networks: this.networksWith(addresses.advertiseAddress), joinKey: await stateDirectory.joinKey() },
       tokens: { parse: parseJoinToken, rootDigest },
       signer,
       deadlineMs: JOIN_DEADLINE_MS,
@@ -159,6 +174,7 @@ class NodeSetup {
         role: issued.role,
         managerAddresses: issued.managerAddresses.length > 0 ? issued.managerAddresses : managerAddresses,
         ...addresses,
+        ...(issued.reservedRange === undefined ? {} : { reservedRange: issued.reservedRange }),
       },
       certificates: issued.identity,
     };
@@ -187,6 +203,27 @@ class NodeSetup {
     await stateDirectory.leaveCluster();
     logger.warn('cluster-left', { nodeId, clusterId, role });
     return { nodeId, clusterId, role };
+  }
+
+  /** Only stores the address: each process of the machine follows what is stored. */
+  async setAddress({ address }: SetAddressRequest): Promise<SetAddressResponse> {
+    const { stateDirectory, localAddresses } = this.dependencies;
+    const settings = await stateDirectory.loadSettings();
+    if (settings === undefined) {
+      throw new RpcError('failed-precondition', 'Cannot set the address: this machine is not part of a cluster.');
+    }
+    const choice = parseAddressChoice(address, localAddresses());
+    if (typeof choice === 'string') throw new RpcError('invalid-argument', choice);
+    const overlap = findReservedOverlap(toReservedRanges(settings.reservedRange), [asNetwork(choice.host)]);
+    if (overlap !== undefined)
+      throw new RpcError('invalid-argument', `Cannot set the address: ${overlap}. Use another.`);
+    const { nodeId, role, advertiseAddress } = await stateDirectory.saveAddress(choice);
+    return { nodeId, role, advertiseAddress, translated: choice.isAddressTranslated === true };
+  }
+
+  /** Behind a NAT, the advertised address is not among the machine's. */
+  private networksWith(advertiseAddress: string): readonly NodeRoute[] {
+    return [...this.dependencies.machineNetworks(), asNetwork(hostOf(advertiseAddress))];
   }
 
   /** The machine has an identity: from its worker process, or from a join that was cut off after the certificate. */

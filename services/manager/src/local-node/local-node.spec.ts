@@ -45,6 +45,7 @@ async function createMachine(change: Partial<LocalNodeDependencies> = {}) {
     productVersion: '1.2.3',
     hostname: 'm1',
     localAddresses: () => [{ interfaceName: 'eth0', address: '127.0.0.1', prefixLength: 16 }],
+    machineNetworks: () => [],
     startCluster: async (state, firstChange) => {
       await store.propose(firstChange);
       const server = new RpcServer({ logger });
@@ -127,13 +128,30 @@ describe('init', () => {
     expect(await machine.stateDirectory.loadIdentity()).toBeDefined();
   });
 
-  it('runs once at a time', async () => {
+  it('that is repeated waits for the first, and makes no second cluster', async () => {
     const release = Promise.withResolvers<void>();
     const machine = await createMachine({ startCluster: () => release.promise });
     const first = machine.handlers.init(init, context);
-    await expect(machine.handlers.init(init, context)).rejects.toMatchObject({ code: 'failed-precondition' });
+    const second = machine.handlers.init(init, context);
     release.resolve();
-    await first;
+    await expect(second).rejects.toThrow(`already part of cluster ${(await first).clusterId}`);
+  });
+
+  it('refuses a machine in the reserved range, and names a range that works', async () => {
+    const machine = await createMachine({ machineNetworks: () => [{ destination: '10.198.0.2/32', device: 'eth0' }] });
+    await expect(machine.handlers.init(init, context)).rejects.toThrow(
+      /address 10.198.0.2 on eth0 overlaps 10.198.0.0\/16.*--reserved-range 10.200.0.0\/14/,
+    );
+    expect(await machine.stateDirectory.loadSettings()).toBeUndefined();
+    await machine.handlers.init({ ...init, reservedRange: '10.200.0.0/14' }, context);
+    expect(machine.store.view.cluster()?.reservedRange).toBe('10.200.0.0/14');
+    expect((await machine.stateDirectory.loadSettings())?.reservedRange).toBe('10.200.0.0/14');
+  });
+
+  it('stores nothing of the default range, so that older workers can join', async () => {
+    const machine = await createMachine();
+    await machine.handlers.init({ ...init, reservedRange: '10.196.0.0/14' }, context);
+    expect(machine.store.view.cluster()).not.toHaveProperty('reservedRange');
   });
 
   it('has the first node tell of its networks, before its worker can', async () => {

@@ -28,7 +28,12 @@ export class ClusterMembership {
   private readonly options: Omit<ClusterRuntimeOptions, 'state' | 'credentials'>;
   private readonly stop: AbortSignal;
   private present:
-    | { readonly runtime: ClusterRuntime; readonly end: AbortController; readonly running: Promise<void> }
+    | {
+        readonly runtime: ClusterRuntime;
+        readonly end: AbortController;
+        readonly running: Promise<void>;
+        readonly address: string;
+      }
     | undefined;
   private resuming: { readonly end: AbortController; readonly done: Promise<void> } | undefined;
   private readonly failed = Promise.withResolvers<void>();
@@ -43,6 +48,11 @@ export class ClusterMembership {
 
   get runtime(): ClusterRuntime | undefined {
     return this.present?.runtime;
+  }
+
+  /** The host:port that the runtime announces. */
+  get address(): string | undefined {
+    return this.present?.address;
   }
 
   /** Why the machine takes no part although it has an identity; empty when it does, or has none. */
@@ -131,7 +141,7 @@ export class ClusterMembership {
     const end = new AbortController();
     const signal = AbortSignal.any([this.stop, end.signal]);
     const running = runtime.run(signal);
-    this.present = { runtime, end, running };
+    this.present = { runtime, end, running, address: state.settings.advertiseAddress };
     running.catch((error: unknown) => {
       if (!signal.aborted) this.failed.reject(error);
     });

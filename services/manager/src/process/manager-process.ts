@@ -1,5 +1,6 @@
 import { RpcServer } from '@skep/adapter-grpc';
 import { LOCKED_MESSAGE, type NodeState, type StateDirectory } from '@skep/adapter-state-dir';
+import { systemAddresses, systemNetworks } from '@skep/adapter-system';
 import type { HealthMethods, LocalNodeMethods, RecoveryMethods } from '@skep/contracts';
 import type { Clock, Logger, Random, RpcHandlers, Signer } from '@skep/ports';
 import { authoriseWithoutStore } from '../api/access.ts';
@@ -11,8 +12,8 @@ import { toRpcError } from '../api/base/errors.ts';
 import { DashboardServer } from '../dashboard/dashboard-server.ts';
 import { Backend } from '../http/backend.ts';
 import { DockerServer } from '../http/docker-server.ts';
+import { AddressGuard } from '../local-node/address-guard.ts';
 import { createLocalNodeHandlers } from '../local-node/local-node-handlers.ts';
-import { systemAddresses } from '../local-node/system-addresses.ts';
 import { ELECTION_TIMEOUT_TICKS, HEARTBEAT_TICKS } from '../raft-node/limits.ts';
 import type { SnapshotSettings } from '../raft-node/options.ts';
 import type { ManagerMetrics } from '../telemetry/manager-metrics.ts';
@@ -76,6 +77,7 @@ export class ManagerProcess {
     const localNode = createLocalNodeHandlers({
       ...options,
       localAddresses: systemAddresses,
+      machineNetworks: systemNetworks,
       startCluster: (state, change) => membership.bootstrap(state, change),
       joinRaft: (state) => membership.resume(state),
       isServing: () => membership.runtime !== undefined,
@@ -151,6 +153,7 @@ export class ManagerProcess {
     }
     await this.local.listenUnix(socketPath);
     logger.info('local-api-listening', { socketPath });
+    const guarding = this.guardAddress().catch((error: unknown) => this.ended.reject(error));
     try {
       const state = isLocked ? undefined : await stateDirectory.loadIdentity();
       if (state?.settings.role === 'manager') await this.resume(state);
@@ -158,9 +161,23 @@ export class ManagerProcess {
       await this.membership.ended();
     } finally {
       this.stop.abort();
+      await guarding;
       await this.membership.ended().catch(() => undefined);
       await this.local.stop(STOP_GRACE_MS);
     }
+  }
+
+  private async guardAddress(): Promise<void> {
+    const guard = new AddressGuard({
+      ...this.options,
+      localAddresses: systemAddresses,
+      announced: () => this.membership.address,
+      restart: async (state) => {
+        await this.membership.halt('This manager is moving to a new address. Try again.');
+        if (!this.stop.signal.aborted) await this.resume(state);
+      },
+    });
+    await guard.run(this.stop.signal);
   }
 
   /** Does what the start of the process has left out. A failure ends the process, as it would have then. */

@@ -1,10 +1,10 @@
 import { isIP } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
 import type { NodeState } from '@skep/adapter-state-dir';
+import { systemAddresses } from '@skep/adapter-system';
 import type { Cluster } from '@skep/contracts';
 import { type Clock, type Logger, RpcError, type Runnable, type Signer } from '@skep/ports';
 import { chainOf, clientRootsOf, signingRootOf } from '../ca/trust.ts';
-import { systemAddresses } from '../local-node/system-addresses.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { TlsListener } from '../http/listener.ts';
 

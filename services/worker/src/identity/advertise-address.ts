@@ -1,8 +1,12 @@
 import { createSocket } from 'node:dgram';
+import { lookup } from 'node:dns/promises';
 import type { NetworkInterfaceInfo } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
 
 /** The cluster's port, where an address is given without one. */
 const CLUSTER_PORT = 2377;
+
+const LOOKUP_TIMEOUT_MS = 5_000;
 
 /** The host of host:port, or of a host alone. */
 export function hostOf(address: string): string {
@@ -49,4 +53,17 @@ export function ipv6AddressBeside(
   const device = Object.values(interfaces).find((infos) => infos?.some((info) => info.address === address));
   // An address that needs a scope is of use on one link only.
   return device?.find((info) => info.family === 'IPv6' && !info.internal && info.scopeid === 0)?.address;
+}
+
+/** The IPv4 address of a host name. Rejects when it has none, or the resolver is slow. */
+export async function lookUpIpv4(name: string, signal: AbortSignal): Promise<string> {
+  const over = new AbortController();
+  const timeout = delay(LOOKUP_TIMEOUT_MS, undefined, { signal: AbortSignal.any([signal, over.signal]) });
+  try {
+    const found = await Promise.race([lookup(name, 4), timeout]);
+    if (found === undefined) throw new Error(`no answer for ${name} within ${LOOKUP_TIMEOUT_MS} ms`);
+    return found.address;
+  } finally {
+    over.abort();
+  }
 }

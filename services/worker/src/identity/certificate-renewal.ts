@@ -32,7 +32,7 @@ export function renewalTime(validity: Validity, share: number): number {
 export interface CertificateRenewalDependencies {
   readonly credentials: NodeCredentials;
   readonly state: StateDirectory;
-  readonly managers: ManagerList;
+  readonly managers: Pick<ManagerList, 'all'>;
   readonly signer: Signer;
   readonly clock: Clock;
   readonly random: Random;

@@ -70,6 +70,8 @@ async function createMachine() {
     tokens: { parse: parseJoinToken, rootDigest },
     hostname: 'w1',
     advertiseAddress: '',
+    localAddresses: () => [{ interfaceName: 'eth0', address: '10.0.0.5' }],
+    machineNetworks: () => [],
     onMember: (member) => members.push(member),
     onManagers: (addresses) => managers.push(addresses),
     leaveAsManager: async (force) => {
@@ -117,8 +119,36 @@ describe('joining a cluster', () => {
     const { membership, members } = await createMachine();
     const request = joinRequest({ managerAddresses: [address], token });
     await membership.join(request, 10_000, signal);
+    membership.noteAnswered(token);
     await expect(membership.join(request, 10_000, signal)).rejects.toMatchObject({ code: 'failed-precondition' });
     expect(members.length).toBe(1);
+  });
+
+  it('can be repeated with the same token while it runs, and until its caller has had the answer', async () => {
+    const { address, token, callers } = await startAuthority();
+    const { membership, members } = await createMachine();
+    const request = joinRequest({ managerAddresses: [address], token });
+    const [first, second] = await Promise.all([1, 2].map(() => membership.join(request, 10_000, signal)));
+    expect([second, members.length, callers.length]).toEqual([first, 1, 1]);
+    await expect(membership.join({ ...request, token: `${token}x` }, 10_000, signal)).rejects.toThrow('already node');
+  });
+
+  it('leaves an address that can be set later, but not to a reserved one', async () => {
+    const { address, token } = await startAuthority();
+    const { membership, state } = await createMachine();
+    await expect(membership.setAddress('eth0')).rejects.toThrow('not part of a cluster');
+    await membership.join(
+      joinRequest({ managerAddresses: [address], token, advertiseAddress: '203.0.113.5' }),
+      10_000,
+      signal,
+    );
+    await expect(membership.setAddress('10.198.0.4')).rejects.toThrow('overlaps 10.198.0.0/16');
+    expect(await state.loadSettings()).toMatchObject({
+      advertiseAddress: '203.0.113.5:2377',
+      isAddressTranslated: true,
+    });
+    expect(await membership.setAddress('eth0')).toMatchObject({ advertiseAddress: '10.0.0.5:2377', translated: false });
+    expect(await state.loadSettings()).toMatchObject({ addressInterface: 'eth0' });
   });
 
   it('needs a token, unless another process of the machine has an identity by now', async () => {

@@ -2,13 +2,17 @@ import { isIPv4 } from 'node:net';
 import { findCluster, joinCluster, NodeCredentials, type TokenReader } from '@skep/adapter-grpc';
 import {
   type FormerNode,
+  type InterfaceAddress,
   isLockedError,
   LOCKED_MESSAGE,
   type NodeSettings,
   type NodeState,
+  originOf,
+  parseAddressChoice,
   type StateDirectory,
 } from '@skep/adapter-state-dir';
-import type { JoinRequest, NodeRole } from '@skep/contracts';
+import type { JoinRequest, NodeRole, NodeRoute, SetAddressResponse } from '@skep/contracts';
+import { asNetwork, findReservedOverlap, toReservedRanges } from '@skep/objects';
 import { RpcError, type Signer } from '@skep/ports';
 import { hostOf, portOf, sourceAddressTowards, withPort } from './advertise-address.ts';
 
@@ -20,6 +24,9 @@ export interface MembershipDependencies {
   readonly hostname: string;
   /** What the operator set when the process was started; empty when nothing. */
   readonly advertiseAddress: string;
+  /** The machine's IPv4 addresses, and those with its routes, now. */
+  readonly localAddresses: () => readonly InterfaceAddress[];
+  readonly machineNetworks: () => readonly NodeRoute[];
   /** Called when the node has an identity: at the start or after a join. */
   readonly onMember: (member: NodeState) => void;
   /** Called when the managers of the node's cluster are to be looked for at other addresses. */
@@ -44,6 +51,10 @@ export class Membership {
   private member: NodeState | undefined;
   private lockedNode: NodeSettings | undefined;
   private isBusy = false;
+  /** Settles when the latest join has ended. */
+  private lastJoin: Promise<unknown> = Promise.resolve();
+  /** The token of the join that made this machine a node, while its caller has not had the answer. */
+  private unansweredToken: string | undefined;
 
   constructor(parts: MembershipDependencies) {
     this.parts = parts;
@@ -88,8 +99,41 @@ export class Membership {
    * needs no token. Rejects with JoinError, or RpcError when the node belongs to a cluster already.
    */
   async join(request: JoinRequest, deadlineMs: number, signal: AbortSignal): Promise<NodeState> {
+    // A join that is repeated waits for the one whose caller has gone.
+    const joining = this.lastJoin.then(() => this.joinOnce(request, deadlineMs, signal));
+    this.lastJoin = joining.catch(() => undefined);
+    return await joining;
+  }
+
+  /** The caller of a join with this token has the answer. Until then, the join can be repeated. */
+  noteAnswered(token: string): void {
+    if (token === this.unansweredToken) this.unansweredToken = undefined;
+  }
+
+  /** Only stores the address: each process of the machine follows what is stored. Rejects with RpcError. */
+  async setAddress(address: string): Promise<SetAddressResponse> {
+    const { state, localAddresses, advertiseAddress: fixed } = this.parts;
+    const cannot = 'Cannot set the address';
+    const settings = await state.loadSettings();
+    if (settings === undefined) {
+      throw new RpcError('failed-precondition', `${cannot}: this machine is not part of a cluster.`);
+    }
+    const choice = parseAddressChoice(address, localAddresses());
+    if (typeof choice === 'string') throw new RpcError('invalid-argument', choice);
+    if (fixed !== '' && fixed !== address) {
+      const remedy = 'Change or remove that setting (SKEP_ADVERTISE_ADDRESS), and restart the worker.';
+      throw new RpcError('failed-precondition', `${cannot}: the worker has --advertise-address ${fixed}. ${remedy}`);
+    }
+    const overlap = findReservedOverlap(toReservedRanges(settings.reservedRange), [asNetwork(choice.host)]);
+    if (overlap !== undefined) throw new RpcError('invalid-argument', `${cannot}: ${overlap}. Use another.`);
+    const { nodeId, role, advertiseAddress } = await state.saveAddress(choice);
+    return { nodeId, role, advertiseAddress, translated: choice.isAddressTranslated === true };
+  }
+
+  private async joinOnce(request: JoinRequest, deadlineMs: number, signal: AbortSignal): Promise<NodeState> {
     const { member } = this;
-    if (member !== undefined && request.token !== '') throw alreadyMember(member);
+    const isNewWish = request.token !== '' && request.token !== this.unansweredToken;
+    if (member !== undefined && isNewWish) throw alreadyMember(member);
     if (member !== undefined) return member;
     return await this.exclusively(async () => {
       const isKnown = (await this.parts.state.loadSettings()) !== undefined;
@@ -139,6 +183,7 @@ export class Membership {
       if (settings?.role === 'manager') await leaveAsManager(force);
       await state.leaveCluster();
       this.member = undefined;
+      this.unansweredToken = undefined;
       this.lockedNode = undefined;
       await this.clear();
       return { nodeId: former.nodeId, clusterId: former.clusterId, role: settings?.role ?? 'worker' };
@@ -182,17 +227,19 @@ export class Membership {
   private async joinWithToken(request: JoinRequest, deadlineMs: number, signal: AbortSignal): Promise<NodeState> {
     const { state, signer, tokens } = this.parts;
     const { managerAddresses, token } = request;
+    const given = this.parts.advertiseAddress || request.advertiseAddress || listenHost(request.listenAddress);
+    const networks = [...this.parts.machineNetworks(), ...(given === '' ? [] : [asNetwork(hostOf(given))])];
     const issued = await joinCluster({
       managerAddresses,
       token,
       hostname: this.parts.hostname,
+      machine: { networks, joinKey: await state.joinKey() },
       tokens,
       signer,
       deadlineMs,
       signal,
     });
     const known = issued.managerAddresses.length > 0 ? issued.managerAddresses : managerAddresses;
-    const given = this.parts.advertiseAddress || request.advertiseAddress || listenHost(request.listenAddress);
     const advertiseAddress = given === '' ? await sourceAddressTowards(known[0] ?? '') : given;
     const member: NodeState = {
       settings: {
@@ -201,11 +248,14 @@ export class Membership {
         role: issued.role,
         managerAddresses: known,
         advertiseAddress: withPort(advertiseAddress, portOf(request.listenAddress)),
+        ...originOf(hostOf(advertiseAddress), given === '', this.parts.localAddresses()),
         listenAddress: request.listenAddress,
+        ...(issued.reservedRange === undefined ? {} : { reservedRange: issued.reservedRange }),
       },
       certificates: issued.identity,
     };
     await state.saveIdentity(member);
+    this.unansweredToken = token;
     this.begin(member);
     return member;
   }

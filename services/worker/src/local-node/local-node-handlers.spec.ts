@@ -33,6 +33,8 @@ async function startLocal() {
     tokens,
     hostname: 'w1',
     advertiseAddress: '',
+    localAddresses: () => [],
+    machineNetworks: () => [],
     onMember: () => {},
     onManagers: () => {},
     leaveAsManager: async () => {},

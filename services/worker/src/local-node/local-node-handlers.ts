@@ -1,9 +1,9 @@
 import { JoinError } from '@skep/adapter-grpc';
-import { isLockedError, type NodeState } from '@skep/adapter-state-dir';
+import { isLockedError, type NodeSettings, type NodeState } from '@skep/adapter-state-dir';
 import type { JoinRequest, LocalNodeMethods } from '@skep/contracts';
 import { type CallContext, RpcError, type RpcErrorCode, type RpcHandlers } from '@skep/ports';
 import { findMachineProblems } from '../doctor/machine-check.ts';
-import { portOf, withPort } from '../identity/advertise-address.ts';
+import { hostOf, portOf, withPort } from '../identity/advertise-address.ts';
 import type { Membership } from '../identity/membership.ts';
 import { VERSION } from '../version.ts';
 import type { MachineSetup } from './machine-setup.ts';
@@ -31,9 +31,13 @@ export function createLocalNodeHandlers(membership: Membership, setup: MachineSe
     },
     join: async (request, context) => {
       const joining = membership.join(checkJoin(request), remainingMs(context, JOIN_DEADLINE_MS), context.signal);
-      const { nodeId, clusterId, role } = (await withStatus(joining)).settings;
-      return { nodeId, clusterId, role, ...(await setup.afterJoin(role, request.token !== '')) };
+      const { settings } = await withStatus(joining);
+      const { nodeId, clusterId, role } = settings;
+      const outcome = await setup.afterJoin(role, request.token !== '');
+      if (!context.signal.aborted) membership.noteAnswered(request.token);
+      return { nodeId, clusterId, role, ...outcome, warnings: [...addressWarnings(settings), ...outcome.warnings] };
     },
+    setAddress: ({ address }) => membership.setAddress(address),
     startManager: async () => {
       const settings = membership.current?.settings ?? membership.locked;
       if (settings !== undefined) {
@@ -70,6 +74,15 @@ export function createLocalNodeHandlers(membership: Membership, setup: MachineSe
       };
     },
   };
+}
+
+/** A mistyped address looks the same as one behind a NAT. */
+function addressWarnings({ isAddressTranslated, advertiseAddress }: NodeSettings): readonly string[] {
+  if (isAddressTranslated !== true) return [];
+  return [
+    `No interface has the address ${hostOf(advertiseAddress)}, so this node expects a 1:1 NAT to translate it. ` +
+      'If that is wrong, run "swarmctl set-address ADDRESS".',
+  ];
 }
 
 async function refuseAsWorker(): Promise<never> {

@@ -8,15 +8,14 @@ import { accept } from '../../spec/flag-reader.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { setAutolock } from './cluster-autolock.ts';
-
-/** Making the first certificates and the first entries of the log. */
-const INIT_DEADLINE_MS = 60_000;
+import { initOrResume } from './init-or-resume.ts';
 
 interface InitFlags {
   readonly advertiseAddr?: string;
   readonly listenAddr?: string;
   readonly autolock?: boolean;
   readonly addressPool?: readonly string[];
+  readonly reservedRange?: string;
   readonly subnetSize?: string;
   readonly defaultAddrPool?: readonly string[];
   readonly defaultAddrPoolMaskLength?: string;
@@ -39,6 +38,10 @@ export function addInit(program: Command, terminal: Terminal): void {
         'Address pool for network subnets (default 10.64.0.0/10, and a random fd00::/8 prefix for IPv6)',
       ),
     )
+    .option(
+      '--reserved-range <cidr>',
+      'Private /14 that nodes use internally; cannot change later (default 10.196.0.0/14)',
+    )
     .addOption(repeatable('--default-addr-pool <cidr>', 'Docker-compatible alias for --address-pool').hideHelp())
     .addOption(
       new Option('--default-addr-pool-mask-length <bits>', 'Docker-compatible alias for --subnet-size').hideHelp(),
@@ -53,6 +56,7 @@ export function addInit(program: Command, terminal: Terminal): void {
 Examples:
   swarmctl init
   swarmctl init --advertise-addr 192.168.1.10
+  swarmctl init --reserved-range 10.200.0.0/14
   swarmctl init --advertise-addr 192.168.1.10:2377 --address-pool 10.200.0.0/16 --subnet-size 24`,
   );
   command.action(async (flags: InitFlags) => {
@@ -62,16 +66,18 @@ Examples:
     await mustBeAbleToRunTasks(address);
     await startLocalManager(address);
     await withConnection(address, async (connection) => {
-      const made = await connection.localNode.init(
-        {
-          advertiseAddress: flags.advertiseAddr ?? '',
-          listenAddress: flags.listenAddr ?? '',
-          addressPools: [...(flags.addressPool ?? []), ...(flags.defaultAddrPool ?? [])],
-          subnetPrefixLength,
-        },
-        { deadlineMs: INIT_DEADLINE_MS },
+      const made = await initOrResume(connection, {
+        advertiseAddress: flags.advertiseAddr ?? '',
+        listenAddress: flags.listenAddr ?? '',
+        addressPools: [...(flags.addressPool ?? []), ...(flags.defaultAddrPool ?? [])],
+        subnetPrefixLength,
+        ...(flags.reservedRange === undefined ? {} : { reservedRange: flags.reservedRange }),
+      });
+      const resumed = `An earlier command made node ${made.nodeId} a manager. Its settings stay as they are.`;
+      printLine(
+        terminal.out,
+        made.isResumed ? resumed : `Node ${made.nodeId} is now the first manager of a new cluster.`,
       );
-      printLine(terminal.out, `Node ${made.nodeId} is now the first manager of a new cluster.`);
       printLine(terminal.out);
       printLine(terminal.out, 'To add a worker, run this command on it:');
       printLine(terminal.out);
