@@ -1,3 +1,4 @@
+import { DEFAULT_RESERVED_RANGES } from '@skep/objects';
 import type { FilterTable } from '@skep/ports';
 import { renderEncryptionTable } from '../encryption/render-encryption-table.ts';
 import { renderContainerTimeouts, renderHostTimeouts } from '../filter/attempt-timeout.ts';
@@ -12,7 +13,7 @@ import { bridgeName, ISOLATION_TABLE, VIRTUAL_ADDRESS_TABLE } from '../model/dat
 import { plainGateway } from '../model/gateways.ts';
 
 const VXLAN_PORT = 7789;
-const GATEWAY = plainGateway('192.0.2.0/24');
+const GATEWAY = plainGateway({ ...DEFAULT_RESERVED_RANGES, gateway: '192.0.2.0/24' });
 const OVERLAY_BRIDGE = bridgeName('sample');
 
 /** Tables that the worker's own renderers make for an imaginary node, to try on a real kernel. */

@@ -166,7 +166,7 @@ export class FilterPlane {
   async reconcileContainers(pass: FilterPass, signal: AbortSignal): Promise<void> {
     const running = this.containers.running();
     this.filter.keepNamespaces(new Set(running.map((container) => container.namespace)));
-    await this.attempts.reconcileHost(gatewaysFor(pass.state, pass.facts.gatewaySubnet), pass.checksDrift, signal);
+    await this.attempts.reconcileHost(gatewaysFor(pass.state, pass.facts.ranges), pass.checksDrift, signal);
     await this.macs.reconcile(renderMacTable(running, pass.state.networks), pass.checksDrift, signal);
     const stale = staleInNetworks(pass.before, pass.state);
     const failures = await inParallel(running, CONTAINERS_AT_ONCE, (container) =>
