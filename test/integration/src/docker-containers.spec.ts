@@ -242,6 +242,8 @@ describe.skipIf(DOCKER === undefined)('standalone containers on the pool', () =>
     expect(await docker('inspect -f {{.State.Status}} stays')).toBe('created');
     await w3.kill();
     await pool.cluster.mustSwarmctl(['node', 'rm', '--force', 'w3']);
+    expect((await attempt(`create -v far:/f ${IMAGE}`)).stderr).toContain('"far" is on node w3, which has left');
+    await pool.cluster.mustSwarmctl(['volume', 'release', 'far']);
     await eventually(() => docker(`create --name stays -v far:/f ${IMAGE}`), WAIT);
   });
 });
