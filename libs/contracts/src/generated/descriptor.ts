@@ -6085,6 +6085,11 @@ export const descriptor = {
          "oneof": [
           "warning"
          ]
+        },
+        "_causedByNode": {
+         "oneof": [
+          "causedByNode"
+         ]
         }
        },
        "fields": {
@@ -6147,6 +6152,13 @@ export const descriptor = {
         "prepull": {
          "type": "PrepullStatus",
          "id": 12
+        },
+        "causedByNode": {
+         "type": "bool",
+         "id": 13,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -6587,6 +6599,11 @@ export const descriptor = {
          "oneof": [
           "reservedRange"
          ]
+        },
+        "_plannedStop": {
+         "oneof": [
+          "plannedStop"
+         ]
         }
        },
        "fields": {
@@ -6704,7 +6721,21 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "plannedStop": {
+         "type": "PlannedStop",
+         "id": 250,
+         "options": {
+          "proto3_optional": true
+         }
         }
+       }
+      },
+      "PlannedStop": {
+       "values": {
+        "PLANNED_STOP_UNSPECIFIED": 0,
+        "PLANNED_STOP_WORKER": 1,
+        "PLANNED_STOP_MACHINE": 2
        }
       },
       "NodeFaults": {
@@ -9982,6 +10013,11 @@ export const descriptor = {
          "oneof": [
           "asOfIndex"
          ]
+        },
+        "_patienceMs": {
+         "oneof": [
+          "patienceMs"
+         ]
         }
        },
        "fields": {
@@ -9992,6 +10028,13 @@ export const descriptor = {
         "asOfIndex": {
          "type": "uint64",
          "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "patienceMs": {
+         "type": "int64",
+         "id": 3,
          "options": {
           "proto3_optional": true
          }
@@ -10022,6 +10065,11 @@ export const descriptor = {
         "_usagePeriodMs": {
          "oneof": [
           "usagePeriodMs"
+         ]
+        },
+        "_plannedStop": {
+         "oneof": [
+          "plannedStop"
          ]
         }
        },
@@ -10086,6 +10134,13 @@ export const descriptor = {
         "knownVolumes": {
          "type": "KnownVolumes",
          "id": 320
+        },
+        "plannedStop": {
+         "type": "PlannedStop",
+         "id": 330,
+         "options": {
+          "proto3_optional": true
+         }
         },
         "credentialsByRegistry": {
          "type": "CredentialsByRegistry",

@@ -5,7 +5,7 @@ import type { OpenTunnel } from './engines.ts';
 import type { ResolveImageResponse } from './images.ts';
 import type { Task } from './objects.ts';
 import type { OptionalPrograms } from './programs.ts';
-import type { AddressBlock, ContainerAttachment, EndpointMode, ImageCollection, Ipv6Subnet, LogDriver, NetworkFinding, NodeDescription, NodeEncryption, NodeRole, PortProtocol, ProxyProtocol, RegistryCredentials, SessionAffinity, SystemSummary, TaskStatus, VolumeOptions } from './types.ts';
+import type { AddressBlock, ContainerAttachment, EndpointMode, ImageCollection, Ipv6Subnet, LogDriver, NetworkFinding, NodeDescription, NodeEncryption, NodeRole, PlannedStop, PortProtocol, ProxyProtocol, RegistryCredentials, SessionAffinity, SystemSummary, TaskStatus, VolumeOptions } from './types.ts';
 import type { NodeVolumes, VolumeOrder, VolumeOrderResult } from './volumes.ts';
 
 /** Serves workers' sessions. */
@@ -172,6 +172,8 @@ export interface HeartbeatAcknowledgement {
   readonly heartbeatPeriodMs: number;
   /** The node's assignments are up to date as of this log index. Unset while changes are in flight. */
   readonly asOfIndex?: number;
+  /** How long beyond the heartbeat period the worker waits for a silent leader before it looks for another. Default: 3 s. */
+  readonly patienceMs?: number;
 }
 
 export interface ManagersChanged {
@@ -211,6 +213,8 @@ export interface NodeDirectives {
   readonly prepulls?: PrepullOrders;
   /** What the cluster knows about the local volumes of tasks still to be prepared on this node. Unset if nothing. */
   readonly knownVolumes?: KnownVolumes;
+  /** Confirms that the `planned_stop` of the node's description is stored. */
+  readonly plannedStop?: PlannedStop;
   /**
    * Credentials of services for which the node may pull from several registries. They are not in `credentials`,
    * because an older worker sends those to any registry that the service's images name.

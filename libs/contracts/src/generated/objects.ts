@@ -222,7 +222,8 @@ export interface Task {
   readonly jobIteration?: number;
   /**
    * Why the task cannot start yet: "crash-loop" or "dependency", a colon, and a human-readable sentence. On an ended
-   * task, why it has no replacement yet. Unset if it waits only for preparation, its predecessor or a node.
+   * task, why it has no replacement: one of those, or "max-attempts". Unset if it waits only for preparation, its
+   * predecessor or a node.
    */
   readonly holdReason?: string;
   /** Set if the task replaces one that exited by itself. */

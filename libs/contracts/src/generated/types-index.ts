@@ -606,6 +606,7 @@ export type {
   PlacementPreference,
   PlacementReason,
   PlacementStrategy,
+  PlannedStop,
   Platform,
   PortConfig,
   PortProtocol,

@@ -110,6 +110,11 @@ export interface TaskStatus {
   readonly warning?: string;
   /** The pull of the image that is to replace this task's. Set on at most one task of the service on each node. */
   readonly prepull?: PrepullStatus;
+  /**
+   * Whether the task failed or was rejected because of its node: the machine or its engine restarted, the container
+   * was stopped outside Skep, or the node could not prepare it. Such an end does not count towards `max_attempts`.
+   */
+  readonly causedByNode?: boolean;
 }
 
 /** A node's report on a PrepullOrder. */
@@ -337,7 +342,16 @@ export interface NodeDescription {
   readonly prepullsImages?: boolean;
   /** The reserved range that the worker uses. It must be the cluster's. Unset for the default. */
   readonly reservedRange?: string;
+  /** Set by a worker that is about to exit, and kept until it registers again. */
+  readonly plannedStop?: PlannedStop;
 }
+
+/** Why a worker exits. */
+export type PlannedStop =
+  /** Only the worker stops. Its containers keep running, and the node has two minutes to return. */
+  | 'worker'
+  /** The machine is shutting down. Its tasks leave load balancing and are replaced. */
+  | 'machine';
 
 export interface NodeFaults {
   readonly items: readonly NodeFault[];

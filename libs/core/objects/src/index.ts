@@ -283,3 +283,4 @@ export {
   toVolumeSnapshots,
   volumeTags,
 } from './backups/volume-snapshots.ts';
+export { blockingFaultOf, isShuttingDown } from './node-condition.ts';

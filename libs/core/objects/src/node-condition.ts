@@ -1,0 +1,14 @@
+import type { Node } from '@skep/contracts';
+
+/** Whether the node's worker has announced that the machine is shutting down, and has not registered since. */
+export function isShuttingDown({ description }: Node): boolean {
+  return description?.plannedStop === 'machine';
+}
+
+/** The kind of fault that keeps tasks off a node with a session; what any other node last said may be out of date. */
+export function blockingFaultOf({ status, description }: Node): string | undefined {
+  if (status.state !== 'ready') return undefined;
+  if (description?.plannedStop !== undefined) return 'stopping';
+  if (description?.engine.problem !== undefined) return 'engine down';
+  return description?.faults?.items.find(({ blocksTasks }) => blocksTasks)?.kind;
+}
