@@ -14,6 +14,7 @@ import { buildClient } from './client.ts';
 import { type ChannelCredentials, channelCredentials, MANAGER_SERVER_NAME, NodeCredentials } from './credentials.ts';
 import {
   CONNECT_TIMEOUT_MS,
+  FAST_KEEPALIVE_TIMEOUT_MS,
   KEEPALIVE_PERIOD_MS,
   KEEPALIVE_TIMEOUT_MS,
   MESSAGE_SIZE_BYTES_MAX,
@@ -48,6 +49,8 @@ export interface RpcChannelOptions {
    * does. False: each has its own, as in programs that know nothing of calls.proto.
    */
   readonly pipelined?: boolean;
+  /** Default false. True: a peer that stalls for two seconds loses the connection, with all calls on it. */
+  readonly failsFast?: boolean;
 }
 
 /** One connection to one address, made again when it is lost. Calls of all services share it. */
@@ -316,7 +319,7 @@ function linkOptions(options: RpcChannelOptions): ChannelOptions {
     'grpc.max_receive_message_length': messageSizeBytesMax,
     'grpc.max_send_message_length': messageSizeBytesMax,
     'grpc.keepalive_time_ms': KEEPALIVE_PERIOD_MS,
-    'grpc.keepalive_timeout_ms': KEEPALIVE_TIMEOUT_MS,
+    'grpc.keepalive_timeout_ms': options.failsFast === true ? FAST_KEEPALIVE_TIMEOUT_MS : KEEPALIVE_TIMEOUT_MS,
     'grpc.keepalive_permit_without_calls': 1,
     'grpc.initial_reconnect_backoff_ms': RECONNECT_BACKOFF_MS_MIN,
     'grpc.max_reconnect_backoff_ms': RECONNECT_BACKOFF_MS_MAX,

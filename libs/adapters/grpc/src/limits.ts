@@ -2,12 +2,14 @@
 export const MESSAGE_SIZE_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * A peer whose machine vanished closes nothing; only an unanswered ping shows it. Period plus timeout stay below what
- * promises are made of: a dead node's tasks run elsewhere within 10 s. A killed process is noticed at once, by the
- * kernel closing its connections.
+ * A peer whose machine vanished closes nothing; only an unanswered ping shows it. The timeout is long enough for a
+ * stalled machine to keep its streams. Sessions notice a silent peer sooner, by their heartbeats. A killed process is
+ * noticed at once, by the kernel closing its connections.
  */
 export const KEEPALIVE_PERIOD_MS = 2_000;
-export const KEEPALIVE_TIMEOUT_MS = 2_000;
+export const KEEPALIVE_TIMEOUT_MS = 20_000;
+/** Between managers, where a failover waits for a dead connection to be replaced. */
+export const FAST_KEEPALIVE_TIMEOUT_MS = 2_000;
 
 export const RECONNECT_BACKOFF_MS_MIN = 100;
 /** Short, because a manager that restarts must be found again within an election. */

@@ -22,7 +22,7 @@ export class LeaderLink {
     if (role === 'leader' || leaderAddress === '') return undefined;
     if (this.channel?.address !== leaderAddress) {
       this.channel?.close();
-      this.channel = new RpcChannel({ address: leaderAddress, credentials: this.credentials });
+      this.channel = new RpcChannel({ address: leaderAddress, credentials: this.credentials, failsFast: true });
     }
     return this.channel.client<Methods>(serviceName);
   }

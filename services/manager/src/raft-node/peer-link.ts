@@ -55,7 +55,7 @@ export class PeerLink {
   constructor(options: PeerLinkOptions) {
     this.options = options;
     this.address = options.address;
-    this.channel = new RpcChannel({ address: options.address, credentials: options.credentials });
+    this.channel = new RpcChannel({ address: options.address, credentials: options.credentials, failsFast: true });
     this.client = this.channel.client<RaftMethods>('Raft');
     this.channel.onStateChange((state) => {
       if (state === 'ready') this.connected();
