@@ -8,6 +8,8 @@ export interface ExitDetails {
   readonly isUnheard?: boolean;
   /** Somebody has told it to. */
   readonly isTold?: boolean;
+  /** The number of the signal that it was told by. Default: SIGTERM's. */
+  readonly signal?: string;
 }
 
 /** A container of the engine in memory. */

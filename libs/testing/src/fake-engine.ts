@@ -99,7 +99,7 @@ export class FakeEngine implements ContainerEngine {
   /** The container's process ends by itself. */
   exit(name: string, exitCode: number, more: ExitDetails = {}): void {
     const container = this.mustFind(name);
-    if (more.isTold === true) this.tell('kill', container);
+    if (more.isTold === true) this.tell('kill', container, { signal: more.signal ?? '15' });
     this.end(container, exitCode, more);
   }
 
@@ -406,9 +406,10 @@ export class FakeEngine implements ContainerEngine {
     this.tell('destroy', container);
   }
 
-  private tell(action: EngineEvent['action'], container: FakeContainer): void {
+  private tell(action: EngineEvent['action'], container: FakeContainer, attributes: Record<string, string> = {}): void {
     this.lastNano += 1n;
-    const { id, labels } = container.inspection;
+    const { id } = container.inspection;
+    const labels = { ...container.inspection.labels, ...attributes };
     for (const listener of this.listeners) {
       if (labels[listener.label] === undefined) continue;
       const end = action === 'die' ? { exitCode: container.inspection.exitCode } : {};

@@ -91,6 +91,8 @@ export class World {
   executor: TaskExecutor | undefined;
   readonly reported = new Map<string, string[]>();
   readonly pulled: number[] = [];
+  /** The tasks whose end was put down to the node. */
+  readonly causedByNode = new Set<string>();
   /** What the kernel says of containers' processes while the engine is away. */
   haveProcesses = true;
   bootedAtMs = 0;
@@ -184,6 +186,7 @@ export class World {
     await this.reporter.flush(async (updates) => {
       for (const { taskId, status } of updates) {
         if (status.pulledBytes !== undefined) this.pulled.push(status.pulledBytes);
+        if (status.causedByNode === true) this.causedByNode.add(taskId);
         const known = this.reported.get(taskId) ?? [];
         this.reported.set(taskId, known);
         const line = status.error === '' ? status.state : `${status.state}: ${status.error}`;

@@ -20,6 +20,8 @@ export interface ContainerFacts {
   readonly attached: boolean;
   /** It has ended because somebody stopped it, or its engine or machine went down: exit code 0 then says nothing. */
   readonly wasStopped: boolean;
+  /** It ended with its machine or engine, or was asked to stop from outside: no fault of the task. */
+  readonly wasInterrupted?: boolean;
 }
 
 /** Where a container stands, as far as the next step depends on it. */

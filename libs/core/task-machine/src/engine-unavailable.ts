@@ -46,7 +46,7 @@ export function judgeWithoutEngine(task: TaskInProgress, facts: EngineUnavailabl
   const mayStillSay = facts.isJob || facts.problem !== undefined;
   if (facts.process === 'ended' && (!mayStillSay || isGraceOver)) {
     const error = 'task: its process exited while the container engine was unavailable';
-    return moveTo(status, { state: 'failed', message: 'ended', error, nowMs });
+    return moveTo(status, { state: 'failed', message: 'ended', error, nowMs, causedByNode: true });
   }
   if (!isGraceOver || (hasBegun && facts.isSingle)) return status;
   const grace = `${ENGINE_GRACE_MS / 1000} s`;
@@ -55,5 +55,5 @@ export function judgeWithoutEngine(task: TaskInProgress, facts: EngineUnavailabl
       ? `the container engine has been unavailable for ${grace}`
       : `the container engine could not inspect the container for ${grace}: ${facts.problem}`;
   const message = hasBegun ? 'could not be started' : 'could not be prepared';
-  return moveTo(status, { state: hasBegun ? 'failed' : 'rejected', message, error, nowMs });
+  return moveTo(status, { state: hasBegun ? 'failed' : 'rejected', message, error, nowMs, causedByNode: true });
 }

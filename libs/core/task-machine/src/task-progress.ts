@@ -16,7 +16,8 @@ export type StepOutcome =
       readonly kind: 'failed';
       readonly step: TaskStep;
       readonly error: string;
-      readonly retry: 'temporary' | 'terminal';
+      /** `elsewhere`: this node gives up, and another may succeed. */
+      readonly retry: 'temporary' | 'terminal' | 'elsewhere';
     };
 
 /** A task as it is moved along. */
@@ -124,17 +125,19 @@ function lostOrNotYet(task: TaskInProgress, container: ContainerFacts | undefine
 
 function ended(status: TaskStatus, container: ContainerFacts, nowMs: number): TaskStatus {
   const seen = containerStatus(container);
-  const endedWell = container.exitCode === 0 && container.error === '' && !container.oomKilled;
+  // `oomKilled` is also set when only a child process was killed.
+  const endedWell = container.exitCode === 0 && container.error === '';
+  const causedByNode = container.wasInterrupted === true;
   if (endedWell && container.wasStopped) {
     const error = 'task: its container was stopped outside Skep';
-    return moveTo(status, { state: 'failed', message: 'ended', error, nowMs, container: seen });
+    return moveTo(status, { state: 'failed', message: 'ended', error, nowMs, container: seen, causedByNode });
   }
   if (endedWell) {
     return moveTo(status, { state: 'complete', message: 'finished', error: '', nowMs, container: seen });
   }
   const reasons = [container.oomKilled ? 'out of memory' : '', container.error].filter((reason) => reason !== '');
   const error = [`task: non-zero exit (${container.exitCode})`, ...reasons].join(': ');
-  return moveTo(status, { state: 'failed', message: 'ended', error, nowMs, container: seen });
+  return moveTo(status, { state: 'failed', message: 'ended', error, nowMs, container: seen, causedByNode });
 }
 
 function afterStop(task: TaskInProgress, stop: Extract<StepOutcome, { kind: 'stopped' }>, nowMs: number): TaskStatus {
@@ -174,7 +177,8 @@ function afterFailure(
   }
   const begun = hasBegunToStart({ desired: task.desired, observed: status.state });
   const message = step === 'prepare' ? 'could not be prepared' : 'could not be started';
-  return moveTo(status, { state: begun ? 'failed' : 'rejected', message, error, nowMs });
+  const causedByNode = failure.retry === 'elsewhere';
+  return moveTo(status, { state: begun ? 'failed' : 'rejected', message, error, nowMs, causedByNode });
 }
 
 /** What changes about a status. */
@@ -185,6 +189,7 @@ export interface Move {
   readonly nowMs: number;
   readonly container?: ContainerStatus;
   readonly hostPorts?: readonly PortConfig[];
+  readonly causedByNode?: boolean;
 }
 
 /** The status after a change; the same object when nothing is new. */
@@ -208,6 +213,7 @@ export function moveTo(status: TaskStatus, move: Move): TaskStatus {
     ...(hostPorts === undefined ? {} : { hostPorts }),
     ...(status.warning === undefined ? {} : { warning: status.warning }),
     ...(status.prepull === undefined ? {} : { prepull: status.prepull }),
+    ...(move.causedByNode === true ? { causedByNode: true } : {}),
   };
 }
 

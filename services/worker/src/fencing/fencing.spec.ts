@@ -48,6 +48,9 @@ class Machine {
   savedTasks: readonly Task[] = [];
   /** Sent to containers' processes without the engine. */
   readonly signals: string[] = [];
+  maySignal = true;
+  /** Warnings and errors about fencing. */
+  readonly logged: string[] = [];
   savedContact: BootMoment | undefined;
   contact = this.newContact();
   reporter = new Reporter();
@@ -60,6 +63,7 @@ class Machine {
     this.contact = this.newContact();
     this.reporter = new Reporter();
     const { contact, clock } = this;
+    const log = (event: string): void => void (event.includes('fenc') && this.logged.push(event));
     const tasks = new TaskExecutor({
       engine: this.engine,
       network,
@@ -83,11 +87,12 @@ class Machine {
       hasProcess: async () => !this.signals.includes('SIGKILL'),
       bootedAtMs: () => 0,
       signalProcess: async (_container, signal) => {
+        if (!this.maySignal) throw new Error('kill EPERM');
         this.signals.push(signal);
       },
       onEngineReach: () => {},
       clock,
-      logger: silent,
+      logger: { ...silent, warn: log, error: log },
     });
     const file = {
       load: async () => this.savedContact,
@@ -172,6 +177,17 @@ describe('a node that is cut off from all managers', () => {
     expect([machine.signals, await machine.states()]).toEqual([[''], ['running', 'running']]);
     await machine.clock.advance(10_000);
     expect([machine.signals, (await machine.states())[0]]).toEqual([['', 'SIGKILL'], 'shutdown']);
+  });
+
+  it('reports a signal that fails, repeats it, and logs success only once the task has stopped', async () => {
+    const machine = await aMachine();
+    machine.engine.becomeUnavailable();
+    machine.maySignal = false;
+    await machine.clock.advance(LIMIT_MS + 20_000);
+    expect([machine.logged, (await machine.states())[0]]).toEqual([['task-fencing', 'task-not-fenced'], 'running']);
+    machine.maySignal = true;
+    await machine.clock.advance(3_000);
+    expect([machine.logged.at(-1), (await machine.states())[0]]).toEqual(['task-fenced', 'shutdown']);
   });
 
   it('stops nothing while managers are heard', async () => {

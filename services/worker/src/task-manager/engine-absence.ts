@@ -1,10 +1,11 @@
 import type { ContainerStatus, Task, TaskStatus } from '@skep/contracts';
 import { resolveStopGracePeriodMs } from '@skep/objects';
-import { type Clock, EngineError } from '@skep/ports';
+import { type Clock, EngineError, type Logger } from '@skep/ports';
 import { judgeWithoutEngine, type TaskInProgress } from '@skep/task-machine';
 
 export interface EngineAbsenceDependencies {
   readonly clock: Clock;
+  readonly logger: Logger;
   /** Whether a container's first process runs, without asking the engine. */
   readonly hasProcess: (container: ContainerStatus) => Promise<boolean>;
   /** Sends a signal to that process, likewise. */
@@ -19,6 +20,8 @@ export class EngineAbsence {
   private problem: string | undefined;
   /** When the process was told to end. */
   private signalledAtMs: number | undefined;
+  /** What became of the last signal. */
+  private delivery: 'none' | 'delivered' | 'failed' = 'none';
 
   constructor(parts: EngineAbsenceDependencies) {
     this.parts = parts;
@@ -60,12 +63,18 @@ export class EngineAbsence {
   }
 
   /** As the engine would: with the signal that the container wants, and by force after its grace period. */
-  private async endProcess({ spec }: Task, container: ContainerStatus): Promise<void> {
+  private async endProcess({ id: taskId, spec }: Task, container: ContainerStatus): Promise<void> {
     const nowMs = this.parts.clock.monotonicMs();
-    const isFirst = this.signalledAtMs === undefined;
     this.signalledAtMs ??= nowMs;
     const isOverdue = nowMs >= this.signalledAtMs + resolveStopGracePeriodMs(spec);
-    if (isOverdue) await this.parts.signalProcess(container, 'SIGKILL');
-    else if (isFirst) await this.parts.signalProcess(container, spec.container.stopSignal);
+    if (this.delivery === 'delivered' && !isOverdue) return;
+    try {
+      await this.parts.signalProcess(container, isOverdue ? 'SIGKILL' : spec.container.stopSignal);
+      this.delivery = 'delivered';
+    } catch (error) {
+      // The next look tries again.
+      if (this.delivery !== 'failed') this.parts.logger.error('task-not-fenced', { taskId, error: String(error) });
+      this.delivery = 'failed';
+    }
   }
 }

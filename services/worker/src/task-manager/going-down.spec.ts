@@ -84,3 +84,61 @@ describe('a machine that starts again', () => {
     ]);
   });
 });
+
+describe("a task's end", () => {
+  it("is the node's doing after a stop signal, and the task's own after a crash or a kill", async () => {
+    const world = await World.create();
+    await world.assign(task('t1'), task('t2', { slot: 2 }), task('t3', { slot: 3 }));
+    world.engine.exit('web.1.t1', 143, { isTold: true });
+    world.engine.exit('web.2.t2', 1);
+    world.engine.exit('web.3.t3', 137, { isTold: true, signal: '9' });
+    await world.clock.settle();
+    expect(['t1', 't2', 't3'].map((id) => world.state(id)?.split(':')[0])).toEqual(['failed', 'failed', 'failed']);
+    expect([...world.causedByNode]).toEqual(['t1']);
+  });
+
+  it("is the node's doing after a power cut, which the engine dates to its own start", async () => {
+    const world = await World.create();
+    await world.assign(task('t1'));
+    await world.clock.advance(1_000);
+    await world.end();
+    world.bootedAtMs = world.clock.wallTimeMs();
+    await world.clock.advance(10_000);
+    world.engine.exit('web.1.t1', 255);
+    await world.begin();
+    await world.clock.settle();
+    expect([world.state('t1'), [...world.causedByNode]]).toEqual(['failed: task: non-zero exit (255)', ['t1']]);
+  });
+
+  it('is a success with exit code 0, also when a child was killed for memory', async () => {
+    const world = await World.create();
+    await world.assign(task('t1', { jobIteration: 1 }));
+    await world.clock.advance(1_000);
+    await world.end();
+    world.engine.exit('web.1.t1', 0, { oomKilled: true });
+    await world.begin();
+    await world.clock.settle();
+    expect(world.state('t1')).toBe('complete');
+  });
+
+  it("names the host's OOM killer, also without a memory limit", async () => {
+    const world = await World.create();
+    await world.assign(task('t1'));
+    world.engine.exit('web.1.t1', 137, { oomKilled: true });
+    await world.clock.settle();
+    expect(world.state('t1')).toBe('failed: task: non-zero exit (137): out of memory');
+  });
+});
+
+describe('a node that cannot prepare tasks', () => {
+  it('gives up those that another node could run, with the cause', async () => {
+    const world = await World.create();
+    world.network.prepareTask = () => Promise.reject(new Error('no rules'));
+    await world.assign(task('t1'), task('global', { slot: 0 }));
+    await world.clock.advance(29_000);
+    expect(world.state('t1')).toBe('preparing: no rules');
+    await world.clock.advance(3_000);
+    expect([world.state('t1'), world.state('global')]).toEqual(['rejected: no rules', 'preparing: no rules']);
+    expect([...world.causedByNode]).toEqual(['t1']);
+  });
+});

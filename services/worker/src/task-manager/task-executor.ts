@@ -296,7 +296,7 @@ export class TaskExecutor implements Runnable {
     for await (const event of this.parts.engine.events(TASK_ID_LABEL, signal)) {
       if ('containerId' in event) {
         const runner = this.runners.get(event.labels[TASK_ID_LABEL] ?? '');
-        if (event.action === 'kill') runner?.noteSignal();
+        if (event.action === 'kill') runner?.noteSignal(event.labels['signal']);
         else if (event.exitCode === undefined) runner?.wake();
         else runner?.noteEnd(event.containerId, event.exitCode);
         continue;

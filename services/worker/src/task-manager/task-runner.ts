@@ -14,6 +14,7 @@ import {
   notePull,
   phaseOf,
   retryDelayMs,
+  shouldGiveUp,
   type StepOutcome,
   type TaskInProgress,
   type TaskStep,
@@ -41,6 +42,8 @@ const PROCESS_LOOK_MS = 1_000;
 const STOP_MARGIN_MS = 1_000;
 /** Of a process that was killed, be it by the kernel for want of memory. */
 const EXIT_CODE_KILLED = 137;
+/** As the engine's events name it. */
+const SIGKILL = '9';
 
 export interface TaskRunnerDependencies extends TaskStepDependencies, EngineAbsenceDependencies {
   readonly logger: Logger;
@@ -74,6 +77,8 @@ export class TaskRunner {
   private fenced: string | undefined;
   private failures = 0;
   private pullFailures = 0;
+  /** Since when the preparation fails, other than by a pull. */
+  private failingSinceMs: number | undefined;
   private lastStep: TaskStep | undefined;
   private repeats = 0;
   private retryAtMs = 0;
@@ -86,6 +91,10 @@ export class TaskRunner {
   private seenExitCode: number | undefined;
   /** When its process last got a signal, by the wall clock. */
   private signalledAtMs = Number.NEGATIVE_INFINITY;
+  /** Likewise, any signal but SIGKILL: that is how an engine begins to stop its containers. */
+  private askedToStopAtMs = Number.NEGATIVE_INFINITY;
+  /** The task was running before this process took it on. */
+  private readonly isAdopted: boolean;
   private step: { readonly kind: TaskStep; readonly stop: AbortController } | undefined;
 
   constructor(parts: TaskRunnerDependencies, task: Task) {
@@ -93,6 +102,7 @@ export class TaskRunner {
     this.taskId = task.id;
     this.assigned = task;
     this.current = task.status;
+    this.isAdopted = task.status.state === 'running';
     this.wakeSignal = new WakeSignal(parts.clock);
     this.absence = new EngineAbsence(parts);
   }
@@ -148,7 +158,7 @@ export class TaskRunner {
     this.fenced = Number.isFinite(cutOffMs)
       ? `stopped by its node, which was partitioned from all managers for longer than ${limit}`
       : `stopped by its node, which restarted and may have been partitioned for longer than ${limit}`;
-    this.parts.logger.warn('task-fenced', { taskId: this.taskId, reason: this.fenced });
+    this.parts.logger.warn('task-fencing', { taskId: this.taskId, reason: this.fenced });
     this.takeOrder();
   }
 
@@ -173,8 +183,9 @@ export class TaskRunner {
   }
 
   /** Somebody has sent the container's process a signal. */
-  noteSignal(): void {
+  noteSignal(signal = SIGKILL): void {
     this.signalledAtMs = this.nowMs();
+    if (signal !== SIGKILL) this.askedToStopAtMs = this.signalledAtMs;
   }
 
   /** The engine has come back: a step that failed need not wait any longer. */
@@ -248,12 +259,12 @@ export class TaskRunner {
     return await this.take(step, container, signal);
   }
 
-  /** The container as an event has told its end. Why a process was killed that may run out of memory is to be asked. */
+  /** The container as an event has told its end. Only the engine knows whether a kill was for lack of memory. */
   private takeEnd(): ContainerInspection | undefined {
     const { seen, seenExitCode: exitCode } = this;
     this.seenExitCode = undefined;
     if (seen === undefined || exitCode === undefined || this.current.state !== 'running') return undefined;
-    if (exitCode === EXIT_CODE_KILLED && (this.assigned.spec.resources?.limits?.memoryBytes ?? 0) > 0) return undefined;
+    if (exitCode === EXIT_CODE_KILLED) return undefined;
     return { ...seen, status: 'exited', pid: 0, exitCode, finishedAtMs: this.nowMs() };
   }
 
@@ -344,13 +355,21 @@ export class TaskRunner {
     this.pullFailures = isPull ? this.pullFailures + 1 : this.pullFailures;
     const isLastPull = isPull && this.pullFailures >= PULL_ATTEMPTS_MAX;
     const isFinal = isLastPull || error instanceof TemplateError;
-    const retry = isFinal ? 'terminal' : error instanceof EngineError ? error.retry : 'temporary';
+    const asked = isFinal ? 'terminal' : error instanceof EngineError ? error.retry : 'temporary';
+    const retry = asked === 'temporary' && this.isStuck(step === 'prepare' && !isPull) ? 'elsewhere' : asked;
     const said = error instanceof Error ? error.message : String(error);
     const message = isLastPull ? `${said} (gave up after ${PULL_ATTEMPTS_MAX} attempts)` : said;
     const outcome: StepOutcome = { kind: 'failed', step, error: message, retry };
     this.setStatus(advance(this.progress, outcome, this.nowMs()));
     if (isTerminal(this.current.state) && step !== 'stop' && step !== 'remove') return 0;
     return this.putOff(step, error);
+  }
+
+  /** Notes a temporary failure, and says whether the task should go to another node. Pulls have their own limit. */
+  private isStuck(isNodeFailure: boolean): boolean {
+    const nowMs = this.parts.clock.monotonicMs();
+    this.failingSinceMs = isNodeFailure ? (this.failingSinceMs ?? nowMs) : undefined;
+    return this.failingSinceMs !== undefined && shouldGiveUp(this.assigned, nowMs - this.failingSinceMs);
   }
 
   private putOff(step: TaskStep, error: unknown): number {
@@ -390,6 +409,7 @@ export class TaskRunner {
     if (status.state !== this.current.state) {
       const { state, error } = status;
       this.parts.logger.info('task-state', { taskId, state, ...(error === '' ? {} : { error }) });
+      if (state === 'shutdown' && this.fenced !== undefined) this.parts.logger.warn('task-fenced', { taskId });
     }
     this.current = status;
     if (!this.leaving) this.parts.onStatus(taskId, status);
@@ -418,17 +438,19 @@ export class TaskRunner {
 
   private toFacts(container: ContainerInspection | undefined): ContainerFacts | undefined {
     if (container === undefined) return undefined;
-    return { ...container, attached: this.attachedRun === runOf(container), wasStopped: this.wasStopped(container) };
-  }
-
-  /** Whether somebody made it end. A job that has ended well is done all the same. */
-  private wasStopped({ finishedAtMs }: ContainerInspection): boolean {
     const { jobIteration, spec } = this.assigned;
-    const graceMs = resolveStopGracePeriodMs(spec) + STOP_MARGIN_MS;
-    return (
-      jobIteration === undefined &&
-      (this.parts.wentDownAt(finishedAtMs) || finishedAtMs <= this.signalledAtMs + graceMs)
-    );
+    const wentDown = this.parts.wentDownAt(container.finishedAtMs);
+    const endedAfter = (atMs: number): boolean =>
+      container.finishedAtMs <= atMs + resolveStopGracePeriodMs(spec) + STOP_MARGIN_MS;
+    // After a power cut the engine dates the end to its own start, so the time alone does not tell.
+    const endedUnwatched = this.isAdopted && this.seen === undefined && !container.oomKilled;
+    return {
+      ...container,
+      attached: this.attachedRun === runOf(container),
+      // A job that has exited with 0 is done all the same.
+      wasStopped: jobIteration === undefined && (wentDown || endedAfter(this.signalledAtMs)),
+      wasInterrupted: wentDown || endedUnwatched || endedAfter(this.askedToStopAtMs),
+    };
   }
 
   private nowMs(): number {

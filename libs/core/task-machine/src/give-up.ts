@@ -1,0 +1,13 @@
+import type { Task } from '@skep/contracts';
+
+/** Long enough for what a node waits for after its own start: its networks, secrets and registry credentials. */
+export const PREPARE_PATIENCE_MS = 30_000;
+
+/**
+ * Whether a node that has failed to prepare a task for `failingMs` should reject it, so that another node gets it.
+ * A task without a slot belongs to its node. One with a cluster volume waits for the storage system, on any node.
+ */
+export function shouldGiveUp({ slot, spec }: Task, failingMs: number): boolean {
+  const canMove = slot > 0 && !spec.container.mounts.some(({ type }) => type === 'cluster');
+  return canMove && failingMs >= PREPARE_PATIENCE_MS;
+}
