@@ -177,6 +177,7 @@ describe('a worker', () => {
       'failed',
       expect.stringContaining('stopped outside Skep'),
     ]);
+    expect((await fixture.runningTasks('steady'))[0]?.restarts).toBeUndefined();
     await cluster.mustSwarmctl(['service', 'rm', 'steady']);
   });
 

@@ -10,6 +10,7 @@ import { sortTasks } from '../output/task-rows.ts';
 import { whyReplicas } from '../output/autoscale-description.ts';
 import { describeWhy } from '../output/why-description.ts';
 import {
+  exhaustedSlots,
   faultLines,
   faultsAffecting,
   type ServiceExplanation,
@@ -103,6 +104,7 @@ async function explainService({ control }: Connection, service: Service, nowMs: 
     update: update === undefined || update.state === 'completed' ? '' : `${update.state}: ${update.message}`,
     waitingCount: unstarted.length,
     waiting,
+    exhausted: exhaustedSlots(tasks),
     lastFailure: failed.toSorted((a, b) => b.status.timestampMs - a.status.timestampMs)[0],
     warnings: [...new Set(running.flatMap((task) => task.status.warning ?? []))],
     faults: faultsAffecting({ tasks: wanted, answers: waiting }, (await listNodes(control)).nodes, nowMs),

@@ -33,6 +33,22 @@ describe('why SERVICE', () => {
     expect(json).toMatchObject({ name: 'web', waitingCount: 1, faults: [{ ...network, hostname: 'w7' }] });
     expect((await swarmctl('why', task.id)).out).toContain('Error: no network\nNode w7: No network "a".\n');
   });
+
+  it('says which slots have used up their attempts, until they have another task', async () => {
+    const serviceId = (await swarmctl('service', 'create', '-dq', '--name', 'web', 'nginx')).out.trim();
+    const holdReason = 'max-attempts: the task was restarted 2 times';
+    const ended = aTask({
+      id: anId('t0'),
+      serviceId,
+      desiredState: 'shutdown',
+      status: { state: 'failed' },
+      holdReason,
+    });
+    manager.tasks.splice(0, Infinity, ended);
+    expect((await swarmctl('why', 'web')).out).toContain(`web.1 (failed): ${holdReason}.\n`);
+    manager.tasks.push(aTask({ id: anId('t1'), serviceId, replacesTaskId: ended.id, status: { state: 'running' } }));
+    expect((await swarmctl('why', 'web')).out).not.toContain('max-attempts');
+  });
 });
 
 describe('the status of a node', () => {

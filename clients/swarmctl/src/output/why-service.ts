@@ -19,6 +19,8 @@ export interface ServiceExplanation extends ServiceStatus {
   /** Tasks that should run and do not; `waiting` explains the first few. */
   readonly waitingCount: number;
   readonly waiting: readonly ExplainTaskResponse[];
+  /** The last task of each slot that has used up its restart attempts. */
+  readonly exhausted: readonly Task[];
   /** The newest task that failed or was rejected. */
   readonly lastFailure?: Task | undefined;
   readonly warnings: readonly string[];
@@ -39,6 +41,15 @@ export function faultsAffecting(
     .flatMap((node) => faultsOf(node, nowMs).map((fault) => ({ ...fault, nodeId: node.id, hostname: nodeName(node) })));
 }
 
+/** Tasks that have no successor because their restart policy allows no further attempt. */
+export function exhaustedSlots(tasks: readonly Task[]): readonly Task[] {
+  const replaced = new Set(tasks.map(({ replacesTaskId }) => replacesTaskId));
+  return tasks.filter(
+    ({ id, desiredState, holdReason }) =>
+      holdReason?.startsWith('max-attempts: ') === true && desiredState !== 'remove' && !replaced.has(id),
+  );
+}
+
 export function faultLines(faults: readonly FaultOnNode[]): readonly string[] {
   return faults.map(({ hostname, message }) => `Node ${hostname}: ${message}`);
 }
@@ -54,7 +65,7 @@ export function taskLines({ nodeId, status, holdReason }: Task): readonly string
 
 /** The lines below the one that counts a service's tasks; none when all is well. */
 export function serviceLines(answer: ServiceExplanation, nowMs: number): readonly string[] {
-  const { update, waiting, waitingCount, lastFailure: failed, warnings, faults } = answer;
+  const { update, waiting, waitingCount, exhausted, lastFailure: failed, warnings, faults } = answer;
   const nameOf = (task: Task): string => taskName(task, { noResolve: false });
   const more = waitingCount - waiting.length;
   return [
@@ -65,6 +76,7 @@ export function serviceLines(answer: ServiceExplanation, nowMs: number): readonl
       ...taskLines(task).map((line) => `  ${line}`),
     ]),
     ...(more > 0 ? [`${more} more tasks are not running yet.`] : []),
+    ...exhausted.map((task) => `${nameOf(task)} (${task.status.state}): ${task.holdReason}.`),
     ...(failed === undefined
       ? []
       : [`Last failure: ${nameOf(failed)}, ${describeAge(failed.status.timestampMs, nowMs)}: ${failed.status.error}`]),

@@ -10,7 +10,14 @@ import type {
   Service,
   Task,
 } from '@skep/contracts';
-import { compareTaskStates, isTerminal, resolveEndpointMode, resolvePort, resolveNetworkOptions } from '@skep/objects';
+import {
+  compareTaskStates,
+  isTerminal,
+  resolveEndpointMode,
+  resolvePort,
+  resolveNetworkOptions,
+  isShuttingDown,
+} from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { computeBalancing } from './balancing.ts';
 import { type Exposures, type ExposureStage, isOrderedToStop } from './exposure.ts';
@@ -128,9 +135,10 @@ export function isPlaced(view: StoreView, task: Task): boolean {
  */
 export function reachOf(view: StoreView, task: Task, exposures: Exposures): Reach {
   if (task.status.state !== 'running') return { virtualIps: false, ports: 'nowhere' };
-  if (view.get('node', task.nodeId)?.status.state === 'down') {
-    return { virtualIps: false, ports: isOrderedToStop(task) ? 'lost' : 'nowhere' };
-  }
+  const node = view.get('node', task.nodeId);
+  if (node?.status.state === 'down') return { virtualIps: false, ports: isOrderedToStop(task) ? 'lost' : 'nowhere' };
+  // One that was told to stop leaves by stages, as on any node.
+  if (node !== undefined && isShuttingDown(node) && !isOrderedToStop(task)) return reachAt(undefined, false);
   return reachAt(exposures.byTask.get(task.id)?.stage, task.desiredState === 'running');
 }
 

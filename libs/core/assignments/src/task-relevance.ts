@@ -1,5 +1,5 @@
 import type { Node, Task } from '@skep/contracts';
-import { compareTaskStates, deepEqual, isTerminal } from '@skep/objects';
+import { compareTaskStates, deepEqual, isTerminal, isShuttingDown } from '@skep/objects';
 import { hasStarted, shortContainerIdOf } from './naming.ts';
 
 /** The part of `isPlaced` that depends only on the task. */
@@ -40,6 +40,7 @@ export function isSameHost(before: Node, after: Node): boolean {
   const isDown = (node: Node): boolean => node.status.state === 'down';
   return (
     isDown(before) === isDown(after) &&
+    isShuttingDown(before) === isShuttingDown(after) &&
     deepEqual(before.spec.labels, after.spec.labels) &&
     // Host name templates use these.
     before.description?.hostname === after.description?.hostname &&

@@ -1,4 +1,6 @@
 import type { Node, Task } from '@skep/contracts';
+import { blockingFaultOf } from '@skep/objects';
+import { leavesAtShutdown, SHUTTING_DOWN } from './lost-node.ts';
 import type { Slot } from './slot.ts';
 import { compareByYouth, type ServiceContext } from './task-condition.ts';
 
@@ -28,6 +30,7 @@ export function purposeOf(context: ServiceContext, node: Node): Pick<Slot, 'purp
   const stop = (reason: string) => ({ purpose: 'stop', reason, updatable: false }) as const;
   const isDown = node.status.state === 'down';
   if (isDown && !context.keepsDownNode(node)) return stop('its node is down');
+  if (leavesAtShutdown(context.service, node)) return stop(SHUTTING_DOWN);
   if (node.spec.availability === 'drain') return stop('its node is drained');
   // A node whose worker has yet to come may turn out to qualify; one that only manages never gets any.
   if (node.description === undefined || node.status.address === '')
@@ -37,6 +40,7 @@ export function purposeOf(context: ServiceContext, node: Node): Pick<Slot, 'purp
     return stop('its node does not meet the constraints of the service');
   const mayGrow = node.spec.availability === 'active' && node.status.state !== 'disconnected' && !isDown;
   // An update stops what runs; on a node that can't be heard of it would wait for an answer and hold up all others.
-  const updatable = mayGrow && node.status.state === 'ready';
+  // On a node with a fault, nothing would start in its place.
+  const updatable = mayGrow && node.status.state === 'ready' && blockingFaultOf(node) === undefined;
   return { purpose: mayGrow ? 'fill' : 'keep', reason: '', updatable };
 }

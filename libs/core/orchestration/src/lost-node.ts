@@ -1,5 +1,5 @@
 import type { Node, Service, Task } from '@skep/contracts';
-import { resolveNodeDownPolicy, resolveStopGracePeriodMs } from '@skep/objects';
+import { isJob, isShuttingDown, resolveNodeDownPolicy, resolveStopGracePeriodMs } from '@skep/objects';
 
 /** Two clocks of the cluster may differ in rate by one part in so many. */
 const CLOCK_RATE_PARTS = 100;
@@ -28,4 +28,16 @@ export function replacementDueAtMs(service: Service, node: Node, task?: Task): n
   const { action, delayMs } = resolveNodeDownPolicy(service.spec);
   if (action === 'keep') return Number.POSITIVE_INFINITY;
   return node.status.sinceAtMs + Math.max(delayMs, task === undefined ? 0 : fenceHorizonMs(task));
+}
+
+export const SHUTTING_DOWN = 'its node is shutting down';
+
+/**
+ * Whether the service's tasks leave a node whose machine is shutting down, instead of waiting until it is down. A job
+ * may still finish, and a service that waits for a down node also waits for this one.
+ */
+export function leavesAtShutdown(service: Service, node: Node): boolean {
+  if (!isShuttingDown(node) || isJob(service.spec.mode)) return false;
+  const { action, delayMs } = resolveNodeDownPolicy(service.spec);
+  return action !== 'keep' && delayMs === 0;
 }

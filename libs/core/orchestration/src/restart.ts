@@ -20,7 +20,7 @@ export type RestartVerdict =
       /** Why it waits longer than the restart delay. */
       readonly holdReason?: string;
     }
-  | { readonly kind: 'rest'; readonly reason: string };
+  | { readonly kind: 'rest'; readonly reason: string; readonly holdReason?: string };
 
 /**
  * Judges a place without a live task by its youngest task. The verdict rests on stored facts alone and stays the same
@@ -44,11 +44,17 @@ export function computeRestart(context: ServiceContext, history: readonly Task[]
   if (policy.condition === 'on-failure' && state === 'complete') {
     return { kind: 'rest', reason: 'the task completed and the restart condition is on-failure' };
   }
-  if (policy.maxAttempts > 0 && isLimitReached(context, history, policy)) {
-    return { kind: 'rest', reason: `the task was restarted ${policy.maxAttempts} times, which is the limit` };
-  }
   const sinceMs = stateSinceMs(youngest, context.now);
   const reason = `the previous task is ${state}`;
+  if (youngest.status.causedByNode === true) {
+    const restarts = inheritedRecord(youngest, specVersion);
+    return { kind: 'start', notBeforeMs: sinceMs + policy.delayMs, reason, ...(restarts && { restarts }) };
+  }
+  if (policy.maxAttempts > 0 && isLimitReached(context, history, policy)) {
+    const limit = `the task was restarted ${policy.maxAttempts} times, which is the limit`;
+    const remedy = `To try again, run "swarmctl service update --force ${context.service.spec.annotations.name}"`;
+    return { kind: 'rest', reason: limit, holdReason: holdReason('max-attempts', `${limit}. ${remedy}`) };
+  }
   // A new spec may well be the cure: it is not made to wait for the failures of the old one.
   if (youngest.specVersion !== specVersion) {
     return { kind: 'start', notBeforeMs: sinceMs + policy.delayMs, reason };
@@ -79,7 +85,8 @@ function countWithin({ now }: ServiceContext, history: readonly Task[], policy: 
   let sinceMs = stateSinceMs(youngest, now) - policy.windowMs;
   let count = 0;
   for (const [at, task] of older.entries()) {
-    if (!endedByItself(task) || task.specVersion !== youngest.specVersion) continue;
+    if (!endedByItself(task) || task.status.causedByNode === true) continue;
+    if (task.specVersion !== youngest.specVersion) continue;
     sinceMs -= addedWaitMs(task, history[at] ?? youngest, policy, now);
     if (stateSinceMs(task, now) > sinceMs) count += 1;
   }

@@ -58,7 +58,7 @@ function refill(context: ServiceContext, place: Slot, known: readonly Task[], dr
   const spec = specToKeep(context, youngest);
   const verdict = computeRestart(context, known, spec?.version ?? service.specVersion);
   if (verdict.kind === 'rest') {
-    retireGone(context, known, draft);
+    retireGone(context, known, draft, verdict.holdReason);
     return { ...none, resting: true };
   }
   const isEarly = verdict.notBeforeMs > now;

@@ -11,7 +11,7 @@ import {
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasHoldCode } from './hold.ts';
-import { fenceHorizonMs, replacementDueAtMs } from './lost-node.ts';
+import { fenceHorizonMs, leavesAtShutdown, replacementDueAtMs, SHUTTING_DOWN } from './lost-node.ts';
 import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
 import { rollbackTarget } from './service-versions.ts';
 import { lostVolumeReason } from './volumes/lost-volume.ts';
@@ -35,10 +35,10 @@ export function isRunning(task: Task): boolean {
   return task.status.state === 'running' && task.desiredState === 'running';
 }
 
-/** Whether the attempt ended by itself rather than by our order or with its node. */
+/** Whether the attempt ended by itself rather than by our order, with its node, or because its node gave it up. */
 export function endedByItself(task: Task): boolean {
-  const state = task.status.state;
-  return state === 'complete' || state === 'failed' || state === 'rejected';
+  const { state, causedByNode } = task.status;
+  return state === 'complete' || state === 'failed' || (state === 'rejected' && causedByNode !== true);
 }
 
 /** When the task reached its state, by the leader's clock if it has noted it, and never later than `now`. */
@@ -181,6 +181,7 @@ export class ServiceContext {
     const node = this.nodeOf(task);
     if (node === undefined) return 'its node was removed';
     if (node.status.state === 'down' && !this.keepsDownNode(node, task)) return 'its node is down';
+    if (leavesAtShutdown(this.service, node)) return SHUTTING_DOWN;
     if (node.spec.availability === 'drain' && !this.drainsGently(node)) return DRAINED;
     if (node.description !== undefined && !this.meetsAnyConstraints(task, node)) {
       return 'its node no longer meets its constraints';

@@ -1,6 +1,12 @@
 import { compareText } from '@skep/base';
 import type { Node, Platform, Task } from '@skep/contracts';
-import { asksForApiSocket, canonicalArchitecture, meetsConstraint, parseConstraint } from '@skep/objects';
+import {
+  blockingFaultOf,
+  asksForApiSocket,
+  canonicalArchitecture,
+  meetsConstraint,
+  parseConstraint,
+} from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { formatBytes, formatCores } from './amounts.ts';
 import { VolumeNeeds } from './local-volumes/volume-needs.ts';
@@ -100,13 +106,6 @@ function obstacleOf(node: Node): string | undefined {
   if (node.status.state !== 'ready') return node.status.state;
   if (node.spec.availability !== 'active') return node.spec.availability;
   return blockingFaultOf(node);
-}
-
-/** The kind of fault that keeps tasks off a node with a session; what any other node last said may be out of date. */
-function blockingFaultOf({ status, description }: Node): string | undefined {
-  if (status.state !== 'ready') return undefined;
-  if (description?.engine.problem !== undefined) return 'engine down';
-  return description?.faults?.items.find(({ blocksTasks }) => blocksTasks)?.kind;
 }
 
 const meetsConstraints: NodeFilterMaker = (task) => {

@@ -200,7 +200,8 @@ export class PlacementIndex {
   private countIn(task: Task, sign: 1 | -1): void {
     const hold = holdOf(task);
     if (hold === 'copy' || hold === 'rest') this.hold(task.nodeId, task, sign, hold === 'copy');
-    if (hold === 'failed' || hold === 'rejected') this.noteFailure(task, sign, FAILURE_WEIGHTS[hold]);
+    if (hold === 'failed' || hold === 'rejected' || hold === 'stuck')
+      this.noteFailure(task, sign, FAILURE_WEIGHTS[hold]);
   }
 
   private hold(nodeId: string, task: Task, sign: 1 | -1, isCopy: boolean): void {
@@ -247,9 +248,9 @@ const NO_COPIES: ReadonlyMap<string, number> = new Map();
 
 /**
  * What one failure counts. A task that could not be started at all says more about its node than one that ran and died,
- * which may be the fault of what it runs.
+ * which may be the fault of what it runs. One that the node gave up preparing is enough to prefer any other node.
  */
-export const FAILURE_WEIGHTS = { failed: 1, rejected: 2 } as const;
+export const FAILURE_WEIGHTS = { failed: 1, rejected: 2, stuck: 5 } as const;
 
 /** Failures of another version of the service say nothing about this one: that is what an update is for. */
 function failureKey(task: Task): string {
@@ -260,9 +261,10 @@ function failureKey(task: Task): string {
  * What a task is to its node: `copy` holds what it reserved and counts as a task of its service, `rest` is to stop and
  * still holds it, the others hold nothing.
  */
-function holdOf(task: Task): 'copy' | 'rest' | 'failed' | 'rejected' | 'none' {
+function holdOf(task: Task): 'copy' | 'rest' | 'failed' | 'rejected' | 'stuck' | 'none' {
   if (task.nodeId === '') return 'none';
-  const { state } = task.status;
+  const { state, causedByNode } = task.status;
+  if (causedByNode === true) return state === 'rejected' ? 'stuck' : 'none';
   if (state === 'failed' || state === 'rejected') return state;
   if (TASK_STATE_RANK[state] < TASK_STATE_RANK.assigned || isTerminal(state)) return 'none';
   return isDesired(task) ? 'copy' : 'rest';
