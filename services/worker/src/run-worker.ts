@@ -1,10 +1,12 @@
 import { DockerDiagnostics, DockerEngine } from '@skep/adapter-docker';
 import { startHttpServer } from '@skep/adapter-http';
+import { ProcessCommandRunner } from '@skep/adapter-iproute';
 import { createMetricsRegistry } from '@skep/adapter-prometheus';
 import type { StateDirectory } from '@skep/adapter-state-dir';
 import { SystemRandom } from '@skep/adapter-system';
 import { parseJoinToken, rootDigest, X509Signer } from '@skep/adapter-x509';
 import type { Clock, Logger } from '@skep/ports';
+import { isMachineStopping } from './machine-state.ts';
 import type { NodeNames } from './network/dns/node-names.ts';
 import type { WorkerSettings } from './settings.ts';
 import { MeteredEngine } from './telemetry/metered-engine.ts';
@@ -42,8 +44,7 @@ export async function runWorker(settings: WorkerSettings, begun: BegunWorker): P
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.once(signal, () => {
       logger.info('stopping', { signal });
-      setTimeout(() => process.exit(1), STOP_TIMEOUT_MS).unref();
-      worker.end();
+      void stop(worker);
     });
   }
   // The lack of a session alone is no fault: its containers run, and a restart would not bring the managers back.
@@ -56,4 +57,10 @@ export async function runWorker(settings: WorkerSettings, begun: BegunWorker): P
   } finally {
     await http.close();
   }
+}
+
+async function stop(worker: WorkerProcess): Promise<void> {
+  await worker.announceStop((await isMachineStopping(new ProcessCommandRunner())) ? 'machine' : 'worker');
+  setTimeout(() => process.exit(1), STOP_TIMEOUT_MS).unref();
+  worker.end();
 }

@@ -98,6 +98,8 @@ export class WorkerNode implements Runnable {
   private readonly managers: ManagerList;
   /** For the first network agent. */
   private names: NodeNames | undefined;
+  /** Undefined until the node's parts are put together. */
+  stops: NodeAgent['stops'] | undefined;
   private findProblems: () => readonly string[] = () => [];
 
   constructor(parts: WorkerNodeDependencies, member: NodeState, names?: NodeNames) {
@@ -249,6 +251,7 @@ export class WorkerNode implements Runnable {
       logger,
     });
     const { tasks, runnables } = agent;
+    this.stops = agent.stops;
     const health = this.watchHealth({ address, ranges, agent, network, certificate, renewal, descriptionChanged });
     const collector = new ImageCollector({
       engine,

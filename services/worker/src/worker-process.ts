@@ -3,7 +3,7 @@ import { RpcServer } from '@skep/adapter-grpc';
 import { ProcessCommandRunner } from '@skep/adapter-iproute';
 import { type FormerNode, LOCKED_MESSAGE, type NodeState } from '@skep/adapter-state-dir';
 import { systemAddresses, systemNetworks } from '@skep/adapter-system';
-import type { LocalNodeMethods } from '@skep/contracts';
+import type { LocalNodeMethods, PlannedStop } from '@skep/contracts';
 import { toReservedRanges } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { Membership } from './identity/membership.ts';
@@ -109,6 +109,11 @@ export class WorkerProcess {
   get health(): string {
     if (this.membership.locked !== undefined) return LOCKED_MESSAGE;
     return this.node.end.signal.aborted ? '' : (this.node.worker?.problems.join(' ') ?? '');
+  }
+
+  /** Tells the cluster that the process is about to end. Resolves when it may. */
+  async announceStop(stop: PlannedStop): Promise<void> {
+    if (!this.node.end.signal.aborted) await this.node.worker?.stops?.announce(stop, this.stopping.signal);
   }
 
   /** Makes `run` come to its end. */

@@ -1,3 +1,4 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
 import type { Service, Task } from '@skep/contracts';
 import { eventually, type Load, type LoadSummary } from '@skep/testing';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
@@ -137,6 +138,48 @@ describe('no request is lost', () => {
       await fixture.cluster.mustSwarmctl(['node', 'update', '--availability', 'active', 'w1']);
       await fixture.cluster.mustSwarmctl(['service', 'update', '--force', 'web']);
     });
+  });
+
+  it('by a worker that is stopped for longer than the grace period, which keeps its containers', async () => {
+    const w1 = fixture.cluster.node('w1');
+    const w2 = fixture.cluster.node('w2');
+    const stateOf = async (name: string) =>
+      (await fixture.nodes()).find(({ description }) => description?.hostname === name)?.status;
+    const containers = async () => (await fixture.running('web', 3)).map(containerOf).toSorted();
+    const before = await containers();
+    await mustLoseNothing(async () => {
+      await w1.stop();
+      // A worker that is killed after w1 has stopped shows when the grace period is over.
+      await fixture.cluster.mustSwarmctl(['service', 'update', '--on-node-down', 'never', 'web']);
+      await w2.kill();
+      const wait = { timeoutMs: SETTLE_TIMEOUT_MS, what: 'the killed worker is down' };
+      await eventually(async () => expect((await stateOf('w2'))?.state).toBe('down'), wait);
+      expect(await stateOf('w1')).toMatchObject({ state: 'disconnected', message: 'the worker was stopped' });
+      await Promise.all([w1.start(), w2.start()]);
+      await eventually(async () => {
+        expect([(await stateOf('w1'))?.state, (await stateOf('w2'))?.state]).toEqual(['ready', 'ready']);
+      }, wait);
+      await fixture.cluster.mustSwarmctl(['service', 'update', '--on-node-down', 'replace-at-once', 'web']);
+    });
+    expect(await containers()).toEqual(before);
+  });
+
+  it('by a machine that shuts down, whose tasks have stopped when its worker exits', async () => {
+    const w1 = fixture.cluster.node('w1');
+    const bin = `${w1.host.directory}/shutting-down`;
+    mkdirSync(bin, { recursive: true });
+    writeFileSync(`${bin}/systemctl`, '#!/bin/sh\necho stopping\nexit 1\n', { mode: 0o755 });
+    await w1.stop();
+    await w1.start({ PATH: `${bin}:${process.env['PATH']}` });
+    await fixture.cluster.mustSwarmctl(['service', 'update', '--force', 'web']);
+    const running = async () => (await w1.host.engine.list()).filter(({ State }) => State === 'running');
+    expect(await running()).not.toEqual([]);
+    await mustLoseNothing(async () => {
+      await w1.stop();
+      expect(await running()).toEqual([]);
+      await replicasRunOn(['w2', 'w3']);
+    });
+    await w1.start();
   });
 
   it('by fewer replicas and more again', async () => {

@@ -228,6 +228,8 @@ function sameForTasks(after: NodeDescription | undefined, before: NodeDescriptio
   return (
     after.hostname === before.hostname &&
     after.engine.problem === before.engine.problem &&
+    after.plannedStop === before.plannedStop &&
+    deepEqual(after.faults, before.faults) &&
     deepEqual(after.engine.labels, before.engine.labels) &&
     deepEqual(after.platform, before.platform) &&
     deepEqual(after.resources, before.resources)

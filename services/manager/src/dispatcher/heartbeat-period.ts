@@ -14,6 +14,20 @@ const STRETCHED_PERIOD_MS_MAX = 3_000;
 /** A silence of as many periods is more than jitter and a slow moment explain. */
 const OVERDUE_PERIODS = 1.5;
 
+/** Bounds of how long a worker waits for a silent leader. The upper one is the keepalive timeout of its connection. */
+const PATIENCE_MS_MIN = 3_000;
+const PATIENCE_MS_MAX = 20_000;
+
+/**
+ * How long beyond its heartbeat period a worker waits for a silent leader: about as long as the leader would wait for
+ * the worker. One that `hasFencedTasks` has to find a new leader before their limits pass.
+ */
+export function patienceMs(view: StoreView, hasFencedTasks: boolean): number {
+  if (hasFencedTasks) return PATIENCE_MS_MIN;
+  const { nodeDownGraceMs } = mustExist(view.cluster(), 'the cluster object').spec;
+  return Math.max(PATIENCE_MS_MIN, Math.min(nodeDownGraceMs - settingMs(view), PATIENCE_MS_MAX));
+}
+
 /**
  * By how much heartbeats are further apart than the cluster's setting says, because it has so many nodes. A node may be
  * silent for as much longer.

@@ -1,4 +1,4 @@
-import type { NodeState } from '@skep/contracts';
+import type { NodeState, PlannedStop } from '@skep/contracts';
 import { Store } from '@skep/store';
 import { aCluster, aNode } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
@@ -9,9 +9,13 @@ const GRACE_MS = 4_000;
 /** What is stored is of another clock, and no measure of how long a node is away. */
 const WALL_TIME_MS = 1_700_000_000_000;
 
-function storeWith(state: NodeState, address = '10.0.0.1'): Store {
+function storeWith(state: NodeState, address = '10.0.0.1', plannedStop?: PlannedStop): Store {
   const store = new Store();
-  const node = aNode({ id: 'n1', status: { state, sinceAtMs: 1, address, message: '' } });
+  const node = aNode({
+    id: 'n1',
+    status: { state, sinceAtMs: 1, address, message: '' },
+    ...(plannedStop && { description: { plannedStop } }),
+  });
   store.apply(1, { preconditions: [], actions: [{ action: 'create', kind: 'node', object: node }], atMs: 1 });
   store.apply(2, { preconditions: [], actions: [{ action: 'create', kind: 'cluster', object: aCluster() }], atMs: 1 });
   return store;
@@ -100,5 +104,18 @@ describe('a new leader', () => {
 
   it('leaves a node alone that never had a worker', () => {
     expect(computeTakeover(storeWith('unknown', ''), WALL_TIME_MS)).toEqual([]);
+  });
+});
+
+describe('a node that has announced a stop', () => {
+  it.each([
+    ['worker', 'disconnected', 119_999, undefined],
+    ['worker', 'disconnected', 120_000, 'down'],
+    ['worker', 'unknown', 119_999, undefined],
+    ['worker', 'unknown', 120_000, 'down'],
+    ['worker', 'ready', 0, 'disconnected'],
+    ['machine', 'disconnected', GRACE_MS, 'down'],
+  ] as const)('of its %s, %s for %i ms, becomes %s', (stop, state, forMs, next) => {
+    expect(stateAfter(look(storeWith(state, '10.0.0.1', stop), missed(forMs)))).toBe(next);
   });
 });

@@ -1,4 +1,4 @@
-import type { Node, NodeState, NodeStatus } from '@skep/contracts';
+import type { Node, NodeState } from '@skep/contracts';
 import type { Change, StoreView } from '@skep/store';
 import { heartbeatStretchMs } from './heartbeat-period.ts';
 
@@ -19,6 +19,9 @@ export interface Attendance {
 /** A change of leader must not mass-evict nodes that are only looking for the new one. */
 const NEW_LEADER_GRACE_FACTOR = 2;
 
+/** How long a node keeps its tasks after its worker has announced that it stops. */
+export const PLANNED_STOP_GRACE_MS = 120_000;
+
 export interface LivenessPlan {
   readonly changes: readonly Change[];
   /** Nodes whose session is to be closed: silent for longer than the grace period. */
@@ -34,6 +37,8 @@ export interface LivenessPlan {
  *   ready ──session gone──► disconnected ──grace──► down
  *   ready ──new leader────► unknown ──twice the grace──► down
  *   ready ──silent for the grace──► down
+ *
+ * After a planned stop of the worker, a node without a session has at least PLANNED_STOP_GRACE_MS.
  */
 export function computeLiveness(view: StoreView, attendance: Attendance, graceMs: number): LivenessPlan {
   const { sessions, waiting, nowMs, wallTimeMs } = attendance;
@@ -52,22 +57,27 @@ export function computeLiveness(view: StoreView, attendance: Attendance, graceMs
     }
     const sinceMs = attendance.missedSinceMs.get(node.id) ?? nowMs;
     missedSinceMs.set(node.id, sinceMs);
-    const next = stateWithoutSession(node.status, graceMs, nowMs - sinceMs);
+    const next = stateWithoutSession(node, graceMs, nowMs - sinceMs);
     if (next !== undefined) changes.push(changeState(node, next.state, next.message, wallTimeMs));
   }
   return { changes, expired, missedSinceMs };
 }
 
+const STOP_MESSAGES = { worker: 'the worker was stopped', machine: 'the machine was shut down' } as const;
+
 function stateWithoutSession(
-  status: NodeStatus,
+  { status, description }: Node,
   graceMs: number,
   missedMs: number,
 ): { state: NodeState; message: string } | undefined {
+  const plannedStop = description?.plannedStop;
+  const announced = plannedStop === undefined ? undefined : STOP_MESSAGES[plannedStop];
+  if (status.state !== 'ready' && plannedStop === 'worker' && missedMs < PLANNED_STOP_GRACE_MS) return undefined;
   switch (status.state) {
     case 'ready':
-      return { state: 'disconnected', message: 'connection closed' };
+      return { state: 'disconnected', message: announced ?? 'connection closed' };
     case 'disconnected':
-      return missedMs >= graceMs ? { state: 'down', message: 'did not reconnect' } : undefined;
+      return missedMs >= graceMs ? { state: 'down', message: announced ?? 'did not reconnect' } : undefined;
     case 'unknown':
       // A node that has never registered has no address; it waits for its worker, however long.
       if (status.address === '') return undefined;

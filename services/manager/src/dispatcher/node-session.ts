@@ -20,7 +20,7 @@ import type { StoreView } from '@skep/store';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { type AssignmentMessage, changeMessages, setMessages, withoutKnownSpecs } from './assignment-messages.ts';
 import { AppliedGeneration } from './applied-generation.ts';
-import { nextHeartbeatMs } from './heartbeat-period.ts';
+import { nextHeartbeatMs, patienceMs } from './heartbeat-period.ts';
 import { NodeReports } from './node-reports.ts';
 
 /** What may have to be told to the node. */
@@ -177,7 +177,12 @@ export class NodeSession {
       const isUpToDate = this.sent !== undefined && !due.has('assignments') && !this.nextRound.has('assignments');
       const asOf = isUpToDate ? { asOfIndex: this.options.view.versionIndex } : {};
       for (; this.heartbeatsOwed > 0; this.heartbeatsOwed -= 1) {
-        await write({ kind: 'heartbeat-acknowledgement', heartbeatPeriodMs: this.nextHeartbeatMs(), ...asOf });
+        await write({
+          kind: 'heartbeat-acknowledgement',
+          heartbeatPeriodMs: this.nextHeartbeatMs(),
+          patienceMs: patienceMs(this.options.view, this.hasFencedTasks),
+          ...asOf,
+        });
       }
       if (due.has('managers')) {
         await write({ kind: 'managers-changed', managerAddresses: this.options.managerAddresses() });
@@ -221,9 +226,11 @@ export class NodeSession {
   }
 
   private async writeDirectives(write: (response: SessionResponse) => Promise<void>): Promise<void> {
+    const plannedStop = this.options.view.get('node', this.nodeId)?.description?.plannedStop;
     const directives = {
       ...computeDirectives(this.options.view, this.nodeId),
       usagePeriodMs: this.options.usagePeriodMs(),
+      ...(plannedStop === undefined ? {} : { plannedStop }),
     };
     if (this.sentDirectives !== undefined && sameDirectives(this.sentDirectives, directives)) return;
     this.sentDirectives = directives;

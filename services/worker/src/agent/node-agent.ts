@@ -11,6 +11,7 @@ import { TaskExecutor, type TaskExecutorDependencies } from '../task-manager/tas
 import { UsageMeter } from '../usage/usage-meter.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import type { WakeSignal } from '../wake-signal.ts';
+import { StopAnnouncer } from './stop-announcer.ts';
 
 /** The agent's dependencies. */
 export interface NodeAgentDependencies
@@ -58,6 +59,7 @@ export interface NodeAgent {
   readonly tasks: TaskExecutor;
   readonly usage: Pick<UsageMeter, 'measureAll'>;
   readonly runnables: readonly Runnable[];
+  readonly stops: Pick<StopAnnouncer, 'announce'>;
   /** Why the engine could not be used when it was last asked; undefined when it could. */
   readonly engineProblem: () => string | undefined;
   /** Asks the engine, unless a session does so anyway. */
@@ -101,7 +103,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
   await tasks.load();
   const guard = new FenceGuard({ contact, file: parts.contactFile, tasks, clock, logger });
   await guard.load();
-  const session = new SessionLoop({
+  const session: SessionLoop = new SessionLoop({
     connector: parts.connector,
     managers: parts.managers,
     tasks: {
@@ -111,6 +113,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
         volumes.takeVolumes(directives.volumes?.items ?? []);
         tasks.takeDirectives(directives);
         usage.follow(directives.measuredServices, directives.usagePeriodMs);
+        stops.follow(directives);
         parts.onDirectives(directives);
       },
       takeFiles: (sent) => tasks.takeFiles(sent),
@@ -132,9 +135,11 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
     random,
     logger,
   });
+  const stops = new StopAnnouncer({ session, hasRunningTasks: () => tasks.runningTasks().length > 0, clock, logger });
   return {
     tasks,
     usage,
+    stops,
     runnables: [tasks, guard, usage, session],
     engineProblem: () => describer.engineProblem,
     checkEngine: async (signal) => {

@@ -121,7 +121,7 @@ async function begin(addresses = ['a:1', 'b:1']) {
     await running;
   });
   await clock.settle();
-  return world;
+  return Object.assign(world, { loop });
 }
 
 describe('a session', () => {
@@ -351,6 +351,36 @@ describe('finding the leader', () => {
     expect(world.streams.length).toBe(1);
     await world.clock.advance(400);
     expect(world.streams.length).toBe(2);
+  });
+
+  it.each([
+    [undefined, 4_000],
+    [15_000, 16_000],
+  ])('waits for a silent leader as long as that has said (%s)', async (patienceMs, limitMs) => {
+    const world = await begin();
+    world.stream().say(registered(1_000));
+    world
+      .stream()
+      .say({ kind: 'heartbeat-acknowledgement', heartbeatPeriodMs: 1_000, ...(patienceMs && { patienceMs }) });
+    await world.clock.advance(limitMs - 100);
+    expect(world.streams.length).toBe(1);
+    await world.clock.advance(400);
+    expect(world.streams.length).toBe(2);
+  });
+
+  it('announces a stop at once, and keeps it in later descriptions', async () => {
+    const world = await begin();
+    world.stream().say(registered());
+    await world.clock.settle();
+    world.loop.announce('worker');
+    await world.clock.settle();
+    expect(world.stream().received.at(-1)).toMatchObject({ description: { plannedStop: 'worker' } });
+    world.hardware = { ...description, hostname: 'renamed' };
+    world.descriptionChanged.raise();
+    await world.clock.settle();
+    expect(world.stream().received.at(-1)).toMatchObject({
+      description: { hostname: 'renamed', plannedStop: 'worker' },
+    });
   });
 
   it('remembers the managers that the leader names', async () => {

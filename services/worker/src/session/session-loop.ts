@@ -1,6 +1,6 @@
 import { digestOf } from '@skep/adapter-grpc';
 import { NetworkDigests } from '@skep/assignments';
-import type { NodeDescription } from '@skep/contracts';
+import type { NodeDescription, PlannedStop } from '@skep/contracts';
 import type { Clock, Logger, Random, Runnable } from '@skep/ports';
 import type { Contact } from '../fencing/contact.ts';
 import type { Reporter } from '../reporter/reporter.ts';
@@ -76,6 +76,7 @@ export class SessionLoop implements Runnable {
   private readonly digests = new NetworkDigests(digestOf);
   private session: Session | undefined;
   private description: NodeDescription | undefined;
+  private plannedStop: PlannedStop | undefined;
   private redirects = 0;
   private hasRegistered = false;
 
@@ -92,6 +93,14 @@ export class SessionLoop implements Runnable {
   /** Whether the leader has this node registered. */
   get isRegistered(): boolean {
     return this.hasRegistered;
+  }
+
+  /** Adds a planned stop to the node's description, without waiting for the engine to describe the rest. */
+  announce(plannedStop: PlannedStop): void {
+    this.plannedStop = plannedStop;
+    if (this.description === undefined) return;
+    this.description = { ...this.description, plannedStop };
+    this.session?.describeAs(this.description);
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -192,7 +201,9 @@ export class SessionLoop implements Runnable {
   }
 
   private async describe(signal: AbortSignal): Promise<NodeDescription> {
-    this.description = await this.parts.describe(signal);
+    const description = await this.parts.describe(signal);
+    const { plannedStop } = this;
+    this.description = plannedStop === undefined ? description : { ...description, plannedStop };
     return this.description;
   }
 }

@@ -33,8 +33,10 @@ import {
   type UsageSource,
 } from './session-ports.ts';
 
-/** How long a manager may take to answer a registration, and beyond a heartbeat period to answer a heartbeat. */
-const PATIENCE_MS = 5_000;
+/** How long a manager may take to answer a registration. */
+const REGISTRATION_PATIENCE_MS = 5_000;
+/** How long beyond a heartbeat period it may be silent, unless it says otherwise. */
+const DEFAULT_PATIENCE_MS = 3_000;
 /**
  * A heartbeat is sent this much before it is due, in parts of the period, so that a slow moment does not make it late.
  */
@@ -108,6 +110,7 @@ export class Session {
   private registered = false;
   private receivedAtMs: number;
   private heartbeatPeriodMs = 0;
+  private patienceMs = REGISTRATION_PATIENCE_MS;
   /** When each message was sent that is yet to be answered, the oldest first; the registration, then heartbeats. */
   private readonly marks: ContactMark[] = [];
   private heartbeatDueMs = Number.POSITIVE_INFINITY;
@@ -132,6 +135,13 @@ export class Session {
   /** The kernel carries this network state of the session. */
   acknowledge(version: number): void {
     this.acknowledgement = version;
+    this.outbox.raise();
+  }
+
+  /** Reports the node's description, unless the leader already has it. */
+  describeAs(value: NodeDescription): void {
+    if (JSON.stringify(value) === JSON.stringify(this.description.value)) return;
+    this.description = { value, isNews: true };
     this.outbox.raise();
   }
 
@@ -178,6 +188,7 @@ export class Session {
       case 'heartbeat-acknowledgement':
         this.confirmContact();
         this.parts.tracker.confirm(response.asOfIndex);
+        this.patienceMs = response.patienceMs ?? DEFAULT_PATIENCE_MS;
         this.planHeartbeat(response.heartbeatPeriodMs);
         return;
       case 'assignment-set':
@@ -347,12 +358,13 @@ export class Session {
   private async watch(): Promise<void> {
     const { clock } = this.parts;
     while (!this.over.signal.aborted) {
-      const limitMs = this.heartbeatPeriodMs + PATIENCE_MS;
+      const limitMs = this.heartbeatPeriodMs + this.patienceMs;
       const silentMs = clock.monotonicMs() - this.receivedAtMs;
       if (silentMs >= limitMs) {
         throw new SessionError('silent', `no message from the manager for ${Math.round(silentMs)} ms`);
       }
-      await clock.sleep(limitMs - silentMs, this.over.signal);
+      // The leader may lower the limit meanwhile.
+      await clock.sleep(Math.min(limitMs - silentMs, DEFAULT_PATIENCE_MS), this.over.signal);
     }
   }
 
@@ -363,10 +375,7 @@ export class Session {
       await descriptionChanged.wait(isUsable ? DESCRIBE_PERIOD_MS : DESCRIBE_UNUSABLE_PERIOD_MS, this.over.signal);
       if (this.over.signal.aborted) return;
       try {
-        const value = await describe(this.over.signal);
-        if (JSON.stringify(value) === JSON.stringify(this.description.value)) continue;
-        this.description = { value, isNews: true };
-        this.outbox.raise();
+        this.describeAs(await describe(this.over.signal));
       } catch (error) {
         logger.debug('description-failed', { error: String(error) });
       }

@@ -119,6 +119,8 @@ function refuseLiveNode(node: Node, isMember: boolean): void {
   const { state, address } = node.status;
   // A node without an address has never had a worker: nothing of it can be up, now that it manages no more.
   if (state === 'down' || address === '') return;
+  // Its worker was stopped on purpose, so the node would not be down for another two minutes.
+  if (state !== 'ready' && node.description?.plannedStop !== undefined) return;
   throw new RpcError(
     'failed-precondition',
     `Cannot remove ${name}: it is ${state}. Stop it and wait until it is down, or use --force.`,
