@@ -12,7 +12,8 @@ set -eu
 
 mode=$1
 invoke=${2:-systemctl}
-units='skep-manager.service skep-worker.service'
+# The worker comes first: it announces its stop to the leader, which may be this machine's manager.
+units='skep-worker.service skep-manager.service'
 
 is_booted() { [ -d /run/systemd/system ] && ! systemd-detect-virt --quiet --chroot; }
 is_enabled() { systemctl is-enabled --quiet "$1" 2> /dev/null; }
@@ -41,9 +42,14 @@ enable_units() {
   done
 }
 
-# A worker's tasks are rescheduled after 4 s of downtime, and some versions take 10 s to stop. Killing it is safe.
+# A worker keeps its socket while it announces its stop. Older ones announce nothing, so their tasks are rescheduled
+# after 4 s of downtime, and some take 10 s to stop. Killing a worker is safe.
 kill_if_slow_to_stop() { # UNIT
-  sleep 1
+  socket=$(setting worker SKEP_WORKER_SOCKET /run/skep/worker.sock)
+  for _ in 1 2 3 4 5; do
+    sleep 1
+    if [ ! -S "$socket" ] || [ "$(systemctl is-active "$1")" != deactivating ]; then break; fi
+  done
   if [ "$(systemctl is-active "$1")" = deactivating ]; then systemctl kill --kill-who=main --signal=KILL "$1"; fi
 }
 

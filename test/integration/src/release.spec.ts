@@ -221,8 +221,8 @@ describe('a machine under systemd', () => {
       );
     const none = '0000000000000000';
     expect(rights('manager-rights')).toEqual({ CapEff: none, CapBnd: none, NoNewPrivs: '1', Seccomp: '2' });
-    // CHOWN 0, NET_BIND_SERVICE 10, NET_ADMIN 12, NET_RAW 13, SYS_PTRACE 19, SYS_ADMIN 21 (capabilities(7)).
-    const worker = [0n, 10n, 12n, 13n, 19n, 21n]
+    // CHOWN 0, DAC_READ_SEARCH 2, KILL 5, NET_BIND_SERVICE 10, NET_ADMIN 12, NET_RAW 13, SYS_PTRACE 19, SYS_ADMIN 21.
+    const worker = [0n, 2n, 5n, 10n, 12n, 13n, 19n, 21n]
       .reduce((mask, bit) => mask | (1n << bit), 0n)
       .toString(16)
       .padStart(16, '0');
@@ -235,6 +235,7 @@ describe('a machine under systemd', () => {
     expect(section('before').split('\n')).toHaveLength(2);
     expect(section('restarted')).toBe(section('before'));
     expect(section('stopped')).toBe(section('before'));
+    expect(section('log')).toContain('stop-announced');
   });
 
   it('ends both in order', () => {
