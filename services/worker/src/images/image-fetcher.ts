@@ -48,7 +48,7 @@ export class ImageFetcher {
 
   /** False when the pool has no such image. Rejects with EngineError, as a pull does. */
   async fetch(
-    { taskId, image }: Required<FetchImageRequest>,
+    { taskId, image }: Required<Pick<FetchImageRequest, 'taskId' | 'image'>>,
     signal: AbortSignal,
     onProgress: (copiedBytes: number) => void,
   ): Promise<boolean> {
