@@ -1,4 +1,5 @@
 import { aNode, anId } from '@skep/objects/testing';
+import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type CommandOptions, type Outcome, runCommandLine } from '../testing/captured-terminal.ts';
 import { FakeManager } from '../testing/fake-manager.ts';
@@ -315,6 +316,35 @@ describe('init and join', () => {
     expect(manager.joins).toEqual([
       { managerAddresses: ['10.0.0.1:2377'], token: '', advertiseAddress: '', listenAddress: '' },
     ]);
+  });
+
+  it.each([
+    ['brings in the worker that an interrupted init left out', '', 0, 1],
+    ['fails on a complete node', anId('manager1'), 1, 0],
+  ])('a second init %s', async (_what, workerNodeId, code, joins) => {
+    await manager.listenAsWorker();
+    const status = {
+      process: 'manager',
+      clusterId: 'c',
+      version: '',
+      role: 'manager',
+      managerAddress: '10.0.0.1:2377',
+    };
+    const answers = [];
+    manager.localNode = {
+      init: async () => {
+        answers.push({ ...status, nodeId: workerNodeId });
+        throw new RpcError('failed-precondition', 'This node is already part of cluster c.');
+      },
+      getLocalStatus: async () => answers.shift() ?? { ...status, nodeId: anId('manager1') },
+    };
+    const outcome = await swarmctl(['init']);
+    expect([outcome.code, manager.joins.length]).toEqual([code, joins]);
+    expect(outcome.out.includes('swarmctl join --token SWMTKN-1-worker 10.0.0.1:2377')).toBe(code === 0);
+  });
+
+  it("sets a manager's address, and says what its workers need", async () => {
+    expect((await swarmctl(['set-address', '10.0.0.9'])).out).toContain('"swarmctl rejoin 10.0.0.9:2377"');
   });
 
   it('joins through the managers it is given', async () => {

@@ -29,8 +29,8 @@ afterEach(async () => {
 });
 
 /** A cluster of one manager that serves its CA over real TLS on loopback. */
-async function startCluster() {
-  const made = await createClusterObjects({ signer, clock, random });
+async function startCluster(options = {}) {
+  const made = await createClusterObjects({ signer, clock, random, ...options });
   const store = new MemoryReplicatedStore(clock);
   store.seed(...made.change.actions);
   const first = await startManager(store, made.identity);
@@ -64,8 +64,8 @@ async function startManager(store: MemoryReplicatedStore, identity: NodeIdentity
   return { address, credentials, server };
 }
 
-function join(managerAddresses: readonly string[], token: string) {
-  return joinCluster({ managerAddresses, token, tokens, signer, deadlineMs: 60_000 });
+function join(managerAddresses: readonly string[], token: string, machine?) {
+  return joinCluster({ managerAddresses, token, machine, tokens, signer, deadlineMs: 60_000 });
 }
 
 /** Time passes in such steps that each request of a join gets one full attempt before its deadline. */
@@ -157,6 +157,31 @@ describe('a join', () => {
       notAfterMs: 0,
     };
     expect(notAfterMs - Date.now()).toBeGreaterThan(89 * 24 * 60 * 60 * 1000);
+  });
+
+  it('that is repeated with its key gives the same node, until that node is in use', async () => {
+    const { address, joinTokens, store } = await startCluster();
+    const idOf = async (joinKey) => (await join([address], joinTokens.worker, { networks: [], joinKey })).nodeId;
+    const id = await idOf('one');
+    expect([await idOf('one'), store.view.count('node')]).toEqual([id, 2]);
+    expect(await idOf('two')).not.toBe(id);
+    const node = store.view.get('node', id);
+    store.seed({
+      action: 'update',
+      kind: 'node',
+      object: { ...node, status: { ...node.status, address: '10.0.0.7' } },
+    });
+    expect(await idOf('one')).not.toBe(id);
+  });
+
+  it('learns a moved range, and is refused in it or without knowing of it', async () => {
+    const { address, joinTokens, store } = await startCluster({ reservedRange: '10.200.0.0/14' });
+    const from = (destination) =>
+      join([address], joinTokens.worker, { networks: [{ destination, device: 'eth0' }], joinKey: '' });
+    await expect(join([address], joinTokens.manager)).rejects.toThrow('Upgrade it first');
+    await expect(from('10.202.0.0/24')).rejects.toThrow(/overlaps 10.202.0.0\/16.*--reserved-range/);
+    expect(store.view.count('node')).toBe(1);
+    expect(await from('10.198.0.0/24')).toMatchObject({ reservedRange: '10.200.0.0/14' });
   });
 
   it('tries the managers in turn until one answers', async () => {

@@ -1,6 +1,6 @@
 import type { NodeDescription, NodeStatus } from '@skep/contracts';
 import { Store } from '@skep/store';
-import { aNetwork, aNode } from '@skep/testing';
+import { aCluster, aNetwork, aNode } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import type { NodeReport } from './node-reports.ts';
 import { registrationOf, reportOf } from './registration.ts';
@@ -35,6 +35,16 @@ function described(problem?: string): NodeDescription {
 }
 
 describe('a node that registers', () => {
+  it("must use the cluster's reserved range", () => {
+    const store = aStore();
+    const reserved = { reservedRange: '10.200.0.0/14' };
+    const actions = [{ action: 'create', kind: 'cluster', object: { ...aCluster(), ...reserved } }];
+    store.apply(2, { preconditions: [], actions, atMs: 2 });
+    const register = (description) => registrationOf(store, 'n1', { description, advertiseAddress: '' }, NOW_MS);
+    expect(() => register(described())).toThrow('Upgrade Skep on that node');
+    expect(register({ ...described(), ...reserved }).actions).toHaveLength(1);
+  });
+
   it('has the addresses that it registers with, and no others', () => {
     const register = { description: described(), advertiseAddress: '10.0.0.2' };
     const [action] = registrationOf(aStore(), 'n1', register, NOW_MS).actions;

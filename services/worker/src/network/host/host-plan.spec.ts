@@ -1,8 +1,8 @@
 import type { NetworkState } from '@skep/contracts';
-import { DEFAULT_RESERVED_RANGES } from '@skep/objects';
+import { DEFAULT_RESERVED_RANGES, toReservedRanges } from '@skep/objects';
 import { aNodeNetwork } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { planHost } from './host-plan.ts';
+import { clientAddressOf, planHost } from './host-plan.ts';
 
 const facts = { nodeAddress: '10.1.0.1', underlayMtuBytes: 1500, ranges: DEFAULT_RESERVED_RANGES };
 const state: NetworkState = {
@@ -156,6 +156,30 @@ describe('planHost', () => {
     const plan = planHost({ ...state, ports }, facts);
     expect(plan.hasIpv6Mesh).toBe(true);
     expect(plan.gateways.map((gateway) => gateway.bridge)).toEqual(['skep-gw0']);
+  });
+
+  it('keeps the minimum of IPv6 on a small link of its own', () => {
+    const networks = state.networks.map((one) => ({ ...one, ipv6: { subnet: 'fd00:9::/64', gateway: 'fd00:9::1' } }));
+    const plan = planHost({ ...state, networks }, { ...facts, underlayMtuBytes: 1280 });
+    expect(plan.links.tunnels.map(({ mtuBytes }) => mtuBytes)).toEqual([1280, 1280]);
+  });
+
+  it('uses nothing of the default range in a cluster with another', () => {
+    const networks = state.networks.map((one) => ({ ...one, ipv6: { subnet: 'fd00:9::/64', gateway: 'fd00:9::1' } }));
+    const plan = JSON.stringify(
+      planHost({ ...state, networks }, { ...facts, ranges: toReservedRanges('10.200.0.0/14') }),
+    );
+    expect(plan).not.toMatch(/10\.19[6-9]\./);
+    for (const address of ['10.202.0.2', '10.203.0.1', '10.203.16.1']) expect(plan).toContain(`"${address}"`);
+  });
+
+  it("shows replicas a node's outer address, but never the loopback address", () => {
+    const changes = [{}, { translatedAddress: '203.0.113.5' }, { nodeAddress: '127.0.0.1' }];
+    expect(changes.map((change) => clientAddressOf({ ...facts, ...change }))).toEqual([
+      '10.1.0.1',
+      '203.0.113.5',
+      undefined,
+    ]);
   });
 
   it('has no mesh before the node has its place in it', () => {
