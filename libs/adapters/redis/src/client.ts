@@ -1,7 +1,7 @@
-import { isIP } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { RedisAddress } from '@skep/objects';
-import { Cluster, Redis } from 'ioredis';
+import { Cluster, Redis, type RedisOptions } from 'ioredis';
+import { nameSentinels, parseServerKey, withServerName } from './server-names.ts';
 
 export type Client = Redis | Cluster;
 
@@ -37,8 +37,12 @@ export function createClient({ address, password, sentinelPassword, ca }: RedisT
   };
   const unqueued = { lazyConnect: true, enableOfflineQueue: false };
   if (mode === 'cluster') {
-    return new Cluster([...hosts], {
+    // A node's own options take precedence over `redisOptions`. Discovered nodes get theirs from `natMap`.
+    const named = (node: { host: string; port: number }): typeof node & Pick<RedisOptions, 'tls'> =>
+      tls === undefined ? node : { ...node, tls: withServerName(tls, node.host) };
+    return new Cluster(hosts.map(named), {
       ...unqueued,
+      natMap: (key) => named(parseServerKey(key)),
       redisOptions: common,
       enableReadyCheck: false,
       clusterRetryStrategy: null,
@@ -50,14 +54,18 @@ export function createClient({ address, password, sentinelPassword, ca }: RedisT
   const single = { ...common, ...unqueued, db: database, retryStrategy: null };
   if (mode === 'standalone') {
     const [{ host, port } = { host: '', port: 0 }] = hosts;
-    return new Redis({ ...single, host, port, tls: tls && isIP(host) === 0 ? { ...tls, servername: host } : tls });
+    return new Redis({ ...single, host, port, tls: tls && withServerName(tls, host) });
   }
-  return new Redis({
+  const client = new Redis({
     ...single,
     sentinels: [...hosts],
     name: masterName,
     sentinelPassword,
-    sentinelTLS: tls,
+    // What this returns for the primary becomes the options of its connection.
+    natMap: (key) => {
+      const server = parseServerKey(key);
+      return { ...(tls && withServerName({}, server.host)), ...server };
+    },
     enableTLSForSentinelMode: usesTls,
     sentinelCommandTimeout: DISCOVERY_DEADLINE_MS,
     sentinelRetryStrategy: () => null,
@@ -65,4 +73,6 @@ export function createClient({ address, password, sentinelPassword, ca }: RedisT
     // A former primary accepts writes for some seconds after a failover, and then discards them.
     failoverDetector: true,
   });
+  if (tls !== undefined) nameSentinels(client, tls);
+  return client;
 }
