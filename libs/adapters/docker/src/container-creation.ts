@@ -7,6 +7,7 @@ import { toEngineError } from './engine-failure.ts';
 import { pathSegment } from './engine-http.ts';
 import type { CreatedJson } from './engine-json.ts';
 import { toTraits } from './engine-traits.ts';
+import { type LogLimit, withLogLimit } from './log-limit.ts';
 import { confinementWarnings, rejectUnsupportedOptions } from './unsupported-options.ts';
 
 /** By this label a container is known to belong to a task. */
@@ -16,6 +17,8 @@ const CREATE_DEADLINE_MS = 120_000;
 
 export interface CreationDependencies {
   readonly api: EngineApi;
+  readonly logLimit: LogLimit;
+  readonly logOptionsOf: (id: string, signal: AbortSignal) => Promise<Readonly<Record<string, string>>>;
   readonly findImage: (image: string, signal: AbortSignal) => Promise<string | undefined>;
   readonly warn: (warning: string) => void;
   readonly inspect: (id: string, signal: AbortSignal) => Promise<ContainerInspection | undefined>;
@@ -32,20 +35,27 @@ export async function createContainer(
   signal: AbortSignal,
 ): Promise<string> {
   const { minor } = await parts.api.version(signal);
-  const traits = toTraits(minor, await parts.api.recentInfo(signal));
+  const info = await parts.api.recentInfo(signal);
+  const traits = toTraits(minor, info);
+  const limited = parts.logLimit.apply(creation, info.LoggingDriver);
   rejectUnsupportedOptions(creation, traits);
   const takesAllNetworks = minor >= API_SINCE.endpointsAtCreation;
   const reply = await parts.api.call({
     method: 'POST',
     path: '/containers/create',
     query: { name: creation.name },
-    body: toContainerBody(creation, traits),
+    body: toContainerBody(limited ?? creation, traits),
     lane: 'call',
     deadlineMs: CREATE_DEADLINE_MS,
     signal,
   });
   if (reply.status === 201) {
     const { Id: id, Warnings: warnings } = parseReply<CreatedJson>(reply);
+    if (limited === undefined && !parts.logLimit.learn(await parts.logOptionsOf(id, signal))) {
+      // The log options of a container cannot be changed.
+      await parts.remove(id, signal);
+      return await createContainer(parts, withLogLimit(creation), signal);
+    }
     for (const warning of [...(warnings ?? []), ...confinementWarnings(creation.spec, traits)]) parts.warn(warning);
     if (!takesAllNetworks) await connect(parts.api, id, creation.networks.slice(1), signal);
     return id;

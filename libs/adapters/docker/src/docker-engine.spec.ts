@@ -223,7 +223,7 @@ describe('an engine that misbehaves', () => {
     ['at the beginning of a pull, when its registry does not answer', false],
   ])('is given up %s', async (_title, hasAnswered) => {
     const folder = await mkdtemp(join(tmpdir(), 'skep-engine-'));
-    const line = '{"id":"layer","status":"Waiting"}\n';
+    const line = '{"id":"layer","status":"Downloading"}\n';
     const asked = Promise.withResolvers<ServerResponse>();
     const server = createServer((request, response) => {
       if (request.url === '/version') response.end('{"ApiVersion":"1.41"}');
@@ -241,7 +241,7 @@ describe('an engine that misbehaves', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const progressed = Promise.withResolvers<number>();
     const options = { image: 'web:1', registryAuth: '', signal, stallMs: 50, onProgress: progressed.resolve };
-    const failure = failureOf(pullImage(api, options));
+    const failure = failureOf(pullImage(api, { ...options, activity: { moves: 0 } }));
     const response = await asked.promise;
     if (hasAnswered) {
       response.write(line);
@@ -310,5 +310,71 @@ describe('an engine that misbehaves', () => {
       if (seen.length === 4) stop.abort();
     }
     expect(seen).toEqual(['c1', 'interrupted', 'resynchronise', 'c2']);
+  });
+});
+
+describe("the size limit of a container's log", () => {
+  const LIMIT = { 'max-size': '20m', 'max-file': '5' };
+
+  /** An engine that merges its default log options as Docker does. */
+  async function engineLogging(defaults) {
+    const containers = new Map();
+    let createCount = 0;
+    const { engine } = await engineThat(async (request, response) => {
+      const [, , kind, id] = new URL(request.url ?? '', 'http://engine').pathname.split('/');
+      if (kind === 'info') return reply(200, { LoggingDriver: defaults.Type })(request, response);
+      if (kind === 'events') return void response.write('{"Action":"start","Actor":{"ID":"c","Attributes":{}}}\n');
+      if (request.method === 'DELETE') return reply(containers.delete(id) ? 204 : 404, '')(request, response);
+      if (request.method === 'GET')
+        return reply(200, { HostConfig: { LogConfig: containers.get(id) } })(request, response);
+      const { Type = defaults.Type, Config = {} } = (await json(request)).HostConfig.LogConfig ?? {};
+      createCount += 1;
+      containers.set(`c${createCount}`, {
+        Type,
+        Config: { ...(Type === defaults.Type && defaults.Config), ...Config },
+      });
+      reply(201, { Id: `c${createCount}` })(request, response);
+    });
+    const rest = { name: 'web', spec: emptyContainerSpec('web:1'), labels: {}, env: [], networks: [], hostPorts: [] };
+    const create = async (logDriver?) => containers.get(await engine.createContainer({ ...rest, logDriver }, signal));
+    return { engine, create, containers, createCount: () => createCount };
+  }
+
+  it.each([
+    { engine: ['json-file', {}], want: ['json-file', LIMIT], creations: 3 },
+    { engine: ['json-file', { tag: 't' }], want: ['json-file', { ...LIMIT, tag: 't' }], creations: 3 },
+    { engine: ['json-file', { 'max-size': '1g' }], want: ['json-file', { 'max-size': '1g' }], creations: 2 },
+    { engine: ['local', {}], want: ['local', {}], creations: 2 },
+    { engine: ['local', { 'max-size': '1g' }], own: ['json-file', {}], want: ['json-file', LIMIT], creations: 2 },
+    { engine: ['json-file', {}], own: ['syslog', {}], want: ['syslog', {}], creations: 2 },
+    {
+      engine: ['json-file', {}],
+      own: ['json-file', { 'max-size': '1m' }],
+      want: ['json-file', { 'max-size': '1m' }],
+      creations: 2,
+    },
+    {
+      engine: ['json-file', {}],
+      own: ['json-file', { 'max-file': '2' }],
+      want: ['json-file', { ...LIMIT, 'max-file': '2' }],
+      creations: 3,
+    },
+  ])('is $want with the default $engine and its own $own', async ({ engine, own, want, creations }) => {
+    const { create, containers, createCount } = await engineLogging({ Type: engine[0], Config: engine[1] });
+    const logDriver = own && { name: own[0], options: own[1] };
+    const config = { Type: want[0], Config: want[1] };
+    expect([await create(logDriver), await create(logDriver)]).toEqual([config, config]);
+    expect([containers.size, createCount()]).toEqual([2, creations]);
+  });
+
+  it('follows an engine that restarted with a limit of its own', async () => {
+    const defaults = { Type: 'json-file', Config: {} };
+    const { engine, create } = await engineLogging(defaults);
+    await create();
+    defaults.Config = { 'max-size': '1g' };
+    const stop = new AbortController();
+    await engine.events('label', stop.signal)[Symbol.asyncIterator]().next();
+    stop.abort();
+    expect((await create()).Config).toEqual({ 'max-size': '1g' });
   });
 });

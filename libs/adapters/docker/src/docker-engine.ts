@@ -32,6 +32,8 @@ import { followEvents, readNetworkChanges, readVolumeChanges } from './event-str
 import { pullImage } from './image-pull.ts';
 import { EngineImages } from './image-store.ts';
 import { demultiplexLog, type LogPiece, splitTerminalLog } from './log-frames.ts';
+import { LogLimit } from './log-limit.ts';
+import type { PullActivity } from './pull-watch.ts';
 import type { VolumeJson } from './volume-warning.ts';
 
 const CALL_DEADLINE_MS = 30_000;
@@ -62,6 +64,8 @@ export class DockerEngine implements ContainerEngine {
   private readonly images: EngineImages;
   private readonly networks: EngineNetworks;
   private readonly meter = new ContainerMeter({ inspect: this.inspect.bind(this), askEngine: this.stats.bind(this) });
+  private readonly pullActivity: PullActivity = { moves: 0 };
+  private readonly logLimit = new LogLimit();
   private readonly clock: Clock;
   private readonly logger: Logger | undefined;
   private readonly pullStallMs: number | undefined;
@@ -108,7 +112,8 @@ export class DockerEngine implements ContainerEngine {
   }
 
   async pullImage(image: string, registryAuth: string, signal: AbortSignal, onProgress?: PullProgress): Promise<void> {
-    await pullImage(this.api, { image, registryAuth, signal, onProgress, stallMs: this.pullStallMs });
+    const shared = { activity: this.pullActivity, stallMs: this.pullStallMs };
+    await pullImage(this.api, { image, registryAuth, signal, onProgress, ...shared });
   }
 
   async listImages(signal: AbortSignal): Promise<readonly EngineImage[]> {
@@ -130,6 +135,9 @@ export class DockerEngine implements ContainerEngine {
   async createContainer(creation: ContainerCreation, signal: AbortSignal): Promise<string> {
     const parts = {
       api: this.api,
+      logLimit: this.logLimit,
+      logOptionsOf: async (id: string, within: AbortSignal) =>
+        (await this.inspect(id, within))?.HostConfig?.LogConfig?.Config ?? {},
       findImage: this.findImage.bind(this),
       warn: (warning: string): void => this.logger?.warn('engine-warning', { container: creation.name, warning }),
       inspect: this.inspectContainer.bind(this),
@@ -227,7 +235,11 @@ export class DockerEngine implements ContainerEngine {
     const sinceNano = BigInt(Math.floor(this.clock.wallTimeMs())) * 1_000_000n;
     const filters = JSON.stringify({ type: ['container'], label: [label] });
     return followEvents({
-      open: async (since) => await this.follow('/events', { since, filters }, 'follow events', signal),
+      open: async (since) => {
+        // Every restart of the engine ends this stream, also one that no request notices.
+        this.logLimit.forget();
+        return await this.follow('/events', { since, filters }, 'follow events', signal);
+      },
       sinceNano,
       sleep: (durationMs, until) => this.clock.sleep(durationMs, until),
       signal,

@@ -25,6 +25,8 @@ export interface InfoJson {
   readonly DriverStatus?: readonly (readonly [name: string, value: string])[] | null;
   /** From API 1.46 on. */
   readonly Containerd?: { readonly Address?: string } | null;
+  /** The default. Its options are not reported. */
+  readonly LoggingDriver?: string;
   readonly SecurityOptions?: readonly string[] | null;
   readonly Name?: string;
   readonly OSType?: string;
@@ -90,6 +92,7 @@ export interface ContainerJson {
     readonly DnsSearch?: readonly string[] | null;
     readonly DnsOptions?: readonly string[] | null;
     readonly NetworkMode?: string;
+    readonly LogConfig?: { readonly Config?: Readonly<Record<string, string>> | null };
   };
   readonly NetworkSettings?: {
     readonly Networks?: Readonly<Record<string, EndpointJson>> | null;

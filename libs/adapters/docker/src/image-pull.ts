@@ -2,9 +2,8 @@ import { EngineError, type PullProgress } from '@skep/ports';
 import type { EngineApi } from './engine-api.ts';
 import { toEngineError } from './engine-failure.ts';
 import { parseImageReference } from './image-reference.ts';
+import { PULL_DEADLINE_MS, type PullActivity, PullWatch } from './pull-watch.ts';
 
-/** A large image over a slow line, as long as it moves. */
-const PULL_DEADLINE_MS = 60 * 60_000;
 /**
  * An engine that says nothing new for so long waits for a registry that is gone, or has hung itself. It asks the
  * registry before it says anything at all.
@@ -38,6 +37,8 @@ export interface PullOptions {
   readonly registryAuth: string;
   readonly signal: AbortSignal;
   readonly onProgress?: PullProgress | undefined;
+  /** Shared by all pulls from the engine. */
+  readonly activity: PullActivity;
   /** Longest time without progress. Default 60 s. */
   readonly stallMs?: number | undefined;
 }
@@ -49,7 +50,7 @@ export interface PullOptions {
 export async function pullImage(api: EngineApi, options: PullOptions): Promise<void> {
   const { image, registryAuth } = options;
   const { name, tag } = parseImageReference(image);
-  const watch = new StallWatch(options.signal, options.stallMs ?? STALL_MS);
+  const watch = new PullWatch(options.signal, options.stallMs ?? STALL_MS, options.activity);
   try {
     const stream = await api.stream({
       method: 'POST',
@@ -60,54 +61,25 @@ export async function pullImage(api: EngineApi, options: PullOptions): Promise<v
       deadlineMs: PULL_DEADLINE_MS,
       signal: watch.signal,
     });
-    const { problem, text } = await readProgress(stream.chunks, (pulledBytes) => {
-      watch.note();
+    const { problem, text } = await readProgress(stream.chunks, (pulledBytes, { id, step }) => {
+      watch.note(id, step);
       options.onProgress?.(pulledBytes);
     });
     if (stream.status === 200 && problem === undefined) return;
     throw refusal(image, problem ?? refusedWith(stream.status, text, image));
   } catch (error) {
-    if (!watch.hasStalled || options.signal.aborted) throw error;
-    const message = `cannot pull image "${image}": it made no progress for ${(options.stallMs ?? STALL_MS) / 1000} s`;
+    if (watch.stalledMs === undefined || options.signal.aborted) throw error;
+    const message = `cannot pull image "${image}": it made no progress for ${watch.stalledMs / 1000} s`;
     throw new EngineError('pull-failed', message, 'temporary', { cause: error });
   } finally {
     watch.end();
   }
 }
 
-/** Aborts its signal when nothing was noted for too long, or when the whole takes too long. */
-class StallWatch {
-  hasStalled = false;
-  private readonly stop = new AbortController();
-  private readonly whole: NodeJS.Timeout;
-  private readonly timer: NodeJS.Timeout;
-  readonly signal: AbortSignal;
-
-  constructor(outer: AbortSignal, stallMs: number) {
-    this.signal = AbortSignal.any([outer, this.stop.signal]);
-    this.whole = setTimeout(() => this.stall(), PULL_DEADLINE_MS);
-    this.timer = setTimeout(() => this.stall(), stallMs);
-  }
-
-  note(): void {
-    this.timer.refresh();
-  }
-
-  end(): void {
-    clearTimeout(this.whole);
-    clearTimeout(this.timer);
-  }
-
-  private stall(): void {
-    this.hasStalled = true;
-    this.stop.abort();
-  }
-}
-
 /** Reads to the end. A line that repeats the one before of the same layer is no progress. */
 async function readProgress(
   chunks: AsyncIterable<Uint8Array>,
-  onProgress: PullProgress,
+  onProgress: (pulledBytes: number, line: ProgressLine) => void,
 ): Promise<{ readonly problem: string | undefined; readonly text: string }> {
   const decoder = new TextDecoder();
   const newest = new Map<string, string>();
@@ -122,13 +94,14 @@ async function readProgress(
     const lines = pending.split('\n');
     pending = lines.pop() ?? '';
     for (const line of lines) {
-      const { id, error, step, currentBytes } = parseLine(line);
+      const parsed = parseLine(line);
+      const { id, error, step, currentBytes } = parsed;
       problem ??= error;
       const key = `${id} ${step}`;
       const gainedBytes = Math.max(0, currentBytes - (moved.get(key) ?? 0));
       if (gainedBytes > 0) moved.set(key, currentBytes);
       movedBytes += gainedBytes;
-      if (newest.get(id) !== line) onProgress(movedBytes);
+      if (newest.get(id) !== line) onProgress(movedBytes, parsed);
       newest.set(id, line);
     }
     text = lines.at(-1) ?? text;
