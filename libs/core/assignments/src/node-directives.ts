@@ -6,7 +6,6 @@ import type {
   PoolImage,
   PrepullOrder,
   Service,
-  ServiceCredentials,
   Task,
 } from '@skep/contracts';
 import {
@@ -22,17 +21,14 @@ import {
 import type { StoreView } from '@skep/store';
 import { computeAssignments, isToBePrepared } from './assignment-set.ts';
 import { computeKnownVolumes } from './known-volumes.ts';
+import { computeCredentials } from './node-credentials.ts';
 import { volumeSecrets } from './volume-secrets.ts';
 
-/**
- * What a node needs beside its tasks. Credentials go only where a task is still to be prepared or an image is to be
- * pulled in advance, so that secrets stay away from nodes that do not need them.
- */
+/** What a node needs beside its tasks. */
 export function computeDirectives(view: StoreView, nodeId: string): NodeDirectives {
   const cluster = view.cluster()?.spec;
   const rotation = view.cluster()?.rootCa.rotation;
   const node = view.get('node', nodeId);
-  const credentials = new Map<string, ServiceCredentials>();
   const keptImages = new Set<string>();
   const serviceIds = new Set<string>();
   const measured: MeasuredService[] = [];
@@ -57,12 +53,9 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
       prepulls.set(service.id, prepull);
       for (const image of poolImageOf(view, prepull.image)) poolImages.set(image.name, image);
     }
-    const { registryCredentials } = service;
-    if (registryCredentials === undefined || (!isToBePrepared(task) && prepull === undefined)) continue;
-    credentials.set(service.id, { serviceId: service.id, credentials: registryCredentials });
   }
   return {
-    credentials: [...credentials.values()].sort((a, b) => compareText(a.serviceId, b.serviceId)),
+    ...computeCredentials(view, tasks),
     keptImages: [...keptImages].sort(compareText),
     imageCollection: resolveImageCollection(cluster?.imageCollection, node?.spec.imageCollection),
     ...(cluster?.defaultLogDriver === undefined ? {} : { defaultLogDriver: cluster.defaultLogDriver }),

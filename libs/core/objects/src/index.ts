@@ -178,6 +178,7 @@ export {
   roughChangesOf,
 } from './object-difference.ts';
 export { type FormerVersion, formerVersions } from './former-versions.ts';
+export { credentialsFor, withSortedCredentials } from './registry-credentials.ts';
 export {
   isPredefinedNetwork,
   PREDEFINED_NETWORKS,

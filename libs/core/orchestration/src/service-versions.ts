@@ -1,5 +1,13 @@
 import type { Service, ServiceHistory, ServiceSpec, ServiceVersion, UpdateStatus } from '@skep/contracts';
-import { deepEqual, differenceOf, type FormerVersion, formerVersions, isJob, sameTasksServe } from '@skep/objects';
+import {
+  deepEqual,
+  differenceOf,
+  type FormerVersion,
+  formerVersions,
+  isJob,
+  sameTasksServe,
+  withSortedCredentials,
+} from '@skep/objects';
 
 /** Former versions that a service keeps, to roll back to. */
 export const FORMER_VERSIONS_MAX = 10;
@@ -159,7 +167,8 @@ export function withRollback(
   options: { readonly now: number; readonly message: string },
 ): Service {
   const { now, message } = options;
-  const after = withSpec(service, withReplicasOf(target.spec, service.spec), { now, rolledBackTo: target.version });
+  const spec = withReplicasOf(target.spec, service.spec);
+  const after = withSortedCredentials(withSpec(service, spec, { now, rolledBackTo: target.version }));
   // Jobs are not updated: their next run is of the new spec.
   if (after.specVersion === service.specVersion || isJob(after.spec.mode)) return after;
   return { ...after, updateStatus: { state: 'rollback-started', startedAtMs: now, message } };

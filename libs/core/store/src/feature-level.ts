@@ -15,7 +15,8 @@ import type { Cluster } from '@skep/contracts';
  *    sessions.
  * 8. Tasks refer to their spec in the log (see InstantiateAction) and in snapshots (see SpecReferences). Updates
  *    pull their image first.
- * 9. Tasks follow and create volume pins. Volumes can be moved, backed up and restored.
+ * 9. Tasks follow and create volume pins. Volumes can be moved, backed up and restored. Former versions of a
+ *    service keep their registry credentials. Stored times that lie in the future are moved back.
  */
 export const FEATURE_LEVEL_SUPPORTED = 9;
 
@@ -65,6 +66,12 @@ export const LEVEL_OF_SPEC_REFERENCES = 8;
 
 /** From this level on tasks are pinned to their volumes, and volumes can be moved, backed up and restored. */
 export const LEVEL_OF_TASK_PINS = 9;
+
+/** From this level on services keep the credentials of former versions, which an older manager would not redact. */
+export const LEVEL_OF_FORMER_CREDENTIALS = 9;
+
+/** From this level on the leader moves back stored times that a wrong clock put in the future. */
+export const LEVEL_OF_TIME_REPAIR = 9;
 
 /** What a member supports that says nothing about it: those of the first level did not. */
 export const FEATURE_LEVEL_UNSAID = 1;

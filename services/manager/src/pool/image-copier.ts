@@ -88,7 +88,10 @@ export class ImageCopier {
     if (holders.some(({ nodeId }) => nodeId === target.nodeId)) return imageId;
     const loadOf = (engine: NodeEngine): number => this.senders.filter((sender) => sender === engine).length;
     let problem = 'no node that has it answers';
-    for (const source of holders.sort((a, b) => loadOf(a) - loadOf(b)).slice(0, SOURCES_TRIED_MAX)) {
+    // In the containerd store an image has one ID on all architectures, but a node has only the layers of its own.
+    const peers = withArchitectureOf(target, holders);
+    const sources = peers.length > 0 ? peers : holders;
+    for (const source of sources.toSorted((a, b) => loadOf(a) - loadOf(b)).slice(0, SOURCES_TRIED_MAX)) {
       const fields = { imageId, source: source.name, target: target.name };
       this.senders.push(source);
       try {
@@ -157,6 +160,11 @@ export class ImageCopier {
       }
     }
   }
+}
+
+export function withArchitectureOf(target: NodeEngine, engines: readonly NodeEngine[]): readonly NodeEngine[] {
+  const architectureOf = ({ node }: NodeEngine): string | undefined => node.description?.platform.architecture;
+  return engines.filter((engine) => architectureOf(engine) === architectureOf(target));
 }
 
 export function shortId(imageId: string): string {

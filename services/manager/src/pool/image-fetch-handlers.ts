@@ -2,23 +2,25 @@ import type { ImageCopiesMethods, Service, Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import type { EnginePool } from './engine-pool.ts';
+import { computePrecedents } from './image-precedents.ts';
 import type { ImageSupply } from './image-supply.ts';
 
 const PROGRESS_PERIOD_MS = 1_000;
 
 export interface ImageFetchDependencies {
   readonly pool: Pick<EnginePool, 'engine'>;
-  readonly images: Pick<ImageSupply, 'ensure'>;
+  readonly images: Pick<ImageSupply, 'ensure' | 'copyPrecedent'>;
   readonly taskOf: (taskId: string, context: CallContext) => Promise<Task | undefined>;
   readonly serviceOf: (serviceId: string) => Service | undefined;
+  readonly tasksOf: (serviceId: string) => readonly Task[];
   readonly clock: Clock;
 }
 
 /** Serves the nodes' requests for images. A node gets only the images of its own tasks and of their services. */
 export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHandlers<ImageCopiesMethods> {
-  const { pool, images, taskOf, serviceOf, clock } = dependencies;
+  const { pool, images, taskOf, serviceOf, tasksOf, clock } = dependencies;
   return {
-    fetchImage: async ({ taskId, image: requested }, context, out) => {
+    fetchImage: async ({ taskId, image: requested, acceptsUnnamed }, context, out) => {
       const { caller, signal } = context;
       const task = await taskOf(taskId, context);
       if (caller.kind !== 'certificate' || task?.nodeId !== caller.nodeId) {
@@ -36,7 +38,13 @@ export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHan
         out.write({ copiedBytes }).then(resume, () => undefined);
       };
       try {
-        if (await images.ensure(pool.engine(task.nodeId), image, { signal, onProgress, isForTask: true })) return;
+        const engine = pool.engine(task.nodeId);
+        const options = { signal, onProgress, isForTask: true };
+        // A copy cannot be given a digest as its name.
+        if (!image.includes('@') && (await images.ensure(engine, image, options))) return;
+        const precedents = acceptsUnnamed === true ? computePrecedents(tasksOf(task.serviceId), image) : [];
+        const imageId = await images.copyPrecedent(engine, image, precedents, options);
+        if (imageId !== undefined) return await out.write({ copiedBytes: 0, imageId });
       } catch (error) {
         if (!(error instanceof DockerError)) throw error;
         throw new RpcError(error.status < 500 ? 'failed-precondition' : 'unavailable', error.message);

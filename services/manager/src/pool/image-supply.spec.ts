@@ -17,6 +17,7 @@ const NEVER = new AbortController().signal;
 interface Engine {
   /** How it sends the image. Absent: it does not have it. */
   readonly save?: (response: ServerResponse) => void;
+  readonly name?: string;
   readonly digests?: string[];
   readonly architecture?: string;
   readonly failsPings?: boolean;
@@ -27,11 +28,11 @@ interface Engine {
 /** HTTP servers that answer as engines do. The last one is the target. */
 async function poolOf(...engines: Engine[]) {
   const journal: string[] = [];
-  const servers = engines.map(({ save, digests = [], failsPings, isStuck }, index) =>
+  const servers = engines.map(({ save, name = 'app', digests = [], failsPings, isStuck }, index) =>
     createServer((request, response) => {
       const action = new URL(request.url ?? '', 'http://engine').pathname.split('/').at(-1);
       if (action === '_ping') return void response.writeHead(failsPings ? 500 : 200).end();
-      const found = JSON.stringify({ Id: ID, RepoTags: ['app:latest'], RepoDigests: digests });
+      const found = JSON.stringify({ Id: ID, Image: ID, RepoTags: [`${name}:latest`], RepoDigests: digests });
       if (action === 'json') return void response.writeHead(save ? 200 : 404).end(found);
       if (action === 'load' && isStuck) return;
       if (action === 'load') {
@@ -142,7 +143,12 @@ it('pulls a registry image on a node of another architecture', async () => {
 it('copies an image to a node only for a task of that node', async () => {
   const { journal, ...parts } = await poolOf({ save: whole }, {});
   const task = aTask({ nodeId: '1', spec: { container: { image: 'app' } } });
-  const { fetchImage } = imageFetchHandlers({ ...parts, taskOf: async () => task, serviceOf: () => undefined });
+  const { fetchImage } = imageFetchHandlers({
+    ...parts,
+    tasksOf: () => [],
+    taskOf: async () => task,
+    serviceOf: () => undefined,
+  });
   const fetchAs = (nodeId: string) => {
     const caller = { kind: 'certificate', nodeId, role: 'worker', clusterId: '' } as const;
     return fetchImage({ taskId: task.id }, aCall({ caller }), new RecordedOutput());
@@ -156,10 +162,66 @@ it("copies the image that is to replace a task's, and no other", async () => {
   const { journal, ...parts } = await poolOf({ save: whole }, {});
   const task = aTask({ nodeId: '1', spec: { container: { image: 'former' } } });
   const service = aService({ spec: { task: { container: { image: 'app' } } } });
-  const { fetchImage } = imageFetchHandlers({ ...parts, taskOf: async () => task, serviceOf: () => service });
+  const { fetchImage } = imageFetchHandlers({
+    ...parts,
+    tasksOf: () => [],
+    taskOf: async () => task,
+    serviceOf: () => service,
+  });
   const caller = { kind: 'certificate', nodeId: '1', role: 'worker', clusterId: '' } as const;
   const fetch = (image: string) => fetchImage({ taskId: task.id, image }, aCall({ caller }), new RecordedOutput());
   expect([(await failureOf(fetch('other'))).code, journal]).toEqual(['permission-denied', []]);
   await fetch('app');
   expect(journal).toEqual(['get on 0', 'loaded whole', 'tag on 1']);
+});
+
+it('copies from a holder of the same architecture', async () => {
+  const { journal, ensure } = await poolOf({ save: whole, architecture: 'arm64' }, { save: whole }, {});
+  await ensure();
+  expect(journal).toEqual(['get on 1', 'loaded whole', 'tag on 2']);
+});
+
+it.each([
+  { name: 'team/app', reference: 'team/app', digest: ID, isCopied: false },
+  { name: 'team/app', reference: ID, digest: ID, isCopied: false },
+  { name: 'r.test/app', reference: ID, digest: `sha256:${'b'.repeat(64)}`, isCopied: false },
+  { name: 'app', reference: 'app', digest: ID, isCopied: true },
+])('gives a task no image that may be private: $name as $reference', async ({ name, reference, digest, isCopied }) => {
+  const { pool, images } = await poolOf({ save: whole, name, digests: [`${name}@${digest}`] }, {});
+  expect(await images.ensure(pool.engine('1'), reference, { signal: NEVER, isForTask: true })).toBe(isCopied);
+});
+
+const PINNED = `r.test/app:1@sha256:${'b'.repeat(64)}`;
+
+/** A task on node 1 asks for a private image that node 0 has pulled. `ran` is the service's task on node 0. */
+async function fetchPrivate({ image = PINNED, ran = {}, architecture = 'amd64', acceptsUnnamed = true }) {
+  const source = { save: whole, name: 'r.test/app', digests: [PINNED.replace(':1@', '@')], architecture };
+  const { journal, ...parts } = await poolOf(source, {});
+  const spec = { container: { image } };
+  const task = aTask({ nodeId: '1', spec });
+  const tasksOf = () => [task, aTask({ nodeId: '0', spec, status: { container: { containerId: 'c' } }, ...ran })];
+  const { fetchImage } = imageFetchHandlers({
+    ...parts,
+    tasksOf,
+    taskOf: async () => task,
+    serviceOf: () => undefined,
+  });
+  const caller = { kind: 'certificate', nodeId: '1', role: 'worker', clusterId: '' } as const;
+  let imageId: string | undefined;
+  const out = { write: async (message) => void (imageId = message.imageId) };
+  const code = await fetchImage({ taskId: task.id, acceptsUnnamed }, aCall({ caller }), out).catch((e) => e.code);
+  return { journal, outcome: code ?? imageId };
+}
+
+it.each([PINNED, 'r.test/app'])('copies %s without a name from a node that ran it for the service', async (image) => {
+  expect(await fetchPrivate({ image })).toEqual({ journal: ['get on 0', 'loaded whole'], outcome: ID });
+});
+
+it.each([
+  { what: 'the service had no container there', ran: { status: { state: 'rejected' } } },
+  { what: 'the service ran another image there', ran: { spec: { container: { image: 'other' } } } },
+  { what: 'that node has another architecture', architecture: 'arm64' },
+  { what: 'the worker needs a name', acceptsUnnamed: false },
+])('copies no private image if $what', async (given) => {
+  expect(await fetchPrivate(given)).toEqual({ journal: [], outcome: 'not-found' });
 });

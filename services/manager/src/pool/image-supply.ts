@@ -4,7 +4,14 @@ import { listedImageName, parseImageReference } from '@skep/objects';
 import { completeOperation, inspectImage, tagImage } from './engine-images.ts';
 import type { EnginePool } from './engine-pool.ts';
 import { ImageCatalog, type ImageCatalogDependencies, type ImageScan } from './image-catalog.ts';
-import { type CopyOptions, ImageCopier, type ImageCopierDependencies, shortId } from './image-copier.ts';
+import {
+  type CopyOptions,
+  ImageCopier,
+  type ImageCopierDependencies,
+  shortId,
+  withArchitectureOf,
+} from './image-copier.ts';
+import { findPrecedentImage, type Precedent } from './image-precedents.ts';
 import type { NodeEngine } from './node-engine.ts';
 
 const LOOK_UP_DEADLINE_MS = 60_000;
@@ -58,7 +65,7 @@ export class ImageSupply {
     if (isForeign && local !== undefined && !isRecorded) return true;
     // An archive does not carry digests, and has one platform only.
     if (isDigest || (isInRegistry && isForeign)) return options.isForTask !== true && pull(engine, name ?? '', signal);
-    if (isInRegistry && !isRecorded && options.isForTask === true) return false;
+    if (options.isForTask === true && !isRecorded && mayBePrivate(image, name)) return false;
     const isThere = image.copies.some(({ nodeId }) => nodeId === engine.nodeId);
     const localId = isThere ? image.id : await this.copier.copy(image.id, engine, options);
     if (name === undefined) return true;
@@ -67,6 +74,25 @@ export class ImageSupply {
     if (current?.imageId !== record?.imageId) return this.ensure(engine, reference, options);
     await tagImage(engine, localId, name, signal);
     return true;
+  }
+
+  /**
+   * Copies the image that a node of the same architecture ran for a service. It gets no name: an archive cannot carry a
+   * digest, and a tag would give the image to other services. Returns its ID on the engine, if a node still has it.
+   */
+  async copyPrecedent(
+    engine: NodeEngine,
+    reference: string,
+    precedents: readonly Precedent[],
+    options: CopyOptions,
+  ): Promise<string | undefined> {
+    const peers = new Map(withArchitectureOf(engine, this.pool.engines()).map((peer) => [peer.nodeId, peer]));
+    const candidates = precedents.flatMap(({ nodeId, containerId }) => {
+      const peer = peers.get(nodeId);
+      return peer === undefined ? [] : [{ engine: peer, containerId }];
+    });
+    const imageId = await findPrecedentImage(candidates, reference, options.signal);
+    return imageId === undefined ? undefined : await this.copier.copy(imageId, engine, options);
   }
 
   /** A service with a misspelt image makes every node ask, and each question would go to every node. */
@@ -81,8 +107,8 @@ export class ImageSupply {
   }
 
   private hasPlatformOf(target: NodeEngine, { copies }: InventoryImage): boolean {
-    const architectureOf = ({ node }: NodeEngine): string | undefined => node.description?.platform.architecture;
-    return copies.some(({ nodeId }) => architectureOf(this.pool.engine(nodeId)) === architectureOf(target));
+    const holders = copies.map(({ nodeId }) => this.pool.engine(nodeId));
+    return withArchitectureOf(target, holders).length > 0;
   }
 }
 
@@ -109,6 +135,18 @@ export function isOwnName(record: ImageName | undefined): record is ImageName {
 export function wasPulled({ id, digests }: InventoryImage, name: string): boolean {
   const hasHost = parseImageReference(name)?.domain !== '';
   return digests.some((digest) => repositoryOf(digest) === repositoryOf(name) && (hasHost || !digest.endsWith(id)));
+}
+
+/**
+ * Whether the image may have been pulled with credentials, under this name or, if it is asked for by ID, under any.
+ * Where the containerd store leaves that open, only a name without a namespace is safe: those are public on Docker Hub.
+ */
+function mayBePrivate(image: InventoryImage, name: string | undefined): boolean {
+  return image.digests.some(
+    (digest) =>
+      (name === undefined || repositoryOf(digest) === repositoryOf(name)) &&
+      (wasPulled(image, digest) || repositoryOf(digest).includes('/')),
+  );
 }
 
 /** Without credentials. A client that has some pulls when it is told that the image is missing. */

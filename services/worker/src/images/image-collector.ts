@@ -87,8 +87,10 @@ export class ImageCollector implements Runnable {
     const wanted = order();
     if (wanted === undefined) return true;
     const { highPercent, lowPercent, minimumAgeMs } = resolveImageCollection(undefined, wanted.collection);
-    for (const { reference } of record.all) {
-      if (wanted.references.has(reference)) record.noteUsed(reference, clock.wallTimeMs());
+    for (const { reference, usedAtMs } of record.all) {
+      // A use that a wrong clock put in the future would keep the image until then.
+      if (wanted.references.has(reference) || usedAtMs > clock.wallTimeMs())
+        record.noteUsed(reference, clock.wallTimeMs());
     }
     if (!mustCollect(usage, highPercent)) return true;
     const pulled = await this.present(signal);

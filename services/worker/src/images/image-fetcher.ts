@@ -8,6 +8,11 @@ export interface ImageFetcherDependencies {
   readonly connect: (address: string) => { readonly client: RpcClient<ImageCopiesMethods>; close(): void };
 }
 
+export interface ImageCopy {
+  /** Set if the engine has the image only by this ID, and not under the name that was asked for. */
+  readonly unnamedId: string | undefined;
+}
+
 /** Knows what the pool means by the image names of this node's tasks, and has images copied from other nodes. */
 export class ImageFetcher {
   private readonly dependencies: ImageFetcherDependencies;
@@ -46,23 +51,25 @@ export class ImageFetcher {
     if (localId !== imageId) this.substitutes.set(name, { imageId, localId });
   }
 
-  /** False when the pool has no such image. Rejects with EngineError, as a pull does. */
+  /** Undefined when the pool has no such image. Rejects with EngineError, as a pull does. */
   async fetch(
-    { taskId, image }: Required<Pick<FetchImageRequest, 'taskId' | 'image'>>,
+    request: Required<FetchImageRequest>,
     signal: AbortSignal,
     onProgress: (copiedBytes: number) => void,
-  ): Promise<boolean> {
-    const failure = (reason: string): string => `cannot copy image "${image}": ${reason}`;
+  ): Promise<ImageCopy | undefined> {
+    const failure = (reason: string): string => `cannot copy image "${request.image}": ${reason}`;
     if (this.managerAddress === undefined) throw new EngineError('failed', failure('no manager answers'), 'temporary');
     const connection = this.dependencies.connect(this.managerAddress);
     try {
-      for await (const { copiedBytes } of connection.client.fetchImage({ taskId, image }, { signal })) {
-        onProgress(copiedBytes);
+      let unnamedId: string | undefined;
+      for await (const { copiedBytes, imageId } of connection.client.fetchImage(request, { signal })) {
+        if (imageId === undefined) onProgress(copiedBytes);
+        else unnamedId = imageId;
       }
-      return true;
+      return { unnamedId };
     } catch (cause) {
       if (!(cause instanceof RpcError) || signal.aborted) throw cause;
-      if (cause.code === 'not-found' || cause.code === 'unimplemented') return false;
+      if (cause.code === 'not-found' || cause.code === 'unimplemented') return undefined;
       if (cause.code === 'failed-precondition') throw new EngineError('invalid', cause.message, 'terminal', { cause });
       throw new EngineError('pull-failed', failure(cause.message), 'temporary', { cause });
     } finally {

@@ -5,16 +5,21 @@ import { EngineError, RpcError } from '@skep/ports';
 import { expect, it, onTestFinished } from 'vitest';
 import { ImageFetcher } from '../images/image-fetcher.ts';
 import { ImageRecord } from '../images/image-record.ts';
+import { PullTraffic } from '../images/pull-traffic.ts';
 import { prepareImage } from './prepare-image.ts';
 
 const OWN = { name: 'app:latest', imageId: 'new', inRegistry: false };
 const PULLED = { ...OWN, inRegistry: true };
 
 /** `local`, `registry` and `pool` are the ids that each has for the name; an error is the manager's answer. */
-function aNode(has: { local?: string; registry?: string; pool?: string | RpcError }, record = new ImageRecord('')) {
+function aNode(
+  has: { local?: string; registry?: string; pool?: string | RpcError; ran?: string },
+  record = new ImageRecord(''),
+) {
   const asked: string[] = [];
-  const fetchImage = async function* () {
+  const fetchImage = async function* ({ acceptsUnnamed }) {
     asked.push('pool');
+    if (has.ran !== undefined && acceptsUnnamed) return yield { copiedBytes: 0, imageId: has.ran };
     if (typeof has.pool !== 'string') throw has.pool ?? new RpcError('not-found', 'none');
     has.local = has.pool;
     yield { copiedBytes: 1 };
@@ -29,9 +34,10 @@ function aNode(has: { local?: string; registry?: string; pool?: string | RpcErro
       has.local = has.registry;
     },
   };
-  const parts = { engine, fetcher, images: record, pulls: new Permits(1), nowMs: () => 0, registryAuthOf: () => '' };
+  const turns = { pulls: new Permits(1), traffic: new PullTraffic({ monotonicMs: () => 0 }) };
+  const parts = { engine, fetcher, images: record, ...turns, nowMs: () => 0, registryAuthOf: () => '' };
   const { signal } = new AbortController();
-  const prepare = () => prepareImage(parts, { image: 'app', taskId: 't', serviceId: 's' }, signal, () => {});
+  const prepare = (image = 'app') => prepareImage(parts, { image, taskId: 't', serviceId: 's' }, signal, () => {});
   return { asked, fetcher, record, prepare };
 }
 
@@ -99,3 +105,11 @@ it('keeps a pulled image from the collector once the pool owns its name, and rem
   await restarted.prepare();
   expect(restarted.asked).toEqual(['pool']);
 });
+
+it.each(['app', `app@sha256:${'b'.repeat(64)}`])(
+  'uses what another node ran if the registry refuses %s',
+  async (image) => {
+    const node = aNode({ ran: 'sha256:copy' });
+    expect([await node.prepare(image), node.asked]).toEqual(['sha256:copy', ['registry', 'pool']]);
+  },
+);

@@ -1,7 +1,9 @@
-import { type ContainerEngine, EngineError } from '@skep/ports';
+import { type ContainerEngine, EngineError, type PullProgress } from '@skep/ports';
 import type { Permits } from '@skep/adapter-system';
-import type { ImageFetcher } from '../images/image-fetcher.ts';
+import type { Task } from '@skep/contracts';
+import type { ImageCopy, ImageFetcher } from '../images/image-fetcher.ts';
 import type { ImageRecord } from '../images/image-record.ts';
+import type { OnPull, PullTraffic } from '../images/pull-traffic.ts';
 
 /** Attempts at one pull, with growing waits: about half a minute in all. Another node may then have more luck. */
 export const PULL_ATTEMPTS_MAX = 6;
@@ -14,7 +16,7 @@ export interface ImageDependencies {
    * What its registry wants to know, as of now: asked at each pull, so that renewed credentials count at once.
    * Undefined while the managers have not said it to this process.
    */
-  readonly registryAuthOf: (serviceId: string) => string | undefined;
+  readonly registryAuthOf: (need: ImageNeed) => string | undefined;
   /** Told of every image that is used or was pulled. */
   readonly images: Pick<ImageRecord, 'notePulled' | 'noteUsed'>;
   /** Without it, images come from registries only. */
@@ -23,6 +25,7 @@ export interface ImageDependencies {
   readonly nowMs: () => number;
   /** Bounds the pulls that run at a time. */
   readonly pulls: Permits;
+  readonly traffic: PullTraffic;
 }
 
 /** An image, with the task that entitles this node to a copy and the service that has the registry's credentials. */
@@ -32,16 +35,22 @@ export interface ImageNeed {
   readonly serviceId: string;
 }
 
-/** Told before a pull begins, with no bytes yet, and of how far it has come as often as the engine tells. */
-export type OnPull = (pulledBytes: number) => void;
+/** Where an image came from. `unnamedId` is set for a copy that the engine knows only by its ID. */
+interface ImageOrigin {
+  readonly inRegistry: boolean;
+  readonly unnamedId?: string | undefined;
+}
 
-/** Makes sure that an image is here. An image that is here is used, unless the pool means another one. */
+/**
+ * Makes sure that an image is here, and returns the reference to create a container from. An image that is here is
+ * used, unless the pool means another one.
+ */
 export async function prepareImage(
   parts: ImageDependencies,
   need: ImageNeed,
   signal: AbortSignal,
   onPull: OnPull,
-): Promise<void> {
+): Promise<string> {
   const { engine, fetcher } = parts;
   const { image } = need;
   const isHere = async (): Promise<boolean> => {
@@ -49,21 +58,28 @@ export async function prepareImage(
     const meant = fetcher?.meaningOf(image);
     return id !== undefined && (meant === undefined || fetcher?.isCurrent(meant, id) === true);
   };
-  // Before it is looked for, so that it is not taken for unused in between.
-  parts.images.noteUsed(image, parts.nowMs());
-  if (await isHere()) return;
-  onPull(0);
-  await parts.pulls.hold(signal, async () => {
+  const obtain = async (onProgress: PullProgress): Promise<string> => {
     // Another task may have pulled it while this one waited its turn.
-    if (await isHere()) return;
+    if (await isHere()) return image;
     const meant = fetcher?.meaningOf(image);
-    const { inRegistry } = await obtainImage(parts, need, signal, onPull);
+    const { inRegistry, unnamedId } = await obtainImage(parts, need, signal, onProgress);
+    if (unnamedId !== undefined) return unnamedId;
     const id = await engine.findImage(image, signal);
-    if (id === undefined) return;
+    if (id === undefined) return image;
     if (meant !== undefined) fetcher?.noteObtained(meant, id);
     // The collector removes only what a registry can give back.
     if (inRegistry) parts.images.notePulled({ reference: image, id, usedAtMs: parts.nowMs() });
-  });
+    return image;
+  };
+  // Before it is looked for, so that it is not taken for unused in between.
+  parts.images.noteUsed(image, parts.nowMs());
+  if (await isHere()) return image;
+  return await parts.traffic.follow(onPull, (onProgress) => parts.pulls.hold(signal, () => obtain(onProgress)));
+}
+
+/** The task with the reference that `prepareImage` returned. */
+export function withImage(task: Task, image: string): Task {
+  return { ...task, spec: { ...task.spec, container: { ...task.spec.container, image } } };
 }
 
 /** A name of the pool is copied from another node. Any other is pulled, and looked for on other nodes if that fails. */
@@ -71,19 +87,23 @@ async function obtainImage(
   parts: ImageDependencies,
   need: ImageNeed,
   signal: AbortSignal,
-  onPull: OnPull,
-): Promise<{ readonly inRegistry: boolean }> {
-  const { image } = need;
+  onPull: PullProgress,
+): Promise<ImageOrigin> {
+  const { taskId, image } = need;
   const meant = parts.fetcher?.meaningOf(image);
-  const fetch = async (): Promise<boolean> => (await parts.fetcher?.fetch(need, signal, onPull)) ?? false;
-  if (meant !== undefined && (await (meant.inRegistry ? fetch().catch(() => false) : fetch()))) return meant;
+  const fetch = async (acceptsUnnamed: boolean): Promise<ImageCopy | undefined> =>
+    await parts.fetcher?.fetch({ taskId, image, acceptsUnnamed }, signal, onPull);
+  if (meant !== undefined) {
+    const copy = await (meant.inRegistry ? fetch(false).catch(() => undefined) : fetch(false));
+    if (copy !== undefined) return meant;
+  }
   try {
     await pullImage(parts, need, signal, onPull);
     return { inRegistry: true };
   } catch (error) {
-    const mayBeOnNode = meant === undefined && !image.includes('@') && !signal.aborted;
-    if (mayBeOnNode && (await fetch().catch(() => false))) return { inRegistry: false };
-    throw error;
+    const copy = meant === undefined && !signal.aborted ? await fetch(true).catch(() => undefined) : undefined;
+    if (copy === undefined) throw error;
+    return { inRegistry: false, unnamedId: copy.unnamedId };
   }
 }
 
@@ -91,9 +111,9 @@ async function pullImage(
   parts: ImageDependencies,
   need: ImageNeed,
   signal: AbortSignal,
-  onPull: OnPull,
+  onPull: PullProgress,
 ): Promise<void> {
-  const registryAuth = parts.registryAuthOf(need.serviceId);
+  const registryAuth = parts.registryAuthOf(need);
   try {
     await parts.engine.pullImage(need.image, registryAuth ?? '', signal, onPull);
   } catch (error) {

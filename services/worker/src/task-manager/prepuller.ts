@@ -2,6 +2,7 @@ import { AssertionError } from '@skep/base';
 import type { PrepullOrder, PrepullStatus } from '@skep/contracts';
 import { type Clock, EngineError, type Logger } from '@skep/ports';
 import { retryDelayMs } from '@skep/task-machine';
+import type { OnPull } from '../images/pull-traffic.ts';
 import { ERROR_LENGTH_MAX } from '../reporter/reporter.ts';
 import { type ImageDependencies, PULL_ATTEMPTS_MAX, PULL_NEWS_PERIOD_MS, prepareImage } from './prepare-image.ts';
 
@@ -43,10 +44,11 @@ export class Prepuller {
     const { clock, logger, onStatus } = this.parts;
     let status: PrepullStatus = { orderedAtMs: order.orderedAtMs, done: false, pulledBytes: 0, error: '' };
     let reportedAtMs = clock.monotonicMs();
-    const error = await this.pull(order, signal, (pulledBytes) => {
-      if (pulledBytes <= status.pulledBytes || clock.monotonicMs() < reportedAtMs + PULL_NEWS_PERIOD_MS) return;
+    const error = await this.pull(order, signal, (pulledBytes, aheadBytes) => {
+      const hasMoved = aheadBytes > 0 || pulledBytes > status.pulledBytes;
+      if (!hasMoved || clock.monotonicMs() < reportedAtMs + PULL_NEWS_PERIOD_MS) return;
       reportedAtMs = clock.monotonicMs();
-      status = { ...status, pulledBytes };
+      status = aheadBytes > 0 ? { ...status, aheadBytes } : { ...status, pulledBytes };
       onStatus(order.taskId, status);
     });
     if (signal.aborted) return;
@@ -55,7 +57,7 @@ export class Prepuller {
   }
 
   /** Returns why the image cannot be pulled. Empty on success, and for a failure that says nothing about the image. */
-  private async pull(order: PrepullOrder, signal: AbortSignal, onPull: (bytes: number) => void): Promise<string> {
+  private async pull(order: PrepullOrder, signal: AbortSignal, onPull: OnPull): Promise<string> {
     for (let attempt = 1; !signal.aborted; attempt += 1) {
       try {
         await prepareImage(this.parts, order, signal, onPull);

@@ -7,7 +7,7 @@ afterEach(endWorlds);
 
 /** With credentials for the tests' service, where given. */
 function aDirective(registryAuth?: string): NodeDirectives {
-  const credentials = { registryAuth: registryAuth ?? '', registry: 'far' };
+  const credentials = { registryAuth: registryAuth ?? '', registry: 'docker.io' };
   return {
     credentials: registryAuth === undefined ? [] : [{ serviceId: 'service1', credentials }],
     keptImages: [],
@@ -45,6 +45,41 @@ describe('a task whose image is to be pulled', () => {
     expect(world.engine.journal).toContain('pull far/web:1 with new');
     expect(world.state('t1')).toBe('running');
     expect(JSON.stringify(world.saved)).not.toContain('new');
+  });
+
+  it('sends each registry its own credentials, and none to a third', async () => {
+    const world = await World.create();
+    const entry = (registry) => ({
+      serviceId: 'service1',
+      credentials: { registry, registryAuth: `key of ${registry}` },
+    });
+    const credentialsByRegistry = { items: [entry('b.test')] };
+    world.executor?.takeDirectives({ ...aDirective(), credentials: [entry('a.test')], credentialsByRegistry });
+    const images = ['a.test/web:1', 'b.test/web:1', 'c.test/web:1'];
+    for (const image of images) world.engine.registry.add(image);
+    await world.assign(...images.map((image, index) => task(`t${index}`, { slot: index + 1 }, { image })));
+    expect(world.engine.journal.filter((line) => line.startsWith('pull')).sort()).toEqual([
+      'pull a.test/web:1 with key of a.test',
+      'pull b.test/web:1 with key of b.test',
+      'pull c.test/web:1',
+    ]);
+  });
+
+  it('reports progress while it waits for a pull that moves, and none once that stands still', async () => {
+    const world = await World.create();
+    const report = new Map();
+    const pullImage = (image, _auth, signal, onProgress) => {
+      report.set(image, onProgress);
+      return new Promise((_, reject) => signal.addEventListener('abort', () => reject(new Error('cancelled'))));
+    };
+    Object.assign(world.engine, { pullImage });
+    await world.assign(task('t1', {}, { image: 'large:1' }), task('t2', { slot: 2 }, { image: 'small:1' }));
+    for (const pulledBytes of [1024, 2048, 2048]) {
+      await world.clock.advance(30_000);
+      report.get('large:1')(pulledBytes);
+    }
+    // The large one's bytes, each followed by the small one's.
+    expect(world.pulled).toEqual([1024, 0, 2048, 0]);
   });
 
   it('that a worker took up again waits for the credentials before it takes a refusal for final', async () => {
@@ -141,6 +176,21 @@ describe("an order to pull a service's next image", () => {
     world.engine.failNext('pullImage', new EngineError('unavailable', 'no socket', 'temporary'));
     await order({ orderedAtMs: 5 });
     expect(report()).toMatchObject({ done: true, error: '' });
+  });
+
+  it('reports progress while it waits for another pull', async () => {
+    const { world, order, report } = await aRunningTask();
+    const progress = new Map();
+    const pullImage = (image, _auth, signal, onProgress) => {
+      progress.set(image, onProgress);
+      return new Promise((_, reject) => signal.addEventListener('abort', () => reject(new Error('cancelled'))));
+    };
+    Object.assign(world.engine, { pullImage });
+    await world.assign(task('t1'), task('t2', { slot: 2 }, { image: 'large:1' }));
+    await order({ orderedAtMs: 5 });
+    await world.clock.advance(30_000);
+    progress.get('large:1')(700);
+    expect(report()).toEqual({ orderedAtMs: 5, done: false, pulledBytes: 0, aheadBytes: 700, error: '' });
   });
 
   it('reports progress, and is cancelled when it is withdrawn', async () => {

@@ -1,9 +1,10 @@
 import { Permits } from '@skep/adapter-system';
-import type { NodeDirectives, NodeFiles, Task, TaskState, TaskStatus } from '@skep/contracts';
-import { deepEqual, isTerminal, TASK_STATE_RANK } from '@skep/objects';
+import type { NodeDirectives, NodeFiles, ServiceCredentials, Task, TaskState, TaskStatus } from '@skep/contracts';
+import { deepEqual, isTerminal, registryOf, TASK_STATE_RANK } from '@skep/objects';
 import type { Clock, ContainerEngine, Logger, Runnable } from '@skep/ports';
 import type { CollectionOrder } from '../images/image-collector.ts';
 import type { ImageRecord } from '../images/image-record.ts';
+import { PullTraffic } from '../images/pull-traffic.ts';
 import type { NetworkAgent } from '../network/model/network-agent.ts';
 import type { Reporter } from '../reporter/reporter.ts';
 import type { TaskFiles } from '../task-files/task-files.ts';
@@ -14,6 +15,7 @@ import type { AssignmentFile } from './assignment-file.ts';
 import { TASK_ID_LABEL, type WorkerIdentity } from './container-creation.ts';
 import type { StoppingTask } from './local-volumes.ts';
 import { sweepOrphans } from './orphan-sweep.ts';
+import type { ImageNeed } from './prepare-image.ts';
 import { Prepuller } from './prepuller.ts';
 import { TaskRunner, type TaskRunnerDependencies } from './task-runner.ts';
 import type { ContainerNode } from './task-template.ts';
@@ -109,8 +111,9 @@ export class TaskExecutor implements Runnable {
       clock,
       logger,
       pulls: new Permits(PULLS_AT_A_TIME),
+      traffic: new PullTraffic(clock),
       changes: new Permits(CHANGES_AT_A_TIME),
-      registryAuthOf: (serviceId) => this.registryAuthOf(serviceId),
+      registryAuthOf: (need) => this.registryAuthOf(need),
       onStatus: (taskId, status) => this.noteStatus(taskId, status),
     };
     this.prepuller = new Prepuller({
@@ -157,9 +160,9 @@ export class TaskExecutor implements Runnable {
 
   /** What the node's tasks need beside themselves; replaces what was known before. */
   takeDirectives(directives: NodeDirectives): void {
-    const before = this.directives?.credentials ?? [];
+    const before = credentialsIn(this.directives);
     this.directives = directives;
-    const renewed = directives.credentials.filter((given) => !before.some((known) => deepEqual(known, given)));
+    const renewed = credentialsIn(directives).filter((given) => !before.some((known) => deepEqual(known, given)));
     const serviceIds = new Set(renewed.map(({ serviceId }) => serviceId));
     // A pull that was refused with the old ones need not wait any longer.
     for (const runner of this.runners.values()) if (serviceIds.has(runner.task.serviceId)) runner.retryNow();
@@ -206,9 +209,11 @@ export class TaskExecutor implements Runnable {
   }
 
   /** For X-Registry-Auth; empty when the service needs none, undefined when the managers have not said yet. */
-  private registryAuthOf(serviceId: string): string | undefined {
+  private registryAuthOf({ serviceId, image }: ImageNeed): string | undefined {
     if (this.directives === undefined) return undefined;
-    const found = this.directives.credentials.find((candidate) => candidate.serviceId === serviceId);
+    const found = credentialsIn(this.directives).find(
+      (candidate) => candidate.serviceId === serviceId && candidate.credentials.registry === registryOf(image),
+    );
     return found?.credentials.registryAuth ?? '';
   }
 
@@ -367,4 +372,8 @@ export class TaskExecutor implements Runnable {
       return isAhead ? { ...task, status: known.status } : task;
     });
   }
+}
+
+function credentialsIn(directives: NodeDirectives | undefined): readonly ServiceCredentials[] {
+  return [...(directives?.credentials ?? []), ...(directives?.credentialsByRegistry?.items ?? [])];
 }

@@ -19,9 +19,10 @@ import {
   type TaskInProgress,
   type TaskStep,
 } from '@skep/task-machine';
+import { noteQueuedPull } from '../images/pull-traffic.ts';
 import { WakeSignal } from '../wake-signal.ts';
 import { EngineAbsence, type EngineAbsenceDependencies } from './engine-absence.ts';
-import { PULL_ATTEMPTS_MAX, PULL_NEWS_PERIOD_MS, prepareImage } from './prepare-image.ts';
+import { PULL_ATTEMPTS_MAX, PULL_NEWS_PERIOD_MS, prepareImage, withImage } from './prepare-image.ts';
 import {
   createContainer,
   findContainer,
@@ -211,11 +212,12 @@ export class TaskRunner {
   }
 
   /** Tells managers that a pull has begun, and how far it has come. */
-  private notePull(pulledBytes: number): void {
+  private notePull(pulledBytes: number, aheadBytes: number): void {
     const { image } = this.assigned.spec.container;
     const nowMs = this.parts.clock.monotonicMs();
-    if (pulledBytes === 0) this.setStatus(noteProgress(this.current, `pulling image ${image}`));
+    if (pulledBytes + aheadBytes === 0) this.setStatus(noteProgress(this.current, `pulling image ${image}`));
     else if (nowMs < this.pullToldAtMs + PULL_NEWS_PERIOD_MS || this.current.state !== 'preparing') return;
+    else if (aheadBytes > 0) this.setStatus(noteQueuedPull(this.current, image, aheadBytes));
     else this.setStatus(notePull(this.current, image, pulledBytes));
     this.pullToldAtMs = nowMs;
   }
@@ -312,10 +314,10 @@ export class TaskRunner {
     switch (step) {
       case 'prepare': {
         const need = { image: assigned.spec.container.image, taskId: assigned.id, serviceId: assigned.serviceId };
-        await prepareImage(parts, need, signals.step, (pulledBytes) => this.notePull(pulledBytes));
+        const image = await prepareImage(parts, need, signals.step, (...bytes) => this.notePull(...bytes));
         const warning = await findWarning(parts, assigned, signals.step);
         if (warning !== '' && this.failures === 0) parts.logger.warn('task-warning', { taskId: this.taskId, warning });
-        const id = await createContainer(parts, assigned, signals);
+        const id = await createContainer(parts, withImage(assigned, image), signals);
         const created = await findContainer(parts, assigned, id, signals.process);
         const warnings = [warning, await findDataWarning(parts, assigned, created, signals.step)];
         return { kind: 'prepared', container: this.toFacts(created), warning: warnings.filter(Boolean).join('; ') };

@@ -24,11 +24,11 @@ const REDACTED = new WeakMap<Service, Service>();
 
 /** The service as callers may see it: that it has credentials, and for which registry, but not what they are. */
 export function redactService(service: Service): Service {
-  const { registryCredentials } = service;
-  if (registryCredentials === undefined) return service;
+  if (service.registryCredentials === undefined && service.formerCredentials === undefined) return service;
+  const { registryCredentials, formerCredentials: _, ...rest } = service;
   const redacted = REDACTED.get(service) ?? {
-    ...service,
-    registryCredentials: { ...registryCredentials, registryAuth: '' },
+    ...rest,
+    ...(registryCredentials && { registryCredentials: { ...registryCredentials, registryAuth: '' } }),
   };
   REDACTED.set(service, redacted);
   return redacted;

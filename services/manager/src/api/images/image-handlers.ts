@@ -1,5 +1,5 @@
 import type { ImagesMethods, Node, ResolveImageRequest, ResolveImageResponse } from '@skep/contracts';
-import { listedImageName, parseImageReference, registryOf } from '@skep/objects';
+import { credentialsFor, listedImageName, parseImageReference, registryOf } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -76,6 +76,7 @@ function nodesToAsk(view: StoreView): readonly Node[] {
 
 /** Credentials go only to the registry that they are for. */
 function registryAuthFor({ image, credentials, serviceName }: ResolveImageRequest, view: StoreView): string {
-  const found = credentials ?? view.byName('service', serviceName)?.registryCredentials;
+  const service = view.byName('service', serviceName);
+  const found = credentials ?? (service && credentialsFor(service, image));
   return found?.registry === registryOf(image) ? found.registryAuth : '';
 }

@@ -1,8 +1,9 @@
 import type { ServiceSpec } from '@skep/contracts';
 import { emptyServiceSpec } from '@skep/objects';
-import { anId, aTask } from '@skep/objects/testing';
+import { aCluster, anId, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
+import { presentObject } from '../base/presentation.ts';
 
 const call = aCall();
 
@@ -142,5 +143,43 @@ describe('a dependency', () => {
         'dependsOn.services[0].service: "web" creates a dependency cycle: ' +
         'db needs web needs api needs db. Remove one of these dependencies.',
     });
+  });
+});
+
+describe('the credentials of a service that moves to another registry', () => {
+  const [A, B] = ['a.test', 'b.test'].map((registry) => ({ registry, registryAuth: `key of ${registry}` }));
+
+  async function moved(featureLevel) {
+    const { handlers, store } = controlFixture();
+    const cluster = store.view.cluster();
+    store.seed({
+      action: cluster ? 'update' : 'create',
+      kind: 'cluster',
+      object: { ...aCluster(), ...cluster, featureLevel },
+    });
+    const spec = emptyServiceSpec('web', 'a.test/app:1');
+    const { id, meta } = (await handlers.createService({ spec, registryCredentials: A }, call)).service;
+    const update = { serviceId: id, versionIndex: meta.versionIndex, spec: image('b.test/app:2')(spec) };
+    const updated = await handlers.updateService({ ...update, registryCredentials: B }, call);
+    const rollBack = (toVersion) => handlers.rollBackService({ reference: id, toVersion }, call);
+    return { handlers, store, updated, rollBack, stored: () => store.view.get('service', id) };
+  }
+
+  it('come back with their version, and appear in no response or event', async () => {
+    const { handlers, store, updated, rollBack, stored } = await moved(9);
+    const back = await rollBack(1);
+    expect(stored()).toMatchObject({ registryCredentials: A, formerCredentials: { items: [B] } });
+    const event = presentObject({ kind: 'service', object: stored() }, store);
+    const shown = [updated, back, event, await handlers.getService({ reference: 'web' }, call)];
+    expect(JSON.stringify(shown)).not.toMatch(/key of|formerCredentials/);
+    await rollBack(2);
+    expect(stored()).toMatchObject({ registryCredentials: B, formerCredentials: { items: [A] } });
+  });
+
+  it('are dropped while an older manager, which would show them, is in the cluster', async () => {
+    const { rollBack, stored } = await moved(8);
+    expect(JSON.stringify(stored())).not.toContain(A.registryAuth);
+    await rollBack(1);
+    expect(JSON.stringify(stored())).not.toContain('key of');
   });
 });

@@ -1,8 +1,8 @@
 import type { ControlMethods, RegistryCredentials, Service, ServiceSpec, ServiceWarnings } from '@skep/contracts';
-import { applyChanges, changesOf, deepEqual, NO_BACKUP_REPOSITORY, registryOf } from '@skep/objects';
+import { applyChanges, changesOf, deepEqual, NO_BACKUP_REPOSITORY, withSortedCredentials } from '@skep/objects';
 import { isRolledOut, withSpec } from '@skep/orchestration';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
-import type { StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_FORMER_CREDENTIALS, type StoreView } from '@skep/store';
 import { filesPresent } from '../files/container-files.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { versionMismatch } from '../base/errors.ts';
@@ -122,11 +122,12 @@ export function planUpdate(
   refuseIdentityChange(before.spec, request.spec);
   // Shares with the former spec what is equal, so that whoever compares the two need not look at that again.
   const spec = applyChanges(before.spec, changesOf(before.spec, prepareSpec(view, request.spec, serviceId)));
-  const renewed = withCredentials(before, spec, request.registryCredentials);
+  const given = request.registryCredentials;
   const cleared = (service: Service): Service =>
     request.clearFinishedUpdate ? withoutFinishedUpdate(service) : service;
-  if (deepEqual(spec, before.spec)) return planRenewal(before, cleared(renewed));
-  const after = cleared(withSpec(renewed, spec, { now, isRolledOut: isRolledOut(view, before) }));
+  if (deepEqual(spec, before.spec)) return planRenewal(before, cleared(withSortedCredentials(before, given)));
+  const changed = withSpec(before, spec, { now, isRolledOut: isRolledOut(view, before) });
+  const after = cleared(withCredentials(view, changed, given));
   return {
     kind: 'change',
     change: {
@@ -172,14 +173,11 @@ function planRenewal(before: Service, renewed: Service): WritePlan<{ service: Se
   };
 }
 
-/** New credentials replace those that are kept; without new ones they stay, but are never shown to another registry. */
-function withCredentials(before: Service, spec: ServiceSpec, given: RegistryCredentials | undefined): Service {
-  if (given !== undefined) return { ...before, registryCredentials: given };
-  const kept = before.registryCredentials;
-  if (kept === undefined || kept.registry === registryOf(spec.task.container.image)) return before;
-  const copy: { -readonly [K in keyof Service]: Service[K] } = { ...before };
-  delete copy.registryCredentials;
-  return copy;
+/** New credentials replace those for their registry. Former versions keep theirs, once all managers redact them. */
+function withCredentials(view: StoreView, service: Service, given: RegistryCredentials | undefined): Service {
+  const hasCredentials = (given ?? service.registryCredentials) !== undefined;
+  const keepsFormer = hasCredentials && featureLevelOf(view.cluster()) >= LEVEL_OF_FORMER_CREDENTIALS;
+  return withSortedCredentials(keepsFormer ? { formerCredentials: { items: [] }, ...service } : service, given);
 }
 
 function refuseIdentityChange(before: ServiceSpec, after: ServiceSpec): void {

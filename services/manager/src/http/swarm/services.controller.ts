@@ -79,7 +79,7 @@ export class ServicesController {
   async update(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const versionIndex = parseVersion('service', call.query.get('version'));
     const rollback = choice(call, 'rollback', ['none', 'previous']);
-    // A service has one set of credentials, whichever spec it runs.
+    // The image's registry decides which of the service's credentials are used.
     choice(call, 'registryAuthFrom', ['spec', 'previous-spec']);
     const body = await call.json();
     const service = await this.get(call, reference);

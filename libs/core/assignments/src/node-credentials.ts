@@ -1,0 +1,38 @@
+import { compareText } from '@skep/base';
+import type { NodeDirectives, Service, ServiceCredentials, Task } from '@skep/contracts';
+import { compareTaskStates, credentialsFor, prepullOrderOf, registryOf } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { isToBePrepared } from './assignment-set.ts';
+
+/**
+ * The registry credentials for a node's tasks. They go only where a task is still to be prepared or an image is to be
+ * pulled in advance. An older worker sends a service's entry in `credentials` to the registry of any of the service's
+ * images, so there is an entry only if the node can pull from no other registry for that service.
+ */
+export function computeCredentials(
+  view: StoreView,
+  tasks: readonly Task[],
+): Pick<NodeDirectives, 'credentials' | 'credentialsByRegistry'> {
+  const single: ServiceCredentials[] = [];
+  const mixed: ServiceCredentials[] = [];
+  const byService = Map.groupBy(tasks, ({ serviceId }) => serviceId);
+  for (const [serviceId, own] of [...byService].sort(([a], [b]) => compareText(a, b))) {
+    const service = view.get('service', serviceId);
+    if (service === undefined || (service.registryCredentials ?? service.formerCredentials) === undefined) continue;
+    const needed = imagesToPull(service, own, isToBePrepared);
+    const found = new Set(needed.flatMap((image) => credentialsFor(service, image) ?? []));
+    const registries = new Set(imagesToPull(service, own, mayStillPull).map(registryOf));
+    for (const credentials of found) (registries.size > 1 ? mixed : single).push({ serviceId, credentials });
+  }
+  return { credentials: single, ...(mixed.length === 0 ? {} : { credentialsByRegistry: { items: mixed } }) };
+}
+
+function imagesToPull(service: Service, tasks: readonly Task[], pulls: (task: Task) => boolean): readonly string[] {
+  const own = tasks.filter(pulls).map(({ spec }) => spec.container.image);
+  return [...new Set([...own, ...tasks.flatMap((task) => prepullOrderOf(service, task)?.image ?? [])])];
+}
+
+/** Also a task that is to stop: the credentials can reach its node before that order does. */
+function mayStillPull({ status }: Task): boolean {
+  return compareTaskStates(status.state, 'ready') < 0;
+}
