@@ -22,6 +22,7 @@ export {
   withSpec,
 } from './service-versions.ts';
 export { type SteeringVerdict, steerUpdate } from './steering.ts';
+export { computeTimeRepairs } from './time-repair/compute-time-repairs.ts';
 export { servicesLosingVolume } from './volumes/lost-volume.ts';
 export { type EngineVolumes, forgetPins, pinsInTheWay, reconcilePins, unpin } from './volumes/pin-upkeep.ts';
 export { servicesOfPin } from './volumes/pinned-volumes.ts';

@@ -170,7 +170,9 @@ export class Rollout {
     if (this.hasFailed(condition)) return true;
     if (progressDeadlineMs === 0 || current === undefined || isRunning(current)) return false;
     const pulledAtMs = isPulling(current) ? this.sinceMs(current) : 0;
-    const deadlineMs = Math.max(current.meta.createdAtMs, this.resumedAtMs, pulledAtMs) + progressDeadlineMs;
+    // A wrong clock may have put its creation in the future, where it stays.
+    const createdAtMs = Math.min(current.meta.createdAtMs, this.sinceMs(current));
+    const deadlineMs = Math.max(createdAtMs, this.resumedAtMs, pulledAtMs) + progressDeadlineMs;
     if (deadlineMs <= this.context.now) return true;
     this.plan.requeueAt(deadlineMs);
     return false;

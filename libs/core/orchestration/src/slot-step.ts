@@ -162,7 +162,7 @@ function maybePromote(context: ServiceContext, place: Slot, task: Task, draft: C
     if (task.holdReason !== context.startHold) draft.hold(task, context.startHold);
     return undefined;
   }
-  if (context.now < notBeforeMs) return notBeforeMs;
+  if (task.startNotBeforeMs !== undefined && context.now < notBeforeMs) return notBeforeMs;
   const stopping = place.tasks.filter((other) => other !== task && context.isStopping(other));
   // Of these there must never be two: the end of one is waited for however long it takes.
   if (stopping.some((other) => other.spec.fenceAfterMs !== undefined)) return undefined;

@@ -77,6 +77,8 @@ import { GrpcRaftTransport } from '../raft-node/grpc-transport.ts';
 import { JOIN_DEADLINE_MS, type Joined, membershipHandlers, removeMember } from '../raft-node/membership.ts';
 import type { MemberDirectory, RaftNodeOptions, SnapshotSettings } from '../raft-node/options.ts';
 import { RaftNode } from '../raft-node/raft-node.ts';
+import { SteadyClock } from '../reconcile/steady-clock.ts';
+import { TimeRepairer } from '../reconcile/time-repairer.ts';
 import type { ManagerMetrics } from '../telemetry/manager-metrics.ts';
 import { VolumeController } from '../controllers/volume-controller.ts';
 import { UsageMonitor } from '../usage/usage-monitor.ts';
@@ -268,7 +270,9 @@ export class ClusterRuntime implements Runnable {
     const taskOf = async (id: string, context: CallContext): Promise<Task | undefined> =>
       (await access.read(context)).get('task', id);
     const serviceOf = (id: string): Service | undefined => this.store.view.get('service', id);
-    this.serve<ImageCopiesMethods>('ImageCopies', imageFetchHandlers({ pool, images, taskOf, serviceOf, clock }));
+    const tasksOf = (id: string): readonly Task[] => this.store.view.tasksOfService(id);
+    const handlers = imageFetchHandlers({ pool, images, taskOf, serviceOf, tasksOf, clock });
+    this.serve<ImageCopiesMethods>('ImageCopies', handlers);
     return images;
   }
 
@@ -428,9 +432,10 @@ export class ClusterRuntime implements Runnable {
   private createLeaderParts(): readonly Runnable[] {
     const { clock, random, logger } = this.options;
     const dependencies = { store: this.store, clock, random, logger };
+    const steady = { ...dependencies, clock: new SteadyClock(dependencies) };
     const usages = new UsageBoard(dependencies);
     const autoscaler = new Autoscaler({
-      ...dependencies,
+      ...steady,
       usages,
       query: queryPrometheus,
       observer: this.options.metrics,
@@ -469,14 +474,15 @@ export class ClusterRuntime implements Runnable {
     const volumeData = { ...dependencies, pool: this.pool, progress: this.volumeProgress };
     const rotator = new RootRotator({ ...dependencies, signer: this.options.signer });
     return [
-      ...createControllers(dependencies),
+      ...createControllers(steady),
+      new TimeRepairer(steady),
       rotator,
       autoscaler,
       this.monitorUsage(usages),
       volumes,
       containers,
       ...createMoveComponents(volumeData),
-      ...createBackupComponents({ ...volumeData, captureState: () => this.store.captureState() }),
+      ...createBackupComponents({ ...volumeData, ...steady, captureState: () => this.store.captureState() }),
       staleNames,
       serving,
       brokering,

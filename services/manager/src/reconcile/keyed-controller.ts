@@ -55,6 +55,9 @@ const SETTLE_MS = 5;
  */
 const REST_MS_MAX = 100;
 
+/** A longer wait is computed again after this, because the wall clock that it was computed from may have been wrong. */
+const REQUEUE_MS_MAX = 60_000;
+
 /** Events that are not urgent are looked at together after this long. */
 const LEISURE_MS = 1_000;
 
@@ -185,7 +188,8 @@ export class KeyedController implements Runnable {
       keys.push(key);
       const plan = this.decision.compute(this.store.view, key, nowMs);
       for (const change of plan.changes) changes.push(change);
-      if (plan.requeueAtMs !== undefined) this.dueAtMs.set(key, startedAtMs + plan.requeueAtMs - nowMs);
+      const waitMs = plan.requeueAtMs === undefined ? undefined : Math.min(plan.requeueAtMs - nowMs, REQUEUE_MS_MAX);
+      if (waitMs !== undefined) this.dueAtMs.set(key, startedAtMs + waitMs);
       key = this.clock.monotonicMs() < endsAtMs ? others.next().value : undefined;
     }
     this.decidedMs += this.clock.monotonicMs() - startedAtMs;

@@ -10,6 +10,7 @@ import {
   replicasWithinRate,
   settledReplicas,
   withReplicas,
+  withoutFutureTimes,
   withRecommendation,
 } from './cooldown.ts';
 import { type QueryAnswer, type Verdict, verdictsOf } from './measure.ts';
@@ -57,7 +58,7 @@ export function computeAutoscaling(
   const config = resolveAutoscale(service.spec.autoscale);
   if (config === undefined || service.spec.mode.kind !== 'replicated') return { changes: [] };
   const current = replicasOf(service);
-  const known = recall(service, current, at);
+  const known = withoutFutureTimes(recall(service, current, at), at.nowMs);
   const groups = groupReplicas(tasks, samples.usageOf, { nowMs: at.nowMs, periodMs: config.periodMs });
   const verdicts = verdictsOf(config, groups, samples.query, current);
   const wished = wishOf(verdicts, current);

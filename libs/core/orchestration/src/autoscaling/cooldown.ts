@@ -38,6 +38,13 @@ export function freshMemory(replicas: number, nowMs: number): AutoscaleMemory {
   return { replicas, highest: [wish], lowest: [wish], additions: [] };
 }
 
+/** After the clock was set back, cooldowns start again from the present instead of lasting until the old time. */
+export function withoutFutureTimes(memory: AutoscaleMemory, nowMs: number): AutoscaleMemory {
+  const past = <T extends { readonly atMs: number }>(items: readonly T[]): readonly T[] =>
+    items.map((item) => (item.atMs > nowMs ? { ...item, atMs: nowMs } : item));
+  return { ...memory, highest: past(memory.highest), lowest: past(memory.lowest), additions: past(memory.additions) };
+}
+
 /** Adds a recommendation to the history and drops the expired ones. */
 export function withRecommendation(
   memory: AutoscaleMemory,

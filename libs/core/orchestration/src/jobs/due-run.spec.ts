@@ -2,6 +2,7 @@ import type { JobSchedule, JobStatus, Service } from '@skep/contracts';
 import { aService } from '@skep/objects/testing';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { repairJobSchedule } from '../time-repair/schedule-times.ts';
 import { LATENESS_MS, nextRunAtMs, stepSchedule } from './due-run.ts';
 import { activeRuns, endRun, pruneRuns, RUNS_AT_ONCE_MAX } from './job-status.ts';
 
@@ -217,5 +218,41 @@ describe('the runs that a schedule begins', () => {
       }),
       { numRuns: 300 },
     );
+  });
+});
+
+describe('a schedule that is ahead of the clock', () => {
+  const HOUR_MS = 60 * MINUTE_MS;
+
+  /** The times that run, in minutes after noon, when the leader repairs the schedule and looks at these times. */
+  function runsAt(cron: string, ...times: number[]): number[] {
+    const chronicle = new Chronicle(aJob({ cron }));
+    chronicle.look(NOON);
+    for (const nowMs of times.map((ms) => NOON + ms)) {
+      chronicle.service = { ...chronicle.service, jobStatus: repairJobSchedule(chronicle.service.jobStatus, nowMs) };
+      chronicle.look(nowMs);
+      chronicle.endAll(nowMs);
+    }
+    return chronicle.started.map((atMs) => (atMs - NOON) / MINUTE_MS);
+  }
+
+  it('continues from the present after the clock was hours ahead', () => {
+    expect(runsAt('* * * * *', 8 * HOUR_MS, 30_000, MINUTE_MS, 2 * MINUTE_MS)).toEqual([480, 1, 2]);
+  });
+
+  it('runs a time that the wrong clock skipped as too late', () => {
+    expect(runsAt('2 12 * * *', 8 * HOUR_MS, MINUTE_MS, 2 * MINUTE_MS)).toEqual([2]);
+  });
+
+  it('runs a time that the wrong clock ran hours early again when it comes', () => {
+    expect(runsAt('0 20 * * *', 8 * HOUR_MS, MINUTE_MS, 8 * HOUR_MS + 1_000)).toEqual([480, 480]);
+  });
+
+  it('repeats no time after a small step back', () => {
+    expect(runsAt('* * * * *', ...[3, 4, 2, 3, 4, 5].map((minute) => minute * MINUTE_MS))).toEqual([3, 4, 5]);
+  });
+
+  it('repeats no time when the clock was hours behind and returns', () => {
+    expect(runsAt('5 12 * * *', 5 * MINUTE_MS, -8 * HOUR_MS, 7 * MINUTE_MS)).toEqual([5]);
   });
 });

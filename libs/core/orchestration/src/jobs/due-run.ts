@@ -8,7 +8,11 @@ import { NO_RUNS, startRun } from './job-status.ts';
  */
 export const LATENESS_MS = 5_000;
 
+/** Shorter than the leader waits before it moves a schedule back, so that a time that ran before is later than this. */
+const REWOUND_LATENESS_MS = 30_000;
+
 const UNREADABLE = 'the leader does not recognise its cron expression or time zone';
+const MAY_HAVE_RUN = 'it was late, and may have run before the clock was set back';
 
 /** What the schedule wants done now, and when it is to be asked again. */
 export interface ScheduleStep {
@@ -38,8 +42,10 @@ export function stepSchedule(service: Service, schedule: JobSchedule, now: numbe
   }
   const done = { ...settled, settledUntilMs: dueAtMs };
   const windowMs = Math.max(LATENESS_MS, resolveJobSchedule(schedule).missedRunWindowMs);
-  if (now - dueAtMs > windowMs) {
-    const skipReason = 'it was later than the missed run window allows';
+  // The clock that the schedule was moved back for may have been the wrong one.
+  const mayHaveRun = dueAtMs <= (settled.rewoundFromMs ?? 0) && now - dueAtMs > REWOUND_LATENESS_MS;
+  if (mayHaveRun || now - dueAtMs > windowMs) {
+    const skipReason = mayHaveRun ? MAY_HAVE_RUN : 'it was later than the missed run window allows';
     return { status: withSchedule(status, { ...done, skippedAtMs: dueAtMs, skipReason }), ...next };
   }
   const started = startRun(service, { kind: 'schedule', scheduledAtMs: dueAtMs }, now);

@@ -1,0 +1,57 @@
+import { inSteps, type Steps } from '@skep/base';
+import type { Task } from '@skep/contracts';
+import { isTerminal } from '@skep/objects';
+import {
+  type Change,
+  featureLevelOf,
+  LEVEL_OF_TIME_REPAIR,
+  type ObjectKind,
+  type StoreAction,
+  type StoredObjects,
+  type StoreView,
+} from '@skep/store';
+import { ChangeDraft } from '../plan.ts';
+import { isOrderedToStop } from '../task-condition.ts';
+import { isInFuture } from './future-times.ts';
+import { repairCluster, repairContainer, repairNode, repairPin, repairService, repairTask } from './object-times.ts';
+
+/**
+ * The changes that move back every stored time that something waits for, if a wrong clock has put it in the future.
+ * Each wait then starts again from `now`. A new stored time that is waited for needs a line in object-times.ts.
+ */
+export function* computeTimeRepairs(view: StoreView, now: number): Steps<readonly Change[]> {
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_TIME_REPAIR) return [];
+  const changes: Change[] = [];
+  const update = <K extends ObjectKind>(kind: K, before: StoredObjects[K], object: StoredObjects[K]): void => {
+    if (object === before) return;
+    const preconditions = [{ kind, id: before.id, versionIndex: before.meta.versionIndex }];
+    changes.push({ preconditions, actions: [{ action: 'update', kind, object } as StoreAction] });
+  };
+  yield* inSteps(view.capture('cluster'), (cluster) => update('cluster', cluster, repairCluster(cluster, now)));
+  yield* inSteps(view.capture('node'), (node) => update('node', node, repairNode(node, now)));
+  yield* inSteps(view.capture('service'), (service) => update('service', service, repairService(service, now)));
+  yield* inSteps(view.capture('pin'), (pin) => update('pin', pin, repairPin(pin, now)));
+  yield* inSteps(view.capture('container'), (record) => update('container', record, repairContainer(record, now)));
+  yield* inSteps(view.capture('task'), (task) => {
+    if (hidesSuccessor(view, task, now)) {
+      changes.push(new ChangeDraft().delete(task, 'a wrong clock dated it in the future').finish().change);
+    } else update('task', task, repairTask(task, view.get('service', task.serviceId), now));
+  });
+  return changes;
+}
+
+/**
+ * A creation time cannot be changed. An ended task from the future would pass for the youngest of its slot, and the
+ * restarts of its successors would be neither delayed nor counted. A job's completed task is the record of its work.
+ */
+function hidesSuccessor(view: StoreView, task: Task, now: number): boolean {
+  if (!isInFuture(task.meta.createdAtMs, now) || !isTerminal(task.status.state) || !isOrderedToStop(task)) return false;
+  if (task.jobIteration !== undefined && task.status.state === 'complete') return false;
+  const isSuccessor = (other: Task): boolean =>
+    other.slot === task.slot &&
+    (task.slot !== 0 || other.nodeId === task.nodeId) &&
+    other.jobIteration === task.jobIteration &&
+    !isInFuture(other.meta.createdAtMs, now) &&
+    (other.replacesTaskId === task.id || !isOrderedToStop(other));
+  return view.tasksOfService(task.serviceId).some(isSuccessor);
+}

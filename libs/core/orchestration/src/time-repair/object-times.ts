@@ -1,0 +1,69 @@
+import type { Cluster, JobStatus, Meta, Node, Service, StandaloneContainer, Task, VolumePin } from '@skep/contracts';
+import { resolveRestartPolicy } from '@skep/objects';
+import { BACK_OFF_MS_MAX } from '../back-off.ts';
+import { isInFuture, withPastTimes, withRepaired } from './future-times.ts';
+import { repairBackupSchedule, repairJobSchedule } from './schedule-times.ts';
+
+/** Longer than any lease that the API takes on a container's record. */
+const LEASE_MS_MAX = 60_000;
+
+/** Rebalancing, state backups and the pruning of the backup repository. */
+export function repairCluster(cluster: Cluster, now: number): Cluster {
+  return withRepaired(withPastTimes(cluster, now, 'rebalanceRequestedAtMs'), 'backups', (backups) =>
+    withRepaired(withPastTimes(backups, now, 'prunedAtMs'), 'state', (state) =>
+      withRepaired(state, 'status', (status) => repairBackupSchedule(status, now)),
+    ),
+  );
+}
+
+/** Drain deadlines, rebalancing, and the delays after a node went down. */
+export function repairNode(node: Node, now: number): Node {
+  const repaired = withPastTimes(node, now, 'drainStartedAtMs', 'usableSinceAtMs');
+  return withRepaired(repaired, 'status', (status) => withPastTimes(status, now, 'sinceAtMs'));
+}
+
+/** Updates, autoscaling, schedules and the removal of finished jobs. */
+export function repairService(service: Service, now: number): Service {
+  let repaired = withRepaired(service, 'updateStatus', (status) =>
+    withPastTimes(status, now, 'startedAtMs', 'resumedAtMs', 'prepulledAtMs'),
+  );
+  repaired = withRepaired(repaired, 'history', (history) => withPastTimes(history, now, 'sinceAtMs'));
+  repaired = withRepaired(repaired, 'autoscaleStatus', (status) =>
+    withRepaired(withPastTimes(status, now, 'decidedAtMs'), 'lastChange', (last) => withPastTimes(last, now, 'atMs')),
+  );
+  return withRepaired(repaired, 'jobStatus', (status) => repairJobSchedule(repairRuns(status, now), now));
+}
+
+function repairRuns(status: JobStatus, now: number): JobStatus {
+  const runs = status.runs.map((run) => withPastTimes(run, now, 'startedAtMs', 'endedAtMs'));
+  return runs.every((run, index) => run === status.runs[index]) ? status : { ...status, runs };
+}
+
+/** Restart delays, back-off, the monitor time, delay and deadline of updates, and the window after a move. */
+export function repairTask(task: Task, service: Service | undefined, now: number): Task {
+  let repaired = withRepaired(task, 'status', (status) => withPastTimes(status, now, 'appliedAtMs', 'runningSinceMs'));
+  repaired = withRepaired(repaired, 'relocation', (relocation) => withPastTimes(relocation, now, 'atMs'));
+  if (task.status.prepull !== undefined) repaired = rewrittenIfInFuture(repaired, now);
+  const startsAtMs = task.startNotBeforeMs ?? task.meta.createdAtMs;
+  if (task.desiredState !== 'ready' || !isInFuture(startsAtMs, now)) return repaired;
+  if (task.startNotBeforeMs === undefined) return { ...repaired, startNotBeforeMs: now };
+  const delayMs = Math.max(...[task.spec, service?.spec.task ?? task.spec].map((s) => resolveRestartPolicy(s).delayMs));
+  const isPossible = !isInFuture(startsAtMs, now + Math.max(delayMs, BACK_OFF_MS_MAX));
+  return isPossible ? repaired : { ...repaired, startNotBeforeMs: now + delayMs };
+}
+
+export function repairPin(pin: VolumePin, now: number): VolumePin {
+  return withRepaired(pin.unused ? rewrittenIfInFuture(pin, now) : pin, 'backup', (backup) =>
+    withRepaired(backup, 'schedule', (status) => repairBackupSchedule(status, now)),
+  );
+}
+
+export function repairContainer(record: StandaloneContainer, now: number): StandaloneContainer {
+  const latestMs = now + LEASE_MS_MAX;
+  return isInFuture(record.leasedUntilMs, latestMs) ? { ...record, leasedUntilMs: latestMs } : record;
+}
+
+/** A copy counts as changed, and writing it corrects `updatedAtMs`. */
+function rewrittenIfInFuture<T extends { readonly meta: Meta }>(object: T, now: number): T {
+  return isInFuture(object.meta.updatedAtMs, now) ? { ...object } : object;
+}

@@ -1,0 +1,51 @@
+import type { Clock, Logger } from '@skep/ports';
+
+/** How long a step of the wall clock must last before it is followed. */
+export const STEP_HOLD_MS = 60_000;
+/** Smaller steps are followed at once. The clocks of two managers may differ by as much. */
+const STEP_MS_MIN = 5_000;
+
+/**
+ * A clock whose wall time ignores a step until it has lasted for a minute, and meanwhile continues from the old time.
+ * A clock that is wrong for some seconds then makes no deadline expire and no schedule run.
+ */
+export class SteadyClock implements Clock {
+  private readonly clock: Clock;
+  private readonly logger: Logger;
+  /** Wall time minus monotonic time. */
+  private offsetMs: number;
+  private steppedAtMs: number | undefined;
+
+  constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
+    this.clock = clock;
+    this.logger = logger;
+    this.offsetMs = clock.wallTimeMs() - clock.monotonicMs();
+  }
+
+  monotonicMs(): number {
+    return this.clock.monotonicMs();
+  }
+
+  sleep(durationMs: number, signal: AbortSignal): Promise<void> {
+    return this.clock.sleep(durationMs, signal);
+  }
+
+  wallTimeMs(): number {
+    const [wallMs, monotonicMs] = [this.clock.wallTimeMs(), this.clock.monotonicMs()];
+    const stepMs = Math.round(wallMs - monotonicMs - this.offsetMs);
+    if (Math.abs(stepMs) > STEP_MS_MIN) {
+      if (this.steppedAtMs === undefined) this.logger.warn('clock-stepped', { stepMs });
+      this.steppedAtMs ??= monotonicMs;
+      if (monotonicMs - this.steppedAtMs < STEP_HOLD_MS) return wallMs - stepMs;
+    }
+    this.steppedAtMs = undefined;
+    this.offsetMs = wallMs - monotonicMs;
+    return wallMs;
+  }
+
+  /** The wall time, unless a step leaves open which time is right. */
+  undisputedTimeMs(): number | undefined {
+    const nowMs = this.wallTimeMs();
+    return this.steppedAtMs === undefined ? nowMs : undefined;
+  }
+}
