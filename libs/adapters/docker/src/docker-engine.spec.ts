@@ -323,7 +323,7 @@ describe("the size limit of a container's log", () => {
     const { engine } = await engineThat(async (request, response) => {
       const [, , kind, id] = new URL(request.url ?? '', 'http://engine').pathname.split('/');
       if (kind === 'info') return reply(200, { LoggingDriver: defaults.Type })(request, response);
-      if (kind === 'events') return void response.write('{"Action":"start","Actor":{"ID":"c","Attributes":{}}}\n');
+      if (kind === 'events') return void response.end();
       if (request.method === 'DELETE') return reply(containers.delete(id) ? 204 : 404, '')(request, response);
       if (request.method === 'GET')
         return reply(200, { HostConfig: { LogConfig: containers.get(id) } })(request, response);
