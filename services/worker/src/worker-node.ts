@@ -216,7 +216,8 @@ export class WorkerNode implements Runnable {
         engine,
         networkName: (networkId) => network.engineNetwork(networkId),
         rotateKeys: () => network.askForRotation(),
-        probe: (request, within) => diagnoseNode(doctor, request, within),
+        probe: (request, within) =>
+          diagnoseNode(doctor, { ...request, managerAddresses: request.managerAddresses.map(dial) }, within),
         findImage: (request, within) =>
           resolveImage({ ...request, socketPath: settings.dockerSocketPath, signal: within }),
         openTunnel: (request, within) =>
