@@ -1,6 +1,13 @@
 import { EngineError } from '@skep/ports';
 import type { EngineReply } from './engine-http.ts';
 
+/** The engine creates its firewall chains only when it starts, and fails like this once they are gone. */
+const CHAINS_MISSING =
+  /iptables[^]*DOCKER[^]*(No chain\/target\/match|does not exist|Couldn't load target)|docker-bridges[^]*No such file/;
+const CHAINS_MISSING_ADVICE =
+  'Docker\'s firewall chains are missing, as after "nft flush ruleset" or a restart of nftables.service. ' +
+  'Run "systemctl restart docker" on the node. The engine said: ';
+
 /**
  * What the engine says went wrong, as an EngineError with its own words. `action` completes "cannot ...".
  *
@@ -9,7 +16,8 @@ import type { EngineReply } from './engine-http.ts';
  * that fails a read: that says nothing about the object.
  */
 export function toEngineError(reply: EngineReply, action: string): EngineError {
-  const message = `cannot ${action}: ${engineMessage(reply)}`;
+  const said = engineMessage(reply);
+  const message = `cannot ${action}: ${CHAINS_MISSING.test(said) ? CHAINS_MISSING_ADVICE : ''}${said}`;
   switch (reply.status) {
     case 400:
       return new EngineError('invalid', message, 'terminal');

@@ -26,18 +26,9 @@ describe('a network problem', () => {
     expect((await after(durationMs, id, 'broken', failures)).blocking()).toEqual(blocking);
   });
 
-  it.each([
-    ['iptables --wait -t nat -I DOCKER -i skb-a -j RETURN: iptables: No chain/target/match by that name.', 'flush'],
-    [
-      "iptables -A DOCKER-BRIDGE -o skb-a -j DOCKER: iptables v1.8.11 (nf_tables): Chain 'DOCKER' does not exist",
-      'flush',
-    ],
-    [
-      '"iptables-restore" exited with code 4: Extension comment revision 0 not supported, missing kernel module?',
-      'modprobe',
-    ],
-  ])('begins with the cause and the remedy of: %s', async (message, hint) => {
-    const [told = ''] = (await after(5_000, 'front', message, [])).lasting(['front']);
-    expect(told.slice(0, told.indexOf(message))).toContain(hint);
+  it('begins with the remedy when iptables lacks an extension', async () => {
+    const message = '"iptables-restore": Extension comment revision 0 not supported, missing kernel module?';
+    const [told = ''] = (await after(5_000, WHOLE_NODE, message, [])).lasting();
+    expect(told).toMatch(/modprobe.*missing kernel module/);
   });
 });
