@@ -238,8 +238,9 @@ text=$(cat); case $text in *'table bridge'*) ${refuse} ;; esac; printf '%s\\n' "
     await restartW2({ PATH: `${directory}:${process.env['PATH']}` });
     await swarmctl('service create --detach --name late --constraint node.hostname==w2 skep/web:1');
     await soon(async () => {
-      expect(await swarmctl('service ps --no-trunc late')).toContain('Load the kernel module br_netfilter');
-    }, 'the reason in the task');
+      expect(await swarmctl('node ls')).toContain('Network fault');
+      expect(await swarmctl('node inspect w2')).toContain('Load the kernel module br_netfilter');
+    }, 'a fault that keeps tasks off the node');
     expect(await w2.host.engine.list(['com.docker.swarm.service.name=late'])).toEqual([]);
     const { errors, findings } = await doctor();
     expect(errors).toContain('isolation-unavailable w2');

@@ -4,6 +4,9 @@ import type { NetworkDoctor } from '../network/doctor/network-doctor.ts';
 import { findOptionalPrograms, readSystemFacts, type SystemFactsDependencies } from './system-facts.ts';
 import { summariseSystem, systemFindings } from './system-findings.ts';
 
+/** The system checks start many programs. They wait, so that the probes of all nodes begin at the same time. */
+const SYSTEM_CHECKS_DELAY_MS = 500;
+
 /** This node's report for `swarmctl doctor`: its network, and its system when the request asks for that. */
 export async function diagnoseNode(
   dependencies: SystemFactsDependencies & { readonly network: Pick<NetworkDoctor, 'probe'> },
@@ -16,7 +19,7 @@ export async function diagnoseNode(
   const checks = new BoundedChecks(clock, reportLimitMs(request), signal);
   const [report, facts, optionalPrograms] = await Promise.all([
     network.probe(request, signal),
-    readSystemFacts(dependencies, checks),
+    clock.sleep(SYSTEM_CHECKS_DELAY_MS, signal).then(() => readSystemFacts(dependencies, checks)),
     findOptionalPrograms(),
   ]);
   return {
