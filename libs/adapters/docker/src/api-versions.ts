@@ -2,6 +2,8 @@
 export const API_SINCE = {
   /** `BindOptions.CreateMountpoint`. */
   createMountpoint: 42,
+  /** Engine 23, which no longer repeats lines when a log that is being followed rotates. */
+  exactLogRotation: 42,
   /** Several endpoints in /containers/create, each with a MAC address. */
   endpointsAtCreation: 44,
   /** `Healthcheck.StartInterval`. */

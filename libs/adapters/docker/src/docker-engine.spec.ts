@@ -320,7 +320,7 @@ describe("the size limit of a container's log", () => {
   async function engineLogging(defaults) {
     const containers = new Map();
     let createCount = 0;
-    const { engine } = await engineThat(async (request, response) => {
+    const answer = async (request, response) => {
       const [, , kind, id] = new URL(request.url ?? '', 'http://engine').pathname.split('/');
       if (kind === 'info') return reply(200, { LoggingDriver: defaults.Type })(request, response);
       if (kind === 'events') return void response.end();
@@ -334,7 +334,8 @@ describe("the size limit of a container's log", () => {
         Config: { ...(Type === defaults.Type && defaults.Config), ...Config },
       });
       reply(201, { Id: `c${createCount}` })(request, response);
-    });
+    };
+    const { engine } = await engineThat((request, response) => void answer(request, response));
     const rest = { name: 'web', spec: emptyContainerSpec('web:1'), labels: {}, env: [], networks: [], hostPorts: [] };
     const create = async (logDriver?) => containers.get(await engine.createContainer({ ...rest, logDriver }, signal));
     return { engine, create, containers, createCount: () => createCount };
@@ -376,5 +377,42 @@ describe("the size limit of a container's log", () => {
     await engine.events('label', stop.signal)[Symbol.asyncIterator]().next();
     stop.abort();
     expect((await create()).Config).toEqual({ 'max-size': '1g' });
+  });
+});
+
+describe('a log that is followed across a rotation', () => {
+  /** Each message is NANOSECONDS after following began, a space, and its text. */
+  async function follow(messages: string[], ApiVersion = '1.41') {
+    const stamped = messages.map((message) => {
+      const [nanos, text] = message.split(' ');
+      const seconds = new Date(clock.wallTimeMs() + Math.floor(Number(nanos) / 1e9) * 1_000).toISOString().slice(0, 20);
+      const payload = Buffer.from(`${seconds}${String(Math.abs(Number(nanos)) % 1e9).padStart(9, '0')}Z ${text}`);
+      return Buffer.concat([Buffer.from([1, 0, 0, 0, 0, 0, 0, payload.length]), payload]);
+    });
+    const { engine } = await engineThat(
+      (request, response) => void response.end(request.url?.includes('/logs') ? Buffer.concat(stamped) : '{}'),
+      { ApiVersion, MinAPIVersion: '1.12' },
+    );
+    const pieces = await Array.fromAsync(engine.logs('c', { follow: true }, signal));
+    return Buffer.concat(pieces.map(({ data }) => data))
+      .toString()
+      .replaceAll('\n', '');
+  }
+
+  it.each([
+    { what: 'repeated lines', messages: ['1 a\n', '2 b\n', '3 c\n', '2 b\n', '3 c\n', '4 d\n'] },
+    { what: 'one repeated line', messages: ['1 a\n', '2 b\n', '2 b\n', '3 c\n', '4 d\n'] },
+    {
+      what: 'a repetition that ends inside a long line',
+      messages: ['1 a\n', '2 b', '2 c', '1 a\n', '2 b', '2 c', '2 d\n'],
+    },
+    { what: 'a clock that is set back', messages: ['1 a\n', '9000000000 b\n', '2 c\n', '3 d\n'] },
+    { what: 'a clock that was set back earlier', messages: ['-1000000000 a\n', '-9000000000 b\n', '2 c\n', '3 d\n'] },
+  ])('has each line once on Engine 20.10, with $what', async ({ messages }) => {
+    expect(await follow(messages)).toBe('abcd');
+  });
+
+  it('is passed on as it is from a later engine', async () => {
+    expect(await follow(['2 a\n', '1 b\n'], '1.42')).toBe('ab');
   });
 });

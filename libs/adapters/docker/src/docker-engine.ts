@@ -16,6 +16,7 @@ import {
   type Logger,
   type PullProgress,
 } from '@skep/ports';
+import { API_SINCE } from './api-versions.ts';
 import { wholeSeconds } from './container-body.ts';
 import { createContainer } from './container-creation.ts';
 import { toInspection } from './container-inspection.ts';
@@ -33,6 +34,7 @@ import { pullImage } from './image-pull.ts';
 import { EngineImages } from './image-store.ts';
 import { demultiplexLog, type LogPiece, splitTerminalLog } from './log-frames.ts';
 import { LogLimit } from './log-limit.ts';
+import { LogRepeats } from './log-repeats.ts';
 import type { PullActivity } from './pull-watch.ts';
 import type { VolumeJson } from './volume-warning.ts';
 
@@ -270,8 +272,10 @@ export class DockerEngine implements ContainerEngine {
       since: options.sinceMs === undefined ? undefined : (options.sinceMs / 1000).toFixed(3),
     };
     const action = `read the log of container ${id}`;
+    const mayRepeat = options.follow && (await this.api.version(signal)).minor < API_SINCE.exactLogRotation;
+    const format = { ...options, repeats: mayRepeat ? new LogRepeats(this.clock) : undefined };
     const chunks = await this.follow(`/containers/${pathSegment(id)}/logs`, query, action, signal);
-    yield* container.Config?.Tty === true ? splitTerminalLog(chunks, options) : demultiplexLog(chunks, options);
+    yield* container.Config?.Tty === true ? splitTerminalLog(chunks, format) : demultiplexLog(chunks, format);
   }
 
   async ensureNetwork(network: EngineNetwork, signal: AbortSignal): Promise<void> {

@@ -1,5 +1,6 @@
 import { EngineError } from '@skep/ports';
 import { parseEngineTime } from './container-inspection.ts';
+import type { LogRepeats } from './log-repeats.ts';
 
 /** One piece of a container's output. */
 export interface LogPiece {
@@ -12,6 +13,8 @@ export interface LogPiece {
 /** What the engine was asked to put before each message, besides its time. */
 interface LogFormat {
   readonly details?: boolean;
+  /** Set if the engine may send messages twice. */
+  readonly repeats?: LogRepeats | undefined;
 }
 
 /** The engine cuts lines at 16 KiB; a frame far beyond that means the stream is not what we take it for. */
@@ -44,7 +47,7 @@ export async function* demultiplexLog(
       if (pending.length < HEADER_BYTES + sizeBytes) break;
       const payload = pending.subarray(HEADER_BYTES, HEADER_BYTES + sizeBytes);
       if (pending[0] === ENGINE_ERROR_STREAM) throw malformed(`an error: ${payload.toString().trim()}`);
-      yield* lines.take(toPiece(pending[0] === STDERR_STREAM ? 'stderr' : 'stdout', payload, format));
+      yield* piecesOf(lines, pending[0] === STDERR_STREAM ? 'stderr' : 'stdout', payload, format);
       pending = pending.subarray(HEADER_BYTES + sizeBytes);
     }
   }
@@ -60,12 +63,12 @@ export async function* splitTerminalLog(
   for await (const chunk of chunks) {
     pending = pending.length === 0 ? Buffer.from(chunk) : Buffer.concat([pending, chunk]);
     for (let end = messageEnd(pending, lines); end !== -1; end = messageEnd(pending, lines)) {
-      yield* lines.take(toPiece('stdout', pending.subarray(0, end), format));
+      yield* piecesOf(lines, 'stdout', pending.subarray(0, end), format);
       pending = pending.subarray(end);
     }
     if (pending.length > FRAME_BYTES_MAX) throw malformed(`a message of more than ${FRAME_BYTES_MAX} bytes`);
   }
-  if (pending.length > 0) yield* lines.take(toPiece('stdout', pending, format));
+  if (pending.length > 0) yield* piecesOf(lines, 'stdout', pending, format);
 }
 
 /**
@@ -81,6 +84,22 @@ function messageEnd(bytes: Buffer, lines: LongLines): number {
   const bareEnd = lines.isInside('stdout') ? line.toString('latin1').search(BARE_LINE_END) : -1;
   if (bareEnd !== -1) return bareEnd + 1;
   return newline === -1 ? -1 : newline + 1;
+}
+
+function piecesOf(
+  lines: LongLines,
+  stream: LogPiece['stream'],
+  payload: Buffer,
+  format: LogFormat,
+): Iterable<LogPiece> {
+  const piece = toPiece(stream, payload, format);
+  const isRepeat = format.repeats?.isRepeat({
+    stream,
+    stamp: payload.toString('latin1', 0, payload.indexOf(SPACE)),
+    timestampMs: piece.timestampMs,
+    endsLine: payload.at(-1) === NEWLINE,
+  });
+  return isRepeat === true ? [] : lines.take(piece);
 }
 
 /** A message is "TIME TEXT", or "TIME DETAILS TEXT"; details are URL-encoded and may be empty. */
