@@ -37,6 +37,8 @@ cluster:
   # Address pools for Skep network subnets. They must not overlap the Kubernetes pod or service CIDRs, or your network.
   # Used only when the cluster is created. To change them later, run "swarmctl cluster update".
   addressPools: [10.208.0.0/12]
+  # The /14 that Skep's nodes use internally, if pods or machines use the default, 10.196.0.0/14. Used at creation.
+  reservedRange: ""
 
 # Joins the workers to a cluster whose managers run elsewhere. The chart then starts no managers.
 existingCluster:

@@ -64,8 +64,11 @@ async function tendManager(): Promise<void> {
       say('This manager has joined the cluster.');
     } else if (mayBegin) {
       const pools = setting('ADDRESS_POOLS').split(',').filter(Boolean);
+      const flags = pools.flatMap((pool) => ['--address-pool', pool]);
+      const reservedRange = setting('RESERVED_RANGE');
+      if (reservedRange !== '') flags.push('--reserved-range', reservedRange);
       // The output contains a token, so it must not be logged.
-      await swarmctl(['init', '--advertise-addr', ownAddress, ...pools.flatMap((pool) => ['--address-pool', pool])]);
+      await swarmctl(['init', '--advertise-addr', ownAddress, ...flags]);
       say('This manager has created a new cluster.');
     } else {
       throw new Error('waiting for the first manager to create the cluster');

@@ -68,6 +68,9 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - { name: OWN_ADDRESS, value: $(POD_NAME).{{ $name }}-manager.{{ .Release.Namespace }}.svc:2377 }
             - { name: ADDRESS_POOLS, value: {{ join "," (.Values.cluster).addressPools | quote }} }
+            {{- with (.Values.cluster).reservedRange }}
+            - { name: RESERVED_RANGE, value: {{ . | quote }} }
+            {{- end }}
             - name: TOKEN_SECRET_URL
               value: https://kubernetes.default.svc/api/v1/namespaces/{{ .Release.Namespace }}/secrets/{{ $name }}-tokens
             - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
