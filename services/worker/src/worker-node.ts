@@ -22,6 +22,7 @@ import {
   type AddressGuardDependencies,
   type NodeAddress,
   toDialAddress,
+  withOwnManager,
 } from './identity/address-guard.ts';
 import { CertificateRenewal } from './identity/certificate-renewal.ts';
 import { noticingLeader } from './logs/leader-notice.ts';
@@ -83,8 +84,7 @@ export interface WorkerNodeDependencies {
 interface NodePlace {
   readonly address: NodeAddress;
   readonly credentials: NodeCredentials;
-  /** Where a manager is reached from this machine. */
-  readonly dial: (managerAddress: string) => string;
+  readonly guard: AddressGuard;
 }
 
 /**
@@ -96,6 +96,8 @@ export class WorkerNode implements Runnable {
   private readonly parts: WorkerNodeDependencies;
   private readonly member: NodeState;
   private readonly managers: ManagerList;
+  /** Its shells outlive a change of the address. */
+  private readonly commands = new ShellCommandRunner();
   /** For the first network agent. */
   private names: NodeNames | undefined;
   /** Undefined until the node's parts are put together. */
@@ -126,13 +128,12 @@ export class WorkerNode implements Runnable {
     const guard = this.createAddressGuard();
     let address = await guard.locate(signal);
     while (!signal.aborted) {
-      this.managers.replace(guard.settings.managerAddresses);
+      this.managers.replace(withOwnManager(guard.settings.managerAddresses, guard.settings));
       const over = new AbortController();
       const within = AbortSignal.any([signal, over.signal]);
       const changed = guard.untilChanged(address, within).finally(() => over.abort());
       const at = address;
-      const dial = (manager: string): string => toDialAddress(manager, guard.settings, at);
-      await this.runAt({ address, credentials, dial }, within).finally(() => over.abort());
+      await this.runAt({ address, credentials, guard }, within).finally(() => over.abort());
       address = await changed;
       if (address === at) return;
       this.parts.logger.warn('address-changed', { from: at, to: address });
@@ -140,11 +141,12 @@ export class WorkerNode implements Runnable {
     }
   }
 
-  private async runAt({ address, credentials, dial }: NodePlace, signal: AbortSignal): Promise<void> {
+  private async runAt({ address, credentials, guard }: NodePlace, signal: AbortSignal): Promise<void> {
     const { settings, state, engine, signer, clock, random, logger, metrics } = this.parts;
     const { nodeId, clusterId, reservedRange } = this.member.settings;
     const ranges = toReservedRanges(reservedRange);
     const { managers } = this;
+    const dial = (manager: string): string => toDialAddress(manager, guard.settings, address);
     const dialled = {
       get all(): readonly string[] {
         return managers.all.map(dial);
@@ -159,7 +161,7 @@ export class WorkerNode implements Runnable {
     const advertiseAddress = address.problem === undefined ? address.advertised : '';
     const translatedAddress = address.advertised === address.local ? undefined : address.advertised;
     const place = { nodeAddress: address.local, translatedAddress, nodeId, ranges };
-    const network = createNetworkAgent(this.parts, place, this.names);
+    const network = createNetworkAgent(this.parts, place, this.names, this.commands);
     const descriptionChanged = new WakeSignal(clock);
     network.encryption.onDescription(() => descriptionChanged.raise());
     const images = new ImageRecord(`${state.workerPath}/images.json`);
@@ -177,7 +179,7 @@ export class WorkerNode implements Runnable {
     const role = this.createRoleController(renewal);
     const grpc = new GrpcDispatcherConnector(credentials, () => renewal.noteSessionRefused());
     const connector: DispatcherConnector = { connect: (manager) => grpc.connect(dial(manager)) };
-    const commands = new ShellCommandRunner();
+    const { commands } = this;
     const host = new IprouteHost(commands);
     const doctor = { ...this.parts, commands, network: network.doctor, certificates: () => credentials.identity };
     const describeMachine = machineDescriber({ host, network, plugins, localAddress: address.local });
@@ -244,7 +246,7 @@ export class WorkerNode implements Runnable {
       },
       advertiseAddress,
       findIpv6Address: () => ipv6AddressBeside(address.local, networkInterfaces()),
-      onManagersChanged: (addresses) => this.rememberManagers(addresses),
+      onManagersChanged: (addresses) => this.rememberManagers(withOwnManager(addresses, guard.settings)),
       observer: metrics,
       clock,
       bootClock: new SystemBootClock(),
@@ -394,6 +396,7 @@ export class WorkerNode implements Runnable {
   }
 
   private rememberManagers(managerAddresses: readonly string[]): void {
+    this.managers.replace(managerAddresses);
     this.parts.state.updateSettings({ managerAddresses }).catch((error: unknown) => {
       // Only the next start is the poorer for it, and the session tells again.
       this.parts.logger.error('managers-not-saved', { error: String(error) });
@@ -467,12 +470,13 @@ export function createNetworkAgent(
   parts: Omit<WorkerNodeDependencies, 'signer' | 'random' | 'diagnostics'>,
   node: Pick<KernelNetworkAgentOptions, 'nodeAddress' | 'translatedAddress' | 'nodeId' | 'ranges'>,
   names?: NodeNames,
+  commands?: ShellCommandRunner,
 ): KernelNetworkAgent {
   const { engine, clock, logger, state, metrics, settings } = parts;
   return new KernelNetworkAgent(
     {
       engine,
-      ...kernelTools(logger),
+      ...kernelTools(logger, commands),
       names,
       clock,
       logger,

@@ -143,7 +143,7 @@ class CertificateAuthority {
       const cluster = this.cluster();
       const role = roleOfToken(request.token, cluster);
       const refusal = findJoinRefusal(request, cluster);
-      if (refusal !== undefined) throw new RpcError('invalid-argument', refusal);
+      if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
       const keyedId = nodeIdOfJoin(request, cluster.id, role);
       const earlier = keyedId === undefined ? undefined : store.view.get('node', keyedId);
       if (earlier !== undefined && isUnclaimed(earlier, role, store.members())) {

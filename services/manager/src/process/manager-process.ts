@@ -155,6 +155,7 @@ export class ManagerProcess {
     logger.info('local-api-listening', { socketPath });
     const guarding = this.guardAddress().catch((error: unknown) => this.ended.reject(error));
     try {
+      await stateDirectory.followAddress(systemAddresses());
       const state = isLocked ? undefined : await stateDirectory.loadIdentity();
       if (state?.settings.role === 'manager') await this.resume(state);
       await this.ended.promise;

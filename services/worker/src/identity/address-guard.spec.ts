@@ -1,7 +1,7 @@
 import { VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { addressFault } from './address-faults.ts';
-import { AddressGuard, toDialAddress } from './address-guard.ts';
+import { AddressGuard, toDialAddress, withOwnManager } from './address-guard.ts';
 
 const { signal } = new AbortController();
 
@@ -90,5 +90,15 @@ describe("the worker's address", () => {
     const settings = { ...NAT, listenAddress: '0.0.0.0:3377' };
     const dialled = ['203.0.113.5:2377', '203.0.113.6:2377'].map((one) => toDialAddress(one, settings, node));
     expect(dialled).toEqual(['10.0.0.5:3377', '203.0.113.6:2377']);
+  });
+});
+
+describe('the managers that a worker knows', () => {
+  it.each([
+    ['manager', ['10.0.0.1:2377'], ['10.0.0.1:2377', '10.0.0.5:2377']],
+    ['manager', ['10.0.0.5:2377'], ['10.0.0.5:2377']],
+    ['worker', ['10.0.0.1:2377'], ['10.0.0.1:2377']],
+  ])('on a %s that is told %j are %j', (role, listed, known) => {
+    expect(withOwnManager(listed, { role, advertiseAddress: '10.0.0.5:2377' })).toEqual(known);
   });
 });

@@ -103,6 +103,14 @@ export function toDialAddress(managerAddress: string, settings: NodeSettings, no
   return `${host}:${portOf(settings.listenAddress)}`;
 }
 
+/**
+ * The managers as a leader listed them, and this node's own. A leader that has just moved may still list its old
+ * address, and its worker would not find it again.
+ */
+export function withOwnManager(listed: readonly string[], { role, advertiseAddress }: NodeSettings): readonly string[] {
+  return role !== 'manager' || listed.includes(advertiseAddress) ? listed : [...listed, advertiseAddress];
+}
+
 function unreachable(address: string, problem: string): NodeAddress {
   return { advertised: address, local: address, problem };
 }

@@ -6,8 +6,8 @@ import type { KernelNetworkAgentDependencies } from './kernel-network-agent.ts';
 /** The programs by which the network agent works on the kernel of this machine. */
 export function kernelTools(
   logger: Logger,
+  commands: ShellCommandRunner = new ShellCommandRunner(),
 ): Required<Pick<KernelNetworkAgentDependencies, 'filter' | 'host' | 'wireguard' | 'bpf' | 'commands'>> {
-  const commands = new ShellCommandRunner();
   return {
     filter: new NftPacketFilter(commands, { logger }),
     host: new IprouteHost(commands),

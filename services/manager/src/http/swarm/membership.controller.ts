@@ -30,7 +30,7 @@ export class MembershipController {
     const { nodeId } = await localNode.getLocalStatus({}, call.context);
     call.warn(warnings);
     if (nodeId !== '') {
-      if (!value.forceNewCluster) throw alreadyMember();
+      if (!value.forceNewCluster) return await this.refuseAsMember();
       if (this.backend.process.isLocked()) throw swarmLocked();
       await recovery.forceNewCluster({}, call.context);
       return call.reply(200, nodeId);
@@ -50,7 +50,7 @@ export class MembershipController {
   async join(@Call() call: DockerCall): Promise<void> {
     const { localNode, logger } = this.backend.process;
     const { value: request, warnings } = parseSwarmJoin(await call.json());
-    if ((await localNode.getLocalStatus({}, call.context)).nodeId !== '') throw alreadyMember();
+    if ((await localNode.getLocalStatus({}, call.context)).nodeId !== '') return await this.refuseAsMember();
     if (parseJoinToken(request.token) === undefined) throw new DockerError(400, 'invalid join token');
     const { role } = await localNode.join({ ...request, ...withAddresses(this.backend, request) }, call.context);
     // The CLI asks for /info next, which needs this manager's copy of the store.
@@ -108,6 +108,15 @@ export class MembershipController {
         if (!hasCode(error, 'aborted')) throw error;
       }
     }
+  }
+
+  /** An earlier request may have lost its connection before the worker had joined, so that is made up for first. */
+  private async refuseAsMember(): Promise<never> {
+    const status = await this.askWorker((worker) => worker.getLocalStatus({}, { deadlineMs: JOIN_DEADLINE_MS })).catch(
+      () => undefined,
+    );
+    if (status?.nodeId === '') await this.joinWorker([]);
+    throw alreadyMember();
   }
 
   /** Lets the worker adopt the identity that this process has received. Returns its warnings. */
