@@ -16,6 +16,9 @@ import { type AnyHandler, type CallEnvironment, type RunningCall, toGrpcHandler 
 import { createStandardServices, type StandardServices } from './standard-services.ts';
 import { prepareSocket, type SocketPlacement } from './unix-socket.ts';
 
+/** Time for connections that were cut off to close. */
+const CLOSE_TIMEOUT_MS = 1_000;
+
 /** Options of an RpcServer. */
 export interface RpcServerOptions {
   readonly logger: Logger;
@@ -210,21 +213,26 @@ class GrpcListener implements RpcListener {
     });
     const stopping = new RpcError('unavailable', 'The server is stopping.');
     for (const call of [...this.environment.running]) if (call.isStream) call.controller.abort(stopping);
-    let timer: NodeJS.Timeout | undefined;
-    const grace = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, graceMs);
-    });
-    await Promise.race([finished, grace]);
-    clearTimeout(timer);
+    await waitAtMost(finished, graceMs);
     this.abortAll(this.environment.running, stopping);
     this.server.forceShutdown();
-    await finished;
+    // A connection to an address that the machine has lost never confirms its end.
+    await waitAtMost(finished, CLOSE_TIMEOUT_MS);
     await this.placement?.remove();
   }
 
   private abortAll(running: ReadonlySet<RunningCall>, reason: RpcError): void {
     for (const call of [...running]) call.controller.abort(reason);
   }
+}
+
+async function waitAtMost(work: Promise<void>, timeoutMs: number): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  const timeout = new Promise<void>((resolve) => {
+    timer = setTimeout(resolve, timeoutMs);
+  });
+  await Promise.race([work, timeout]);
+  clearTimeout(timer);
 }
 
 function definitionOf(methods: readonly Method[]): ServiceDefinition {
