@@ -174,7 +174,8 @@ async function settingFindings(facts: AgentFacts): Promise<NetworkFinding[]> {
     if (isOk(value)) continue;
     const name = path.replaceAll('/', '.');
     const message = `The kernel setting ${name} is ${value || 'missing'}, but should be ${wanted}: ${why}.`;
-    const remedy = `Run "sysctl -w ${name}=${wanted}"${origin === undefined ? ', and find what changed it.' : `. ${origin}`}`;
+    const command = `Run "sysctl -w ${name}=${wanted}"`;
+    const remedy = origin === undefined ? `${command}, and find what changed it.` : `${command}. ${origin}`;
     findings.push(finding('kernel-setting', severity, message, remedy));
   }
   return findings;

@@ -73,7 +73,8 @@ describe('renderMeshTable', () => {
     expect(body).toContain('  set dead_pub {\n    type inet_proto . inet_service\n    elements = { tcp . 9090 }\n  }');
     expect(body).not.toContain('public_tcp_9090');
     expect(body).toContain(
-      'meta l4proto . th dport @dead_pub iifname != "skep-ing0" iifname != "skb-*" fib daddr type local reject with icmp',
+      'meta l4proto . th dport @dead_pub iifname != "skep-ing0" iifname != "skb-*" ' +
+        'fib daddr type local reject with icmp',
     );
   });
 
