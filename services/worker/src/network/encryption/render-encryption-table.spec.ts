@@ -1,3 +1,4 @@
+import { toReservedRanges } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { renderEncryptionTable } from './render-encryption-table.ts';
 
@@ -12,4 +13,9 @@ describe('the table that keeps encrypted networks in their tunnels', () => {
       '    iifname != { "skw0-abcdefghij", "skw1-abcdefghij" } iifname != "lo" ip saddr 10.196.0.0/15 counter drop',
     ]);
   });
+});
+
+it("guards the tunnel addresses of the cluster's own range", () => {
+  const { body } = renderEncryptionTable('n1', 4789, [], toReservedRanges('10.200.0.0/14'));
+  expect(body.match(/10\.[\d./]+/g)).toEqual(['10.200.0.0/15', '10.200.0.0/15']);
 });

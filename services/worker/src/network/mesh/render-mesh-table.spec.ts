@@ -1,5 +1,6 @@
+import { toReservedRanges } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
-import { IPV6 } from '../model/address-family.ts';
+import { ipv4Family, IPV6 } from '../model/address-family.ts';
 import type { MeshPort } from './mesh-port.ts';
 import { renderIpv6GatewayTable } from '../filter/render-ipv6-gateway-table.ts';
 import { type MeshTableInput, renderGuardTable, renderMeshTable } from './render-mesh-table.ts';
@@ -260,4 +261,9 @@ describe('renderGuardTable', () => {
     expect(body).toContain('udp dport 7789 ip saddr != @peers counter drop');
     expect(body).toContain('  set names {\n    type ipv4_addr\n    elements = { 10.199.0.1 }');
   });
+});
+
+it('differs only in the addresses of the mesh when the reserved range is moved', () => {
+  const moved = renderMeshTable(input, ipv4Family(toReservedRanges('10.200.0.0/14')));
+  expect(moved.body).toBe(renderMeshTable(input).body.replaceAll('10.198.', '10.202.'));
 });
