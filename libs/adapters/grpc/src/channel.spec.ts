@@ -23,9 +23,9 @@ async function startProcess(identity: NodeIdentity, port = 0): Promise<{ child: 
   return { child, port: listening };
 }
 
-async function openChannel(port: number) {
+async function openChannel(port: number, failsFast = false) {
   const credentials = new NodeCredentials(await pki.issue({ nodeId: 'caller' }));
-  const channel = new RpcChannel({ address: `127.0.0.1:${port}`, credentials });
+  const channel = new RpcChannel({ address: `127.0.0.1:${port}`, credentials, failsFast });
   cleanups.push(() => channel.close());
   const states: ChannelState[] = [];
   channel.onStateChange((state) => states.push(state));
@@ -79,15 +79,18 @@ describe('a channel', () => {
     expect(states[0]).not.toBe('ready');
   });
 
-  it('notices a frozen server by its unanswered ping', async () => {
+  it.each([
+    { failsFast: true, survivesMs: 1_000 },
+    { failsFast: false, survivesMs: 19_000 },
+  ])('notices a frozen server by its unanswered ping, after more than $survivesMs ms', async (given) => {
     const { child, port } = await startProcess(await pki.issue({ nodeId: 'server' }));
     holdTimers();
-    const { channel, states } = await openChannel(port);
+    const { channel, states } = await openChannel(port, given.failsFast);
     await channel.whenReady({ deadlineMs: 60_000 });
     states.length = 0;
     const lost = new Promise((resolve) => channel.onStateChange(resolve));
     child.kill('SIGSTOP');
-    await vi.advanceTimersByTimeAsync(1_000);
+    await vi.advanceTimersByTimeAsync(given.survivesMs);
     expect(states).toEqual([]);
     // At once, so that no answer can arrive in between.
     vi.advanceTimersByTime(4_000);

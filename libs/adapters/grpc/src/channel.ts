@@ -17,6 +17,7 @@ import {
   FAST_KEEPALIVE_TIMEOUT_MS,
   KEEPALIVE_PERIOD_MS,
   KEEPALIVE_TIMEOUT_MS,
+  LOCAL_KEEPALIVE_TIMEOUT_MS,
   MESSAGE_SIZE_BYTES_MAX,
   RECONNECT_BACKOFF_MS_MAX,
   RECONNECT_BACKOFF_MS_MIN,
@@ -313,13 +314,18 @@ function linkCredentials(options: RpcChannelOptions): GrpcChannelCredentials {
   return options.credentials === undefined ? grpcCredentials.createInsecure() : channelCredentials(options.credentials);
 }
 
+function keepaliveTimeoutMs({ address, failsFast }: RpcChannelOptions): number {
+  if (failsFast === true) return FAST_KEEPALIVE_TIMEOUT_MS;
+  return address.startsWith('unix:') ? LOCAL_KEEPALIVE_TIMEOUT_MS : KEEPALIVE_TIMEOUT_MS;
+}
+
 function linkOptions(options: RpcChannelOptions): ChannelOptions {
   const messageSizeBytesMax = options.messageSizeBytesMax ?? MESSAGE_SIZE_BYTES_MAX;
   return {
     'grpc.max_receive_message_length': messageSizeBytesMax,
     'grpc.max_send_message_length': messageSizeBytesMax,
     'grpc.keepalive_time_ms': KEEPALIVE_PERIOD_MS,
-    'grpc.keepalive_timeout_ms': options.failsFast === true ? FAST_KEEPALIVE_TIMEOUT_MS : KEEPALIVE_TIMEOUT_MS,
+    'grpc.keepalive_timeout_ms': keepaliveTimeoutMs(options),
     'grpc.keepalive_permit_without_calls': 1,
     'grpc.initial_reconnect_backoff_ms': RECONNECT_BACKOFF_MS_MIN,
     'grpc.max_reconnect_backoff_ms': RECONNECT_BACKOFF_MS_MAX,

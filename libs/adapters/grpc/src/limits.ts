@@ -8,6 +8,8 @@ export const MESSAGE_SIZE_BYTES_MAX = 4 * 1024 * 1024;
  */
 export const KEEPALIVE_PERIOD_MS = 2_000;
 export const KEEPALIVE_TIMEOUT_MS = 20_000;
+/** On a unix socket, whose peer cannot vanish unless SSH forwards it. */
+export const LOCAL_KEEPALIVE_TIMEOUT_MS = 120_000;
 /** Between managers, where a failover waits for a dead connection to be replaced. */
 export const FAST_KEEPALIVE_TIMEOUT_MS = 2_000;
 

@@ -10,7 +10,13 @@ import { tuneBulkWindows } from './bulk-windows.ts';
 import { type ExchangedMethod, exchangeHandler } from './call-exchange.ts';
 import { type Method, methodsOf } from './contract.ts';
 import { type NodeCredentials, serverCredentials } from './credentials.ts';
-import { CALLS_RUNNING_MAX, KEEPALIVE_PERIOD_MS, KEEPALIVE_TIMEOUT_MS, MESSAGE_SIZE_BYTES_MAX } from './limits.ts';
+import {
+  CALLS_RUNNING_MAX,
+  KEEPALIVE_PERIOD_MS,
+  KEEPALIVE_TIMEOUT_MS,
+  LOCAL_KEEPALIVE_TIMEOUT_MS,
+  MESSAGE_SIZE_BYTES_MAX,
+} from './limits.ts';
 import { NodeTrust } from './node-trust.ts';
 import { type AnyHandler, type CallEnvironment, type RunningCall, toGrpcHandler } from './server-call.ts';
 import { createStandardServices, type StandardServices } from './standard-services.ts';
@@ -171,7 +177,7 @@ class GrpcListener implements RpcListener {
       'grpc.max_receive_message_length': messageSizeBytesMax,
       'grpc.max_send_message_length': messageSizeBytesMax,
       'grpc.keepalive_time_ms': KEEPALIVE_PERIOD_MS,
-      'grpc.keepalive_timeout_ms': KEEPALIVE_TIMEOUT_MS,
+      'grpc.keepalive_timeout_ms': placement === undefined ? KEEPALIVE_TIMEOUT_MS : LOCAL_KEEPALIVE_TIMEOUT_MS,
       'grpc.max_concurrent_streams': CALLS_RUNNING_MAX,
       'grpc.enable_channelz': 0,
     });
