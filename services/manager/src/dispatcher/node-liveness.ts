@@ -20,7 +20,7 @@ export interface Attendance {
 const NEW_LEADER_GRACE_FACTOR = 2;
 
 /** How long a node keeps its tasks after its worker has announced that it stops. */
-export const PLANNED_STOP_GRACE_MS = 120_000;
+const PLANNED_STOP_GRACE_MS = 120_000;
 
 export interface LivenessPlan {
   readonly changes: readonly Change[];
