@@ -343,8 +343,14 @@ describe('init and join', () => {
     expect(outcome.out.includes('swarmctl join --token SWMTKN-1-worker 10.0.0.1:2377')).toBe(code === 0);
   });
 
-  it("sets a manager's address, and says what its workers need", async () => {
-    expect((await swarmctl(['set-address', '10.0.0.9'])).out).toContain('"swarmctl rejoin 10.0.0.9:2377"');
+  it("sets a manager's address, waits until the cluster lists it, and says what its workers need", async () => {
+    const listed = ['10.0.0.1:2377', '10.0.0.9:2377'];
+    const node = aNode({ id: anId('manager1') });
+    const at = (address) => ({ ...node, manager: { raftId: 'a1', address, leader: true } });
+    Object.defineProperty(manager, 'nodes', { get: () => [at(listed.shift())] });
+    const { out, err } = await swarmctl(['set-address', '10.0.0.9']);
+    expect([listed, err]).toEqual([[], '']);
+    expect(out).toContain('"swarmctl rejoin 10.0.0.9:2377"');
   });
 
   it('joins through the managers it is given', async () => {

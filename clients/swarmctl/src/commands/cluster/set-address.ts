@@ -1,9 +1,15 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { SetAddressResponse } from '@skep/contracts';
 import type { Command } from 'commander';
 import { isListening, siblingSocket, WORKER_SOCKET, withConnection } from '../../client/connection.ts';
 import { addHostFlag, machineAddress } from '../../client/host-flag.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 
 const SET_ADDRESS_DEADLINE_MS = 30_000;
+/** For a manager to restart at its new address, and for an election. */
+const ANNOUNCE_TIMEOUT_MS = 30_000;
+const ANNOUNCE_POLL_MS = 500;
+const ASK_DEADLINE_MS = 2_000;
 
 /** `swarmctl set-address`: changes the address that this node advertises. */
 export function addSetAddress(program: Command, terminal: Terminal): void {
@@ -33,10 +39,28 @@ Examples:
       printLine(terminal.out, `The address of node ${set.nodeId} is now ${set.advertiseAddress}.`);
       if (set.translated) printLine(terminal.err, 'Warning: No interface has it, so a 1:1 NAT must translate it.');
       if (set.role !== 'manager') return;
+      if (!(await untilAnnounced(siblingSocket(given, 'manager') ?? given, set))) {
+        const remedy = 'Check that the manager is running, unlocked, and can reach the other managers.';
+        printLine(terminal.err, `Warning: The cluster does not list the manager at this address yet. ${remedy}`);
+      }
       printLine(
         terminal.out,
         `If this is the only manager, run "swarmctl rejoin ${set.advertiseAddress}" on each worker.`,
       );
     });
   });
+}
+
+/** Waits until the cluster lists the manager at its new address. A worker that rejoins earlier is told the old one. */
+async function untilAnnounced(manager: string, { nodeId, advertiseAddress }: SetAddressResponse): Promise<boolean> {
+  const endMs = performance.now() + ANNOUNCE_TIMEOUT_MS;
+  while (performance.now() < endMs && (await isListening(manager))) {
+    // The manager refuses calls while it moves.
+    const answer = await withConnection(manager, ({ control }) =>
+      control.getNode({ reference: nodeId }, { deadlineMs: ASK_DEADLINE_MS }),
+    ).catch(() => undefined);
+    if (answer?.node.manager?.address === advertiseAddress) return true;
+    await delay(ANNOUNCE_POLL_MS);
+  }
+  return false;
 }
