@@ -172,7 +172,7 @@ export interface HeartbeatAcknowledgement {
   readonly heartbeatPeriodMs: number;
   /** The node's assignments are up to date as of this log index. Unset while changes are in flight. */
   readonly asOfIndex?: number;
-  /** How long beyond the heartbeat period the worker waits for a silent leader before it looks for another. Default: 3 s. */
+  /** How long beyond the heartbeat period the worker waits for a silent leader. Default: 3 s. */
   readonly patienceMs?: number;
 }
 

@@ -6,7 +6,7 @@ import type { Rpc } from '../rpc.ts';
 export interface VolumePinsMethods {
   /** Lists local volumes with their pins, copies and users. */
   readonly listLocalVolumes: Rpc<'one-one', ListLocalVolumesRequest, ListLocalVolumesResponse>;
-  /** Gives up a volume's data, so that its next task starts with an empty volume. Deletes nothing. Needs feature level 9. */
+  /** Gives up a volume's data, so that its next task starts empty. Deletes nothing. Needs feature level 9. */
   readonly releaseVolume: Rpc<'one-one', ReleaseVolumeRequest, ReleaseVolumeResponse>;
   /** Pins a volume to a node that has a copy of it. Needs feature level 9. */
   readonly adoptVolume: Rpc<'one-one', AdoptVolumeRequest, AdoptVolumeResponse>;
