@@ -46,7 +46,7 @@ enable_units() {
 # after 4 s of downtime, and some take 10 s to stop. Killing a worker is safe.
 kill_if_slow_to_stop() { # UNIT
   socket=$(setting worker SKEP_WORKER_SOCKET /run/skep/worker.sock)
-  for _ in 1 2 3 4 5; do
+  for _ in $(seq 15); do
     sleep 1
     if [ ! -S "$socket" ] || [ "$(systemctl is-active "$1")" != deactivating ]; then break; fi
   done

@@ -6,8 +6,8 @@ import type { StateDirectory } from '@skep/adapter-state-dir';
 import { SystemRandom } from '@skep/adapter-system';
 import { parseJoinToken, rootDigest, X509Signer } from '@skep/adapter-x509';
 import type { Clock, Logger } from '@skep/ports';
-import { isMachineStopping } from './machine-state.ts';
 import type { NodeNames } from './network/dns/node-names.ts';
+import { findPlannedStop } from './planned-stop.ts';
 import type { WorkerSettings } from './settings.ts';
 import { MeteredEngine } from './telemetry/metered-engine.ts';
 import { WorkerMetrics } from './telemetry/worker-metrics.ts';
@@ -60,7 +60,8 @@ export async function runWorker(settings: WorkerSettings, begun: BegunWorker): P
 }
 
 async function stop(worker: WorkerProcess): Promise<void> {
-  await worker.announceStop((await isMachineStopping(new ProcessCommandRunner())) ? 'machine' : 'worker');
+  const plannedStop = await findPlannedStop(new ProcessCommandRunner());
+  if (plannedStop !== undefined) await worker.announceStop(plannedStop);
   setTimeout(() => process.exit(1), STOP_TIMEOUT_MS).unref();
   worker.end();
 }
