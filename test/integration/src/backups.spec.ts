@@ -214,7 +214,9 @@ describe.skipIf(RCLONE === undefined)('backups', () => {
       );
     expect(await schedule('password')).toMatchObject(failed('which workers receive'));
     expect((await schedule('passphrase')).code).toBe(0);
-    await until('a backup', async () => expect(await metrics()).toMatch(/^skep_state_backup_success.* [1-9]/m));
+    await until('a backup', async () =>
+      expect(await metrics()).toMatch(/^skep_state_backup_success\w+\{cluster=.* [1-9]/m),
+    );
     await must('cluster', 'update', '--backup-state-schedule', '');
     await until('its end', async () => {
       const { code, stderr } = await restic(`restic dump --tag state,good latest cluster.backup > ${directory}/state`);

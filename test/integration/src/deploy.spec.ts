@@ -157,7 +157,12 @@ describe('a running cluster', () => {
 
   it.each(['Managers', 'Workers'] as const)('exposes just what docs/reference/metrics.md says of %s', (kind) => {
     const own = [...exposed[kind]].filter(([name]) => name.startsWith('skep_'));
-    expect(Object.fromEntries(own)).toEqual(Object.fromEntries(documented().get(kind) ?? []));
+    // This cluster has no backups, so their metrics have no samples to show labels on. backups.spec.ts checks those.
+    const expected = [...(documented().get(kind) ?? [])].map(([name, metric]) => [
+      name,
+      /^skep_(volume|state)_backup_/.test(name) ? { ...metric, labels: [] } : metric,
+    ]);
+    expect(Object.fromEntries(own)).toEqual(Object.fromEntries(expected));
   });
 
   it.each(['Managers', 'Workers'] as const)('has what docs/reference/metrics.md says of both for %s', (kind) => {
