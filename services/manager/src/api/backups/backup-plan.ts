@@ -6,6 +6,7 @@ import { backupObstacleOf } from '../../backups/backup-schedules.ts';
 import { fromBackupParameters } from '../../backups/operation-parameters.ts';
 import { policyOf } from '../../backups/volume-policies.ts';
 import { busyRefusal, startOperation } from '../../volume-data/operations/operation-records.ts';
+import { deny } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../volume-operations/resolve-pin.ts';
 
@@ -55,8 +56,4 @@ function nodeFilesDenial(
     view.get('node', nodeId)?.description?.bindingVolumes?.names.includes(id) === true;
   if (!reachesNode || hasRole(principal, 'admin')) return undefined;
   return rootAccessDenial(principal, `The volume "${id}" has driver options`);
-}
-
-export function deny(denial: string | undefined): void {
-  if (denial !== undefined) throw new RpcError('permission-denied', denial);
 }

@@ -7,9 +7,10 @@ import type { StoreView } from '@skep/store';
 import { fromRestoreParameters } from '../../backups/operation-parameters.ts';
 import { policyOf } from '../../backups/volume-policies.ts';
 import { startOperation } from '../../volume-data/operations/operation-records.ts';
+import { deny } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../volume-operations/resolve-pin.ts';
-import { deny, type OperationFacts } from './backup-plan.ts';
+import type { OperationFacts } from './backup-plan.ts';
 import { separationWarnings } from './restore-target.ts';
 
 /** The Docker Engine's rule. */

@@ -85,3 +85,8 @@ export function versionMismatch(conflict: {
 export function refuseProblems(problems: readonly SpecProblem[]): void {
   if (problems.length > 0) throw new RpcError('invalid-argument', describeProblems(problems));
 }
+
+/** Throws RpcError `permission-denied` if there is a denial. */
+export function deny(denial: string | undefined): void {
+  if (denial !== undefined) throw new RpcError('permission-denied', denial);
+}

@@ -4,7 +4,7 @@ import { deepEqual } from '@skep/objects';
 import { type CallContext, RpcError, type StreamOutput } from '@skep/ports';
 import type { AccessGuard } from '../access.ts';
 import { type AuditLog, outcomeOf } from '../../audit/audit-log.ts';
-import { isNotLeader, toRpcError } from '../base/errors.ts';
+import { deny, isNotLeader, toRpcError } from '../base/errors.ts';
 import type { ReviewedContext, WriteReview } from '../base/store-access.ts';
 import { type AnyHandler, type ForwardingOptions, LeaderRouter, type NamedMethod } from '../forwarding.ts';
 import { requestDenial } from './request-denial.ts';
@@ -164,8 +164,4 @@ export class Pipeline {
       return run(request, context, filteredOut);
     };
   }
-}
-
-function deny(denial: string | undefined): void {
-  if (denial !== undefined) throw new RpcError('permission-denied', denial);
 }

@@ -2,6 +2,7 @@ import { objectDenial, type Principal } from '@skep/access';
 import type { VolumePin } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
+import { deny } from '../base/errors.ts';
 
 /** A volume's pin. Throws RpcError if there is none, or if it is outside the caller's stacks. */
 export function resolvePin(view: StoreView, principal: Principal, name: string): VolumePin {
@@ -13,7 +14,6 @@ export function resolvePin(view: StoreView, principal: Principal, name: string):
         `To pin an existing one, run "swarmctl volume adopt ${name} NODE".`,
     );
   }
-  const denial = objectDenial(view, principal, { kind: 'pin', object: pin });
-  if (denial !== undefined) throw new RpcError('permission-denied', denial);
+  deny(objectDenial(view, principal, { kind: 'pin', object: pin }));
   return pin;
 }

@@ -8,6 +8,7 @@ import type { StoreView } from '@skep/store';
 import type { EnginePool } from '../../pool/engine-pool.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { OPERATION_LABEL } from '../../volume-data/helper-containers/helper-spec.ts';
+import { deny } from '../base/errors.ts';
 import { findCopy, mustFindCopy, volumePath } from './node-copies.ts';
 import { changeablePin } from './pin-plans.ts';
 import { originOf } from './volume-listing.ts';
@@ -43,8 +44,7 @@ export async function removeCopy(
   const engine = pool.engine(node.id);
   const check = (view: StoreView): VolumePin | undefined => {
     const origin = changeablePin(view, caller, originOf(name, copy));
-    const denial = volumeScopeDenial(view, caller, copy);
-    if (denial !== undefined) throw new RpcError('permission-denied', denial);
+    deny(volumeScopeDenial(view, caller, copy));
     const operationId = copy.Labels?.[OPERATION_LABEL];
     if (operationId !== undefined && view.list('pin').some(({ operation }) => operation?.id === operationId)) {
       throw new RpcError('failed-precondition', `A move or restore is using "${name}", and removes it when it ends.`);

@@ -2,6 +2,7 @@ import { volumeMountDenial } from '@skep/access';
 import type { VolumePinsMethods } from '@skep/contracts';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { deny } from '../base/errors.ts';
 import { resolveNode } from '../base/references.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
@@ -34,8 +35,7 @@ export function volumePinHandlers(
         const node = resolveNode(before, reference, selfNodeId);
         const copy = await mustFindCopy(pool, node, name, context.signal).catch(rethrowEngineError(action));
         return access.write(context, (view) => {
-          const denial = volumeMountDenial(view, caller, copy);
-          if (denial !== undefined) throw new RpcError('permission-denied', denial);
+          deny(volumeMountDenial(view, caller, copy));
           return planAdoption(view, caller, resolveNode(view, node.id, selfNodeId), copy);
         });
       }),

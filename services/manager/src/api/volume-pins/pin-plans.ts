@@ -5,6 +5,7 @@ import { compareTaskStates, fullTaskName, isTerminal, localVolumesOf, pinningOf,
 import { RpcError } from '@skep/ports';
 import { holdersOf, pinAt, pinWrite, placeOfPin, servicesMounting, tasksMounting } from '@skep/scheduling';
 import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { deny } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 
 const USERS_NAMED_MAX = 3;
@@ -55,8 +56,7 @@ export function refuseOldLevel(view: StoreView, action: string): void {
 export function changeablePin(view: StoreView, caller: Principal, name: string): VolumePin | undefined {
   const object = view.get('pin', name);
   if (object === undefined) return undefined;
-  const denial = objectDenial(view, caller, { kind: 'pin', object });
-  if (denial !== undefined) throw new RpcError('permission-denied', denial);
+  deny(objectDenial(view, caller, { kind: 'pin', object }));
   if (object.operation === undefined) return object;
   throw new RpcError(
     'failed-precondition',
