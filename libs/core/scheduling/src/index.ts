@@ -33,3 +33,4 @@ export { volumeObstacleOf } from './local-volumes/volume-obstacle.ts';
 export { holdersOf, lastUserOf, siteOf, type VolumeSite } from './local-volumes/volume-site.ts';
 export { firstPinAt, type PinFacts, pinAt, pinRemoval, pinWrite, placeOfPin } from './local-volumes/pin-changes.ts';
 export { servicesMounting, tasksMounting, volumesBoundTogether } from './local-volumes/volume-users.ts';
+export { findUnmetConstraint } from './node-constraints.ts';

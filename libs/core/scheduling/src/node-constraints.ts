@@ -1,9 +1,14 @@
 import type { Node, TaskSpec } from '@skep/contracts';
 import { meetsConstraint, parseConstraint } from '@skep/objects';
 
-/** Whether a node meets all constraints of a task spec. One that cannot be parsed holds nowhere. */
-export function meetsConstraintsOf({ placement }: TaskSpec, node: Node): boolean {
-  return (placement?.constraints ?? [])
-    .map(parseConstraint)
-    .every((parsed) => parsed.kind === 'constraint' && meetsConstraint(node, parsed.constraint));
+/** The first constraint of a task spec that a node does not meet. One that cannot be parsed holds nowhere. */
+export function findUnmetConstraint({ placement }: TaskSpec, node: Node): string | undefined {
+  return placement?.constraints.find((text) => {
+    const parsed = parseConstraint(text);
+    return parsed.kind !== 'constraint' || !meetsConstraint(node, parsed.constraint);
+  });
+}
+
+export function meetsConstraintsOf(spec: TaskSpec, node: Node): boolean {
+  return findUnmetConstraint(spec, node) === undefined;
 }

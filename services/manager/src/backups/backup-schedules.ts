@@ -4,6 +4,7 @@ import { computeScheduleStep, NO_BACKUP_REPOSITORY, volumeRemedy } from '@skep/o
 import { pinWrite, placeOfPin } from '@skep/scheduling';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import type { KeyedDecision, KeyedPlan } from '../reconcile/keyed-controller.ts';
+import { isAway } from '../volume-data/moves/move-refusals.ts';
 import { startOperation, withEndedOperation } from '../volume-data/operations/operation-records.ts';
 import { withBackupResult } from './backup-runner.ts';
 import { fromBackupParameters } from './operation-parameters.ts';
@@ -36,8 +37,7 @@ export function backupObstacleOf(view: StoreView, pin: VolumePin): string | unde
   const node = view.get('node', pin.nodeId);
   const subject = `The volume "${pin.id}" is on node ${placeOfPin(view, pin)}`;
   if (node === undefined) return `${subject}, which has left the cluster. ${volumeRemedy(pin.id, 'removed')}`;
-  const { state } = node.status;
-  return state === 'down' || state === 'disconnected' ? `${subject}, which is ${state}. Wait for the node.` : undefined;
+  return isAway(node) ? `${subject}, which is ${node.status.state}. Wait for the node.` : undefined;
 }
 
 function concerns(event: ChangeEvent): boolean {

@@ -11,6 +11,7 @@ import {
 import type { ServiceSpec } from '@skep/contracts';
 import type { StoreView } from '@skep/store';
 import type { EnginePool } from './engine-pool.ts';
+import { volumePath } from './engine-volumes.ts';
 import type { NodeEngine } from './node-engine.ts';
 
 export interface ContainerUse {
@@ -33,9 +34,7 @@ export async function findContainerDenial(
   const denial = containerScopeDenial(view, principal, container);
   if (denial !== undefined || !enters) return denial;
   const names = (container.Mounts ?? []).flatMap(({ Type, Name = '' }) => (Type === 'volume' ? [Name] : []));
-  const volumes = await Promise.all(
-    names.map((name) => engine.json<EngineVolume>({ path: `/volumes/${encodeURIComponent(name)}`, signal })),
-  );
+  const volumes = await Promise.all(names.map((name) => engine.json<EngineVolume>({ path: volumePath(name), signal })));
   return containerEntryDenial(view, principal, container, volumes);
 }
 

@@ -7,7 +7,7 @@ import {
 } from '@skep/docker-api';
 import type { EngineVolumes, ObservedContainer } from '@skep/orchestration';
 import type { EnginePool } from './engine-pool.ts';
-import { definitionOf, isUnused, volumeUsage } from './engine-volumes.ts';
+import { volumePath, definitionOf, isUnused, volumeUsage } from './engine-volumes.ts';
 import type { EngineRequest } from './node-engine.ts';
 
 const ANSWER_DEADLINE_MS = 5_000;
@@ -83,7 +83,7 @@ export class EngineObserver {
   }
 
   async removeVolume(nodeId: string, name: string, signal: AbortSignal): Promise<void> {
-    await observe(() => this.ask(nodeId, { method: 'DELETE', path: `/volumes/${encodeURIComponent(name)}`, signal }));
+    await observe(() => this.ask(nodeId, { method: 'DELETE', path: volumePath(name), signal }));
   }
 
   async remove(nodeId: string, containerId: string, signal: AbortSignal): Promise<void> {

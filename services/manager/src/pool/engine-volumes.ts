@@ -2,6 +2,10 @@ import type { VolumeOptions } from '@skep/contracts';
 import type { VolumeJson } from '@skep/docker-api';
 import type { NodeEngine } from './node-engine.ts';
 
+export function volumePath(name: string): string {
+  return `/volumes/${encodeURIComponent(name)}`;
+}
+
 /** The sizes and reference counts of an engine's volumes, by name. The engine walks their directories for this. */
 export async function volumeUsage(
   engine: NodeEngine,

@@ -1,4 +1,5 @@
-import { DockerError } from '@skep/docker-api';
+import { DockerError, isPlainVolume, type VolumeJson } from '@skep/docker-api';
+import { volumePath } from '../pool/engine-volumes.ts';
 import type { EngineRequest, NodeEngine } from '../pool/node-engine.ts';
 import { removeHelper } from './helper-containers/helper-creation.ts';
 import { OPERATION_LABEL } from './helper-containers/helper-spec.ts';
@@ -22,13 +23,6 @@ export interface VolumeUser {
   readonly isTask: boolean;
 }
 
-interface VolumeJson {
-  readonly Driver: string;
-  readonly Mountpoint: string;
-  readonly Labels: Readonly<Record<string, string>> | null;
-  readonly Options: Readonly<Record<string, string>> | null;
-}
-
 interface ContainerJson {
   readonly Id: string;
   readonly Names: readonly string[] | null;
@@ -50,10 +44,9 @@ export class VolumeNode {
   }
 
   async inspect(name: string): Promise<NodeVolume | undefined> {
-    const found = await this.ask<VolumeJson>({ path: `/volumes/${encodeURIComponent(name)}` });
+    const found = await this.ask<VolumeJson & { readonly Mountpoint: string }>({ path: volumePath(name) });
     if (found === undefined) return undefined;
-    const isPlain = found.Driver === 'local' && Object.keys(found.Options ?? {}).length === 0;
-    return { labels: found.Labels ?? {}, isPlain, mountpoint: found.Mountpoint };
+    return { labels: found.Labels ?? {}, isPlain: isPlainVolume(found), mountpoint: found.Mountpoint };
   }
 
   /** An existing volume stays as it is. */
@@ -63,7 +56,7 @@ export class VolumeNode {
   }
 
   async remove(name: string): Promise<void> {
-    await this.ask({ method: 'DELETE', path: `/volumes/${encodeURIComponent(name)}` }, SLOW_ANSWER_DEADLINE_MS);
+    await this.ask({ method: 'DELETE', path: volumePath(name) }, SLOW_ANSWER_DEADLINE_MS);
   }
 
   /** The users of any of the volumes. Helpers do not count. */

@@ -6,10 +6,11 @@ import { RpcError } from '@skep/ports';
 import { placeOfPin } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import type { EnginePool } from '../../pool/engine-pool.ts';
+import { volumePath } from '../../pool/engine-volumes.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { OPERATION_LABEL } from '../../volume-data/helper-containers/helper-spec.ts';
 import { deny } from '../base/errors.ts';
-import { findCopy, mustFindCopy, volumePath } from './node-copies.ts';
+import { findCopy, mustFindCopy } from './node-copies.ts';
 import { changeablePin } from './pin-plans.ts';
 import { originOf } from './volume-listing.ts';
 

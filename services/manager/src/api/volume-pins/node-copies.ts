@@ -2,12 +2,9 @@ import type { Node } from '@skep/contracts';
 import { DockerError, type VolumeJson } from '@skep/docker-api';
 import { RpcError } from '@skep/ports';
 import type { EnginePool } from '../../pool/engine-pool.ts';
+import { volumePath } from '../../pool/engine-volumes.ts';
 
 const LOOK_UP_DEADLINE_MS = 5_000;
-
-export function volumePath(name: string): string {
-  return `/volumes/${encodeURIComponent(name)}`;
-}
 
 /** A volume as a node's engine has it now. Throws DockerError if the engine cannot be asked. */
 export function findCopy(

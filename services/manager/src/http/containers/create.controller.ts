@@ -10,6 +10,7 @@ import {
 } from '@skep/docker-api';
 import { STACK_LABEL } from '@skep/objects';
 import { RpcError } from '@skep/ports';
+import { volumePath } from '../../pool/engine-volumes.ts';
 import { refuseLost } from '../../pool/image-supply.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { deny } from '../access/denial.ts';
@@ -165,7 +166,7 @@ export class CreateController {
         signal,
       });
       if (!movedVolumes.some(({ id, nodeId }) => id === name && nodeId === original.engine.nodeId)) continue;
-      await original.engine.find({ method: 'DELETE', path: `/volumes/${encodeURIComponent(name)}`, signal });
+      await original.engine.find({ method: 'DELETE', path: volumePath(name), signal });
     }
   }
 

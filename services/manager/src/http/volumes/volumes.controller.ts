@@ -12,7 +12,7 @@ import {
 } from '@skep/docker-api';
 import { hasDriverSettings, mountsVolume, volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
 import type { NodeAnswer } from '../../pool/engine-pool.ts';
-import { definitionOf, volumeUsage } from '../../pool/engine-volumes.ts';
+import { volumePath, definitionOf, volumeUsage } from '../../pool/engine-volumes.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { deny } from '../access/denial.ts';
 import { visibleAnswer } from '../access/visibility.ts';
@@ -147,7 +147,7 @@ export class VolumesController {
       if (!call.flag('force')) throw new DockerError(409, severalCopies(name, places));
       call.warn([`removed ${places}`]);
     }
-    const path = `/volumes/${encodeURIComponent(name)}`;
+    const path = volumePath(name);
     for (const { engine } of copies) await engine.json({ method: 'DELETE', path, query, apiMinor, signal });
     await this.unpin([name], call);
     call.reply(204);
@@ -174,7 +174,7 @@ export class VolumesController {
         if (selected.length === 0) return;
         const usage = await volumeUsage(engine, signal);
         for (const { Name } of selected) {
-          if (!(await removeIfUnused(engine, `/volumes/${encodeURIComponent(Name)}`, signal))) continue;
+          if (!(await removeIfUnused(engine, volumePath(Name), signal))) continue;
           removed.add(Name);
           if (pinnedIds.get(Name) === engine.nodeId) unpinned.push(Name);
           reclaimedBytes += Math.max(usage.get(Name)?.Size ?? 0, 0);
@@ -188,7 +188,7 @@ export class VolumesController {
 
   /** A volume's copies and its pin. Throws DockerError if its node is silent, or it is another stack's. */
   private async scan(name: string, call: DockerCall): Promise<VolumeScan> {
-    const path = `/volumes/${encodeURIComponent(name)}`;
+    const path = volumePath(name);
     const { answers, silent } = await this.backend.pool.askAll(
       (engine, signal) => engine.find<VolumeJson>({ path, apiMinor: call.apiMinor, signal }),
       call.signal,

@@ -1,4 +1,5 @@
 import { DockerError } from '@skep/docker-api';
+import { volumePath } from '../../pool/engine-volumes.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import { ensureHelperImage } from './helper-image.ts';
@@ -56,7 +57,7 @@ export async function removeHelper(engine: NodeEngine, id: string): Promise<void
 
 /** The engine would create a missing volume, and the helper would take it for the data. */
 async function mustHaveVolume(engine: NodeEngine, name: string, signal: AbortSignal): Promise<void> {
-  if ((await engine.find({ path: `/volumes/${encodeURIComponent(name)}`, signal })) !== undefined) return;
+  if ((await engine.find({ path: volumePath(name), signal })) !== undefined) return;
   throw new OperationFailure(
     `The volume "${name}" no longer exists on node ${engine.name}. Run "swarmctl volume ls" to see what is left.`,
   );

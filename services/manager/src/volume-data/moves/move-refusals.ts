@@ -1,6 +1,6 @@
 import type { Node, Service, VolumePin } from '@skep/contracts';
-import { hasDriverSettings, meetsConstraint, parseConstraint, pinningOf, volumeRemedy } from '@skep/objects';
-import { hasAnyPlatform, placeOfPin, servicesMounting } from '@skep/scheduling';
+import { hasDriverSettings, pinningOf, volumeRemedy } from '@skep/objects';
+import { findUnmetConstraint, hasAnyPlatform, placeOfPin, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { busyRefusal } from '../operations/operation-records.ts';
 
@@ -54,9 +54,8 @@ export function targetRefusal(view: StoreView, volumes: readonly string[], node:
     return `Node ${name} takes no tasks, because its availability is ${node.spec.availability}. ${remedy}`;
   }
   for (const { spec } of followersOf(view, volumes)) {
-    const { constraints = [], platforms = [] } = spec.task.placement ?? {};
-    const unmet = constraints.find((text) => !holds(text, node));
-    if (unmet === undefined && hasAnyPlatform(node, platforms)) continue;
+    const unmet = findUnmetConstraint(spec.task, node);
+    if (unmet === undefined && hasAnyPlatform(node, spec.task.placement?.platforms ?? [])) continue;
     const demand = unmet === undefined ? 'have the platform' : `meet the constraint "${unmet}"`;
     const remedy = 'Update the service, or choose another node.';
     return `Node ${name} does not ${demand} of service ${spec.annotations.name}. ${remedy}`;
@@ -71,12 +70,7 @@ export function followersOf(view: StoreView, volumes: readonly string[]): readon
   return [...new Set(following.map(({ service }) => service))];
 }
 
-function holds(text: string, node: Node): boolean {
-  const parsed = parseConstraint(text);
-  return parsed.kind === 'constraint' && meetsConstraint(node, parsed.constraint);
-}
-
 /** After a change of leader every node is `unknown` for a moment. */
-function isAway({ status }: Node): boolean {
+export function isAway({ status }: Node): boolean {
   return status.state === 'down' || status.state === 'disconnected';
 }
