@@ -29,6 +29,7 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
   const cluster = view.cluster()?.spec;
   const rotation = view.cluster()?.rootCa.rotation;
   const node = view.get('node', nodeId);
+  const plannedStop = node?.description?.plannedStop;
   const keptImages = new Set<string>();
   const serviceIds = new Set<string>();
   const measured: MeasuredService[] = [];
@@ -66,6 +67,7 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
     ...(poolImages.size === 0 ? {} : { poolImages: { items: [...poolImages.values()] } }),
     ...(prepulls.size === 0 ? {} : { prepulls: { items: [...prepulls.values()] } }),
     ...(knownVolumes.length === 0 ? {} : { knownVolumes: { items: knownVolumes } }),
+    ...(plannedStop === undefined ? {} : { plannedStop }),
   };
 }
 

@@ -1,7 +1,7 @@
 import type { Task } from '@skep/contracts';
 
 /** Long enough for what a node waits for after its own start: its networks, secrets and registry credentials. */
-export const PREPARE_PATIENCE_MS = 30_000;
+const PREPARE_PATIENCE_MS = 30_000;
 
 /**
  * Whether a node that has failed to prepare a task for `failingMs` should reject it, so that another node gets it.

@@ -13,4 +13,4 @@ export type { StepOutcome, TaskInProgress } from './task-progress.ts';
 export { acceptTask, advance, beginStep, noteProgress, notePull } from './task-progress.ts';
 export type { TaskPosition, TaskStep } from './task-step.ts';
 export { mustStop, nextStep } from './task-step.ts';
-export { PREPARE_PATIENCE_MS, shouldGiveUp } from './give-up.ts';
+export { shouldGiveUp } from './give-up.ts';

@@ -226,11 +226,9 @@ export class NodeSession {
   }
 
   private async writeDirectives(write: (response: SessionResponse) => Promise<void>): Promise<void> {
-    const plannedStop = this.options.view.get('node', this.nodeId)?.description?.plannedStop;
     const directives = {
       ...computeDirectives(this.options.view, this.nodeId),
       usagePeriodMs: this.options.usagePeriodMs(),
-      ...(plannedStop === undefined ? {} : { plannedStop }),
     };
     if (this.sentDirectives !== undefined && sameDirectives(this.sentDirectives, directives)) return;
     this.sentDirectives = directives;
