@@ -316,7 +316,7 @@ function describeLack(progress: ServiceProgress | undefined): string {
   const REASONS_MAX = 3;
   if (progress === undefined) return '';
   const lacking = progress.slots.filter((place) => !place.isSettled);
-  // An update that a volume holds up has no waiting task that could say so.
+  // An update that a volume blocks has no waiting task that could say so.
   const held = progress.remark.startsWith('volume: ') ? [progress.remark] : [];
   const reasons = [
     ...new Set([...held, ...lacking.map((place) => place.error || `${place.label} is ${describeState(place)}`)]),

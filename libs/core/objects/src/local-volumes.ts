@@ -157,7 +157,6 @@ export function anonymousVolumeWarning(mounts: readonly Mount[], volumeTargets: 
   if (targets.length === 0) return '';
   return (
     `the image declares a volume at ${targets.sort(compareText).join(', ')}, ` +
-    'which has no named mount, so data there ends with ' +
-    'the task; mount a named volume at that path to keep it'
+    'which has no named mount, so data there ends with the task; mount a named volume at that path to keep it'
   );
 }

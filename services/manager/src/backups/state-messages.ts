@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { type CapturedState, writeState } from '@skep/adapter-manager-state';
 import type { BackUpClusterResponse, Cluster } from '@skep/contracts';
 
-/** Well below the message limit, so that heartbeats on the same connection are not held up. */
+/** Well below the message limit, so that heartbeats on the same connection are not blocked. */
 const CHUNK_BYTES = 256 * 1024;
 
 type Header = Extract<BackUpClusterResponse, { kind: 'header' }>;
