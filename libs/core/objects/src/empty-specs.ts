@@ -1,4 +1,7 @@
-import type { ContainerSpec, NetworkSpec, Placement, ServiceSpec } from '@skep/contracts';
+import type { ContainerSpec, Meta, NetworkSpec, Placement, ServiceSpec } from '@skep/contracts';
+
+/** The metadata of an object that is not stored yet. The store fills it in. */
+export const EMPTY_META: Meta = Object.freeze({ versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 });
 
 /** A container of which nothing is asked but its image. */
 export function emptyContainerSpec(image: string): ContainerSpec {

@@ -101,7 +101,9 @@ export {
 } from './defaults.ts';
 export { DEPENDENCIES_MAX } from './validation/dependencies-check.ts';
 export { dueRole } from './due-role.ts';
-export { emptyContainerSpec, emptyNetworkSpec, emptyPlacement, emptyServiceSpec } from './empty-specs.ts';
+export { formatBytes } from './byte-size.ts';
+export { hostnameIn, hostnameOf } from './node-names.ts';
+export { EMPTY_META, emptyContainerSpec, emptyNetworkSpec, emptyPlacement, emptyServiceSpec } from './empty-specs.ts';
 export { PORT_MAX, PORTS_MAX } from './validation/endpoint-check.ts';
 export {
   type ImageReference,
@@ -196,7 +198,7 @@ export {
 } from './root-rotation.ts';
 export { STACK_LABEL } from './stack.ts';
 export { describeProblem, describeProblems, type SpecProblem } from './validation/spec-problem.ts';
-export { fullTaskName, taskName } from './task-names.ts';
+export { fullTaskName, TASK_ID_LABEL, taskName } from './task-names.ts';
 export {
   agentMayWrite,
   canAdvance,

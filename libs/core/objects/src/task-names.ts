@@ -1,5 +1,8 @@
 import type { Task } from '@skep/contracts';
 
+/** The label of a container that names its task, as in Docker Swarm. */
+export const TASK_ID_LABEL = 'com.docker.swarm.task.id';
+
 /** As in listings: web.1, or web.NODEID for a task of a global service. */
 export function taskName({ serviceName, slot, nodeId }: Task): string {
   return `${serviceName}.${slot === 0 ? nodeId : slot}`;
