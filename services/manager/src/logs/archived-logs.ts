@@ -10,7 +10,7 @@ import type { SentLines } from './subscribed-tasks.ts';
 
 const RESPONSE_BYTES_MAX = 256 * 1024;
 
-/** Streams what containers have, continuing after the lines that were sent from the archive. */
+/** Streams logs from containers, starting after the lines that were already sent from the archive. */
 export type LiveLogs = (
   request: SubscribeLogsRequest,
   out: StreamOutput<SubscribeLogsResponse>,
@@ -26,7 +26,7 @@ export class ArchivedLogs {
   private readonly reader: HistoryReader;
   private readonly request: SubscribeLogsRequest;
   private readonly out: StreamOutput<SubscribeLogsResponse>;
-  /** The selected tasks with archived output, of which nothing has been sent. */
+  /** The selected tasks that have archived output and for which no line has been sent yet. */
   private readonly unsent = new Map<string, ArchivedTask>();
 
   constructor(
@@ -55,12 +55,12 @@ export class ArchivedLogs {
     const isOnlyArchived = services.length + tasks.length === 0 && request.services.length + request.tasks.length > 0;
     if (!isOnlyArchived)
       await live({ ...request, services, tasks }, { write: (response) => this.relay(response) }, sent);
-    // Their nodes did not answer.
+    // Fall back to the archive for tasks whose nodes sent nothing.
     for (const task of this.unsent.values()) await this.send(task);
     await this.sendWarning();
   }
 
-  /** Notes the archived tasks of the references, and returns the IDs of those that are in the store. */
+  /** Adds the archived tasks that match the references to `unsent`. Returns the IDs of the matches in the store. */
   private async resolve(kind: 'service' | 'task', references: readonly string[]): Promise<readonly string[]> {
     const ids: string[] = [];
     for (const reference of references) {
@@ -123,7 +123,7 @@ export class ArchivedLogs {
     await (task === undefined ? this.out.write(response) : this.send(task));
   }
 
-  /** Returns the position of the last line sent. */
+  /** Sends a task's archived lines. Returns the position of the last one. */
   private async send(task: ArchivedTask): Promise<ArchivePosition | undefined> {
     const { taskId, taskName, serviceId, nodeId, stack } = task;
     const origin = { taskId, taskName, serviceId, nodeId, stack };

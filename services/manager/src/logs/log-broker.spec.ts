@@ -47,7 +47,7 @@ afterEach(async () => {
   await running;
 });
 
-/** Lets time pass in steps that are finer than any wait of the broker's. */
+/** Advances the clock in steps no longer than the broker's shortest wait. */
 async function pass(durationMs: number): Promise<void> {
   for (let passedMs = 0; passedMs < durationMs; passedMs += 50) {
     for (let turn = 0; turn < 3; turn += 1) await nextTurn();
@@ -75,7 +75,7 @@ function nodeCall(nodeName: string, signal = new AbortController().signal): Call
   });
 }
 
-/** An operator's stream. */
+/** Opens a log stream as a client. */
 function subscribe(overrides: Partial<SubscribeLogsRequest> = {}): {
   readonly out: RecordedOutput<SubscribeLogsResponse>;
   readonly leave: AbortController;
@@ -94,19 +94,19 @@ function subscribe(overrides: Partial<SubscribeLogsRequest> = {}): {
   return { out, leave, outcome, texts };
 }
 
-/** A worker's Listen stream. */
+/** Opens a worker's ListenSubscriptions stream. */
 function listen(nodeName: string): {
-  readonly told: readonly ListenSubscriptionsResponse[];
+  readonly received: readonly ListenSubscriptionsResponse[];
   readonly lose: () => void;
   readonly outcome: Promise<{ readonly code: string; readonly message: string }>;
 } {
   const out = new RecordedOutput<ListenSubscriptionsResponse>();
   const link = new AbortController();
   const outcome = failureOf(broker.listen(nodeCall(nodeName, link.signal), out));
-  return { told: out.messages, lose: () => link.abort(new RpcError('cancelled', 'lost')), outcome };
+  return { received: out.messages, lose: () => link.abort(new RpcError('cancelled', 'lost')), outcome };
 }
 
-/** A worker's stream of lines, whose messages are taken one by one. */
+/** A worker's PublishLogs stream, which counts the messages that the broker has read. */
 class Publication {
   taken = 0;
   readonly outcome: Promise<{ readonly code: string; readonly message: string }>;
@@ -151,22 +151,22 @@ function aLine(taskId: string, text: string, atMs = 5_000): PublishedLine {
   return { taskId, timestampMs: atMs, stream: 'stdout', data: new TextEncoder().encode(text) };
 }
 
-function idOf(told: readonly ListenSubscriptionsResponse[]): string {
-  return told[0]?.subscriptionId ?? '';
+function idOf(received: readonly ListenSubscriptionsResponse[]): string {
+  return received[0]?.subscriptionId ?? '';
 }
 
-describe('a subscription that does not follow', () => {
+describe('a subscription without follow', () => {
   it('asks each node for its own tasks, and ends when all are finished', async () => {
     const [one, two] = [putTask('t1', 'w1'), putTask('t2', 'w2')];
     const [w1, w2] = [listen('w1'), listen('w2')];
     const { outcome, texts } = subscribe({ tail: 3, sinceAtMs: 4_000 });
     await pass(100);
     const task = (taskId: string) => ({ taskId, tail: 3, sinceAtMs: 4_000, skippedLines: 0 });
-    expect(w1.told).toEqual([
-      { kind: 'subscription', subscriptionId: idOf(w1.told), follow: false, tasks: [task(one)] },
+    expect(w1.received).toEqual([
+      { kind: 'subscription', subscriptionId: idOf(w1.received), follow: false, tasks: [task(one)] },
     ]);
-    expect(w2.told).toMatchObject([{ tasks: [task(two)] }]);
-    const [first, second] = [new Publication('w1', idOf(w1.told)), new Publication('w2', idOf(w2.told))];
+    expect(w2.received).toMatchObject([{ tasks: [task(two)] }]);
+    const [first, second] = [new Publication('w1', idOf(w1.received)), new Publication('w2', idOf(w2.received))];
     first.send(one, ['a', 'b'], { finishedTaskIds: [one] });
     await pass(10_000);
     second.send(two, ['c']);
@@ -175,16 +175,16 @@ describe('a subscription that does not follow', () => {
     expect(await outcome).toMatchObject({ code: 'ok' });
     expect(texts()).toEqual(['w1: a', 'w1: b', 'w2: c']);
     expect([(await first.outcome).code, (await second.outcome).code]).toEqual(['ok', 'ok']);
-    expect(w1.told.at(-1)).toEqual({ kind: 'closed', subscriptionId: idOf(w1.told) });
+    expect(w1.received.at(-1)).toEqual({ kind: 'closed', subscriptionId: idOf(w1.received) });
   });
 
-  it('ends at once when there is nothing to read', async () => {
+  it('ends immediately when there are no logs to read', async () => {
     const { outcome, texts } = subscribe();
     await pass(50);
     expect([(await outcome).code, texts()]).toEqual(['ok', []]);
   });
 
-  it('says which tasks have not started yet', async () => {
+  it('warns about tasks that have not started yet', async () => {
     putTask('t1', 'w1', { status: { state: 'preparing', container: { containerId: '' } } });
     putTask('t2', 'w1', { status: { state: 'failed', container: { containerId: '' } } });
     const { outcome, texts } = subscribe();
@@ -193,7 +193,7 @@ describe('a subscription that does not follow', () => {
     expect(texts()).toEqual([`! task web.1 (${anId('t1')}) has not started yet: it is preparing`]);
   });
 
-  it('names a node that is down at once, one that is silent after a while, and gives what others have', async () => {
+  it('warns about a down node immediately and a silent one after a timeout, and sends the other lines', async () => {
     const one = putTask('t1', 'w1');
     putTask('t2', 'w2');
     const node = aNode({ id: anId('w2'), description: { hostname: 'w2' }, status: { state: 'down' } });
@@ -204,7 +204,10 @@ describe('a subscription that does not follow', () => {
     await pass(NODE_ANSWER_MS_MAX - 500);
     const w1 = listen('w1');
     await pass(100);
-    new Publication('w1', idOf(w1.told)).send(one, ['a'], { finishedTaskIds: [one], warnings: ['the rest is gone'] });
+    new Publication('w1', idOf(w1.received)).send(one, ['a'], {
+      finishedTaskIds: [one],
+      warnings: ['the rest is gone'],
+    });
     await pass(100);
     await outcome;
     expect(texts()).toEqual(['! node w2 is down', 'w1: a', '! node w1: the rest is gone']);
@@ -214,12 +217,12 @@ describe('a subscription that does not follow', () => {
     expect(silent.texts()).toEqual(['! node w1 does not answer']);
   });
 
-  it('has a node that was lost go on where its lines ended', async () => {
+  it('makes a reconnected node resume after the last line that it sent', async () => {
     const one = putTask('t1', 'w1');
     const before = listen('w1');
     const { outcome, texts } = subscribe();
     await pass(100);
-    const broken = new Publication('w1', idOf(before.told));
+    const broken = new Publication('w1', idOf(before.received));
     broken.send(one, ['a'], { atMs: 6_000 });
     broken.send(one, ['b', 'c'], { atMs: 7_000 });
     await pass(100);
@@ -228,28 +231,28 @@ describe('a subscription that does not follow', () => {
     await pass(100);
     expect((await broken.outcome).code).toBe('aborted');
     expect((await before.outcome).code).toBe('cancelled');
-    expect(after.told).toMatchObject([{ tasks: [{ taskId: one, sinceAtMs: 7_000, skippedLines: 2 }] }]);
-    new Publication('w1', idOf(after.told)).send(one, ['d'], { finishedTaskIds: [one] });
+    expect(after.received).toMatchObject([{ tasks: [{ taskId: one, sinceAtMs: 7_000, skippedLines: 2 }] }]);
+    new Publication('w1', idOf(after.received)).send(one, ['d'], { finishedTaskIds: [one] });
     await pass(100);
     await outcome;
     expect(texts()).toEqual(['w1: a', 'w1: b', 'w1: c', 'w1: d']);
   });
 });
 
-describe('a subscription that follows', () => {
-  it('takes in tasks that start later, from their beginning, and ends when the service is gone', async () => {
+describe('a subscription with follow', () => {
+  it('reads tasks that start later from their first line, and ends when the service is removed', async () => {
     const one = putTask('t1', 'w1');
     const w1 = listen('w1');
     const { outcome, texts } = subscribe({ follow: true, tail: 0 });
     await pass(100);
-    const publication = new Publication('w1', idOf(w1.told));
+    const publication = new Publication('w1', idOf(w1.received));
     const two = putTask('t2', 'w1', { status: { state: 'running', container: { containerId: 'c', pid: 1 } } });
     await pass(100);
-    expect(w1.told).toMatchObject([
+    expect(w1.received).toMatchObject([
       { follow: true, tasks: [{ taskId: one, tail: 0 }] },
       { follow: true, tasks: [{ taskId: two, skippedLines: 0 }] },
     ]);
-    expect(w1.told[1]).not.toMatchObject({ tasks: [{ tail: 0 }] });
+    expect(w1.received[1]).not.toMatchObject({ tasks: [{ tail: 0 }] });
     publication.send(one, ['a'], { finishedTaskIds: [one] });
     publication.send(two, ['b']);
     await pass(10_000);
@@ -267,40 +270,40 @@ describe('a subscription that follows', () => {
     const w1 = listen('w1');
     subscribe({ follow: true });
     await pass(100);
-    expect(w1.told).toEqual([]);
+    expect(w1.received).toEqual([]);
     putTask('t1', 'w1');
     await pass(100);
-    expect(w1.told).toMatchObject([{ follow: true, tasks: [{ taskId: one }] }]);
+    expect(w1.received).toMatchObject([{ follow: true, tasks: [{ taskId: one }] }]);
   });
 
-  it('of a task ends with the task', async () => {
+  it('ends when its only selected task finishes', async () => {
     const one = putTask('t1', 'w1', { status: { state: 'preparing', container: { containerId: '', pid: 0 } } });
     const w1 = listen('w1');
     const { outcome } = subscribe({ follow: true, services: [], tasks: [one] });
     await pass(100);
-    expect(w1.told).toEqual([]);
+    expect(w1.received).toEqual([]);
     putTask('t1', 'w1');
     await pass(100);
-    new Publication('w1', idOf(w1.told)).send(one, ['a'], { finishedTaskIds: [one] });
+    new Publication('w1', idOf(w1.received)).send(one, ['a'], { finishedTaskIds: [one] });
     await pass(100);
     expect((await outcome).code).toBe('ok');
   });
 
-  it('ends for the nodes when the operator goes', async () => {
+  it('is closed on the nodes when the client disconnects', async () => {
     putTask('t1', 'w1');
     const w1 = listen('w1');
     const { leave } = subscribe({ follow: true });
     await pass(100);
-    const publication = new Publication('w1', idOf(w1.told));
+    const publication = new Publication('w1', idOf(w1.received));
     await pass(100);
     leave.abort(new Error('gone'));
     await pass(100);
     expect((await publication.outcome).code).toBe('ok');
-    expect(w1.told.at(-1)).toEqual({ kind: 'closed', subscriptionId: idOf(w1.told) });
-    expect((await new Publication('w1', idOf(w1.told)).outcome).code).toBe('not-found');
+    expect(w1.received.at(-1)).toEqual({ kind: 'closed', subscriptionId: idOf(w1.received) });
+    expect((await new Publication('w1', idOf(w1.received)).outcome).code).toBe('not-found');
   });
 
-  it('ends with a sentence when the leadership is lost', async () => {
+  it('fails with a retryable error when leadership is lost', async () => {
     putTask('t1', 'w1');
     const w1 = listen('w1');
     const { outcome } = subscribe({ follow: true });
@@ -314,18 +317,18 @@ describe('a subscription that follows', () => {
   });
 });
 
-describe('back-pressure', () => {
-  it('reaches the node: nothing more is taken from it while the operator does not read', async () => {
+describe('backpressure', () => {
+  it('stops reading from the node while the client does not read', async () => {
     const one = putTask('t1', 'w1');
     const w1 = listen('w1');
     const { out, leave } = subscribe({ follow: true });
     await pass(100);
     const room = Promise.withResolvers<void>();
     out.gate = room.promise;
-    const publication = new Publication('w1', idOf(w1.told));
+    const publication = new Publication('w1', idOf(w1.received));
     for (let count = 0; count < 1_000; count += 1) publication.send(one, ['x']);
     await pass(1_000);
-    // The beginning, and the batch that waits for room.
+    // The "begin" message, and the batch that is blocked on the client's stream.
     expect(publication.taken).toBe(2);
     out.gate = undefined;
     room.resolve();
@@ -346,14 +349,14 @@ describe('a publisher', () => {
     const w1 = listen('w1');
     const { leave, texts } = subscribe({ follow: true });
     await pass(100);
-    const publication = new Publication(node, idOf(w1.told));
+    const publication = new Publication(node, idOf(w1.received));
     publication.send(anId(task), ['forged']);
     expect((await publication.outcome).code).toBe(code);
     expect(texts()).toEqual([]);
     leave.abort();
   });
 
-  it('of a subscription that never was, or that does not say which, is refused', async () => {
+  it('is refused if its subscription is unknown or it sends no "begin" message', async () => {
     expect((await new Publication('w1', 'nothing').outcome).code).toBe('not-found');
     async function* nothing(): AsyncGenerator<PublishLogsRequest> {}
     expect((await failureOf(broker.publish(nothing(), nodeCall('w1')))).code).toBe('invalid-argument');
@@ -364,7 +367,7 @@ describe('a publisher', () => {
     const w1 = listen('w1');
     const { outcome, texts } = subscribe();
     await pass(100);
-    new Publication('w1', idOf(w1.told)).end();
+    new Publication('w1', idOf(w1.received)).end();
     await pass(NODE_ANSWER_MS_MAX + 200);
     await outcome;
     expect(texts()).toEqual(['! node w1 does not answer']);
@@ -380,7 +383,7 @@ describe('a request', () => {
     expect((await subscribe(request).outcome).code).toBe(code);
   });
 
-  it('beyond as many as are served at a time is refused', async () => {
+  it('is refused when the limit of open subscriptions is reached', async () => {
     const open = Array.from({ length: SUBSCRIPTIONS_MAX }, () => subscribe({ follow: true }));
     await pass(100);
     expect((await subscribe().outcome).code).toBe('resource-exhausted');

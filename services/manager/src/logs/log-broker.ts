@@ -19,9 +19,9 @@ import { affectsSelection, resolveSelection } from './log-selection.ts';
 import { LogSubscriptionStream, subscriptionIsOver } from './log-subscription.ts';
 import type { SentLines } from './subscribed-tasks.ts';
 
-/** Operators who read logs at a time. Each may hold a megabyte or two of lines in its stream. */
+/** The maximum number of concurrent log streams. Each can buffer a megabyte or two of lines. */
 export const SUBSCRIPTIONS_MAX = 64;
-/** A read barrier needs no more than a round of the log. */
+/** The deadline of the read barrier, which needs at most one Raft round trip. */
 export const READ_DEADLINE_MS = 10_000;
 
 export interface LogBrokerDependencies {
@@ -31,15 +31,15 @@ export interface LogBrokerDependencies {
   readonly logger: Logger;
 }
 
-/** One node's Listen stream: the subscriptions it has something to hear about. */
+/** One node's ListenSubscriptions stream, with the subscriptions that have an update to send to the node. */
 interface NodeListener {
   readonly subscriptionIds: DirtyKeys;
   readonly ended: AbortController;
 }
 
 /**
- * Brings together operators who want lines and nodes that have them. Exists only while this manager leads: its end ends
- * all streams, and operators ask again.
+ * Connects clients that request logs with the nodes that run the containers. It runs only on the leader. When
+ * leadership is lost it fails all streams, and clients must retry.
  */
 export class LogBroker implements Runnable {
   readonly name = 'log-broker';
@@ -71,7 +71,7 @@ export class LogBroker implements Runnable {
     }
   }
 
-  /** Serves one operator, who already has the `archived` lines. */
+  /** Serves one client's log stream. `archived` says, by task ID, which lines the client has already received. */
   async subscribe(
     request: SubscribeLogsRequest,
     context: CallContext,
@@ -111,7 +111,10 @@ export class LogBroker implements Runnable {
     }
   }
 
-  /** Serves one node's Listen stream. What it is told is made when the stream can take it: nothing queues up. */
+  /**
+   * Serves one node's ListenSubscriptions stream. Each message is built only when the stream is ready for it, so no
+   * messages queue up.
+   */
   async listen(context: CallContext, out: StreamOutput<ListenSubscriptionsResponse>): Promise<void> {
     const nodeId = this.callerNode(context);
     this.listeners
@@ -128,7 +131,7 @@ export class LogBroker implements Runnable {
       while (!signal.aborted) {
         await listener.subscriptionIds.wait(undefined, signal);
         if (signal.aborted) break;
-        for (const id of listener.subscriptionIds.take()) await this.tell(nodeId, id, out);
+        for (const id of listener.subscriptionIds.take()) await this.sendUpdate(nodeId, id, out);
       }
       throw signal.reason;
     } finally {
@@ -140,7 +143,7 @@ export class LogBroker implements Runnable {
     }
   }
 
-  /** Serves one node's stream of lines for one subscription. */
+  /** Serves one node's PublishLogs stream, which carries the lines for one subscription. */
   async publish(requests: AsyncIterable<PublishLogsRequest>, context: CallContext): Promise<void> {
     const nodeId = this.callerNode(context);
     const iterator = requests[Symbol.asyncIterator]();
@@ -153,7 +156,7 @@ export class LogBroker implements Runnable {
     await subscription.receive(nodeId, iterator, context);
   }
 
-  private async tell(nodeId: string, id: string, out: StreamOutput<ListenSubscriptionsResponse>): Promise<void> {
+  private async sendUpdate(nodeId: string, id: string, out: StreamOutput<ListenSubscriptionsResponse>): Promise<void> {
     const subscription = this.subscriptions.get(id);
     if (subscription === undefined) {
       await out.write({ kind: 'closed', subscriptionId: id });
@@ -163,7 +166,7 @@ export class LogBroker implements Runnable {
     if (message !== undefined) await out.write({ kind: 'subscription', ...message });
   }
 
-  /** The calling node, which must still be one of the cluster's. */
+  /** Returns the ID of the calling node. Throws unless the node is still a member of the cluster. */
   private callerNode({ caller }: CallContext): string {
     this.mustRun();
     if (caller.kind === 'certificate' && this.dependencies.store.view.get('node', caller.nodeId) !== undefined) {

@@ -8,7 +8,7 @@ import { createLogBrokerHandlers } from './log-handlers.ts';
 const request = { services: ['web'], tasks: [], follow: true };
 const answer: SubscribeLogsResponse = { lines: [], warning: 'from the leader' };
 
-/** A manager that does not lead, in front of a leader that answers so. */
+/** A follower whose leader responds with `answers`. */
 function follower(answers: () => AsyncIterable<SubscribeLogsResponse>) {
   const { store, dependencies } = controlFixture();
   store.seed({ action: 'create', kind: 'node', object: aNode({ id: 'm2', spec: { role: 'manager' } }) });
@@ -24,8 +24,8 @@ function follower(answers: () => AsyncIterable<SubscribeLogsResponse>) {
   return { handlers, forwarded };
 }
 
-describe('a manager that does not lead', () => {
-  it('passes the stream on from the leader, with the identity of its caller', async () => {
+describe('a follower', () => {
+  it("forwards the request to the leader with the caller's identity, and relays the stream", async () => {
     const { handlers, forwarded } = follower(async function* () {
       yield answer;
       yield answer;
@@ -36,14 +36,14 @@ describe('a manager that does not lead', () => {
     expect(forwarded).toEqual([{ kind: 'local' }]);
   });
 
-  it('does not pass on what was passed on to it', async () => {
+  it('does not forward a request that was already forwarded', async () => {
     const { handlers, forwarded } = follower(async function* () {});
     const call = handlers.subscribeLogs(request, aCall({ forwardedBy: 'm2' }), new RecordedOutput());
     expect((await failureOf(call)).code).toBe('unavailable');
     expect(forwarded).toEqual([]);
   });
 
-  it('says that the leader was lost, rather than that nobody answers', async () => {
+  it('reports a connection lost in mid-stream as a lost leader', async () => {
     const { handlers } = follower(async function* () {
       yield answer;
       throw new RpcError('unavailable', 'The connection to 10.0.0.1:2377 was lost: read ECONNRESET.', {
@@ -56,7 +56,7 @@ describe('a manager that does not lead', () => {
     });
   });
 
-  it('asks the leader for more only when its own caller has room', async () => {
+  it('reads from the leader only as fast as its own caller reads', async () => {
     let asked = 0;
     const { handlers } = follower(async function* () {
       for (;;) {
@@ -71,7 +71,7 @@ describe('a manager that does not lead', () => {
     expect(asked).toBe(1);
   });
 
-  it('sends nodes away', async () => {
+  it("refuses a node's subscription stream", async () => {
     const handlers = createLogBrokerHandlers(() => undefined);
     const call = Promise.resolve().then(() => handlers.listenSubscriptions({}, aCall(), new RecordedOutput()));
     expect((await failureOf(call)).code).toBe('unavailable');

@@ -19,7 +19,7 @@ export function logSubscriber(
   };
 }
 
-/** Handlers for nodes: only the leader has a use for them. */
+/** The handlers that workers call. They fail with `unavailable` unless this manager is the leader. */
 export function createLogBrokerHandlers(broker: () => LogBroker | undefined): RpcHandlers<LogBrokerMethods> {
   return {
     listenSubscriptions: (_request, context, out) => mustLead(broker()).listen(context, out),

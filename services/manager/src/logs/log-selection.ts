@@ -5,13 +5,13 @@ import { RpcError } from '@skep/ports';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import { resolveService, resolveTask } from '../api/base/references.ts';
 
-/** Whose lines an operator wants, as ids. Invariant: not empty. */
+/** The services and tasks whose logs a client requested. Invariant: at least one set is not empty. */
 export interface LogSelection {
   readonly serviceIds: ReadonlySet<string>;
   readonly taskIds: ReadonlySet<string>;
 }
 
-/** What the request's references stand for. Throws RpcError for one that stands for nothing, or for several. */
+/** Resolves the request's names and ID prefixes. Throws RpcError if one matches no object, or several. */
 export function resolveSelection(view: StoreView, request: SubscribeLogsRequest): LogSelection {
   if (request.services.length + request.tasks.length === 0) {
     throw new RpcError('invalid-argument', 'The request selects nothing. Specify at least one service or task.');
@@ -22,7 +22,7 @@ export function resolveSelection(view: StoreView, request: SubscribeLogsRequest)
   };
 }
 
-/** The selection's tasks as they are now, each once. */
+/** The tasks that currently match the selection, without duplicates. */
 export function selectedTasks(view: StoreView, selection: LogSelection): readonly Task[] {
   const tasks = new Map<string, Task>();
   for (const serviceId of selection.serviceIds) {
@@ -36,8 +36,8 @@ export function selectedTasks(view: StoreView, selection: LogSelection): readonl
 }
 
 /**
- * Whether there is anything to read of the task: it has a container, and nobody wants that removed. One that is yet to
- * start does not count: the engine ends its log at once, and what it says later would be missed.
+ * Whether the task's log can be read: its container has started and is not marked for removal. The engine closes the
+ * log stream of a container that has not started, so reading it too early would miss its later output.
  */
 export function hasLog({ nodeId, status, desiredState }: Task): boolean {
   const { containerId = '', pid = 0 } = status.container ?? {};
@@ -45,12 +45,12 @@ export function hasLog({ nodeId, status, desiredState }: Task): boolean {
   return nodeId !== '' && containerId !== '' && hasStarted && desiredState !== 'remove';
 }
 
-/** A task that has no log yet, but ought to run: worth a word to someone who wants to see all there is. */
+/** Whether the task should be running but has no log yet. Clients get a warning about such tasks. */
 export function isMissing(task: Task): boolean {
   return task.desiredState === 'running' && !isTerminal(task.status.state) && !hasLog(task);
 }
 
-/** Whether nothing can come of the task any more, given that it has no log so far. */
+/** Whether the task will never have a log: it was removed, or it ended without one. */
 export function isSilent(view: StoreView, taskId: string): boolean {
   const task = view.get('task', taskId);
   return task === undefined || (isTerminal(task.status.state) && !hasLog(task));

@@ -12,15 +12,15 @@ import type { LogSelection } from './log-selection.ts';
 import { type SentLines, SubscribedTasks } from './subscribed-tasks.ts';
 
 /**
- * A node that has not begun to send for so long is left out with a warning. A worker finds the leader again within a
- * second or two after an election.
+ * A node that has not started publishing within this time is skipped with a warning. A worker reconnects to the leader
+ * within a second or two after an election.
  */
 export const NODE_ANSWER_MS_MAX = 5_000;
-/** Changes of the store that come together are looked at together; nobody sees the wait. */
-const SETTLE_PAUSE_MS = 50;
-/** With nothing to wait for, a look this often; a timer can't wait for ever. */
+/** The pause between passes, which batches a burst of store changes. It is too short for a user to notice. */
+const DEBOUNCE_MS = 50;
+/** The interval between passes when no deadline is pending, because a timer needs a finite duration. */
 const IDLE_MS = 60_000;
-/** Of a node's warning, which is text that we did not write. */
+/** A node's warning is untrusted text, and is truncated to this length. */
 const WARNING_LENGTH_MAX = 512;
 
 /** What a subscription needs from the broker. */
@@ -33,33 +33,35 @@ export interface LogSubscriptionDependencies {
   readonly notify: (nodeId: string) => void;
 }
 
-/** One node's part in a subscription. */
-interface NodeShare {
-  /** What its present Listen stream has been told to read. */
-  readonly told: Set<string>;
-  /** The PublishLogs stream that is open; aborted when another takes its place. */
+/** The state of one node in a subscription. */
+interface NodeProgress {
+  /** The IDs of the tasks that were requested over the node's current ListenSubscriptions stream. */
+  readonly requested: Set<string>;
+  /** The node's open PublishLogs stream. It is aborted when a new one replaces it. */
   publication: AbortController | undefined;
   answerByMs: number;
   isGivenUp: boolean;
 }
 
 /**
- * One operator's stream. It holds no lines: a node's batch is written to the operator before the next one is asked for,
- * so what waits is one batch for each node and what the stream itself buffers. Its own loop is level-based: whenever
- * something may have changed it looks at what every node has to send, and ends when that is nothing.
+ * One client's log stream. It queues no lines: each batch from a node is written to the client before the next one is
+ * read, so memory is bounded by one batch per node plus the stream's own buffer.
+ *
+ * Its loop is level-triggered: after any possible change it checks what every node still has to send, and it ends when
+ * nothing is left.
  */
 export class LogSubscriptionStream {
   readonly id: string;
   readonly selection: LogSelection;
-  private readonly parts: LogSubscriptionDependencies;
+  private readonly dependencies: LogSubscriptionDependencies;
   private readonly follow: boolean;
-  private readonly wanted: SubscribedTasks;
-  private readonly shares = new Map<string, NodeShare>();
+  private readonly tasks: SubscribedTasks;
+  private readonly progressByNode = new Map<string, NodeProgress>();
   private readonly over = new AbortController();
   private wake = new AbortController();
 
   constructor(
-    parts: LogSubscriptionDependencies,
+    dependencies: LogSubscriptionDependencies,
     options: {
       readonly id: string;
       readonly selection: LogSelection;
@@ -67,19 +69,19 @@ export class LogSubscriptionStream {
       readonly archived: ReadonlyMap<string, SentLines>;
     },
   ) {
-    this.parts = parts;
+    this.dependencies = dependencies;
     this.id = options.id;
     this.selection = options.selection;
     this.follow = options.request.follow;
-    this.wanted = new SubscribedTasks(parts.view, options.selection, options.request, options.archived);
+    this.tasks = new SubscribedTasks(dependencies.view, options.selection, options.request, options.archived);
   }
 
-  /** Nodes that were told of it. */
+  /** The nodes that take part in this subscription. */
   get nodeIds(): readonly string[] {
-    return [...this.shares.keys()];
+    return [...this.progressByNode.keys()];
   }
 
-  /** Runs until everything has been sent, the caller goes, or `end` is called. */
+  /** Runs until everything has been sent, the client disconnects, or `end` is called. */
   async run({ signal }: CallContext): Promise<void> {
     const stop = (): void => this.end(signal.reason);
     signal.addEventListener('abort', stop, { once: true });
@@ -87,11 +89,11 @@ export class LogSubscriptionStream {
     try {
       while (!this.over.signal.aborted) {
         this.wake = new AbortController();
-        const { warnings, waitMs } = this.settle();
-        for (const warning of warnings) await this.parts.out.write({ lines: [], warning });
+        const { warnings, waitMs } = this.reconcile();
+        for (const warning of warnings) await this.dependencies.out.write({ lines: [], warning });
         if (waitMs === 'over') return;
         await this.pause(waitMs, this.wake.signal);
-        await this.pause(SETTLE_PAUSE_MS, this.over.signal);
+        await this.pause(DEBOUNCE_MS, this.over.signal);
       }
       if (this.over.signal.reason instanceof RpcError) throw this.over.signal.reason;
     } finally {
@@ -100,74 +102,83 @@ export class LogSubscriptionStream {
     }
   }
 
-  /** Something that it looks at may have changed. */
+  /** Wakes the loop, because the selected tasks or their nodes may have changed. */
   notify(): void {
     this.wake.abort();
   }
 
-  /** Ends the operator's stream with this error, and what nodes send for it. */
+  /** Ends the client's stream with this error, and the nodes' PublishLogs streams with it. */
   end(reason: unknown): void {
     if (!this.over.signal.aborted) this.over.abort(reason ?? subscriptionIsOver(this.id));
     this.notify();
   }
 
-  /** The node listens again: it has forgotten what it was told. */
+  /** Handles a node's new ListenSubscriptions stream. The node has forgotten earlier requests, so they are resent. */
   listenerOpened(nodeId: string): void {
-    const share = this.shares.get(nodeId);
-    if (share === undefined) return;
-    share.told.clear();
-    share.publication?.abort(new RpcError('aborted', 'The node has opened a new subscription stream.'));
-    share.publication = undefined;
-    this.expectAnswer(share);
-    if (this.follow) share.isGivenUp = false;
+    const progress = this.progressByNode.get(nodeId);
+    if (progress === undefined) return;
+    progress.requested.clear();
+    progress.publication?.abort(new RpcError('aborted', 'The node has opened a new subscription stream.'));
+    progress.publication = undefined;
+    this.expectAnswer(progress);
+    if (this.follow) progress.isGivenUp = false;
     this.notify();
   }
 
-  /** What the node is to read besides what it was told; undefined for nothing. It counts as told. */
+  /**
+   * Builds a request for the tasks that the node has not been asked for yet, and records them as requested. Undefined
+   * if there are none.
+   */
   messageFor(nodeId: string): LogSubscription | undefined {
-    const share = this.shares.get(nodeId);
-    const untold = (this.wanted.unfinishedByNode().get(nodeId) ?? []).filter((taskId) => !share?.told.has(taskId));
-    if (share === undefined || untold.length === 0 || this.over.signal.aborted) return undefined;
-    for (const taskId of untold) share.told.add(taskId);
-    return { subscriptionId: this.id, follow: this.follow, tasks: untold.map((taskId) => this.wanted.toRead(taskId)) };
+    const progress = this.progressByNode.get(nodeId);
+    const unrequested = (this.tasks.unfinishedByNode().get(nodeId) ?? []).filter(
+      (taskId) => !progress?.requested.has(taskId),
+    );
+    if (progress === undefined || unrequested.length === 0 || this.over.signal.aborted) return undefined;
+    for (const taskId of unrequested) progress.requested.add(taskId);
+    return {
+      subscriptionId: this.id,
+      follow: this.follow,
+      tasks: unrequested.map((taskId) => this.tasks.toRead(taskId)),
+    };
   }
 
-  /** Takes one node's stream of lines to its end, or to the subscription's. */
+  /** Reads one node's PublishLogs stream until it or the subscription ends. */
   async receive(nodeId: string, requests: AsyncIterator<PublishLogsRequest>, context: CallContext): Promise<void> {
-    const share = this.shares.get(nodeId);
-    if (share === undefined || share.told.size === 0) {
+    const progress = this.progressByNode.get(nodeId);
+    if (progress === undefined || progress.requested.size === 0) {
       throw new RpcError('permission-denied', `Node ${nodeId} was not asked for the logs of subscription ${this.id}.`);
     }
-    share.publication?.abort(new RpcError('aborted', 'The node has opened another stream for the subscription.'));
+    progress.publication?.abort(new RpcError('aborted', 'The node has opened another stream for the subscription.'));
     const publication = new AbortController();
-    share.publication = publication;
+    progress.publication = publication;
     const ended = Promise.withResolvers<void>();
     const replaced = (): void => ended.reject(publication.signal.reason);
     const over = (): void => ended.resolve();
     publication.signal.addEventListener('abort', replaced, { once: true });
     this.over.signal.addEventListener('abort', over, { once: true });
     this.notify();
-    const taking = this.takeBatches(nodeId, share, requests, publication.signal);
-    // When the race is lost it ends with the call; its failure is then nobody's business.
-    taking.catch(() => undefined);
+    const reading = this.readBatches(nodeId, progress, requests, publication.signal);
+    // If the race below ends first, this loop ends with the call, and its error no longer matters.
+    reading.catch(() => undefined);
     try {
       if (this.over.signal.aborted || context.signal.aborted) return;
-      await Promise.race([taking, ended.promise]);
+      await Promise.race([reading, ended.promise]);
     } finally {
       publication.signal.removeEventListener('abort', replaced);
       this.over.signal.removeEventListener('abort', over);
       publication.abort();
-      if (share.publication === publication) {
-        share.publication = undefined;
-        this.expectAnswer(share);
+      if (progress.publication === publication) {
+        progress.publication = undefined;
+        this.expectAnswer(progress);
         this.notify();
       }
     }
   }
 
-  private async takeBatches(
+  private async readBatches(
     nodeId: string,
-    share: NodeShare,
+    progress: NodeProgress,
     requests: AsyncIterator<PublishLogsRequest>,
     signal: AbortSignal,
   ): Promise<void> {
@@ -177,86 +188,86 @@ export class LogSubscriptionStream {
       if (next.value.kind !== 'batch') {
         throw new RpcError('invalid-argument', 'Only the first message of a publication may be "begin".');
       }
-      await this.pass(nodeId, share, next.value);
+      await this.forward(nodeId, progress, next.value);
     }
   }
 
-  /** Resolves when the operator's stream has room again: that is what holds the node back. */
-  private async pass(nodeId: string, share: NodeShare, batch: LogBatch): Promise<void> {
-    const stranger = [...batch.lines.map((line) => line.taskId), ...batch.finishedTaskIds].find(
-      (taskId) => !share.told.has(taskId),
+  /** Forwards a batch. Resolves when the client's stream can take more, which applies backpressure to the node. */
+  private async forward(nodeId: string, progress: NodeProgress, batch: LogBatch): Promise<void> {
+    const unexpected = [...batch.lines.map((line) => line.taskId), ...batch.finishedTaskIds].find(
+      (taskId) => !progress.requested.has(taskId),
     );
-    if (stranger !== undefined) {
-      throw new RpcError('permission-denied', `Node ${nodeId} was not asked for the logs of task "${stranger}".`);
+    if (unexpected !== undefined) {
+      throw new RpcError('permission-denied', `Node ${nodeId} was not asked for the logs of task "${unexpected}".`);
     }
-    const lines = batch.lines.map((line) => ({ ...line, nodeId, serviceId: this.wanted.note(line) }));
-    for (const taskId of batch.finishedTaskIds) this.wanted.finish(taskId);
-    if (lines.length > 0) await this.parts.out.write({ lines, warning: '' });
+    const lines = batch.lines.map((line) => ({ ...line, nodeId, serviceId: this.tasks.note(line) }));
+    for (const taskId of batch.finishedTaskIds) this.tasks.finish(taskId);
+    if (lines.length > 0) await this.dependencies.out.write({ lines, warning: '' });
     for (const warning of batch.warnings) {
       const text = `node ${this.nameOf(nodeId)}: ${warning.slice(0, WARNING_LENGTH_MAX)}`;
-      await this.parts.out.write({ lines: [], warning: text });
+      await this.dependencies.out.write({ lines: [], warning: text });
     }
-    // Only now: what was finished must have gone out before the stream ends.
+    // Wake the loop only now, so that it cannot end the stream before a finished task's last lines are written.
     if (batch.finishedTaskIds.length > 0) this.notify();
   }
 
-  /** One look at all nodes. Returns what the operator must hear, and how long until the next look is due. */
-  private settle(): { readonly warnings: readonly string[]; readonly waitMs: number | 'over' } {
-    const warnings = [...this.wanted.refresh()];
-    const nowMs = this.parts.clock.monotonicMs();
+  /** One pass over all nodes. Returns warnings for the client, and the time until the next pass or 'over' if done. */
+  private reconcile(): { readonly warnings: readonly string[]; readonly waitMs: number | 'over' } {
+    const warnings = [...this.tasks.refresh()];
+    const nowMs = this.dependencies.clock.monotonicMs();
     let waitMs = IDLE_MS;
     let isAnyAwaited = false;
-    for (const [nodeId, taskIds] of this.wanted.unfinishedByNode()) {
-      const share = this.shareOf(nodeId, nowMs);
-      const isListening = this.parts.isListening(nodeId);
-      if (isListening && taskIds.some((taskId) => !share.told.has(taskId))) this.parts.notify(nodeId);
-      if (share.publication === undefined && !share.isGivenUp) {
+    for (const [nodeId, taskIds] of this.tasks.unfinishedByNode()) {
+      const progress = this.progressOf(nodeId, nowMs);
+      const isListening = this.dependencies.isListening(nodeId);
+      if (isListening && taskIds.some((taskId) => !progress.requested.has(taskId))) this.dependencies.notify(nodeId);
+      if (progress.publication === undefined && !progress.isGivenUp) {
         const isDown = this.isDown(nodeId);
-        if ((isDown && !isListening) || nowMs >= share.answerByMs) {
-          share.isGivenUp = true;
+        if ((isDown && !isListening) || nowMs >= progress.answerByMs) {
+          progress.isGivenUp = true;
           warnings.push(`node ${this.nameOf(nodeId)} ${isDown ? 'is down' : 'does not answer'}`);
-        } else waitMs = Math.min(waitMs, share.answerByMs - nowMs);
+        } else waitMs = Math.min(waitMs, progress.answerByMs - nowMs);
       }
-      if (share.isGivenUp) this.wanted.forgetRemoved(taskIds);
+      if (progress.isGivenUp) this.tasks.forgetRemoved(taskIds);
       else isAnyAwaited = true;
     }
-    return { warnings, waitMs: !isAnyAwaited && this.wanted.isComplete ? 'over' : waitMs };
+    return { warnings, waitMs: !isAnyAwaited && this.tasks.isComplete ? 'over' : waitMs };
   }
 
-  private shareOf(nodeId: string, nowMs: number): NodeShare {
-    const found = this.shares.get(nodeId);
+  private progressOf(nodeId: string, nowMs: number): NodeProgress {
+    const found = this.progressByNode.get(nodeId);
     if (found !== undefined) return found;
-    const share: NodeShare = {
-      told: new Set(),
+    const progress: NodeProgress = {
+      requested: new Set(),
       publication: undefined,
       answerByMs: nowMs + NODE_ANSWER_MS_MAX,
       isGivenUp: false,
     };
-    this.shares.set(nodeId, share);
-    return share;
+    this.progressByNode.set(nodeId, progress);
+    return progress;
   }
 
-  private expectAnswer(share: NodeShare): void {
-    share.answerByMs = this.parts.clock.monotonicMs() + NODE_ANSWER_MS_MAX;
+  private expectAnswer(progress: NodeProgress): void {
+    progress.answerByMs = this.dependencies.clock.monotonicMs() + NODE_ANSWER_MS_MAX;
   }
 
   private async pause(durationMs: number, signal: AbortSignal): Promise<void> {
     assert(durationMs >= 0, `a pause of ${durationMs} ms`);
-    if (!signal.aborted) await this.parts.clock.sleep(durationMs, signal);
+    if (!signal.aborted) await this.dependencies.clock.sleep(durationMs, signal);
   }
 
-  /** A node that a new leader has not heard of yet is not down: it gets its time to answer. */
+  /** A node that a new leader has not heard from yet does not count as down, so it gets the full time to answer. */
   private isDown(nodeId: string): boolean {
-    const node = this.parts.view.get('node', nodeId);
+    const node = this.dependencies.view.get('node', nodeId);
     return node === undefined || node.status.state === 'down';
   }
 
   private nameOf(nodeId: string): string {
-    return this.parts.view.get('node', nodeId)?.description?.hostname || nodeId;
+    return this.dependencies.view.get('node', nodeId)?.description?.hostname || nodeId;
   }
 }
 
-/** Why a node's stream is refused when nobody wants it any more. */
+/** The error for a node that publishes to a subscription that has ended. */
 export function subscriptionIsOver(id: string): RpcError {
   return new RpcError('not-found', `Subscription ${id} has ended or does not exist.`);
 }

@@ -3,20 +3,20 @@ import { taskName } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasLog, isMissing, isSilent, type LogSelection, selectedTasks } from './log-selection.ts';
 
-/** How much of a task's log the operator has. */
+/** How much of a task's log the client has received. */
 export interface SentLines {
   isFinished: boolean;
-  /** The newest line that went to the operator, and how many of the same millisecond did. 0: none yet. */
+  /** The timestamp of the last line sent (0 if none), and the number of lines sent with that timestamp. */
   lastAtMs: number;
   lastCount: number;
 }
 
 /** A task whose log is read for a subscription. */
-interface WantedTask extends SentLines {
+interface SubscribedTask extends SentLines {
   readonly taskId: string;
   readonly serviceId: string;
   readonly nodeId: string;
-  /** Began while the operator was following: read from its beginning. */
+  /** The task started while the client was following, so `tail` does not apply to it. */
   readonly isLate: boolean;
 }
 
@@ -28,10 +28,10 @@ export class SubscribedTasks {
   private readonly view: StoreView;
   private readonly selection: LogSelection;
   private readonly request: SubscribeLogsRequest;
-  /** What was sent from the archive before. */
+  /** The lines that were already sent from the archive, by task ID. */
   private readonly archived: ReadonlyMap<string, SentLines>;
-  private readonly tasks = new Map<string, WantedTask>();
-  private isFirstLook = true;
+  private readonly tasks = new Map<string, SubscribedTask>();
+  private isFirstRefresh = true;
 
   constructor(
     view: StoreView,
@@ -46,27 +46,27 @@ export class SubscribedTasks {
   }
 
   /**
-   * Takes in what the store holds now. Without `follow` only the first look counts, and what it misses is returned, one
-   * sentence for each task.
+   * Adds the selected tasks that have a log now. Without `follow`, only the first call adds tasks, and it returns a
+   * warning for each task that has not started yet.
    */
   refresh(): readonly string[] {
     const missing: string[] = [];
-    if (this.isFirstLook || this.request.follow) {
+    if (this.isFirstRefresh || this.request.follow) {
       for (const task of selectedTasks(this.view, this.selection)) {
-        if (hasLog(task)) this.want(task.id, task.serviceId, task.nodeId);
+        if (hasLog(task)) this.add(task.id, task.serviceId, task.nodeId);
         else if (!this.request.follow && this.request.skipUnstarted !== true && isMissing(task)) {
           missing.push(`task ${taskName(task)} (${task.id}) has not started yet: it is ${task.status.state}`);
         }
       }
     }
-    this.isFirstLook = false;
+    this.isFirstRefresh = false;
     for (const task of this.tasks.values()) {
       if (task.isFinished && this.view.get('task', task.taskId) === undefined) this.tasks.delete(task.taskId);
     }
     return missing;
   }
 
-  /** Nodes that have something left to send, with the tasks. */
+  /** The IDs of the tasks whose logs are not finished, by node ID. */
   unfinishedByNode(): ReadonlyMap<string, readonly string[]> {
     const byNode = new Map<string, string[]>();
     for (const task of this.tasks.values()) {
@@ -78,7 +78,7 @@ export class SubscribedTasks {
     return byNode;
   }
 
-  /** How a node is to read a task, from where the operator has its lines. */
+  /** The read request for a task, which resumes after the last line that the client received. */
   toRead(taskId: string): LogTask {
     const task = this.tasks.get(taskId);
     const { tail, sinceAtMs } = this.request;
@@ -95,7 +95,7 @@ export class SubscribedTasks {
     };
   }
 
-  /** The line goes to the operator. Returns the service it belongs to. */
+  /** Records that a line is sent to the client. Returns the ID of the task's service. */
   note(line: PublishedLine): string {
     const task = this.tasks.get(line.taskId);
     if (task === undefined) return '';
@@ -111,14 +111,14 @@ export class SubscribedTasks {
     if (task !== undefined) task.isFinished = true;
   }
 
-  /** Of a node that can't be had: tasks that the store has forgotten meanwhile need not be waited for. */
+  /** Stops waiting for those of an unreachable node's tasks that have been removed from the store. */
   forgetRemoved(taskIds: readonly string[]): void {
     for (const taskId of taskIds) if (this.view.get('task', taskId) === undefined) this.tasks.delete(taskId);
   }
 
   /**
-   * Whether no further task can come into it, whatever happens to the desired ones: a service that exists may
-   * always get new ones.
+   * Whether no more tasks can join the subscription. With `follow`, this is false while a selected service exists,
+   * because it can always get new tasks.
    */
   get isComplete(): boolean {
     if (!this.request.follow) return true;
@@ -130,9 +130,9 @@ export class SubscribedTasks {
     return [...this.selection.taskIds].every((taskId) => this.tasks.has(taskId) || isSilent(this.view, taskId));
   }
 
-  private want(taskId: string, serviceId: string, nodeId: string): void {
+  private add(taskId: string, serviceId: string, nodeId: string): void {
     if (this.tasks.has(taskId)) return;
-    const isLate = !this.isFirstLook;
+    const isLate = !this.isFirstRefresh;
     const sent = this.archived.get(taskId) ?? { isFinished: false, lastAtMs: 0, lastCount: 0 };
     this.tasks.set(taskId, { taskId, serviceId, nodeId, isLate, ...sent });
   }
