@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 import type { LogDirectory } from '@skep/adapter-log-store';
+import { messageOf } from '@skep/base';
 import { LogStoreError } from '@skep/ports';
 import { EXIT_CODES, InspectError } from './inspect-error.ts';
 import { LIMIT, type PageRequest, parsePageRequest } from './page.ts';
@@ -138,7 +139,7 @@ function parse(args: readonly string[]): ReturnType<typeof parseKnown> {
     if (['table', 'json'].includes(parsed.values.format)) return parsed;
     throw new Error(`Invalid value "${parsed.values.format}" for --format. Expected table or json.`);
   } catch (error) {
-    throw new InspectError('usage', error instanceof Error ? error.message : String(error));
+    throw new InspectError('usage', messageOf(error));
   }
 }
 

@@ -5,6 +5,7 @@ import { createMetricsRegistry } from '@skep/adapter-prometheus';
 import { StateDirectory } from '@skep/adapter-state-dir';
 import { countBuffersAsHeap, PinoLogger, SettingsError, SystemClock, SystemRandom } from '@skep/adapter-system';
 import { X509Signer } from '@skep/adapter-x509';
+import { messageOf } from '@skep/base';
 import { ManagerProcess } from './process/manager-process.ts';
 import { MANAGER_HELP, type ManagerSettings, parseSettings } from './settings.ts';
 import { watchLock } from './telemetry/locked-gauge.ts';
@@ -73,6 +74,6 @@ try {
   else await run(settings);
   process.exit(0);
 } catch (error) {
-  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`${messageOf(error)}\n`);
   process.exit(error instanceof SettingsError ? 2 : 1);
 }

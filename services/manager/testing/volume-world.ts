@@ -1,5 +1,6 @@
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
+import { EMPTY_META } from '@skep/objects';
 import { anId, aNode, VirtualClock } from '@skep/testing';
 import type { EnginePool } from '../src/pool/engine-pool.ts';
 import type { EngineRequest } from '../src/pool/node-engine.ts';
@@ -76,7 +77,7 @@ export class VolumeWorld {
 
   constructor(runner: OperationRunner) {
     this.runner = runner;
-    const meta = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
+    const meta = EMPTY_META;
     for (const { name, nodeId } of [this.source, this.target]) {
       this.store.seed({
         action: 'create',

@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { IprouteHost, ShellCommandRunner } from '@skep/adapter-iproute';
 import { StateDirectory } from '@skep/adapter-state-dir';
 import { PinoLogger, SettingsError, SystemClock } from '@skep/adapter-system';
+import { messageOf } from '@skep/base';
 import { toReservedRanges } from '@skep/objects';
 import { NodeNames } from './network/dns/node-names.ts';
 import { parseSettings, WORKER_HELP, type WorkerSettings } from './settings.ts';
@@ -34,6 +35,6 @@ try {
   else await run(settings);
   process.exit(0);
 } catch (error) {
-  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`${messageOf(error)}\n`);
   process.exit(error instanceof SettingsError ? 2 : 1);
 }

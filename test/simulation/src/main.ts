@@ -1,3 +1,4 @@
+import { messageOf } from '@skep/base';
 import { mutationsOf, parseCommandLine, type SimulationRequest } from './command-line.ts';
 import { type PlaneResult, simulateControlPlane } from './control-plane/plane-run.ts';
 import type { Mutation } from './mutation-tools.ts';
@@ -141,7 +142,7 @@ let wish: SimulationRequest | undefined;
 try {
   wish = parseCommandLine(process.argv.slice(2));
 } catch (error) {
-  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`${messageOf(error)}\n`);
   process.exitCode = 2;
 }
 if (wish !== undefined) process.exitCode = (await run(wish)) === 0 ? 0 : 1;

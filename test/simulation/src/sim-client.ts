@@ -1,6 +1,7 @@
 import type { SeededRandom } from '@skep/base';
 import type { Network } from '@skep/contracts';
 import { ReplicationError } from '@skep/manager/raft-node';
+import { EMPTY_META } from '@skep/objects';
 import type { Change } from '@skep/store';
 import {
   ABSENT,
@@ -232,7 +233,7 @@ function changeOf(writes: readonly Write[], random: SeededRandom): Change {
 function networkOf(id: string, value: string, padding: string): Network {
   return {
     id,
-    meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 },
+    meta: EMPTY_META,
     spec: {
       annotations: { name: id, labels: { value, padding } },
       internal: false,

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { TASK_ID_LABEL } from '@skep/objects';
 import {
   buildTestImage,
   type ClusterNode,
@@ -26,7 +27,6 @@ const LOOK_PERIOD_MS = 50;
 const GOOD_LOOKS = 10;
 /** Where containers ask for names, on every node. */
 const NAME_SERVER = '10.199.0.1';
-const TASK_LABEL = 'com.docker.swarm.task.id';
 
 interface Way {
   readonly name: string;
@@ -138,7 +138,7 @@ class Outages {
 
   /** Ids of a service's running containers on a worker. */
   async containers({ host }: ClusterNode, service: string): Promise<string[]> {
-    const filters = encodeURIComponent(JSON.stringify({ label: [TASK_LABEL], status: ['running'] }));
+    const filters = encodeURIComponent(JSON.stringify({ label: [TASK_ID_LABEL], status: ['running'] }));
     const found = await host.engine.json<{ Id: string; Names: string[] }[]>(
       'GET',
       `/containers/json?filters=${filters}`,

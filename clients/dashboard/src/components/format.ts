@@ -1,13 +1,10 @@
 import type { PortConfig } from '@skep/contracts';
+import { formatBytes as formatKnownBytes } from '@skep/objects';
 
-const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 const UNKNOWN = '–';
 
 export function formatBytes(bytes: number | undefined): string {
-  if (bytes === undefined) return UNKNOWN;
-  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), BYTE_UNITS.length - 1);
-  const amount = bytes / 1024 ** power;
-  return `${Number(amount.toFixed(amount < 100 && power > 0 ? 1 : 0))} ${BYTE_UNITS[power]}`;
+  return bytes === undefined ? UNKNOWN : formatKnownBytes(bytes);
 }
 
 export function formatRate(bytesPerSecond: number | undefined): string {

@@ -1,4 +1,5 @@
 import type { Node } from '@skep/contracts';
+import { hostnameOf } from '@skep/objects';
 
 export {
   type ListedService,
@@ -10,13 +11,8 @@ export {
   READ,
 } from '@skep/deploy/control';
 
-/** A node's hostname, or its ID if it has not reported one. */
-export function nodeName(node: Node): string {
-  return node.description?.hostname || node.id;
-}
-
 /** Maps node IDs to names. A removed node maps to its ID. */
 export function nodeNamer(nodes: readonly Node[]): (nodeId: string) => string {
-  const names = new Map(nodes.map((node) => [node.id, nodeName(node)]));
+  const names = new Map(nodes.map((node) => [node.id, hostnameOf(node)]));
   return (nodeId) => names.get(nodeId) ?? nodeId;
 }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { messageOf } from '@skep/base';
 import type { JoinResponse } from '@skep/contracts';
 import { CliError, failedWith } from '../cli/cli-error.ts';
 import {
@@ -71,8 +72,7 @@ export async function joinSibling(
     printLine(terminal.out, `The ${process} process on this node has also joined (${address}).`);
     printWarnings(joined, terminal);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw halfJoined(process, `The ${process} process on this node (${address}) did not join: ${why}`);
+    throw halfJoined(process, `The ${process} process on this node (${address}) did not join: ${messageOf(error)}`);
   }
 }
 

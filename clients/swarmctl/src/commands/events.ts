@@ -1,3 +1,4 @@
+import { messageOf } from '@skep/base';
 import { type Parsed, problem, value } from '@skep/compose/values';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { AnyObject, ObjectKind, WatchRequest, WatchResponse } from '@skep/contracts';
@@ -157,8 +158,7 @@ async function follow({ control, request, since, flags, terminal, signal }: Foll
       // It could not even begin, or can't go on without a gap: the user decides.
       if (!hasBegun || !isLost(error)) throw error;
       if (!isResuming) {
-        const why = error instanceof Error ? error.message : String(error);
-        printLine(terminal.err, `warning: ${why} Resuming after version ${sinceVersion}.`);
+        printLine(terminal.err, `warning: ${messageOf(error)} Resuming after version ${sinceVersion}.`);
       }
       isResuming = true;
     }

@@ -2,6 +2,7 @@ import { compareText } from '@skep/base';
 import type { Node, RestartCondition, Service, Task, TaskState, UpdateStatus } from '@skep/contracts';
 import {
   attemptStartedAtMs,
+  hostnameOf,
   isTerminal,
   meetsConstraint,
   parseConstraint,
@@ -155,7 +156,7 @@ export function desiredNodes({ service, tasks, nodes }: ServiceSnapshot): readon
           node.spec.availability === 'active' &&
           constraints.every((parsed) => parsed.kind === 'constraint' && meetsConstraint(node, parsed.constraint))),
     )
-    .map((node) => ({ key: node.id, label: node.description?.hostname || node.id }))
+    .map((node) => ({ key: node.id, label: hostnameOf(node) }))
     .toSorted((a, b) => compareText(a.label, b.label));
 }
 

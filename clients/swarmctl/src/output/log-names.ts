@@ -1,8 +1,8 @@
 import type { LogLine, Service, Task } from '@skep/contracts';
-import { resolveReplicas, resolveReplicatedJob } from '@skep/objects';
+import { hostnameOf, resolveReplicas, resolveReplicatedJob } from '@skep/objects';
 import { failedWith } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
-import { listNodes, nodeName, READ } from '../client/listing.ts';
+import { listNodes, READ } from '../client/listing.ts';
 import { shortId } from './format.ts';
 import { taskName } from './task-rows.ts';
 
@@ -70,7 +70,7 @@ export class LogNames {
   private async nodeNameOf(nodeId: string): Promise<string> {
     if (this.options.noResolve) return nodeId;
     if (!this.nodeNames.has(nodeId)) {
-      for (const node of (await listNodes(this.control)).nodes) this.nodeNames.set(node.id, nodeName(node));
+      for (const node of (await listNodes(this.control)).nodes) this.nodeNames.set(node.id, hostnameOf(node));
     }
     return this.nodeNames.get(nodeId) ?? nodeId;
   }

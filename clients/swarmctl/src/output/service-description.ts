@@ -24,12 +24,12 @@ import type {
 import {
   containerFilesOf,
   type FileKind,
+  hostnameOf,
   isJob,
   resolveDependencies,
   resolveRestartPolicy,
   resolveUpdateConfig,
 } from '@skep/objects';
-import { nodeName } from '../client/listing.ts';
 import { describeAge } from './age.ts';
 import { describeAutoscaling } from './autoscale-description.ts';
 import { describeBackupPolicies } from './backup-description.ts';
@@ -224,7 +224,8 @@ function describeFindings(service: Service, nodes: readonly Node[]): readonly (r
     return findings
       .filter(({ serviceId }) => serviceId === service.id)
       .map(
-        (finding) => [isNotOpen(finding) ? 'Not open on' : 'Warning', `${nodeName(node)}: ${finding.message}`] as const,
+        (finding) =>
+          [isNotOpen(finding) ? 'Not open on' : 'Warning', `${hostnameOf(node)}: ${finding.message}`] as const,
       );
   });
 }

@@ -1,5 +1,5 @@
 import type { ExplainTaskResponse, Node, NodeFault, ServiceStatus, Task } from '@skep/contracts';
-import { nodeName } from '../client/listing.ts';
+import { hostnameOf } from '@skep/objects';
 import { describeAge } from './age.ts';
 import { asSentence } from './format.ts';
 import { faultsOf } from './node-faults.ts';
@@ -38,7 +38,9 @@ export function faultsAffecting(
   const ids = new Set([...tasks, ...refusers].map(({ nodeId }) => nodeId));
   return nodes
     .filter(({ id }) => ids.has(id))
-    .flatMap((node) => faultsOf(node, nowMs).map((fault) => ({ ...fault, nodeId: node.id, hostname: nodeName(node) })));
+    .flatMap((node) =>
+      faultsOf(node, nowMs).map((fault) => ({ ...fault, nodeId: node.id, hostname: hostnameOf(node) })),
+    );
 }
 
 /** Tasks that have no successor because their restart policy allows no further attempt. */

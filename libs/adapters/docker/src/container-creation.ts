@@ -1,3 +1,4 @@
+import { TASK_ID_LABEL } from '@skep/objects';
 import { type ContainerCreation, type ContainerInspection, type ContainerNetwork, EngineError } from '@skep/ports';
 import { API_SINCE } from './api-versions.ts';
 import { toContainerBody } from './container-body.ts';
@@ -10,8 +11,6 @@ import { toTraits } from './engine-traits.ts';
 import { type LogLimit, withLogLimit } from './log-limit.ts';
 import { confinementWarnings, rejectUnsupportedOptions } from './unsupported-options.ts';
 
-/** By this label a container is known to belong to a task. */
-const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 /** Creating waits for disks and for volume drivers. */
 const CREATE_DEADLINE_MS = 120_000;
 

@@ -1,4 +1,5 @@
 import { Agent, type IncomingMessage, request as httpRequest } from 'node:http';
+import { messageOf } from '@skep/base';
 import { EngineError } from '@skep/ports';
 
 /** Connections for quick calls. Docker serialises most of the work anyway; more would only queue inside it. */
@@ -212,7 +213,7 @@ function deadlineExceeded(request: EngineRequest): EngineError {
 }
 
 function unreachable(socketPath: string, cause: unknown): EngineError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = messageOf(cause);
   return new EngineError('unavailable', `cannot reach the container engine at ${socketPath}: ${reason}`, 'temporary', {
     cause,
   });

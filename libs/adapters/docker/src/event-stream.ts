@@ -1,3 +1,4 @@
+import { LineSplitter } from '@skep/base';
 import type { EngineEvent, EngineReach, NetworkChange } from '@skep/ports';
 import { isVolumeName } from './engine-description.ts';
 import type { EventJson } from './engine-json.ts';
@@ -147,13 +148,10 @@ function exitCodeOf(
 }
 
 async function* readLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  const decoder = new TextDecoder();
-  let pending = '';
+  const splitter = new LineSplitter();
   for await (const chunk of chunks) {
-    pending += decoder.decode(chunk, { stream: true });
-    const lines = pending.split('\n');
-    pending = lines.pop() ?? '';
-    if (pending.length > LINE_BYTES_MAX) throw new Error('the engine sent an event that is too long');
+    const lines = splitter.push(chunk);
+    if (splitter.rest.length > LINE_BYTES_MAX) throw new Error('the engine sent an event that is too long');
     for (const line of lines) {
       if (line.trim() !== '') yield line;
     }

@@ -1,3 +1,4 @@
+import { LineSplitter } from '@skep/base';
 import { EngineError, type PullProgress } from '@skep/ports';
 import type { EngineApi } from './engine-api.ts';
 import { toEngineError } from './engine-failure.ts';
@@ -81,18 +82,15 @@ async function readProgress(
   chunks: AsyncIterable<Uint8Array>,
   onProgress: (pulledBytes: number, line: ProgressLine) => void,
 ): Promise<{ readonly problem: string | undefined; readonly text: string }> {
-  const decoder = new TextDecoder();
+  const splitter = new LineSplitter();
   const newest = new Map<string, string>();
   const moved = new Map<string, number>();
   let movedBytes = 0;
-  let pending = '';
   let problem: string | undefined;
   let text = '';
   for await (const chunk of chunks) {
-    pending += decoder.decode(chunk, { stream: true });
-    if (pending.length > LINE_LENGTH_MAX) pending = pending.slice(-LINE_LENGTH_MAX);
-    const lines = pending.split('\n');
-    pending = lines.pop() ?? '';
+    const lines = splitter.push(chunk);
+    splitter.rest = splitter.rest.slice(-LINE_LENGTH_MAX);
     for (const line of lines) {
       const parsed = parseLine(line);
       const { id, error, step, currentBytes } = parsed;
@@ -106,8 +104,8 @@ async function readProgress(
     }
     text = lines.at(-1) ?? text;
   }
-  const last = parseLine(pending);
-  return { problem: problem ?? last.error, text: pending === '' ? text : pending };
+  const last = parseLine(splitter.rest);
+  return { problem: problem ?? last.error, text: splitter.rest || text };
 }
 
 interface ProgressLine {

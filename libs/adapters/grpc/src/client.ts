@@ -1,4 +1,5 @@
 import { type CallOptions, Metadata, type StatusObject, status as GrpcStatus } from '@grpc/grpc-js';
+import { messageOf } from '@skep/base';
 import {
   type DuplexStream,
   type RequestStream,
@@ -176,8 +177,7 @@ function decodeResponse(method: Method, bytes: Buffer): unknown {
 
 /** A response that breaks the contract is the server's mistake, not an argument of ours. */
 function unfitResponse(method: Method, cause: unknown): RpcError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
-  return new RpcError('internal', `The response to ${method.name} is not valid: ${reason}`, { cause });
+  return new RpcError('internal', `The response to ${method.name} is not valid: ${messageOf(cause)}`, { cause });
 }
 
 function endedByServer(target: CallTarget): RpcError {

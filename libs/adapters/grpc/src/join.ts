@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { messageOf } from '@skep/base';
 import type { CaMethods, IssueNodeCertificateResponse, JoiningMachine } from '@skep/contracts';
 import { RpcError, type Signer } from '@skep/ports';
 import { RpcChannel } from './channel.ts';
@@ -229,8 +230,6 @@ function finalError(what: string, failures: ReadonlyMap<string, unknown>, deadli
   for (const failure of failures.values()) {
     if (failure instanceof JoinError) return new JoinError(failure.code, `${what}: ${failure.message}.`);
   }
-  const reasons = [...failures].map(
-    ([address, failure]) => `${address} (${failure instanceof Error ? failure.message : String(failure)})`,
-  );
+  const reasons = [...failures].map(([address, failure]) => `${address} (${messageOf(failure)})`);
   return new JoinError('unreachable', `${what}: no manager answered within ${deadlineMs} ms: ${reasons.join('; ')}`);
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { assert, mustExist } from '@skep/base';
+import { assert, messageOf, mustExist } from '@skep/base';
 import {
   type LogStore,
   LogStoreError,
@@ -393,8 +393,7 @@ export class SegmentedLogStore implements LogStore {
 /** What the disk has refused, as the error that ends the log store. `action` is what could not be done. */
 function toLogStoreError(error: unknown, action: string): LogStoreError {
   if (error instanceof LogStoreError) return error;
-  const text = error instanceof Error ? error.message : String(error);
-  return new LogStoreError('failed', `${action}: ${text}`, { cause: error });
+  return new LogStoreError('failed', `${action}: ${messageOf(error)}`, { cause: error });
 }
 
 /** Passes `data` on, and tells `onFailure` when it is `data` that fails, not whoever takes it. */

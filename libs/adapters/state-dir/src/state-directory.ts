@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, link, mkdir, readdir, rename, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
+import { messageOf } from '@skep/base';
 import {
   readIfPresent,
   readJson,
@@ -78,7 +79,7 @@ export class StateDirectory {
         await mkdir(path.join(state.path, name), { recursive: true, mode: DIRECTORY_MODE });
       }
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       throw new StateError('unusable', `Cannot use ${state.path} as state directory: ${reason}.`, { cause: error });
     }
     return state;

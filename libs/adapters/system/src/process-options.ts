@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import { messageOf } from '@skep/base';
 
 /** One option of a process: a value from the command line, else from the environment, else a default. */
 export interface ProcessOption {
@@ -62,6 +63,6 @@ function parseGiven(names: readonly string[], argv: readonly string[]): GivenOpt
     const { help: wantsHelp, ...values } = parsed.values;
     return { help: wantsHelp === true, values };
   } catch (error) {
-    throw new SettingsError([error instanceof Error ? error.message : String(error)]);
+    throw new SettingsError([messageOf(error)]);
   }
 }

@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { messageOf } from '@skep/base';
 import { decodeText, type SourceBytes } from '../source/decode.ts';
 import { EnvFileReader } from '../source/env-file.ts';
 import { Budget } from '../source/limits.ts';
@@ -133,6 +134,6 @@ export function codeOf(error: unknown): unknown {
 }
 
 export function refuseUnreadable({ name, place }: FileReference, error: unknown): never {
-  const reason = REASONS.get(codeOf(error)) ?? (error instanceof Error ? error.message : String(error));
+  const reason = REASONS.get(codeOf(error)) ?? messageOf(error);
   refuse(place, `cannot read ${name}: ${reason.replace(/\.$/, '')}. Check the path.`);
 }

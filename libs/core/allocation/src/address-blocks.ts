@@ -1,5 +1,5 @@
 import type { AddressBlock, Network, Node } from '@skep/contracts';
-import { deepEqual, formatSubnet, resolveNetworkOptions } from '@skep/objects';
+import { deepEqual, formatSubnet, hostnameOf, resolveNetworkOptions } from '@skep/objects';
 import type { Change, StoreView } from '@skep/store';
 import type { AddressBooks } from './address-books.ts';
 import { updateOf } from './networks.ts';
@@ -55,7 +55,7 @@ function blocksFor(
     const book = books.of(network.id);
     const hasRoom = book !== undefined && (blocks.length + 1) * nodeAddresses <= book.capacity * BLOCKS_SHARE_MAX;
     const block = hasRoom ? book.takeBlock(nodeAddresses) : undefined;
-    if (block === undefined) without.push(node.description?.hostname || node.id);
+    if (block === undefined) without.push(hostnameOf(node));
     else blocks.push({ nodeId: node.id, subnet: formatSubnet(block) });
   }
   if (without.length === 0) return { addressBlocks: blocks, allocationError: '' };

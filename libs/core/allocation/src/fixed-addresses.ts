@@ -1,5 +1,5 @@
 import type { Network } from '@skep/contracts';
-import { containsAddress, parseIpv4, parseSubnet } from '@skep/objects';
+import { containsAddress, hostnameIn, parseIpv4, parseSubnet } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { NetworkUsers } from './network-users.ts';
 
@@ -25,7 +25,7 @@ export function routeFixedAddress(view: StoreView, network: Network, address: st
   const owner = nodeOfAddress(network, address);
   if (owner === nodeId) return { kind: 'routed', network };
   if (owner !== undefined) {
-    const name = view.get('node', owner)?.description?.hostname ?? owner;
+    const name = hostnameIn(view, owner);
     return refuse(`belongs to node ${name}. Choose another address`);
   }
   if (!network.addressBlocks.some((block) => block.nodeId === nodeId)) return refuse('cannot be routed to this node');

@@ -1,6 +1,7 @@
 import type { Network, Node, NodeRoute } from '@skep/contracts';
 import {
   formatIpv6Range,
+  hostnameOf,
   type Ipv6Range,
   parseIpv6Range,
   parseSubnet,
@@ -70,7 +71,7 @@ export function routesOf({ description }: Node): readonly NodeRoute[] {
 /** A node's route for people: "the route 10.0.0.0/16 of node web-1 (eth1)". */
 export function routeName(node: Node, { destination, device }: NodeRoute): string {
   const through = device === '' ? '' : ` (${device})`;
-  return `the route ${destination} of node ${node.description?.hostname || node.id}${through}`;
+  return `the route ${destination} of node ${hostnameOf(node)}${through}`;
 }
 
 export function toObstacle(text: string, owner: string): Obstacle[] {

@@ -1,5 +1,12 @@
 import type { Mount, Service, ServiceSpec, Task } from '@skep/contracts';
-import { emptyPlacement, isTerminal, mountsVolume, normaliseServiceSpec, VOLUME_PIN_LABEL } from '@skep/objects';
+import {
+  EMPTY_META,
+  emptyPlacement,
+  isTerminal,
+  mountsVolume,
+  normaliseServiceSpec,
+  VOLUME_PIN_LABEL,
+} from '@skep/objects';
 import type { StoreAction } from '@skep/store';
 import { proposeChanges } from '../reconcile/propose-changes.ts';
 import { OPERATION_LABEL } from '../volume-data/helper-containers/helper-spec.ts';
@@ -54,7 +61,7 @@ export async function startLoadingService(run: OperationRun, original: Service, 
   const { registryCredentials } = original;
   const object: Service = {
     id: run.context.random.objectId(),
-    meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 },
+    meta: EMPTY_META,
     spec: loadingSpecOf(original, loading),
     specVersion: 1,
     endpoint: { ports: [], virtualIps: [] },

@@ -1,5 +1,5 @@
 import { sealBackup } from '@skep/adapter-manager-state/backup';
-import { mustExist } from '@skep/base';
+import { messageOf, mustExist } from '@skep/base';
 import type { BackupScheduleStatus, BackupSettings, StateBackupRun, StateBackups } from '@skep/contracts';
 import { computeScheduleStep, snapshotTag } from '@skep/objects';
 import type { Runnable } from '@skep/ports';
@@ -8,7 +8,7 @@ import type { NodeEngine } from '../pool/node-engine.ts';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { proposeChanges } from '../reconcile/propose-changes.ts';
 import { PRODUCT_VERSION } from '../version.ts';
-import { Interruption, messageOf } from '../volume-data/operation-errors.ts';
+import { Interruption } from '../volume-data/operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data/volume-data-context.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { onAnyNode, ResticUnavailable } from './restic/any-node.ts';

@@ -1,9 +1,10 @@
 import { type Duplex, PassThrough, type Readable } from 'node:stream';
+import { messageOf } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import type { NodeEngine } from '../pool/node-engine.ts';
 import { demultiplex, ErrorLines } from '../volume-data/helper-containers/helper-output.ts';
-import { Interruption, messageOf } from '../volume-data/operation-errors.ts';
+import { Interruption } from '../volume-data/operation-errors.ts';
 
 const ANSWER_DEADLINE_MS = 30_000;
 const ERROR_LINES_MAX = 5;

@@ -14,6 +14,7 @@ import {
   DEFAULT_CLUSTER_NAME,
   defaultClusterSpec,
   describeProblems,
+  EMPTY_META,
   emptyNetworkSpec,
   validateClusterSpec,
 } from '@skep/objects';
@@ -24,7 +25,7 @@ import { type Change, FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 const DEFAULT_NETWORK_NAME = 'default';
 
 /** Written by apply, whatever stands here. */
-const UNWRITTEN: Meta = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
+const UNWRITTEN: Meta = EMPTY_META;
 
 /** Options of createClusterObjects. */
 export interface BootstrapOptions {

@@ -1,4 +1,5 @@
 import { type ChannelCredentials, RpcChannel } from '@skep/adapter-grpc';
+import { messageOf } from '@skep/base';
 import type { JoinRaftResponse, RaftMembershipMethods } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
@@ -33,7 +34,7 @@ export async function askToJoinOnce(wish: MemberApplication, signal: AbortSignal
       );
     } catch (error) {
       if (isMemberRefusal(error)) throw error;
-      reasons.push(`${address}: ${error instanceof Error ? error.message : String(error)}`);
+      reasons.push(`${address}: ${messageOf(error)}`);
     } finally {
       channel.close();
     }

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { StateReader } from '@skep/adapter-manager-state';
 import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
+import { messageOf } from '@skep/base';
 import type { RestoreClusterRequest, RestoreClusterResponse } from '@skep/contracts';
 import { type Clock, type Logger, type Random, RpcError, type Signer } from '@skep/ports';
 import type { Store } from '@skep/store';
@@ -108,7 +109,7 @@ async function readable<T>(read: () => T | Promise<T>): Promise<T> {
   try {
     return await read();
   } catch (error) {
-    throw invalid(error instanceof Error ? error.message : String(error));
+    throw invalid(messageOf(error));
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Steps } from '@skep/base';
 import type { Node, Task, TaskUsage, UsageGrouping, UsageRow } from '@skep/contracts';
-import { taskName } from '@skep/objects';
+import { hostnameOf, taskName } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
 /** The figures that are summed over tasks. */
@@ -40,9 +40,9 @@ export function* computeUsageFrame(view: StoreView, selection: UsageSelection, s
       sums.set(id, sum);
       addTask(sum, task, sampleOf(task.id));
     }
-    if (tasks.length > 0 && tasks.every(({ id }) => sampleOf(id) === undefined)) silent.push(nameOf(node));
+    if (tasks.length > 0 && tasks.every(({ id }) => sampleOf(id) === undefined)) silent.push(hostnameOf(node));
     if (grouping === 'node' && (tasks.length > 0 || serviceIds === undefined)) {
-      const sum = sums.get(node.id) ?? idleRow({ id: node.id, name: nameOf(node), serviceId: '', nodeId: node.id });
+      const sum = sums.get(node.id) ?? idleRow({ id: node.id, name: hostnameOf(node), serviceId: '', nodeId: node.id });
       sums.set(node.id, withNodeMemory(sum, node));
     }
     yield;
@@ -64,7 +64,7 @@ function newSum(grouping: UsageGrouping, task: Task, node: Node): Sum {
     case 'task':
       return { id, name: taskName(task), serviceId, nodeId, ...empty };
     case 'node':
-      return { id: nodeId, name: nameOf(node), serviceId: '', nodeId, ...empty };
+      return { id: nodeId, name: hostnameOf(node), serviceId: '', nodeId, ...empty };
   }
 }
 
@@ -88,10 +88,6 @@ function withNodeMemory(sum: Sum, { description }: Node): Sum {
   if (description === undefined || description.resources.memoryBytes === 0) delete sum.memoryLimitBytes;
   else sum.memoryLimitBytes = description.resources.memoryBytes;
   return sum;
-}
-
-function nameOf(node: Node): string {
-  return node.description?.hostname ?? node.id;
 }
 
 function silenceWarning(names: readonly string[]): string {

@@ -16,7 +16,3 @@ export function isInterruption(error: unknown): boolean {
   if (error instanceof DockerError) return error.status >= 500;
   return error instanceof Interruption || error instanceof ReplicationError;
 }
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

@@ -1,4 +1,5 @@
 import { DockerError, isPlainVolume, type VolumeJson } from '@skep/docker-api';
+import { TASK_ID_LABEL } from '@skep/objects';
 import { volumePath } from '../pool/engine-volumes.ts';
 import type { EngineRequest, NodeEngine } from '../pool/node-engine.ts';
 import { removeHelper } from './helper-containers/helper-creation.ts';
@@ -7,7 +8,6 @@ import { OPERATION_LABEL } from './helper-containers/helper-spec.ts';
 const ANSWER_DEADLINE_MS = 30_000;
 /** For stopping a container, and for deleting a volume's files. */
 const SLOW_ANSWER_DEADLINE_MS = 600_000;
-const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 
 export interface NodeVolume {
   readonly labels: Readonly<Record<string, string>>;

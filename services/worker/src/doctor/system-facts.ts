@@ -1,5 +1,6 @@
 import type { NodeCertificates, StateDirectory } from '@skep/adapter-state-dir';
 import { validityOf } from '@skep/adapter-x509';
+import { messageOf } from '@skep/base';
 import type { OptionalPrograms } from '@skep/contracts';
 import type { Clock, CommandRunner, ContainerEngine, DiskUsage } from '@skep/ports';
 import type { BoundedChecks } from '../network/doctor/bounded-checks.ts';
@@ -53,8 +54,4 @@ export async function findOptionalPrograms(): Promise<OptionalPrograms> {
 
 function toDiskUsage({ availableBytes, totalBytes }: Awaited<ReturnType<StateDirectory['space']>>): DiskUsage {
   return { usedBytes: totalBytes - availableBytes, totalBytes };
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

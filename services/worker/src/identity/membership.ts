@@ -11,6 +11,7 @@ import {
   parseAddressChoice,
   type StateDirectory,
 } from '@skep/adapter-state-dir';
+import { messageOf } from '@skep/base';
 import type { JoinRequest, NodeRole, NodeRoute, SetAddressResponse } from '@skep/contracts';
 import { asNetwork, findReservedOverlap, toReservedRanges } from '@skep/objects';
 import { RpcError, type Signer } from '@skep/ports';
@@ -197,7 +198,7 @@ export class Membership {
     try {
       await clearMachine(former);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       throw new RpcError(
         'unavailable',
         `This machine has left its cluster, but the cleanup of node ${former.nodeId} failed: ${reason}. ` +

@@ -1,3 +1,4 @@
+import { messageOf } from '@skep/base';
 import type { JoinResponse, NodeRole } from '@skep/contracts';
 import { type Clock, type ContainerEngine, RpcError } from '@skep/ports';
 import { LISTEN_TIMEOUT_MS, type LocalManager, untilListening } from '../manager-process/local-manager.ts';
@@ -76,5 +77,5 @@ export class MachineSetup {
 
 /** An error's message without its final period. */
 function reasonOf(error: unknown): string {
-  return (error instanceof Error ? error.message : String(error)).replace(/\.$/, '');
+  return messageOf(error).replace(/\.$/, '');
 }

@@ -1,6 +1,6 @@
 import type { LogTask, PublishedLine } from '@skep/contracts';
+import { TASK_ID_LABEL } from '@skep/objects';
 import { type Clock, type ContainerEngine, type ContainerInspection, EngineError } from '@skep/ports';
-import { TASK_ID_LABEL } from '../task-manager/container-creation.ts';
 import { ResumePoint } from './resume-point.ts';
 
 /** Between attempts while the engine is away: it takes seconds to restart. */

@@ -1,5 +1,6 @@
 import { digestOf } from '@skep/adapter-grpc';
 import { NetworkDigests } from '@skep/assignments';
+import { messageOf } from '@skep/base';
 import type { NodeDescription, PlannedStop } from '@skep/contracts';
 import type { Clock, Logger, Random, Runnable } from '@skep/ports';
 import type { Contact } from '../fencing/contact.ts';
@@ -120,7 +121,7 @@ export class SessionLoop implements Runnable {
     try {
       end = await this.openSession(address, signal);
     } catch (error) {
-      end = { kind: 'lost', registered: false, reason: error instanceof Error ? error.message : String(error) };
+      end = { kind: 'lost', registered: false, reason: messageOf(error) };
     }
     if (signal.aborted) return 0;
     // A session that breaks as soon as it is registered is one more failure: each registration is a write to the store.

@@ -1,5 +1,5 @@
 import { applyNetworkChange, type SentTasks } from '@skep/assignments';
-import { assertNever } from '@skep/base';
+import { assertNever, messageOf } from '@skep/base';
 import type {
   AssignmentChange,
   AssignmentSet,
@@ -153,7 +153,7 @@ export class Session {
     try {
       await Promise.race([this.read(), this.write(), this.watch(), this.followDescription()]);
     } catch (error) {
-      reason = error instanceof Error ? error.message : String(error);
+      reason = messageOf(error);
     } finally {
       signal.removeEventListener('abort', stop);
       this.over.abort();
@@ -288,7 +288,7 @@ export class Session {
       const within = AbortSignal.any([this.over.signal, AbortSignal.timeout(deadlineMs)]);
       say(await this.parts.nodeRequests.answer({ questionId, inquiry, deadlineMs }, within));
     } catch (error) {
-      say({ error: error instanceof Error ? error.message : String(error) });
+      say({ error: messageOf(error) });
     } finally {
       this.openQuestions -= 1;
     }

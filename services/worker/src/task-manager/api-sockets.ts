@@ -6,10 +6,9 @@ import type { Duplex } from 'node:stream';
 import { createContainerLink } from '@skep/adapter-docker';
 import { splice } from '@skep/adapter-grpc';
 import type { Task } from '@skep/contracts';
-import { asksForApiSocket } from '@skep/objects';
+import { asksForApiSocket, TASK_ID_LABEL } from '@skep/objects';
 import type { ContainerCreation, Logger, Runnable } from '@skep/ports';
 import type { TaskFiles } from '../task-files/task-files.ts';
-import { TASK_ID_LABEL } from './container-creation.ts';
 
 /** The directory is mounted, not the socket, so that a restarted worker can replace the socket under a running task. */
 const MOUNT_TARGET = '/run/skep-api';

@@ -7,14 +7,12 @@ import type {
   ResourceRequirements,
   Task,
 } from '@skep/contracts';
-import { fullTaskName } from '@skep/objects';
+import { fullTaskName, TASK_ID_LABEL } from '@skep/objects';
 import type { ContainerCreation, MountedFile } from '@skep/ports';
 import type { TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumeLocation } from '../volumes/volume-mounts.ts';
 import { type ContainerNode, fillInTemplates } from './task-template.ts';
 
-/** Docker Swarm's label of a container's task. By it containers are found again, also by the engine's adapter. */
-export const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 /** The node whose worker made the container. Only what carries its own node id is ever cleaned up. */
 export const NODE_ID_LABEL = 'com.skep.node.id';
 

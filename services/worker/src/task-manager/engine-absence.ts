@@ -1,3 +1,4 @@
+import { messageOf } from '@skep/base';
 import type { ContainerStatus, Task, TaskStatus } from '@skep/contracts';
 import { resolveStopGracePeriodMs } from '@skep/objects';
 import { type Clock, EngineError, type Logger } from '@skep/ports';
@@ -35,7 +36,7 @@ export class EngineAbsence {
   begin(error: unknown): void {
     this.sinceMs ??= this.parts.clock.monotonicMs();
     const isAway = error instanceof EngineError && error.code === 'unavailable';
-    this.problem = isAway ? undefined : error instanceof Error ? error.message : String(error);
+    this.problem = isAway ? undefined : messageOf(error);
   }
 
   end(): void {

@@ -1,6 +1,6 @@
 import { Permits } from '@skep/adapter-system';
 import type { NodeDirectives, NodeFiles, ServiceCredentials, Task, TaskState, TaskStatus } from '@skep/contracts';
-import { deepEqual, isTerminal, registryOf, TASK_STATE_RANK } from '@skep/objects';
+import { deepEqual, isTerminal, registryOf, TASK_ID_LABEL, TASK_STATE_RANK } from '@skep/objects';
 import type { Clock, ContainerEngine, Logger, Runnable } from '@skep/ports';
 import type { CollectionOrder } from '../images/image-collector.ts';
 import type { ImageRecord } from '../images/image-record.ts';
@@ -12,7 +12,7 @@ import type { RunningTask } from '../usage/usage-meter.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import { WakeSignal } from '../wake-signal.ts';
 import type { AssignmentFile } from './assignment-file.ts';
-import { TASK_ID_LABEL, type WorkerIdentity } from './container-creation.ts';
+import { type WorkerIdentity } from './container-creation.ts';
 import type { StoppingTask } from './local-volumes.ts';
 import { sweepOrphans } from './orphan-sweep.ts';
 import type { ImageNeed } from './prepare-image.ts';

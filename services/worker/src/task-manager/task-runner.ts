@@ -1,4 +1,4 @@
-import { AssertionError } from '@skep/base';
+import { AssertionError, messageOf } from '@skep/base';
 import type { PrepullStatus, Task, TaskState, TaskStatus } from '@skep/contracts';
 import { canRaiseDesired, compareTaskStates, isTerminal, resolveStopGracePeriodMs, TemplateError } from '@skep/objects';
 import { type ContainerInspection, EngineError, type Logger } from '@skep/ports';
@@ -359,8 +359,7 @@ export class TaskRunner {
     const isFinal = isLastPull || error instanceof TemplateError;
     const asked = isFinal ? 'terminal' : error instanceof EngineError ? error.retry : 'temporary';
     const retry = asked === 'temporary' && this.isStuck(step === 'prepare' && !isPull) ? 'elsewhere' : asked;
-    const said = error instanceof Error ? error.message : String(error);
-    const message = isLastPull ? `${said} (gave up after ${PULL_ATTEMPTS_MAX} attempts)` : said;
+    const message = messageOf(error) + (isLastPull ? ` (gave up after ${PULL_ATTEMPTS_MAX} attempts)` : '');
     const outcome: StepOutcome = { kind: 'failed', step, error: message, retry };
     this.setStatus(advance(this.progress, outcome, this.nowMs()));
     if (isTerminal(this.current.state) && step !== 'stop' && step !== 'remove') return 0;

@@ -6,6 +6,7 @@ import {
   type PredefinedNetwork,
   predefinedNetworkOf,
   resolveStopGracePeriodMs,
+  TASK_ID_LABEL,
   type TemplateContext,
 } from '@skep/objects';
 import {
@@ -19,7 +20,7 @@ import {
 import type { OutputCapture } from '../logs/output-shipper.ts';
 import type { NetworkAgent, TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
-import { TASK_ID_LABEL, toContainerCreation, type WorkerIdentity } from './container-creation.ts';
+import { toContainerCreation, type WorkerIdentity } from './container-creation.ts';
 import { awaitEarlierWriters, type LocalVolumeDependencies, withKnownVolumes } from './local-volumes.ts';
 import type { ImageDependencies } from './prepare-image.ts';
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';

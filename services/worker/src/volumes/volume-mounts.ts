@@ -1,6 +1,7 @@
 import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { readJson, writeJson } from '@skep/adapter-state-dir';
+import { messageOf } from '@skep/base';
 import type { NodeVolume, Task, VolumeOrder, VolumeOrderResult } from '@skep/contracts';
 import { type Clock, EngineError } from '@skep/ports';
 import type { CsiPlugin, MountPaths } from './csi-plugin.ts';
@@ -107,8 +108,7 @@ export class VolumeMounts {
         await this.inTurn(id, () => this.unmount(id, record, signal));
       } catch (error) {
         const { target } = this.pathsOf(id);
-        const why = error instanceof Error ? error.message : String(error);
-        throw new Error(`a volume may still be mounted at ${target}: ${why}`, { cause: error });
+        throw new Error(`a volume may still be mounted at ${target}: ${messageOf(error)}`, { cause: error });
       }
     }
   }
@@ -144,7 +144,7 @@ export class VolumeMounts {
     } catch (error) {
       signal.throwIfAborted();
       const name = volume.spec.annotations.name;
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       throw new EngineError('failed', `cannot mount volume "${name}": ${why}`, 'temporary', { cause: error });
     }
     return { path: paths.target, isDevice: volume.spec.access === 'block' };

@@ -1,5 +1,6 @@
 import type { SeededRandom } from '@skep/base';
 import type { NodeDescription } from '@skep/contracts';
+import { TASK_ID_LABEL } from '@skep/objects';
 import { aNode, anId } from '@skep/objects/testing';
 import type { ContainerUsage, Logger } from '@skep/ports';
 import {
@@ -20,9 +21,6 @@ import { SimLoad } from './sim-load.ts';
 import type { SimLog } from './sim-log.ts';
 import { SimWorker } from './sim-worker.ts';
 import type { VolumeChecker } from './volume-checker.ts';
-
-/** By this label a container is known to belong to a task. */
-const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 
 export interface PlaneMachinesDependencies {
   readonly scheduler: SimScheduler;

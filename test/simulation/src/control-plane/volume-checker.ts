@@ -1,8 +1,7 @@
 import type { Task, VolumeOptions } from '@skep/contracts';
+import { TASK_ID_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { Findings, SimEngine } from '@skep/testing/simulation';
-
-const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 
 /** The engine's own record of a volume. One that is created again under the same name is another object. */
 type Copy = VolumeOptions;

@@ -1,3 +1,4 @@
+import { messageOf } from '@skep/base';
 import type { HypotheticalChange, PlanChangesResponse } from '@skep/contracts';
 import { withKeptReplicas } from '@skep/deploy';
 import { PLAN_DEADLINE_MS } from '@skep/deploy/control';
@@ -88,7 +89,7 @@ export async function inPlan<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    throw new CliError('usage', error instanceof Error ? error.message : String(error), { cause: error });
+    throw new CliError('usage', messageOf(error), { cause: error });
   }
 }
 

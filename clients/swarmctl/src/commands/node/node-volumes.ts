@@ -1,10 +1,10 @@
 import type { LocalVolume, Node } from '@skep/contracts';
-import { isOnNodeDisk, volumeRemedy } from '@skep/objects';
+import { hostnameOf, isOnNodeDisk, volumeRemedy } from '@skep/objects';
 import { CliError, failedWith, isFailedCall } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
-import { nodeName, READ } from '../../client/listing.ts';
+import { READ } from '../../client/listing.ts';
 import { followOperation } from '../../wait/volume-operation.ts';
 
 /** For warnings only, so a manager that is too old or does not answer counts as having none. */
@@ -21,7 +21,7 @@ export async function listPinnedVolumes(connection: Connection): Promise<readonl
 export function warnOfWaitingVolumes(terminal: Terminal, volumes: readonly LocalVolume[], node: Node): void {
   for (const volume of volumes.filter(({ nodeId }) => nodeId === node.id)) {
     const remedy = volumeRemedy(volume.name, volume.state === 'node-down' ? 'unreachable' : 'reachable');
-    warn(terminal, `The volume "${volume.name}" stays on node ${nodeName(node)}${consequenceOf(volume)}. ${remedy}`);
+    warn(terminal, `The volume "${volume.name}" stays on node ${hostnameOf(node)}${consequenceOf(volume)}. ${remedy}`);
   }
 }
 
@@ -49,7 +49,7 @@ export async function moveVolumesAway(connection: Connection, node: Node, termin
       const { operation } = await connection.volumeOperations.moveVolume({ name, node: '' }, READ);
       for (const volume of operation.volumes) handled.add(volume);
       const { node: target } = await connection.control.getNode({ reference: operation.targetNodeId }, READ);
-      printLine(terminal.err, `Moving ${operation.volumes.join(', ')} to node ${nodeName(target)}`);
+      printLine(terminal.err, `Moving ${operation.volumes.join(', ')} to node ${hostnameOf(target)}`);
       await followOperation(connection, operation, terminal);
     } catch (error) {
       const isAboutVolume =
@@ -61,8 +61,8 @@ export async function moveVolumesAway(connection: Connection, node: Node, termin
   if (problems.length === 0) return;
   const result =
     node.spec.availability === 'drain'
-      ? `Node ${nodeName(node)} is drained, but these volumes are still there, and their tasks wait.`
-      : `Node ${nodeName(node)} was not drained, so that these volumes' tasks keep running. ` +
+      ? `Node ${hostnameOf(node)} is drained, but these volumes are still there, and their tasks wait.`
+      : `Node ${hostnameOf(node)} was not drained, so that these volumes' tasks keep running. ` +
         'To drain it anyway, leave out --move-volumes.';
   throw new CliError('failed', [...new Set(problems), result].join('\n'));
 }

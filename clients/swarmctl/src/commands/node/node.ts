@@ -1,12 +1,13 @@
 import { parsePair, present } from '@skep/compose/values';
 import type { Node, NodeAvailability } from '@skep/contracts';
+import { hostnameOf } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { withFreshRead } from '@skep/deploy/control';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';
-import { listNodes, listTasks, nodeName, READ } from '../../client/listing.ts';
+import { listNodes, listTasks, READ } from '../../client/listing.ts';
 import { checkListFormat, type ListFlags, printListing } from '../../output/format.ts';
 import { describeNode } from '../../output/node-description.ts';
 import { NODE_HEADER, nodeRows } from '../../output/node-rows.ts';
@@ -25,7 +26,7 @@ const AVAILABILITIES: readonly NodeAvailability[] = ['active', 'pause', 'drain']
 
 const FILTERS = {
   id: ({ id }, given) => id.startsWith(given),
-  name: (node, given) => beginsWith(nodeName(node), given),
+  name: (node, given) => beginsWith(hostnameOf(node), given),
   role: ({ role }, given) => role === given,
   availability: ({ spec }, given) => spec.availability === given,
   label: ({ spec }, given) => hasLabel(spec.labels, given),
@@ -52,7 +53,7 @@ function addNodeLs(parent: Command, terminal: Terminal): void {
     const isSelected = readFilters(flags, FILTERS);
     await withConnection(addressFor(command, terminal), async ({ control }) => {
       const { nodes: all, selfNodeId } = await listNodes(control);
-      const nodes = sortByName(all.filter(isSelected), nodeName);
+      const nodes = sortByName(all.filter(isSelected), hostnameOf);
       printListing(terminal.out, flags, {
         header: NODE_HEADER,
         rows: nodeRows(nodes, selfNodeId, terminal.now()),

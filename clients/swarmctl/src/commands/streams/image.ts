@@ -2,12 +2,13 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { Node } from '@skep/contracts';
+import { hostnameOf } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { listNodes, nodeName } from '../../client/listing.ts';
+import { listNodes } from '../../client/listing.ts';
 import { EngineClient, rethrowAsLost } from '../../client/node-engine.ts';
 
 const DEFAULT_ENGINE = 'unix:///var/run/docker.sock';
@@ -41,9 +42,10 @@ export function addImage(program: Command, terminal: Terminal): void {
       const progress = await text(await engine.open(load)).catch(rethrowAsLost);
       for (const line of progress.split('\n').filter((one) => one.startsWith('{'))) {
         const { error } = JSON.parse(line) as { readonly error?: string };
-        if (error !== undefined) throw new CliError('failed', `Node ${nodeName(node)} cannot load the image: ${error}`);
+        if (error !== undefined)
+          throw new CliError('failed', `Node ${hostnameOf(node)} cannot load the image: ${error}`);
       }
-      for (const name of names) printLine(terminal.out, `Pushed ${name} to node ${nodeName(node)}.`);
+      for (const name of names) printLine(terminal.out, `Pushed ${name} to node ${hostnameOf(node)}.`);
     });
   });
 }

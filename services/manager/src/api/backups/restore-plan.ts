@@ -1,6 +1,6 @@
 import { isInScope, objectDenial, type Principal, serviceCommandDenial, volumeNameDenial } from '@skep/access';
 import type { RestoreVolumeRequest, RestoreVolumeResponse, VolumePin, VolumeSnapshot } from '@skep/contracts';
-import { chooseSnapshot, mountsVolume, STACK_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
+import { chooseSnapshot, EMPTY_META, mountsVolume, STACK_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -79,7 +79,7 @@ export function planRestore(
 
 /** It only carries the operation. If the restore fails, it binds nobody. */
 function provisionalPin(id: string, nodeId: string, stack: string | undefined): VolumePin {
-  const meta = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
+  const meta = EMPTY_META;
   return { id, meta, nodeId, unused: true, ...(stack !== undefined && { stack }) };
 }
 

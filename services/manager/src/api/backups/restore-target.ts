@@ -1,5 +1,5 @@
 import type { Node } from '@skep/contracts';
-import { hasDriverSettings, isTerminal } from '@skep/objects';
+import { hasDriverSettings, hostnameOf, isTerminal } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { placeOfPin, servicesMounting, volumesBoundTogether } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -29,9 +29,7 @@ export function restoreTargets(
   const isUsable = (id: string | undefined): boolean => usable.some((node) => node.id === id);
   const refusalOf = (node: Node): string | undefined =>
     targetRefusal(view, [name], node) ??
-    (isUsable(node.id)
-      ? undefined
-      : `Node ${node.description?.hostname || node.id} has no usable engine. Choose another node.`) ??
+    (isUsable(node.id) ? undefined : `Node ${hostnameOf(node)} has no usable engine. Choose another node.`) ??
     (isUsable(pin?.nodeId) && node.id !== pin?.nodeId ? standaloneRefusal(view, [name]) : undefined);
   const home = [name, ...volumesBoundTogether(view, name)].map((one) => view.get('pin', one)?.nodeId).find(isUsable);
   // A volume leaves a node that is up only on request.

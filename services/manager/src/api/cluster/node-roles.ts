@@ -1,4 +1,5 @@
 import type { ControlMethods, Node, NodeRole } from '@skep/contracts';
+import { hostnameIn, hostnameOf } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { memberOfNode, missingWithout } from '../../raft-node/member-choice.ts';
@@ -66,7 +67,7 @@ class Departure {
     const { store, raft } = this.dependencies;
     const member = memberOfNode(store.members(), nodeId);
     if (member === undefined) return;
-    const name = nameOf(view, nodeId);
+    const name = hostnameIn(view, nodeId);
     const voters = store.members().filter(({ voter }) => voter);
     if (member.voter && voters.length === 1) {
       throw new RpcError(
@@ -76,7 +77,7 @@ class Departure {
     }
     const missing = missingWithout(store.members(), member.raftId);
     if (missing !== undefined) {
-      const names = missing.map(({ nodeId: id, address }) => `${nameOf(view, id)} (${address})`).join(', ');
+      const names = missing.map(({ nodeId: id, address }) => `${hostnameIn(view, id)} (${address})`).join(', ');
       throw new RpcError(
         'failed-precondition',
         `Cannot ${verb} ${name}: the remaining managers would have no quorum. ` +
@@ -109,7 +110,7 @@ class Departure {
 }
 
 function refuseLiveNode(node: Node, isMember: boolean): void {
-  const name = node.description?.hostname || node.id;
+  const name = hostnameOf(node);
   if (isMember) {
     throw new RpcError(
       'failed-precondition',
@@ -159,8 +160,4 @@ function mustHaveNode(view: StoreView, nodeId: string): Node {
   const node = view.get('node', nodeId);
   if (node === undefined) throw new RpcError('not-found', `There is no node with the ID "${nodeId}".`);
   return node;
-}
-
-function nameOf(view: StoreView, nodeId: string): string {
-  return view.get('node', nodeId)?.description?.hostname || nodeId;
 }

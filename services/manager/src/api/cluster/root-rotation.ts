@@ -1,5 +1,5 @@
 import type { Cluster, ControlMethods, RootRotation } from '@skep/contracts';
-import { hasOutdatedWorker } from '@skep/objects';
+import { hasOutdatedWorker, hostnameOf } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_ROOT_ROTATION, type StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -50,7 +50,7 @@ function mustBeRotatable(view: StoreView): Cluster {
   }
   const outdated = view.list('node').filter(hasOutdatedWorker);
   if (outdated.length === 0) return cluster;
-  const names = outdated.slice(0, NAMES_SHOWN_MAX).map(({ id, description }) => description?.hostname ?? id);
+  const names = outdated.slice(0, NAMES_SHOWN_MAX).map(hostnameOf);
   const more = outdated.length > names.length ? ` and ${outdated.length - names.length} more` : '';
   throw refusal(`the worker is too old on ${names.join(', ')}${more}. Upgrade Skep there first`);
 }

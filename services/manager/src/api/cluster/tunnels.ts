@@ -1,4 +1,5 @@
 import type { EnginesMethods } from '@skep/contracts';
+import { hostnameOf } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 
@@ -14,7 +15,7 @@ export function tunnelRequester({
   return async ({ tunnelId, target }, { forwardedBy = selfNodeId, signal }) => {
     const node = store.view.get('node', target.nodeId);
     if (node === undefined) throw new RpcError('not-found', `There is no node with the ID "${target.nodeId}".`);
-    const name = node.description?.hostname || node.id;
+    const name = hostnameOf(node);
     if (node.description?.opensTunnels !== true) {
       const problem = `Node ${name} runs no worker, or one that is too old to give access to its engine.`;
       throw new RpcError('failed-precondition', `${problem} Start or upgrade skep-worker there.`);

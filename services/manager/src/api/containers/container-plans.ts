@@ -7,6 +7,7 @@ import type {
   PlaceContainerResponse,
   StandaloneContainer,
 } from '@skep/contracts';
+import { EMPTY_META, hostnameIn } from '@skep/objects';
 import { containerUpdateOf, holderOfName } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import { placeContainer } from '@skep/scheduling';
@@ -19,7 +20,7 @@ import { pinForContainer, planVolumeUse, volumeRequirement } from './container-v
 /** Callers renew a lease well within this time. After a manager's crash, a name stays taken for at most this long. */
 const LEASE_MS = 30_000;
 const COMPOSE_PROJECT_LABEL = 'com.docker.compose.project';
-const NO_META = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
+const NO_META = EMPTY_META;
 
 /** A name or port belongs to another container's record, which may be out of date. */
 export class HeldByContainer extends RpcError {
@@ -142,7 +143,7 @@ function refuseTakenPorts(view: StoreView, record: StandaloneContainer): void {
     throw new RpcError('already-exists', `${failure} by service "${conflict.holder.spec.annotations.name}"`);
   }
   const { name, nodeId } = conflict.holder;
-  throw new HeldByContainer(conflict.holder, `${failure} by container "${name}" on node ${hostnameOf(view, nodeId)}`);
+  throw new HeldByContainer(conflict.holder, `${failure} by container "${name}" on node ${hostnameIn(view, nodeId)}`);
 }
 
 function networkRequirement(view: StoreView, networkId: string): NodeRequirement {
@@ -154,7 +155,7 @@ function networkRequirement(view: StoreView, networkId: string): NodeRequirement
 function addressRequirement(view: StoreView, { networkId, address }: FixedAddress): NodeRequirement | undefined {
   const nodeId = nodeOfAddress(resolveNetwork(view, networkId), address);
   if (nodeId === undefined) return undefined;
-  return { nodeIds: [nodeId], reason: `have address ${address}, which is on ${hostnameOf(view, nodeId)}` };
+  return { nodeIds: [nodeId], reason: `have address ${address}, which is on ${hostnameIn(view, nodeId)}` };
 }
 
 function addressChange(view: StoreView, { networkId, address }: FixedAddress, nodeId: string): Change | undefined {
@@ -181,10 +182,6 @@ function preferredNodes(view: StoreView, { spec, entryNodeId }: PlaceContainerRe
     .filter((one) => one.spec.volumes.length > 0);
   const pins = spec.volumes.flatMap((name) => view.get('pin', name) ?? []);
   return [...new Set([...[...pins, ...siblings].map(({ nodeId }) => nodeId), entryNodeId])];
-}
-
-function hostnameOf(view: StoreView, nodeId: string): string {
-  return view.get('node', nodeId)?.description?.hostname || nodeId;
 }
 
 function refusal(isInvalid: boolean, problem: string): RpcError {

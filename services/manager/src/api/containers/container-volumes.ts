@@ -1,10 +1,17 @@
 import type { FoundVolume, NodeRequirement, StandaloneContainer, VolumePin } from '@skep/contracts';
-import { hasDriverSettings, STACK_LABEL, volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
+import {
+  EMPTY_META,
+  hasDriverSettings,
+  hostnameIn,
+  STACK_LABEL,
+  volumeRemedy,
+  volumeRemedyWhenVanished,
+} from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { firstPinAt, lastUserOf, pinAt, pinWrite, placeOfPin, servicesMounting } from '@skep/scheduling';
 import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 
-const NO_META = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
+const NO_META = EMPTY_META;
 const NODES_NAMED_MAX = 3;
 
 /** Where a new container finds a volume's data. Undefined for a volume that does not exist yet, or may move. */
@@ -22,7 +29,7 @@ export function volumeRequirement(view: StoreView, name: string, found?: FoundVo
   const known = inUseOn ?? pin?.nodeId;
   const nodeIds = known === undefined ? copies : [known];
   if (nodeIds.length === 0) return undefined;
-  const places = nodeIds.slice(0, NODES_NAMED_MAX).map((id) => view.get('node', id)?.description?.hostname || id);
+  const places = nodeIds.slice(0, NODES_NAMED_MAX).map((id) => hostnameIn(view, id));
   return { nodeIds, reason: `have volume "${name}", which is on ${places.join(', ')}` };
 }
 

@@ -1,5 +1,6 @@
 import {
   deepEqual,
+  EMPTY_META,
   type FileKind,
   findTemplateProblem,
   isArchiveFile,
@@ -51,7 +52,7 @@ export function planFileCreate<K extends FileKind>(
       `The name "${name}" is already used by ${kind} ${holder.id}. Choose another name.`,
     );
   }
-  const object = { id, meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 }, spec };
+  const object = { id, meta: EMPTY_META, spec };
   return {
     kind: 'change',
     change: { preconditions: [], actions: [{ action: 'create', kind, object }] },

@@ -1,5 +1,5 @@
 import type { ImagesMethods, Node, ResolveImageRequest, ResolveImageResponse } from '@skep/contracts';
-import { credentialsFor, listedImageName, parseImageReference, registryOf } from '@skep/objects';
+import { credentialsFor, hostnameOf, listedImageName, parseImageReference, registryOf } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -50,7 +50,7 @@ async function resolveOnNodes(
   for (const node of nodesToAsk(store.view)) {
     const leftMs = Math.floor(endsAtMs - clock.monotonicMs());
     if (leftMs <= 0) break;
-    const name = node.description?.hostname || node.id;
+    const name = hostnameOf(node);
     const registryAuth = node.role === 'manager' ? auth : '';
     try {
       const answer = await askNode(node.id, { kind: 'find-image', image: request.image, registryAuth }, leftMs, signal);

@@ -1,5 +1,5 @@
 import type { ImageName, ImagesMethods } from '@skep/contracts';
-import { deepEqual, listedImageName } from '@skep/objects';
+import { deepEqual, EMPTY_META, listedImageName } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_IMAGE_NAMES, type StoreAction, type StoreView } from '@skep/store';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
@@ -67,6 +67,6 @@ function planName(view: StoreView, id: string, meaning: Meaning | undefined): Wr
     const problem = `Cannot record the image name ${id}: the pool has ${IMAGE_NAMES_MAX} names, which is the limit.`;
     throw new RpcError('resource-exhausted', `${problem} Run "docker image prune --all".`);
   }
-  const meta = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
+  const meta = EMPTY_META;
   return change({ action: 'create', kind: 'image', object: { id, meta, ...meaning } });
 }

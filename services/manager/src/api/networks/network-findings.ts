@@ -9,6 +9,7 @@ import type {
   NodeDiagnosis,
   PathDiagnosis,
 } from '@skep/contracts';
+import { hostnameOf } from '@skep/objects';
 
 /** What one node said, or why it said nothing. */
 export interface NodeAnswered {
@@ -75,7 +76,7 @@ function conflictFinding(conflict: RouteConflict): NetworkFinding {
     message: `${message.charAt(0).toUpperCase()}${message.slice(1)}: that node can reach only one of the two.`,
     remedy:
       `Create a network with another --subnet and move the services of "${name}" to it, or remove the route from ` +
-      `${nameOf(node)}. For a new cluster: swarmctl init --address-pool.`,
+      `${hostnameOf(node)}. For a new cluster: swarmctl init --address-pool.`,
   };
 }
 
@@ -131,14 +132,14 @@ function nodeFindings(answer: NodeAnswered): NetworkFinding[] {
         ...about,
         code: 'node-silent',
         severity: 'error',
-        message: `Node ${nameOf(node)} has not reported: ${answer.silence}`,
+        message: `Node ${hostnameOf(node)} has not reported: ${answer.silence}`,
         remedy:
           'Check that its worker is running (systemctl status skep-worker) and can reach a manager on port 2377/tcp.',
       },
     ];
   }
   const findings = report.findings.map((finding) => {
-    return { ...finding, nodeId: node.id, message: `Node ${nameOf(node)}: ${finding.message}` };
+    return { ...finding, nodeId: node.id, message: `Node ${hostnameOf(node)}: ${finding.message}` };
   });
   for (const { address, error } of report.managers) {
     if (error === '') continue;
@@ -146,7 +147,7 @@ function nodeFindings(answer: NodeAnswered): NetworkFinding[] {
       ...about,
       code: 'manager-unreachable',
       severity: 'error',
-      message: `Node ${nameOf(node)} cannot reach the manager at ${address}: ${error}.`,
+      message: `Node ${hostnameOf(node)} cannot reach the manager at ${address}: ${error}.`,
       remedy: `Open ${address.split(':').at(-1) ?? '2377'}/tcp on that manager for this node, or check why it is down.`,
     });
   }
@@ -155,7 +156,7 @@ function nodeFindings(answer: NodeAnswered): NetworkFinding[] {
       ...about,
       code: 'rules-differ',
       severity: 'error',
-      message: `Node ${nameOf(node)} has rule set ${report.rulesDigest}, but should have ${report.wantedRulesDigest}.`,
+      message: `Node ${hostnameOf(node)} has rule set ${report.rulesDigest}, but should have ${report.wantedRulesDigest}.`,
       remedy: 'The worker repairs this within a minute. If it recurs, find the program that removes nftables rules.',
     });
   }
@@ -166,7 +167,7 @@ function nodeFindings(answer: NodeAnswered): NetworkFinding[] {
       ...about,
       code: 'clock-skew',
       severity: Math.abs(aheadMs) >= CLOCK_SKEW_ERROR_MS ? 'error' : 'warning',
-      message: `The clock of node ${nameOf(node)} is ${Math.abs(aheadMs)} ms ${way} the leader's.`,
+      message: `The clock of node ${hostnameOf(node)} is ${Math.abs(aheadMs)} ms ${way} the leader's.`,
       remedy: 'Run time synchronisation on every node (chrony or systemd-timesyncd).',
     });
   }
@@ -184,7 +185,7 @@ function faultFindings(node: Node, report: NetworkProbeReport): NetworkFinding[]
     severity: 'error',
     nodeId: node.id,
     peerNodeId: '',
-    message: `Node ${nameOf(node)} cannot run tasks: ${message}`,
+    message: `Node ${hostnameOf(node)} cannot run tasks: ${message}`,
     remedy: 'Fix the cause. The node takes tasks again a few seconds later.',
   }));
 }
@@ -200,8 +201,8 @@ function pathFindings(
     const to = byId.get(path.toNodeId);
     if (from === undefined || to === undefined) return [];
     const way =
-      `from node ${nameOf(from.node)} (${from.node.status.address}) to ` +
-      `${nameOf(to.node)} (${to.node.status.address})`;
+      `from node ${hostnameOf(from.node)} (${from.node.status.address}) to ` +
+      `${hostnameOf(to.node)} (${to.node.status.address})`;
     const about = { severity: 'error', nodeId: from.node.id, peerNodeId: to.node.id } as const;
     const hasBadSums = (to.report?.checksumErrors ?? 0) > 0;
     if (hasBadSums && !(path.smallPackets && path.largePackets && path.tcp)) {
@@ -211,7 +212,7 @@ function pathFindings(
           code: 'checksum-offload',
           message: `Packets ${way} arrive with bad checksums: checksum offload is faulty for tunnelled packets.`,
           remedy:
-            `On ${nameOf(from.node)}: ` +
+            `On ${hostnameOf(from.node)}: ` +
             'ethtool -K <interface> tx-checksum-ip-generic off tx-udp_tnl-csum-segmentation off',
         },
       ];
@@ -223,7 +224,7 @@ function pathFindings(
           code: 'path-broken',
           message: `No tunnelled packets arrive ${way}.`,
           remedy:
-            `Open ${vxlanPort}/udp on ${nameOf(to.node)} for ${from.node.status.address}, ` +
+            `Open ${vxlanPort}/udp on ${hostnameOf(to.node)} for ${from.node.status.address}, ` +
             'and in any firewall between them.',
         },
       ];
@@ -262,7 +263,7 @@ function mtuFindings(answers: readonly NodeAnswered[]): NetworkFinding[] {
   for (const { node, report } of answers) {
     if (report === undefined || report.underlayMtuBytes === 0) continue;
     const nodes = sizes.get(report.underlayMtuBytes) ?? [];
-    nodes.push(nameOf(node));
+    nodes.push(hostnameOf(node));
     sizes.set(report.underlayMtuBytes, nodes);
   }
   if (sizes.size < 2) return [];
@@ -277,8 +278,4 @@ function mtuFindings(answers: readonly NodeAnswered[]): NetworkFinding[] {
       remedy: 'Networks use the smallest MTU of their nodes. Give all nodes the same MTU to allow larger packets.',
     },
   ];
-}
-
-function nameOf(node: Node): string {
-  return node.description?.hostname || node.id;
 }

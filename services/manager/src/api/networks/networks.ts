@@ -14,7 +14,7 @@ import type {
   RemoveNetworkRequest,
   UpdateNetworkRequest,
 } from '@skep/contracts';
-import { deepEqual, isTerminal, validateNetworkSpec } from '@skep/objects';
+import { deepEqual, EMPTY_META, hostnameIn, isTerminal, validateNetworkSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -72,7 +72,7 @@ export function planCreate(view: StoreView, spec: NetworkSpec, id: string): Writ
   refuseTaken('ipv6.subnet', spec.ipv6?.subnet, (subnet) => ipv6SubnetProblem(view, subnet));
   const network: Network = {
     id,
-    meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 },
+    meta: EMPTY_META,
     spec,
     // The allocator's to give.
     vni: 0,
@@ -167,7 +167,7 @@ function usersOf(view: StoreView, network: Network, ignoresLost: boolean): strin
     )
     .map((task) => `task ${task.id} of service ${task.serviceName}`);
   const containers = containersIn(view, network.id).map(
-    ({ nodeId, attachment }) => `container ${attachment.name} on node ${hostnameOf(view, nodeId)}`,
+    ({ nodeId, attachment }) => `container ${attachment.name} on node ${hostnameIn(view, nodeId)}`,
   );
   return [...services, ...tasks, ...containers];
 }
@@ -203,8 +203,4 @@ function containersIn(view: StoreView, networkId: string) {
         .filter((attachment) => attachment.networkId === networkId)
         .map((attachment) => ({ nodeId, attachment })),
     );
-}
-
-function hostnameOf(view: StoreView, nodeId: string): string {
-  return view.get('node', nodeId)?.description?.hostname || nodeId;
 }

@@ -14,7 +14,15 @@ import type {
   Task,
   Volume,
 } from '@skep/contracts';
-import { changedFields, compareTaskStates, deepEqual, type FileKind, isTerminal, TASK_STATE_RANK } from '@skep/objects';
+import {
+  changedFields,
+  compareTaskStates,
+  deepEqual,
+  type FileKind,
+  hostnameOf,
+  isTerminal,
+  TASK_STATE_RANK,
+} from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
 /** Places listed for one service; all are counted. */
@@ -22,27 +30,27 @@ const TASKS_LISTED_MAX = 1_000;
 
 /** Networks that a dry run made, and those whose spec it changed. */
 export function plannedNetworks(before: StoreView, after: StoreView): readonly PlannedObject[] {
-  const nameOf = ({ spec }: Network): string => spec.annotations.name;
-  return inOrder(after.list('network').flatMap((one) => plannedObject(before.get('network', one.id), one, nameOf)));
+  return inOrder(after.list('network').flatMap((one) => plannedObject(before.get('network', one.id), one, specName)));
 }
 
 /** Secrets or configs that a dry run made, and those whose labels it changed. */
 export function plannedFiles(before: StoreView, after: StoreView, kind: FileKind): readonly PlannedObject[] {
-  const nameOf = ({ spec }: Secret | Config): string => spec.annotations.name;
   const files: readonly (Secret | Config)[] = after.list(kind);
-  return inOrder(files.flatMap((one) => plannedObject(before.get(kind, one.id), one, nameOf)));
+  return inOrder(files.flatMap((one) => plannedObject(before.get(kind, one.id), one, specName)));
 }
 
 /** Volumes that a dry run made, and those whose labels or availability it changed. */
 export function plannedVolumes(before: StoreView, after: StoreView): readonly PlannedObject[] {
-  const nameOf = ({ spec }: Volume): string => spec.annotations.name;
-  return inOrder(after.list('volume').flatMap((one) => plannedObject(before.get('volume', one.id), one, nameOf)));
+  return inOrder(after.list('volume').flatMap((one) => plannedObject(before.get('volume', one.id), one, specName)));
 }
 
 /** Nodes whose spec a dry run changed. What becomes of their state is not up to the changes. */
 export function plannedNodes(before: StoreView, after: StoreView): readonly PlannedObject[] {
-  const nameOf = ({ id, description }: Node): string => description?.hostname || id;
-  return inOrder(after.list('node').flatMap((one) => plannedObject(before.get('node', one.id), one, nameOf)));
+  return inOrder(after.list('node').flatMap((one) => plannedObject(before.get('node', one.id), one, hostnameOf)));
+}
+
+function specName({ spec }: Network | Secret | Config | Volume): string {
+  return spec.annotations.name;
 }
 
 function plannedObject<T extends Network | Node | Secret | Config | Volume>(

@@ -1,6 +1,6 @@
 import { assertNever } from '@skep/base';
 import type { ServiceSpec } from '@skep/contracts';
-import { mayAskForLabels, resolveAutoscale } from '@skep/objects';
+import { formatBytes, mayAskForLabels, resolveAutoscale } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { sharedBytesOf, type StoreView } from '@skep/store';
 
@@ -25,7 +25,7 @@ export function refuseOversizedService(view: StoreView, spec: ServiceSpec, servi
   if (each > TASK_DEFINITION_BYTES_MAX && (before === undefined || each > definitionBytes(before))) {
     throw new RpcError(
       'invalid-argument',
-      `task: the task definition takes ${formatSize(each)}; the limit is ${formatSize(TASK_DEFINITION_BYTES_MAX)}. ` +
+      `task: the task definition takes ${formatBytes(each, Math.ceil)}; the limit is ${formatBytes(TASK_DEFINITION_BYTES_MAX, Math.ceil)}. ` +
         'Move large values into a config or a secret.',
     );
   }
@@ -35,8 +35,8 @@ export function refuseOversizedService(view: StoreView, spec: ServiceSpec, servi
   if (total > SERVICE_BYTES_MAX) {
     throw new RpcError(
       'invalid-argument',
-      `task: ${count} tasks of ${formatSize(each)} each take ${formatSize(total)}; the limit for one service is ` +
-        `${formatSize(SERVICE_BYTES_MAX)}. Run at most ${Math.floor(SERVICE_BYTES_MAX / each)} tasks, or move large ` +
+      `task: ${count} tasks of ${formatBytes(each, Math.ceil)} each take ${formatBytes(total, Math.ceil)}; the limit for one service is ` +
+        `${formatBytes(SERVICE_BYTES_MAX, Math.ceil)}. Run at most ${Math.floor(SERVICE_BYTES_MAX / each)} tasks, or move large ` +
         'values into a config or a secret.',
     );
   }
@@ -45,8 +45,8 @@ export function refuseOversizedService(view: StoreView, spec: ServiceSpec, servi
   if (others + total <= CLUSTER_BYTES_MAX) return;
   throw new RpcError(
     'failed-precondition',
-    `task: this service's tasks take ${formatSize(total)} and those of the other services ${formatSize(others)}; ` +
-      `the limit for the cluster is ${formatSize(CLUSTER_BYTES_MAX)}. Scale services down, or move large values into ` +
+    `task: this service's tasks take ${formatBytes(total, Math.ceil)} and those of the other services ${formatBytes(others, Math.ceil)}; ` +
+      `the limit for the cluster is ${formatBytes(CLUSTER_BYTES_MAX, Math.ceil)}. Scale services down, or move large values into ` +
       'configs or secrets.',
   );
 }
@@ -73,10 +73,4 @@ function taskCount(view: StoreView, { mode, autoscale }: ServiceSpec): number {
     default:
       return assertNever(mode, 'service mode');
   }
-}
-
-function formatSize(bytes: number): string {
-  if (bytes < KIB) return `${bytes} B`;
-  const [unit, name] = bytes < MIB ? [KIB, 'KiB'] : [MIB, 'MiB'];
-  return `${Math.ceil((bytes / unit) * 10) / 10} ${name}`;
 }

@@ -1,5 +1,12 @@
 import type { ControlMethods, RegistryCredentials, Service, ServiceSpec, ServiceWarnings } from '@skep/contracts';
-import { applyChanges, changesOf, deepEqual, NO_BACKUP_REPOSITORY, withSortedCredentials } from '@skep/objects';
+import {
+  applyChanges,
+  changesOf,
+  deepEqual,
+  EMPTY_META,
+  NO_BACKUP_REPOSITORY,
+  withSortedCredentials,
+} from '@skep/objects';
 import { isRolledOut, withSpec } from '@skep/orchestration';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_FORMER_CREDENTIALS, type StoreView } from '@skep/store';
@@ -80,7 +87,7 @@ export function planCreate(
   const spec = prepareSpec(view, given, '');
   const service: Service = {
     id,
-    meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 },
+    meta: EMPTY_META,
     spec,
     specVersion: 1,
     endpoint: { ports: [], virtualIps: [] },

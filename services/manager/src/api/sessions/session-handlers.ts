@@ -1,5 +1,6 @@
 import type { DashboardMethods, DashboardSession, ReplaceSessionRequest } from '@skep/contracts';
 import { BASE_PATH } from '@skep/dashboard-model';
+import { EMPTY_META } from '@skep/objects';
 import { type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_USERS, type StoreAction, type StoreView } from '@skep/store';
 import { createSessionToken } from '../base/session-tokens.ts';
@@ -35,7 +36,7 @@ export function sessionHandlers(access: StoreAccess, dependencies: SessionDepend
       const { token, id } = createSessionToken();
       const added: DashboardSession = {
         id,
-        meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 },
+        meta: EMPTY_META,
         userId: caller.kind === 'user' ? caller.userId : '',
         certificateFingerprint: caller.kind === 'user' ? caller.fingerprint : '',
         expiresAtMs: clock.wallTimeMs() + LINK_VALIDITY_MS,

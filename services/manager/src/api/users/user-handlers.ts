@@ -2,6 +2,7 @@ import { validateUserSpec } from '@skep/access';
 import { CertificateError } from '@skep/adapter-x509';
 import { compareText, mustExist } from '@skep/base';
 import type { User, UserCredentials, UserSpec, UsersMethods } from '@skep/contracts';
+import { EMPTY_META } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_USERS, type StoreView } from '@skep/store';
 import { bundleRootsOf, signingRootOf } from '../../ca/trust.ts';
@@ -27,7 +28,7 @@ export function userHandlers(access: StoreAccess, dependencies: UserDependencies
       refuseInvalid(spec);
       const id = random.objectId();
       const { credentials, certificateFingerprint } = await certify(id, publicKey, context);
-      const meta = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
+      const meta = EMPTY_META;
       const user = await access.write(context, (view) => {
         refuseNewUser(view);
         return planWrite('create', { id, meta, spec, certificateFingerprint });

@@ -1,7 +1,7 @@
 import { type Principal, volumeScopeDenial } from '@skep/access';
 import type { Node, RemoveVolumeCopyRequest, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { isTerminal } from '@skep/objects';
+import { isTerminal, TASK_ID_LABEL } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { placeOfPin } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -16,7 +16,6 @@ import { originOf } from './volume-listing.ts';
 
 /** The engine deletes the files before it answers. */
 const REMOVAL_DEADLINE_MS = 10 * 60_000;
-const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 const STOPPED_STATES: readonly string[] = ['created', 'exited', 'dead'];
 
 export interface CopyRemoval {

@@ -1,5 +1,6 @@
 import type { Node } from '@skep/contracts';
 import { DockerError, type VolumeJson } from '@skep/docker-api';
+import { hostnameOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { EnginePool } from '../../pool/engine-pool.ts';
 import { volumePath } from '../../pool/engine-volumes.ts';
@@ -28,7 +29,7 @@ export async function mustFindCopy(
   if (copy !== undefined) return copy;
   throw new RpcError(
     'not-found',
-    `Node ${node.description?.hostname || node.id} has no volume "${name}". "swarmctl volume ls" lists the volumes.`,
+    `Node ${hostnameOf(node)} has no volume "${name}". "swarmctl volume ls" lists the volumes.`,
   );
 }
 

@@ -1,7 +1,15 @@
 import { objectDenial, type Principal } from '@skep/access';
 import type { AdoptVolumeResponse, Node, ReleaseVolumeResponse, Task, VolumePin } from '@skep/contracts';
 import type { VolumeJson } from '@skep/docker-api';
-import { compareTaskStates, fullTaskName, isTerminal, localVolumesOf, pinningOf, STACK_LABEL } from '@skep/objects';
+import {
+  compareTaskStates,
+  fullTaskName,
+  hostnameOf,
+  isTerminal,
+  localVolumesOf,
+  pinningOf,
+  STACK_LABEL,
+} from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { holdersOf, pinAt, pinWrite, placeOfPin, servicesMounting, tasksMounting } from '@skep/scheduling';
 import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
@@ -13,7 +21,7 @@ const USERS_NAMED_MAX = 3;
 export function planRelease(view: StoreView, caller: Principal, name: string): WritePlan<ReleaseVolumeResponse> {
   refuseOldLevel(view, `release volume "${name}"`);
   const pin = changeablePin(view, caller, name);
-  const holders = holdersOf(view, name).map(({ id, description }) => description?.hostname || id);
+  const holders = holdersOf(view, name).map(hostnameOf);
   if (pin === undefined && holders.length === 0) {
     throw new RpcError('not-found', `There is no local volume "${name}". See "swarmctl volume ls".`);
   }
@@ -34,7 +42,7 @@ export function planAdoption(
 ): WritePlan<AdoptVolumeResponse> {
   const name = copy.Name;
   const pin = changeablePin(view, caller, name);
-  const result = { hostname: node.description?.hostname || node.id };
+  const result = { hostname: hostnameOf(node) };
   const isSettled = pin?.hostname !== undefined && pin.created === true && pin.missing !== true && pin.perNode !== true;
   if (isSettled && pin.nodeId === node.id) return { kind: 'unchanged', result };
   refuseUsers(view, name, 'adopt', (nodeId) => nodeId !== node.id);
@@ -76,7 +84,7 @@ function refuseUsers(view: StoreView, name: string, verb: string, isLeft: (nodeI
   const users = [...tasks, ...containers].flatMap(({ nodeId, text }) => {
     const node = view.get('node', nodeId);
     if (node === undefined || node.status.state === 'down' || !isLeft(nodeId)) return [];
-    return [`${text} on node ${node.description?.hostname || nodeId}`];
+    return [`${text} on node ${hostnameOf(node)}`];
   });
   if (users.length === 0) return;
   const more = users.length > USERS_NAMED_MAX ? ` and ${users.length - USERS_NAMED_MAX} more` : '';

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import type { ControlMethods, UpdateVolumeRequest, Volume, VolumeSpec } from '@skep/contracts';
-import { deepEqual, isTerminal, validateVolumeSpec } from '@skep/objects';
+import { deepEqual, EMPTY_META, isTerminal, validateVolumeSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_VOLUMES, type Precondition, type StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -78,7 +78,7 @@ export function newVolume(view: StoreView, spec: VolumeSpec, id: string): Volume
   }
   return {
     id,
-    meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 },
+    meta: EMPTY_META,
     spec: withKnownSecrets(view, spec),
     attachments: [],
     creating: false,

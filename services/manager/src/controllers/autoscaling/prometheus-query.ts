@@ -1,3 +1,4 @@
+import { messageOf } from '@skep/base';
 import type { QueryAnswer } from '@skep/orchestration';
 
 /** An answer is one number; even of many series it is not long. */
@@ -87,5 +88,5 @@ function hostOf(url: string): string {
 function causeOf(error: unknown): string {
   const { cause } = error as { readonly cause?: unknown };
   const deepest = cause instanceof Error ? cause : error;
-  return (deepest instanceof Error ? deepest.message : String(deepest)).slice(0, ERROR_LENGTH_MAX);
+  return messageOf(deepest).slice(0, ERROR_LENGTH_MAX);
 }

@@ -1,8 +1,9 @@
 import { type Duplex, PassThrough, type Readable, type Writable } from 'node:stream';
 import { json } from 'node:stream/consumers';
+import { messageOf } from '@skep/base';
 import { DockerError } from '@skep/docker-api';
 import type { NodeEngine } from '../../pool/node-engine.ts';
-import { Interruption, messageOf, OperationFailure } from '../operation-errors.ts';
+import { Interruption, OperationFailure } from '../operation-errors.ts';
 import { createHelper, removeHelper } from './helper-creation.ts';
 import { demultiplex, ErrorLines } from './helper-output.ts';
 import { type HelperSpec, MISSING_PROGRAM, toPreamble } from './helper-spec.ts';

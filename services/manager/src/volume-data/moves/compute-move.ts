@@ -1,5 +1,5 @@
 import type { Node, VolumePin } from '@skep/contracts';
-import { isJob, isOnNodeDisk } from '@skep/objects';
+import { hostnameOf, isJob, isOnNodeDisk } from '@skep/objects';
 import { placeContainer, placeOfPin, volumesBoundTogether } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { followersOf, sourceRefusal, standaloneRefusal, targetRefusal } from './move-refusals.ts';
@@ -30,7 +30,7 @@ export function computeMove(view: StoreView, pin: VolumePin, wanted: Node | unde
     reason: wanted ? 'be the one that was named' : "be another node, and meet the services' constraints",
   });
   if (placement.kind === 'placed') return { kind: 'move', pins, targetNodeId: placement.nodeId };
-  const subject = wanted ? `Node ${wanted.description?.hostname || wanted.id} cannot` : 'No other node can';
+  const subject = wanted ? `Node ${hostnameOf(wanted)} cannot` : 'No other node can';
   const remedy = 'Make room on a node, add one, or update the services.';
   return refuse(`${subject} take the volume "${pin.id}" and its services: ${placement.problem}. ${remedy}`);
 }

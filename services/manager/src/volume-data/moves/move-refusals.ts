@@ -1,5 +1,5 @@
 import type { Node, Service, VolumePin } from '@skep/contracts';
-import { hasDriverSettings, pinningOf, volumeRemedy } from '@skep/objects';
+import { hasDriverSettings, hostnameOf, pinningOf, volumeRemedy } from '@skep/objects';
 import { findUnmetConstraint, hasAnyPlatform, placeOfPin, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { busyRefusal } from '../operations/operation-records.ts';
@@ -47,7 +47,7 @@ export function standaloneRefusal(view: StoreView, volumes: readonly string[]): 
 
 /** Why the volumes' services could not run on a node, whatever else runs there; undefined if they could. */
 export function targetRefusal(view: StoreView, volumes: readonly string[], node: Node): string | undefined {
-  const name = node.description?.hostname || node.id;
+  const name = hostnameOf(node);
   if (isAway(node)) return `Node ${name} is ${node.status.state}. Wait for it, or choose another node.`;
   if (node.spec.availability !== 'active') {
     const remedy = `Run "swarmctl node update --availability active ${name}", or choose another node.`;

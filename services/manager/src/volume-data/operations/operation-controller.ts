@@ -1,9 +1,9 @@
 import { Permits } from '@skep/adapter-system';
-import { mustExist } from '@skep/base';
+import { messageOf, mustExist } from '@skep/base';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import type { Runnable } from '@skep/ports';
 import { DirtyKeys } from '../../reconcile/dirty-keys.ts';
-import { messageOf, OperationFailure } from '../operation-errors.ts';
+import { OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { removeLeftovers } from './leftovers.ts';
 import {

@@ -1,5 +1,6 @@
+import { messageOf } from '@skep/base';
 import type { VolumeOperation } from '@skep/contracts';
-import { isInterruption, messageOf, OperationFailure } from '../operation-errors.ts';
+import { isInterruption, OperationFailure } from '../operation-errors.ts';
 import { nodesOf, removeHelpers } from './leftovers.ts';
 import { Cancellation, type OperationRun, type OperationRunner } from './operation-run.ts';
 
