@@ -7,7 +7,8 @@ import { isMemberRefusal } from '../cluster-operations/ask-to-join.ts';
 import { becomeWorker, type FormerMemberOptions, untilRemoved } from '../cluster-operations/former-member.ts';
 import { describeLossOfManager } from '../cluster-operations/loss-of-manager.ts';
 import type { Joined } from '../raft-node/membership.ts';
-import { ClusterRuntime, type ClusterRuntimeOptions } from './cluster-runtime.ts';
+import { ClusterRuntime } from './cluster-runtime.ts';
+import type { ClusterRuntimeOptions } from './runtime-options.ts';
 
 /** What an operator does about a manager that takes no part. */
 const REJOIN_HINT = 'Run "swarmctl cluster rejoin" on this machine to get the log from the other managers.';

@@ -73,7 +73,7 @@ export class ManagerProcess {
     // A part that fails ends the process: whoever started it starts it again, from its disk.
     membership.failure.catch((error: unknown) => this.ended.reject(error));
     const audited = <Methods>(handlers: RpcHandlers<Methods>): RpcHandlers<Methods> =>
-      withAudit(handlers, options.hostname, () => membership.runtime?.audit);
+      withAudit(handlers, options.hostname, () => membership.runtime?.wiring.audit);
     const localNode = createLocalNodeHandlers({
       ...options,
       localAddresses: systemAddresses,
@@ -93,7 +93,7 @@ export class ManagerProcess {
     );
     const refusal = (): string => membership.refusal;
     for (const service of Object.keys(OPERATOR_METHODS) as (keyof OperatorServices)[]) {
-      const handlers = whenInCluster<unknown>(service, () => membership.runtime?.api[service], refusal);
+      const handlers = whenInCluster<unknown>(service, () => membership.runtime?.wiring.api[service], refusal);
       this.local.addService<unknown>(service, handlers, authoriseWithoutStore(service));
     }
     const recovery = createRecoveryHandlers({
@@ -107,7 +107,7 @@ export class ManagerProcess {
     });
     const backend = new Backend({
       ...options,
-      active: () => membership.runtime,
+      active: () => membership.runtime?.wiring,
       refusal,
       isLocked: () => membership.isLocked,
       localNode,

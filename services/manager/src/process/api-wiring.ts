@@ -1,0 +1,231 @@
+import { RpcServer } from '@skep/adapter-grpc';
+import { createJoinToken, SECRET_BYTES } from '@skep/adapter-x509';
+import type {
+  CaMethods,
+  DispatcherMethods,
+  HealthMethods,
+  ImageCopiesMethods,
+  LogBrokerMethods,
+  OutputCopiesMethods,
+  RaftMembershipMethods,
+  RaftMethods,
+  Service,
+  Task,
+  TaskApiMethods,
+  TaskOutputMethods,
+  TunnelsMethods,
+} from '@skep/contracts';
+import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
+import { AccessGuard } from '../api/access.ts';
+import { toRpcError } from '../api/base/errors.ts';
+import { StoreAccess } from '../api/base/store-access.ts';
+import { createOperatorApi, type OperatorApi } from '../api/operator-api.ts';
+import { AuditLog } from '../audit/audit-log.ts';
+import { withAuditedJoins } from '../audit/audited-joins.ts';
+import { createCaHandlers } from '../ca/ca-handlers.ts';
+import { createRotation } from '../ca/root-rotator.ts';
+import { memberRefusal } from '../cluster-operations/removed-nodes.ts';
+import { createDispatcherHandlers } from '../dispatcher/dispatcher-handlers.ts';
+import type { Dispatcher } from '../dispatcher/dispatcher.ts';
+import { ArchiveHolder } from '../history/archive-holder.ts';
+import { History } from '../history/history.ts';
+import { findRedisProblem } from '../history/redis-follower.ts';
+import type { LogBroker } from '../logs/log-broker.ts';
+import { createLogBrokerHandlers, logSubscriber } from '../logs/log-handlers.ts';
+import { findServiceVolumeDenial } from '../pool/engine-access.ts';
+import { EngineObserver } from '../pool/engine-observer.ts';
+import { EnginePool } from '../pool/engine-pool.ts';
+import { imageFetchHandlers } from '../pool/image-fetch-handlers.ts';
+import { ImageSupply } from '../pool/image-supply.ts';
+import type { GrpcRaftTransport } from '../raft-node/grpc-transport.ts';
+import { membershipHandlers, removeMember } from '../raft-node/membership.ts';
+import type { RaftNode } from '../raft-node/raft-node.ts';
+import { dockerApiDialer, taskApiHandlers } from '../tunnels/api-connections.ts';
+import { authoriseTunnel } from '../tunnels/tunnel-access.ts';
+import { TunnelBroker } from '../tunnels/tunnel-broker.ts';
+import type { UsageMonitor } from '../usage/usage-monitor.ts';
+import { OperationProgress } from '../volume-data/operation-progress.ts';
+import { createHealthHandlers } from './health.ts';
+import { LeaderLink } from './leader-link.ts';
+import type { ClusterRuntimeOptions } from './runtime-options.ts';
+import { TlsPort } from './tls-port.ts';
+import { WhileLeading } from './while-leading.ts';
+
+/** Connects the handlers that a member serves to operators, workers and other managers. Starts nothing. */
+export class ApiWiring {
+  readonly store: RaftNode;
+  /** For the edges that the process serves itself: the local socket. */
+  readonly api: OperatorApi;
+  readonly pool: EnginePool;
+  readonly images: ImageSupply;
+  readonly nodeId: string;
+  readonly guard: AccessGuard;
+  readonly audit: AuditLog;
+  readonly archives = new ArchiveHolder();
+  readonly server: RpcServer;
+  readonly leaderLink: LeaderLink;
+  readonly history: History;
+  readonly volumeProgress = new OperationProgress();
+  readonly ports: Readonly<Record<'dockerApi' | 'dashboard', TlsPort>>;
+  readonly leading = {
+    dispatcher: new WhileLeading<Dispatcher>(),
+    logBroker: new WhileLeading<LogBroker>(),
+    usageMonitor: new WhileLeading<UsageMonitor>(),
+  };
+  private readonly options: ClusterRuntimeOptions;
+
+  constructor(options: ClusterRuntimeOptions, store: RaftNode, transport: GrpcRaftTransport) {
+    this.options = options;
+    this.store = store;
+    this.leaderLink = new LeaderLink(store, options.credentials);
+    const { clock, random, signer, logger } = options;
+    const askNode: Dispatcher['ask'] = async (nodeId, inquiry, deadlineMs, signal) => {
+      const dispatcher = this.leading.dispatcher.current();
+      if (dispatcher === undefined) throw new RpcError('unavailable', 'This manager is not the leader. Try again.');
+      return dispatcher.ask(nodeId, inquiry, deadlineMs, signal);
+    };
+    const logBroker = this.leading.logBroker.current;
+    this.nodeId = options.state.settings.nodeId;
+    this.audit = new AuditLog({
+      ...options,
+      store,
+      selfNodeId: this.nodeId,
+      append: (records, signal) => this.api.Audit.appendAuditRecords({ records }, ownCall(signal)),
+    });
+    const { archives } = this;
+    this.history = new History({ ...options, store, archives, selfNodeId: this.nodeId, observer: options.metrics });
+    this.guard = new AccessGuard({ store, clock, audit: this.audit });
+    // A tunnel is this manager's own; whoever uses it was authorised before.
+    const tunnels = new TunnelBroker({
+      random,
+      requestTunnel: (request, signal) => this.api.Engines.requestTunnel(request, ownCall(signal)),
+      authorise: (target, context) => authoriseTunnel(this, target, context),
+    });
+    this.pool = new EnginePool({
+      selfNodeId: this.nodeId,
+      nodes: () => store.view.list('node'),
+      dial: (target, signal) => tunnels.dial(target, signal),
+    });
+    this.ports = createTlsPorts(options, store);
+    this.api = createOperatorApi({
+      openDashboardPort: () => this.ports.dashboard.open(),
+      replaceSession: (request, signal) => this.api.Dashboard.replaceSession(request, ownCall(signal)),
+      guard: this.guard,
+      audit: this.audit,
+      signer,
+      leaderClient: (service) => this.leaderLink.client(service),
+      subscribeLogs: logSubscriber(logBroker, store, this.history),
+      history: this.history,
+      watchUsage: (...call) => this.watchUsage(...call),
+      dialNode: tunnels.dialNode,
+      dialDockerApi: dockerApiDialer(options.dockerApi),
+      findRedisProblem: (settings, signal) => findRedisProblem(store.view, settings, signal),
+      volumeDenial: (...question) => findServiceVolumeDenial({ view: store.view, pool: this.pool }, ...question),
+      engines: new EngineObserver(this.pool),
+      pool: this.pool,
+      volumeProgress: this.volumeProgress,
+      isNetworkApplied: () => this.leading.dispatcher.current()?.isNetworkApplied ?? true,
+      store,
+      clock,
+      random,
+      selfNodeId: this.nodeId,
+      productVersion: options.productVersion,
+      askNode,
+      createJoinToken: (rootPem) => createJoinToken(rootPem, random.bytes(SECRET_BYTES)),
+      createRotation: (cluster) => createRotation(signer, cluster, clock.wallTimeMs()),
+      raft: {
+        removeMember: (raftId, within) => removeMember(store, raftId, within),
+        giveUpLeadership: () => store.giveUpLeadership(),
+        captureState: () => store.captureState(),
+      },
+    });
+    const ca = createCaHandlers({
+      store,
+      signer,
+      clock,
+      random,
+      leaderClient: () => this.leaderLink.client<CaMethods>('Ca'),
+    });
+    const clientOf = (raftId: string): ReturnType<GrpcRaftTransport['membershipOf']> => transport.membershipOf(raftId);
+    this.server = new RpcServer({ logger, mapError: toRpcError });
+    this.guard.onRightsChanged((isAffected) => this.server.reauthorise(isAffected));
+    this.serve<RaftMethods>('Raft', transport.handlers());
+    this.serve<RaftMembershipMethods>(
+      'RaftMembership',
+      membershipHandlers({
+        node: store,
+        random,
+        clientOf,
+        refusalOf: (nodeId, level) => memberRefusal(store.view, nodeId, level),
+      }),
+    );
+    for (const [service, handlers] of Object.entries(this.api)) this.serve<unknown>(service, handlers);
+    this.serve<TunnelsMethods>('Tunnels', tunnels.handlers);
+    this.serve<TaskApiMethods>('TaskApi', taskApiHandlers(this, options.dockerApi));
+    this.images = this.serveImages();
+    this.serve<CaMethods>('Ca', withAuditedJoins(ca, this.audit));
+    const dispatcher = createDispatcherHandlers(store, this.leading.dispatcher.current);
+    this.serve<DispatcherMethods>('Dispatcher', dispatcher);
+    this.serve<LogBrokerMethods>('LogBroker', createLogBrokerHandlers(logBroker));
+    this.serve<TaskOutputMethods>('TaskOutput', this.history.intake.handlers());
+    this.serve<OutputCopiesMethods>('OutputCopies', this.history.copies.handlers());
+    const health = createHealthHandlers(() => store);
+    this.serve<HealthMethods>('Health', health);
+  }
+
+  private async watchUsage(...[request, context, out]: Parameters<OperatorApi['Usage']['watchUsage']>): Promise<void> {
+    const monitor = this.leading.usageMonitor.current();
+    if (monitor === undefined) throw new RpcError('unavailable', 'The leader is not ready yet. Try again.');
+    await monitor.watch(request, { principal: this.guard.principalOf(context), signal: context.signal, out });
+  }
+
+  private serveImages(): ImageSupply {
+    const { pool } = this;
+    const { clock, logger } = this.options;
+    const images = new ImageSupply({
+      pool,
+      clock,
+      logger,
+      listNames: async (names, signal) => (await this.api.Images.listImageNames({ names }, ownCall(signal))).names,
+    });
+    const access = new StoreAccess(this.store, clock);
+    const taskOf = async (id: string, context: CallContext): Promise<Task | undefined> =>
+      (await access.read(context)).get('task', id);
+    const serviceOf = (id: string): Service | undefined => this.store.view.get('service', id);
+    const tasksOf = (id: string): readonly Task[] => this.store.view.tasksOfService(id);
+    const handlers = imageFetchHandlers({ pool, images, taskOf, serviceOf, tasksOf, clock });
+    this.serve<ImageCopiesMethods>('ImageCopies', handlers);
+    return images;
+  }
+
+  /** The server authorises before it decodes a request, so that a refused caller costs no decoding. */
+  private serve<Methods>(service: string, handlers: RpcHandlers<Methods>): void {
+    this.server.addService<Methods>(service, handlers, this.guard.authorise(service));
+  }
+}
+
+function createTlsPorts(options: ClusterRuntimeOptions, store: RaftNode): Record<'dockerApi' | 'dashboard', TlsPort> {
+  return {
+    dockerApi: new TlsPort({
+      ...options,
+      store,
+      name: 'docker-api',
+      address: options.dockerApiAddress,
+      openedBy: 'user',
+      listen: (address, clusterId, context) => options.dockerApi().listenTls(address, clusterId, context),
+    }),
+    dashboard: new TlsPort({
+      ...options,
+      store,
+      name: 'dashboard',
+      address: options.dashboardAddress,
+      openedBy: 'session',
+      listen: (address, _clusterId, context) => options.dashboard().listenTls(address, context),
+    }),
+  };
+}
+
+/** The context of a call that this manager makes for itself. */
+function ownCall(signal: AbortSignal): CallContext {
+  return { caller: { kind: 'internal' }, signal, remoteAddress: 'local' };
+}
