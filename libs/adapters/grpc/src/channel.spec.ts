@@ -51,17 +51,21 @@ describe('a channel', () => {
 
     states.length = 0;
     const lost = new Promise((resolve) => channel.onStateChange(resolve));
+    const exited = once(child, 'exit');
     child.kill('SIGKILL');
     await expect(responses.next()).rejects.toMatchObject({ code: 'unavailable' });
     await lost;
     vi.useRealTimers();
 
-    const call = channel.client<CaMethods>('Ca').getRootCertificate({}, { deadlineMs: 60_000 });
-    await expect(call).rejects.toMatchObject({
+    const call = (on: RpcChannel) => on.client<CaMethods>('Ca').getRootCertificate({}, { deadlineMs: 60_000 });
+    const unreachable = (reason: string) => ({
       code: 'unavailable',
-      // A reconnect can reach the dying process's listener before the kernel closes it, and is then reset.
-      message: expect.stringMatching(/^Cannot reach 127\.0\.0\.1:\d+: .*ECONN(REFUSED|RESET)/) as unknown,
+      message: expect.stringMatching(`^Cannot reach 127.0.0.1:${port}: ${reason}`) as unknown,
     });
+    // The reconnect can reach the dying process's listener, and then fails at any point of the TLS handshake.
+    await expect(call(channel)).rejects.toMatchObject(unreachable('\\w'));
+    await exited;
+    await expect(call((await openChannel(port)).channel)).rejects.toMatchObject(unreachable('.*ECONNREFUSED'));
 
     await startProcess(identity, port);
     await channel.whenReady({ deadlineMs: 60_000 });
