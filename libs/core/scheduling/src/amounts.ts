@@ -1,6 +1,6 @@
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const;
 
-/** "1.5 GiB": one decimal at most, in the largest unit that leaves a whole. */
+/** Formats as in "1.5 GiB": at most one decimal, in the largest unit in which the amount is at least 1. */
 export function formatBytes(bytes: number): string {
   let amount = bytes;
   let unit = 0;
@@ -11,12 +11,12 @@ export function formatBytes(bytes: number): string {
   return `${trim(amount, 1)} ${UNITS[unit] ?? ''}`;
 }
 
-/** "0.5 cores". */
+/** Formats as in "0.5 cores". */
 export function formatCores(nanoCpus: number): string {
   return `${trim(nanoCpus / 1e9, 3)} cores`;
 }
 
-/** Rounded down, so that what is told to be free is free. */
+/** Rounds down, so that a message never reports more free resources than there are. */
 function trim(amount: number, decimals: number): string {
   const factor = 10 ** decimals;
   return String(Math.floor(amount * factor) / factor);

@@ -11,23 +11,21 @@ import { PlacementIndex } from './placement-index.ts';
 import { preferencesOf } from './preferences.ts';
 import { aScenario, NOW, World, worldOf } from '../testing/rebalance-world.ts';
 
-/** The first move of a run that takes each task in turn off its node and asks all nodes where it would go. */
+/** A brute-force reference: removes each task from its node in turn, ranks all nodes, and returns the first move. */
 function firstMove({ store }: World): string | undefined {
   const index = PlacementIndex.fromView(store);
   for (const { id } of store.list('service').toSorted((a, b) => compareText(a.id, b.id))) {
     for (const task of store.tasksOfService(id).toSorted((a, b) => b.slot - a.slot)) {
       const own = index.candidate(task.nodeId);
       if (own?.node.spec.availability !== 'active') continue;
-      const wishes = preferencesOf(task, store);
-      const spread = new SpreadCounts(index, id, wishes.spread);
+      const preferences = preferencesOf(task, store);
+      const spread = new SpreadCounts(index, id, preferences.spread);
       index.place(own, task, -1);
       const filters = filtersFor(task, filterContextOf(index, task, store));
-      const other = new PlacementGroup(index, task, { wishes, filters, now: NOW }).take(() => undefined);
-      const rank = rankerFor(index, task, { wishes, now: NOW });
+      const other = new PlacementGroup(index, task, { preferences, filters, now: NOW }).take(() => undefined);
+      const rank = rankerFor(index, task, { preferences, now: NOW });
       const isBetter =
-        other !== undefined &&
-        other !== own &&
-        improvementOf(own, other, { preferences: wishes, rank, spread }) !== undefined;
+        other !== undefined && other !== own && improvementOf(own, other, { preferences, rank, spread }) !== undefined;
       index.place(own, task, 1);
       if (isBetter) return `${task.id} → ${other.node.id}`;
     }
@@ -36,7 +34,7 @@ function firstMove({ store }: World): string | undefined {
 }
 
 describe('rebalancing', () => {
-  it('ranks nodes once for all tasks that are well where they are, however many there are', () => {
+  it('ranks the nodes once, not once per task, when no task needs to move', () => {
     const names = Array.from({ length: 200 }, (_, at) => `n${at}x`);
     const world = new World({
       cluster: { spec: { rebalance: { mode: 'continuous' } } },
@@ -46,16 +44,16 @@ describe('rebalancing', () => {
     });
     const index = PlacementIndex.fromView(world.store);
     const candidate = index.candidate.bind(index);
-    let looks = 0;
+    let lookups = 0;
     index.candidate = (nodeId) => {
-      looks += 1;
+      lookups += 1;
       return candidate(nodeId);
     };
     expect(computeRebalance(world.store, NOW, index).changes).toEqual([]);
-    expect(looks).toBeLessThan(10 * names.length);
+    expect(lookups).toBeLessThan(10 * names.length);
   });
 
-  it('moves what is found when all nodes are asked anew for each task', { timeout: 60_000 }, () => {
+  it('chooses the same first move as a brute-force search', { timeout: 60_000 }, () => {
     const anAffinity = fc.record({
       weight: fc.constantFrom(-10, 10),
       node: fc.constant(''),

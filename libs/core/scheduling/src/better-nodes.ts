@@ -23,48 +23,49 @@ export interface BetterNode {
 export class BetterNodeFinder {
   private readonly index: PlacementIndex;
   private readonly now: number;
-  /** Any one of them. */
+  /** A representative of the tasks, which all have the same spec. */
   private readonly task: Task;
   private readonly filters: Filters;
   private readonly measures: Measures;
   private readonly group: PlacementGroup;
-  /** For each label whose values are neighbourhoods in which the service likes or dislikes its own kind. */
-  private readonly ownKind: readonly SpreadCounts[];
+  /** The service's task counts per topology domain, for each affinity or anti-affinity that it has to itself. */
+  private readonly selfAffinityCounts: readonly SpreadCounts[];
 
-  /** `also` are filters that a new place must pass beside those of the task. */
+  /** `extraFilters` are filters that a target node must pass in addition to the task's own. */
   constructor(
     task: Task,
     given: {
       readonly view: StoreView;
       readonly index: PlacementIndex;
       readonly now: number;
-      readonly also: readonly Filter[];
+      readonly extraFilters: readonly Filter[];
     },
   ) {
-    const { view, index, now, also } = given;
+    const { view, index, now, extraFilters } = given;
     const { ofNode, ofRoom } = filtersFor(task, filterContextOf(index, task, view));
-    const wishes = preferencesOf(task, view);
+    const preferences = preferencesOf(task, view);
     this.index = index;
     this.now = now;
     this.task = task;
-    this.filters = { ofNode, ofRoom: [...also, ...ofRoom] };
+    this.filters = { ofNode, ofRoom: [...extraFilters, ...ofRoom] };
     this.measures = {
-      preferences: wishes,
-      rank: rankerFor(index, task, { wishes, now }),
-      spread: new SpreadCounts(index, task.serviceId, wishes.spread),
+      preferences,
+      rank: rankerFor(index, task, { preferences, now }),
+      spread: new SpreadCounts(index, task.serviceId, preferences.spread),
     };
-    this.group = new PlacementGroup(index, task, { wishes, filters: this.filters, now });
-    this.ownKind = wishes.toServices.flatMap(({ serviceId, domain }) => {
+    this.group = new PlacementGroup(index, task, { preferences, filters: this.filters, now });
+    this.selfAffinityCounts = preferences.toServices.flatMap(({ serviceId, domain }) => {
       return serviceId !== task.serviceId || domain === undefined ? [] : new SpreadCounts(index, serviceId, [domain]);
     });
   }
 
-  /** For a task on its node; undefined when it is well where it is. */
+  /** Finds a better node for a task that runs on `own`. Undefined if there is none. */
   find(task: Task, own: Candidate): BetterNode | undefined {
     const alternative = this.group.alternativeTo(own);
     if (alternative === undefined) return undefined;
-    // The last of its kind in a neighbourhood takes that away from the other nodes there, which may become better.
-    const changesOthers = this.ownKind.some((counts) => counts.beside(own) === 1);
+    // Removing the service's last task from a domain changes the affinity of that domain's other nodes. They may then
+    // rank higher, so the cached ranking cannot rule out a move.
+    const changesOthers = this.selfAffinityCounts.some((counts) => counts.beside(own) === 1);
     this.index.place(own, task, -1);
     const mayGain = changesOthers || improvementOf(own, alternative, this.measures) !== undefined;
     const found = mayGain ? this.search(own) : undefined;
@@ -72,13 +73,13 @@ export class BetterNodeFinder {
     return found;
   }
 
-  /** For a task that is thought away from its node. */
+  /** Ranks all nodes again. The caller must have removed the task from the index. */
   private search(own: Candidate): BetterNode | undefined {
     const { index, now, task, filters } = this;
-    const { preferences: wishes } = this.measures;
-    const other = new PlacementGroup(index, task, { wishes, filters, now }).take(() => undefined);
+    const { preferences } = this.measures;
+    const other = new PlacementGroup(index, task, { preferences, filters, now }).take(() => undefined);
     if (other === undefined || other.node.id === own.node.id) return undefined;
-    const reason = improvementOf(own, other, { ...this.measures, rank: rankerFor(index, task, { wishes, now }) });
+    const reason = improvementOf(own, other, { ...this.measures, rank: rankerFor(index, task, { preferences, now }) });
     return reason === undefined ? undefined : { candidate: other, reason };
   }
 }

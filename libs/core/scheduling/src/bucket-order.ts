@@ -1,10 +1,10 @@
 /**
- * Members 0 to n-1, ordered by a small whole number each, then by their own number. A member changes its key at the
- * cost of a bit, and the order is walked from any point on: what a heap, of which only the top can be seen, can't do.
+ * Orders the members 0 to n-1 by a small non-negative integer key, then by member number. Changing a key takes constant
+ * time. Unlike a heap, the order can be iterated from any position.
  */
 export class BucketOrder {
   private readonly keys: Int32Array;
-  /** By key; a bit for each member that has it. */
+  /** Indexed by key. Each bucket is a bitset of the members with that key. */
   private readonly buckets: (Bucket | undefined)[] = [];
   private readonly wordCount: number;
 
@@ -26,8 +26,8 @@ export class BucketOrder {
   }
 
   /**
-   * The first member at or after the cursor that is accepted, and leaves the cursor on it; -1 when there is none. Each
-   * member is asked for once, as long as no key changes.
+   * Advances the cursor to the first accepted member at or after it, and returns that member, or -1 if there is none. A
+   * rejected member is not tested again, as long as no key changes.
    */
   next(cursor: BucketCursor, accepts: (member: number) => boolean): number {
     for (; cursor.key < this.buckets.length; cursor.key += 1, cursor.member = 0) {
@@ -65,7 +65,7 @@ interface Bucket {
   count: number;
 }
 
-/** A place in a BucketOrder. Starts at key 0, member 0. */
+/** A position in a BucketOrder. Starts at key 0, member 0. */
 export interface BucketCursor {
   key: number;
   member: number;

@@ -1,9 +1,9 @@
-/** Items with the best on top. An item's rank may only change while it is on top, and `settleTop` must follow. */
+/** A binary heap with the best item on top. After changing a rank, call `settleTop` or `settleAll`. */
 export class CandidateHeap<T> {
   private readonly items: T[];
   private readonly compare: (a: T, b: T) => number;
 
-  /** Made in linear time. */
+  /** Builds the heap in linear time. */
   constructor(items: readonly T[], compare: (a: T, b: T) => number) {
     this.items = [...items];
     this.compare = compare;
@@ -32,7 +32,7 @@ export class CandidateHeap<T> {
     this.sink(0);
   }
 
-  /** Restores the order after the top one's rank has changed. */
+  /** Restores the heap order after the top item's rank has changed. */
   settleTop(): void {
     this.sink(0);
   }

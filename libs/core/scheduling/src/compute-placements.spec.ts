@@ -48,7 +48,7 @@ function summarise({ changes }: Placements): string[] {
   );
 }
 
-/** Ids of the nodes that every filter lets pass, by what the store holds now. */
+/** The IDs of the nodes that pass every filter in the store's current state. */
 function suitableNodes(store: Store, task: Task): string[] {
   const index = PlacementIndex.fromView(store);
   const { ofNode, ofRoom } = filtersFor(task, filterContextOf(index, task, store));
@@ -97,7 +97,7 @@ function check(cases: readonly Case[]): void {
   });
 }
 
-describe('a task that waits', () => {
+describe('a pending task', () => {
   check([
     {
       name: 'goes to a node that is ready and active, and to no other',
@@ -118,31 +118,31 @@ describe('a task that waits', () => {
       ],
     },
     {
-      name: 'is left alone when it is not wanted any more',
+      name: 'is ignored once it is to be shut down',
       nodes: { n1: {} },
       tasks: { t: { desiredState: 'shutdown' } },
       want: [],
     },
     {
-      name: 'is left alone until it addresses allocated',
+      name: 'is left alone until its addresses are allocated',
       nodes: { n1: {} },
       tasks: { t: { status: { state: 'new' } } },
       want: [],
     },
     {
-      name: 'is placed while it is only to be prepared',
+      name: 'is placed when its desired state is ready',
       nodes: { n1: {} },
       tasks: { t: { desiredState: 'ready' } },
       want: ['t → n1'],
     },
     {
-      name: 'learns that there are no nodes',
+      name: 'gets an explanation when the cluster has no nodes',
       nodes: {},
       tasks: { t: {} },
       want: ['t: no suitable node (the cluster has no nodes)'],
     },
     {
-      name: 'learns why, the commonest reason first',
+      name: 'gets an explanation with the most common reason first',
       nodes: {
         n1: { status: { state: 'down' } },
         n2: { spec: { availability: 'drain' } },
@@ -152,7 +152,7 @@ describe('a task that waits', () => {
       want: ['t: no suitable node (2 nodes not available for new tasks; insufficient memory on 1 node)'],
     },
     {
-      name: 'is not told again what it knows',
+      name: 'is not updated when its explanation is unchanged',
       nodes: {},
       tasks: { t: { status: { error: 'no suitable node (the cluster has no nodes)' } } },
       want: [],
@@ -182,7 +182,7 @@ describe('filters', () => {
       want: refused('insufficient CPU on 1 node'),
     },
     {
-      name: 'hold a node to every constraint',
+      name: 'require a node to meet every constraint',
       nodes: { n1: zone('a'), n2: { ...zone('b'), role: 'manager' }, n3: zone('b') },
       tasks: { t: place({ constraints: ['node.labels.zone == b', 'node.role != manager'] }) },
       want: ['t → n3'],
@@ -212,7 +212,7 @@ describe('filters', () => {
       want: ['t → n1', 'u: no suitable node (max replicas per node limit exceeded on 1 node)'],
     },
     {
-      name: 'hold for a task that has its node from the start',
+      name: 'also apply to a task with a preassigned node',
       nodes: { n1: { spec: { availability: 'pause' } }, n2: {} },
       tasks: { t: { nodeId: anId('n1') }, u: { nodeId: anId('n2') }, v: { nodeId: anId('n9') } },
       want: [
@@ -239,7 +239,7 @@ describe('ranking', () => {
       want: ['t → n1', 'u → n3', 'v → n1', 'w → n2', 'x → n3'],
     },
     {
-      name: 'looks at all tasks when copies are equal',
+      name: 'breaks ties by the total number of tasks',
       nodes: { n1: {}, n2: {} },
       tasks: { a: { on: 'n1', serviceId: anId('other') }, t: {} },
       want: ['t → n2'],
@@ -251,13 +251,13 @@ describe('ranking', () => {
       want: ['t → n1'],
     },
     {
-      name: 'shuns a node on which the service has failed five times of late',
+      name: 'avoids a node on which the service recently failed five times',
       nodes: { n1: {}, n2: {} },
       tasks: { ...failures(5, NOW - 1_000), b: { on: 'n2' }, t: {} },
       want: ['t → n2'],
     },
     {
-      name: 'forgives fewer failures, and older ones',
+      name: 'ignores failures older than five minutes',
       nodes: { n1: {}, n2: {} },
       tasks: { ...failures(5, NOW - 301_000), b: { on: 'n2' }, t: {} },
       want: ['t → n1'],
@@ -271,7 +271,7 @@ describe('ranking', () => {
       want: ['t → n1', 'u → n2', 'v → n1', 'w → n3'],
     },
     {
-      name: 'goes on in other branches when one is full',
+      name: 'uses other label values when the nodes of one are full',
       nodes: { n1: zone('a'), n2: zone('b') },
       tasks: Object.fromEntries(
         ['t', 'u', 'v'].map((name, slot) => [
@@ -291,8 +291,8 @@ describe('ranking', () => {
   ]);
 });
 
-describe('the plan', () => {
-  it('rests on the task and on the node, and leaves no error behind', () => {
+describe('the computed changes', () => {
+  it("have preconditions on the task and the node, and clear the task's error", () => {
     const store = storeOf({ n1: {} }, { t: { status: { error: 'no suitable node (the cluster has no nodes)' } } });
     const { changes } = computePlacements(store, NOW);
     expect(changes).toMatchObject([
@@ -306,7 +306,7 @@ describe('the plan', () => {
     ]);
   });
 
-  it('stops at its limit, and tasks without a node do not crowd out the others', () => {
+  it('are limited per run, and unschedulable tasks do not starve the others', () => {
     const stuck = Object.fromEntries(
       Array.from({ length: 5 }, (_, n) => [`a${n}x`, { serviceId: anId('big'), ...reserve(99 * GIB) }]),
     );
@@ -323,7 +323,7 @@ describe('the plan', () => {
     }
   });
 
-  it('never places a task where a filter refuses, and never leaves one waiting that a node would take', () => {
+  it('never violate a filter, and never leave a task pending that fits on a node', () => {
     const aNodeShape = fc.record({
       memory: fc.integer({ min: 1, max: 6 }),
       state: fc.constantFrom('ready' as const, 'ready' as const, 'ready' as const, 'down' as const),
@@ -373,7 +373,7 @@ describe('the plan', () => {
         const store = storeOf(nodes, tasks);
         const { changes, explanations } = computePlacements(store, NOW);
         expect(computePlacements(store, NOW).changes).toEqual(changes);
-        // Replayed one by one against filters that know only what was placed before.
+        // Apply the changes one by one, and check each against filters that see only the earlier placements.
         let index = 1_000;
         for (const change of changes) {
           const [action] = change.actions;

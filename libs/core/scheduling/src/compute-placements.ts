@@ -25,32 +25,32 @@ import { notedFailures } from './ranking.ts';
 
 export interface PlacementOptions {
   /**
-   * At most this many changes in one plan. What is left waits for the next run, which the plan's own changes bring
-   * about. Changes are bounded rather than tasks looked at: those without a node must not crowd out the others.
+   * The maximum number of changes in one run. The remaining tasks wait for the next run, which these changes trigger.
+   * The limit counts changes rather than examined tasks, so that unschedulable tasks cannot starve the others.
    */
   readonly changesMax: number;
 }
 
-/** Some fifty milliseconds of work, in which no node's heartbeat is answered. */
+/** A full run takes about 50 ms, during which the leader answers no heartbeats. */
 export const DEFAULT_PLACEMENT_OPTIONS: PlacementOptions = { changesMax: 4_000 };
 
 export interface Placements {
-  /** One for each task that got a node, has to make room, or got a new explanation. */
+  /** One change for each task that is assigned, preempts other tasks, or has a new explanation. */
   readonly changes: readonly Change[];
-  /** Why a task has no node, by its id; also when that is not new. */
+  /** Why each unscheduled task has no node, by task ID. Includes explanations that have not changed. */
   readonly explanations: ReadonlyMap<string, PlacementExplanation>;
 }
 
 /**
- * Gives a node to each task that waits for one, and an explanation to each for which there is none. A task that fits
- * nowhere may tell tasks of a lower priority to stop; it gets its node in a later run, when they have.
+ * Assigns each pending task to a node, or explains why no node fits. A task that fits nowhere may preempt tasks of
+ * lower priority. It is assigned in a later run, after they have stopped.
  *
- * Contract: reservations on a node can't be said in version preconditions, so there is one scheduler (on the leader),
- * and it computes again only once the outcome of every change of its last plan is known. To be asked when a task
- * becomes pending, when one ends or is removed, and when a node changes. `index` is kept up by its caller; without one
- * it is made from the view, at the cost of a scan of all tasks.
+ * Contract: version preconditions cannot protect a node's reservations, so there is only one scheduler (on the leader),
+ * and it must know the outcome of every change before it runs again. Call this when a task becomes pending, ends or is
+ * removed, and when a node changes. The caller keeps `index` up to date. Without one, an index is built from the view,
+ * which scans all tasks.
  *
- * It never creates tasks, and leaves what runs where it is (see computeRebalance).
+ * It never creates tasks or moves running ones (see computeRebalance).
  */
 export function computePlacements(
   view: StoreView,
@@ -76,9 +76,9 @@ class SchedulingRun {
   private readonly now: number;
   private readonly changesMax: number;
   private readonly preemption: Preemption;
-  /** What was entered into the index and is to be taken back at the end. */
+  /** The tentative placements that this run added to the index. `finish` removes them. */
   private readonly entered: { readonly candidate: Candidate; readonly task: Task }[] = [];
-  /** Explanations of tasks that ask for no more than room: many services wait for the same reason. */
+  /** Cached explanations by `demandsKey`, because many services are often pending for the same reason. */
   private readonly refusals = new Map<string, PlacementExplanation>();
   /** Volumes whose node this run has chosen. Their other tasks wait for the next run, which sees the outcome. */
   private readonly pinned = new Set<string>();
@@ -91,7 +91,7 @@ class SchedulingRun {
     this.preemption = new Preemption(given.view, given.index);
   }
 
-  /** Takes back what the store's events will tell of. */
+  /** Removes the tentative placements from the index. Store events add them again once they are committed. */
   finish(): void {
     for (const { candidate, task } of this.entered) this.index.place(candidate, task, -1);
   }
@@ -100,7 +100,7 @@ class SchedulingRun {
     return this.changes.length >= this.changesMax;
   }
 
-  /** Tasks of a group differ in nothing that matters here. */
+  /** Places tasks that have identical scheduling requirements. */
   placeGroup(tasks: readonly Task[]): void {
     const [first] = tasks;
     if (first === undefined || this.isFull) return;
@@ -114,7 +114,7 @@ class SchedulingRun {
     else this.placeAnywhere(this.returnToCopies(tasks, first, filters), first, filters);
   }
 
-  /** For a task whose volumes may limit it to some nodes. */
+  /** Places a task whose local volumes may restrict it to certain nodes. */
   private placeWithData(task: Task): void {
     if (this.isFull) return;
     const context = filterContextOf(this.index, task, this.view);
@@ -133,7 +133,7 @@ class SchedulingRun {
     this.placeAnywhere(needs.isFree ? this.returnToCopies([task], task, filters) : [task], task, filters);
   }
 
-  /** False if none of the preferred nodes takes the task. */
+  /** Returns false if the task fits on none of the preferred nodes. */
   private placePreferred(task: Task, { ofNode, ofRoom }: Filters, prefers: (node: Node) => boolean): boolean {
     const preferred: Filter = {
       code: 'local-volume',
@@ -142,8 +142,8 @@ class SchedulingRun {
       detail: () => '',
     };
     const filters = { ofNode, ofRoom: [preferred, ...ofRoom] };
-    const wishes = preferencesOf(task, this.view);
-    const group = new PlacementGroup(this.index, task, { wishes, filters, now: this.now });
+    const preferences = preferencesOf(task, this.view);
+    const group = new PlacementGroup(this.index, task, { preferences, filters, now: this.now });
     return group.take((candidate) => this.place(task, candidate)) !== undefined;
   }
 
@@ -173,31 +173,31 @@ class SchedulingRun {
     if (passesAll(filters.ofNode, candidate) && passesAll(filters.ofRoom, candidate)) this.place(task, candidate);
     else {
       const refusal = this.refusalOn(task, filters, [candidate]);
-      if (mayDisplace(task)) this.makeRoom(task, filters, [candidate], refusal);
+      if (mayPreempt(task)) this.makeRoom(task, filters, [candidate], refusal);
       else this.explain(task, refusal);
     }
   }
 
   private placeAnywhere(tasks: readonly Task[], first: Task, filters: Filters): void {
-    const wishes = preferencesOf(first, this.view);
-    const group = new PlacementGroup(this.index, first, { wishes, filters, now: this.now });
+    const preferences = preferencesOf(first, this.view);
+    const group = new PlacementGroup(this.index, first, { preferences, filters, now: this.now });
     let refusal: PlacementExplanation | undefined;
     let canMakeRoom = true;
     for (const task of tasks) {
       if (this.isFull) return;
       const place = (candidate: Candidate): void => this.place(task, candidate);
-      // What refuses one refuses all that follow, so the nodes are asked once.
+      // The tasks are identical, so once one fits nowhere, the search is skipped for the rest.
       const taken = refusal === undefined ? group.take(place, this.nodeWithImage(task)) : undefined;
       if (taken !== undefined) continue;
       refusal ??= this.refusal(first, filters);
-      // Nor does one that follows find anybody to displace where one did not.
-      if (canMakeRoom && mayDisplace(task)) {
+      // Likewise, once preemption fails for one task, it is not tried for the rest.
+      if (canMakeRoom && mayPreempt(task)) {
         canMakeRoom = this.makeRoom(task, filters, this.index.candidates(), refusal);
       } else this.explain(task, refusal);
     }
   }
 
-  /** The node of the task that an update replaces with this one, if the update had it pull the new image. */
+  /** The node of the task that this one replaces in an update, if the update pre-pulled the new image there. */
   private nodeWithImage({ serviceId, specVersion, replacesTaskId }: Task): Candidate | undefined {
     if (replacesTaskId === '') return undefined;
     const replaced = this.view.get('task', replacesTaskId);
@@ -207,15 +207,18 @@ class SchedulingRun {
   }
 
   private refusal(task: Task, filters: Filters): PlacementExplanation {
-    const ownRoom = filters.ofRoom.some(({ code }) => OWN_MATTERS.has(code));
-    const key = ownRoom ? undefined : demandsKey(task);
+    const isUncacheable = filters.ofRoom.some(({ code }) => UNCACHEABLE_CODES.has(code));
+    const key = isUncacheable ? undefined : demandsKey(task);
     const known = key === undefined ? undefined : this.refusals.get(key);
     const explanation = known ?? this.refusalOn(task, filters, this.index.candidates());
     if (key !== undefined) this.refusals.set(key, explanation);
     return explanation;
   }
 
-  /** A task that waits for a volume says so, instead of counting the nodes that lack it. */
+  /**
+   * Explains why the task fits on none of the candidates. If it waits for a volume, the explanation names the volume
+   * instead of counting the nodes that lack it.
+   */
   private refusalOn(task: Task, filters: Filters, candidates: readonly Candidate[]): PlacementExplanation {
     const needs = VolumeNeeds.for(task, this.view);
     const others = allOf(filters).filter(({ code }) => code !== 'local-volume');
@@ -231,7 +234,7 @@ class SchedulingRun {
     return { summary: text, nodeCount, reasons: [{ code: 'local-volume', nodeCount, text, nodeIds }] };
   }
 
-  /** False when there is none to make. */
+  /** Tries to make room for the task by preemption. Returns false if that is not possible. */
   private makeRoom(
     task: Task,
     filters: Filters,
@@ -243,9 +246,9 @@ class SchedulingRun {
       this.explain(task, refusal);
       return false;
     }
-    // Held for the task for the rest of the run, lest one of lower priority takes it.
+    // Reserve the resources for the rest of the run, so that a task of lower priority cannot take them.
     this.enter(found.candidate, task);
-    const summary = describeDisplacement(found);
+    const summary = describePreemption(found);
     this.explain(task, { ...refusal, summary }, found);
     return true;
   }
@@ -279,7 +282,7 @@ class SchedulingRun {
       preconditions: [
         precondition('task', task),
         precondition('node', node),
-        // Whoever drains or removes a volume is sure to see who has it.
+        // These preconditions ensure that a concurrent drain or removal of a volume cannot miss this task.
         ...volumes
           .flatMap(({ volumeId }) => this.view.get('volume', volumeId) ?? [])
           .map((one) => precondition('volume', one)),
@@ -298,16 +301,19 @@ class SchedulingRun {
     return change;
   }
 
-  /** The filters have made sure that there are some for each mount. */
+  /** The filters have already checked that every mount can get a volume on this node. */
   private chooseVolumes(task: Task, node: Node): readonly TaskVolume[] {
     const choice = VolumeChooser.for(task, this.view, this.index.volumeUses)?.on(node);
     return choice?.kind === 'chosen' ? choice.volumes : [];
   }
 
-  /** Also tells the victims to stop, in the same change: it stands or falls with the task they are to make room for. */
-  private explain(task: Task, explanation: PlacementExplanation, displacement?: PreemptionChoice): void {
+  /**
+   * Records why a task is pending. Any preemption victims are stopped in the same change, so they are not stopped if
+   * the pending task has changed in the meantime.
+   */
+  private explain(task: Task, explanation: PlacementExplanation, preemption?: PreemptionChoice): void {
     this.explanations.set(task.id, explanation);
-    const victims = displacement?.victims ?? [];
+    const victims = preemption?.victims ?? [];
     if (victims.length === 0 && task.status.error === explanation.summary) return;
     const status = { ...task.status, error: explanation.summary, explanation };
     const stopReason = `preempted by a task of service "${task.serviceName}", which has priority ${priorityOf(task)}`;
@@ -328,14 +334,14 @@ class SchedulingRun {
 }
 
 /**
- * Not for one that only seeks a better place, nor for one that is not to start yet: what runs would make room for what
- * waits for another service, or for its next try after a row of crashes.
+ * Whether a task may preempt others. A task that is only being rebalanced may not. Nor may one that is blocked by a
+ * dependency or by restart backoff, because running tasks would stop for a task that cannot start yet.
  */
-function mayDisplace({ relocation, holdReason }: Task): boolean {
+function mayPreempt({ relocation, holdReason }: Task): boolean {
   return relocation === undefined && holdReason === undefined;
 }
 
-function describeDisplacement({ candidate, victims, stoppingCount }: PreemptionChoice): string {
+function describePreemption({ candidate, victims, stoppingCount }: PreemptionChoice): string {
   const name = candidate.node.description?.hostname ?? candidate.node.id;
   const count = victims.length + stoppingCount;
   return (
@@ -352,8 +358,8 @@ function allOf({ ofNode, ofRoom }: Filters) {
   return [...ofNode, ...ofRoom];
 }
 
-/** Filters of these are made from more than `demandsKey` says. */
-const OWN_MATTERS: ReadonlySet<RefusalCode> = new Set([
+/** Filters whose result depends on more than `demandsKey`, so their explanations cannot be cached. */
+const UNCACHEABLE_CODES: ReadonlySet<RefusalCode> = new Set([
   'host-port',
   'max-replicas',
   'network',
@@ -361,7 +367,7 @@ const OWN_MATTERS: ReadonlySet<RefusalCode> = new Set([
   'local-volume',
 ]);
 
-/** All that the other filters look at. */
+/** A cache key that covers the inputs of every filter not in `UNCACHEABLE_CODES`. */
 function demandsKey(task: Task): string {
   return `${nodeDemandsKey(task)} ${JSON.stringify(task.spec.resources?.reservations)}`;
 }

@@ -13,16 +13,16 @@ const full = { web: { on: ['a', 'a', 'a', 'b'] } };
 const idle = { a: {}, b: {}, c: {} };
 const stopFirst = { update: { delayMs: 0, maxFailureRatio: 0 } } as const;
 
-describe('tasks that would be better off elsewhere', () => {
+describe('tasks that have a better node', () => {
   it.each<{ name: string; given: Given; want: readonly string[] }>([
-    { name: 'stay when nobody wants them moved', given: { nodes: idle, services: full }, want: [] },
+    { name: 'stay when rebalancing is off', given: { nodes: idle, services: full }, want: [] },
     {
       name: 'move to the node with the fewest of their service',
       given: { cluster: continuous, nodes: idle, services: full },
       want: ['web3: a → c (0 other tasks of its service there rather than 2)'],
     },
     {
-      name: 'go only where their service wants them now, whatever they were made from',
+      name: 'follow the current constraints of their service, not those of their own spec',
       given: {
         cluster: continuous,
         nodes: { ...idle, c: { spec: { labels: { disk: 'ssd' } } } },
@@ -38,17 +38,17 @@ describe('tasks that would be better off elsewhere', () => {
       want: ['web3: a → b (1 other tasks of its service there rather than 2)'],
     },
     {
-      name: 'stay where a move would only change two nodes over',
+      name: 'move to an empty node, but not to one with only one task fewer',
       given: { cluster: continuous, nodes: idle, services: { web: { on: ['a', 'a', 'b'] } } },
       want: ['web2: a → c (0 other tasks of its service there rather than 1)'],
     },
     {
-      name: 'stay when all is even',
+      name: 'stay when task counts differ by at most one',
       given: { cluster: continuous, nodes: { a: {}, b: {} }, services: { web: { on: ['a', 'a', 'b'] } } },
       want: [],
     },
     {
-      name: 'move off a node that has more to do, when their own service is even',
+      name: 'move off a node with more tasks in total, when their own service is balanced',
       given: {
         cluster: continuous,
         nodes: { a: {}, b: {} },
@@ -57,7 +57,7 @@ describe('tasks that would be better off elsewhere', () => {
       want: ['x1: a → b (0 other tasks there rather than 2)'],
     },
     {
-      name: 'level the labels that they are spread over, before nodes',
+      name: 'are balanced over spread labels before nodes',
       given: {
         cluster: continuous,
         nodes: {
@@ -75,7 +75,7 @@ describe('tasks that would be better off elsewhere', () => {
       want: ['web2: b → c (0 other tasks of its service at "y" rather than 1)'],
     },
     {
-      name: 'move towards what they like',
+      name: 'move to a node with a higher affinity',
       given: {
         cluster: continuous,
         nodes: { a: {}, b: { spec: { labels: { disk: 'ssd' } } } },
@@ -93,7 +93,7 @@ describe('tasks that would be better off elsewhere', () => {
       want: ['db1: a → b (affinity 50 rather than 0)'],
     },
     {
-      name: 'move to fuller nodes where they are to be packed',
+      name: 'move to fuller nodes under binpack',
       given: {
         cluster: { spec: { rebalance: { mode: 'continuous' }, placementStrategy: 'binpack' } },
         nodes: { a: { description: big() }, b: { description: big() } },
@@ -111,7 +111,7 @@ describe('tasks that would be better off elsewhere', () => {
       want: [],
     },
     {
-      name: 'stay when their service says so, and move when only their service says so',
+      name: 'follow the rebalance mode of their service over that of the cluster',
       given: {
         nodes: idle,
         services: {
@@ -125,7 +125,7 @@ describe('tasks that would be better off elsewhere', () => {
       ],
     },
     {
-      name: 'stay while their service misses one',
+      name: 'stay while a task of their service is not running',
       given: { cluster: continuous, nodes: idle, services: full, tasks: { web4: { status: { state: 'starting' } } } },
       want: [],
     },
@@ -139,7 +139,7 @@ describe('tasks that would be better off elsewhere', () => {
       want: [],
     },
     {
-      name: 'stay where none may be missing, and go where the new one starts first',
+      name: 'stay with maxUnavailable 0, unless the update order is start-first',
       given: {
         cluster: continuous,
         nodes: idle,
@@ -157,7 +157,7 @@ describe('tasks that would be better off elsewhere', () => {
       ],
     },
     {
-      name: 'stay for a while when they were moved',
+      name: 'stay for the stability window after a move',
       given: {
         cluster: continuous,
         nodes: idle,
@@ -179,7 +179,7 @@ describe('tasks that would be better off elsewhere', () => {
       want: [],
     },
     {
-      name: 'go to nothing but nodes that have come lately, in the mode on-join',
+      name: 'move only to recently joined nodes in the mode on-join',
       given: {
         cluster: { spec: { rebalance: { mode: 'on-join' } } },
         nodes: { a: {}, b: { usableSinceAtMs: NOW - JOIN_WINDOW_MS }, c: { usableSinceAtMs: NOW - 1 } },
@@ -191,7 +191,7 @@ describe('tasks that would be better off elsewhere', () => {
     expect(new World(given).moves()).toEqual(want);
   });
 
-  it('are moved no more at a time than the cluster allows, those under way counted in', () => {
+  it('move at most maxMoves at a time, including the moves in progress', () => {
     const relocation = { nodeId: anId('b'), atMs: NOW - 1, reason: '' };
     const services = { app: { on: ['a', 'a'] }, web: { on: ['a', 'a', 'a'] } };
     const cluster = { spec: { rebalance: { mode: 'continuous', maxMoves: 2 } } } as const;
@@ -201,7 +201,7 @@ describe('tasks that would be better off elsewhere', () => {
 });
 
 describe('a request to rebalance', () => {
-  it('moves what no mode would, and is done when nothing is better off elsewhere', () => {
+  it('moves tasks although rebalancing is off, and is cleared when no task has a better node', () => {
     const world = new World({ cluster: { rebalanceRequestedAtMs: NOW }, nodes: idle, services: full });
     const [move] = world.marked();
     expect(short(move?.id ?? '')).toBe('web3');
@@ -217,13 +217,15 @@ describe('a request to rebalance', () => {
 });
 
 describe('rebalancing', () => {
-  it('comes to rest, moves nothing twice, and nothing to where a filter refuses it', { timeout: 60_000 }, () => {
+  it('converges, respects maxMoves, and never moves a task to a node that a filter rejects', {
+    timeout: 60_000,
+  }, () => {
     fc.assert(
       fc.property(aScenario, (situation) => {
         const world = worldOf(situation, { maxMoves: 3 });
         const moves = new Map<string, number>();
         const total = world.store.list('task').length;
-        // Time passes, so that the stability window alone would not end it.
+        // Each round is an hour later, so that convergence does not depend on the stability window.
         for (let round = 0; ; round += 1) {
           expect(round).toBeLessThan(total * 3 + 3);
           const marked = world.marked(NOW + round * 3_600_000);
@@ -240,14 +242,14 @@ describe('rebalancing', () => {
             moves.set(task.id, (moves.get(task.id) ?? 0) + 1);
           }
         }
-        // At rest with the same clock: nothing was left for lack of time.
+        // There are no moves much later either, so none was only delayed by the stability window.
         expect(world.moves(NOW + 1_000 * 3_600_000)).toEqual([]);
       }),
       { numRuns: 200 },
     );
   });
 
-  it('moves nothing twice within the window or a request', { timeout: 60_000 }, () => {
+  it('moves no task twice within one stability window or one request', { timeout: 60_000 }, () => {
     fc.assert(
       fc.property(aScenario, fc.boolean(), ({ strategy, zones, services }, isRequest) => {
         const name = (at: number): string => `n${at % zones.length}`;

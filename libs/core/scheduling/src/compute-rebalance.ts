@@ -7,14 +7,14 @@ import type { Filter } from './filters.ts';
 import { VolumeNeeds } from './local-volumes/volume-needs.ts';
 import { isDesired, type PlacementIndex } from './placement-index.ts';
 
-/** How long after a node came tasks move to it in the mode on-join. */
+/** How long after a node joins tasks may move to it in the mode on-join. */
 export const JOIN_WINDOW_MS = 60 * 60 * 1000;
-/** How often the whole is looked at where nothing says that it has changed, such as room that has become free. */
-const LOOK_PERIOD_MS = 30_000;
-/** The same while an operator waits for it. */
-const REQUEST_LOOK_PERIOD_MS = 1_000;
-/** How long a request waits for services that are busy otherwise. */
-const REQUEST_PATIENCE_MS = 10 * 60 * 1000;
+/** The resync period. It catches changes that trigger no run, such as freed resources. */
+const RESYNC_PERIOD_MS = 30_000;
+/** The resync period while a rebalance request is in progress. */
+const REQUEST_RESYNC_PERIOD_MS = 1_000;
+/** How long a rebalance request waits for services that are updating or have missing tasks. */
+const REQUEST_WAIT_MS_MAX = 10 * 60 * 1000;
 
 export interface Rebalancing {
   readonly changes: readonly Change[];
@@ -22,14 +22,14 @@ export interface Rebalancing {
 }
 
 /**
- * Marks running tasks that would be better off elsewhere, by what tasks are placed by, for the orchestrator to move. At
- * most so many at a time as the cluster's settings allow, and of a service as its disruption policy does; services that
- * are being updated or miss tasks are left alone.
+ * Marks running tasks for which the scheduler's ranking finds a better node. The orchestrator then moves them.
+ * Concurrent moves are limited by the cluster's settings and by each service's disruption policy. Services that are
+ * updating or have missing tasks are skipped.
  *
- * It comes to rest: each move makes things better by the first term of the ranking in which the nodes differ, a task
- * that was moved stays for the cluster's stability window, and within a request each is moved once.
+ * Rebalancing converges: each move improves the first ranking term in which the two nodes differ, a moved task stays
+ * for the cluster's stability window, and one request moves each task at most once.
  *
- * `index` is kept up by its caller, and is as it was afterwards.
+ * The caller keeps `index` up to date. It is unchanged on return.
  */
 export function computeRebalance(view: StoreView, now: number, index: PlacementIndex): Rebalancing {
   const cluster = view.cluster();
@@ -43,20 +43,20 @@ export function computeRebalance(view: StoreView, now: number, index: PlacementI
   return run.outcome(services);
 }
 
-/** What is done with a service now: a request of an operator counts as continuous, unless the service says off. */
+/** A service's effective mode. During a rebalance request it is continuous, unless the service's own mode is off. */
 function modeOf({ spec, rebalanceRequestedAtMs }: Cluster, service: Service): RebalanceMode {
   const { mode, rebalance } = service.spec;
   if (mode.kind !== 'replicated' || rebalance === 'off') return 'off';
   return rebalanceRequestedAtMs === undefined ? (rebalance ?? resolveRebalance(spec).mode) : 'continuous';
 }
 
-/** One service, as far as it may be moved. */
-interface Ward {
+/** A service whose tasks may be moved in this run. */
+interface MovableService {
   readonly service: Service;
   readonly mode: RebalanceMode;
-  /** Of each node one after the other; the highest slots first, which are the first to go. */
+  /** The tasks that may move, in the order in which they are tried: highest slot first. */
   readonly movable: readonly Task[];
-  /** How many more may move at the same time. */
+  /** How many more of its tasks may move concurrently. */
   allowance: number;
 }
 
@@ -67,7 +67,7 @@ class RebalanceRun {
   private readonly cluster: Cluster;
   private readonly changes: Change[] = [];
   private readonly moved = new Set<string>();
-  private underWay = 0;
+  private movesInProgress = 0;
   private unsettled = 0;
 
   constructor(given: { view: StoreView; now: number; index: PlacementIndex; cluster: Cluster }) {
@@ -78,14 +78,14 @@ class RebalanceRun {
   }
 
   rebalance(services: readonly Service[]): void {
-    const wards = services.flatMap((service) => this.survey(service) ?? []);
-    let left = resolveRebalance(this.cluster.spec).maxMoves - this.underWay;
+    const entries = services.flatMap((service) => this.survey(service) ?? []);
+    let left = resolveRebalance(this.cluster.spec).maxMoves - this.movesInProgress;
     const undo: (() => void)[] = [];
     for (let before = -1; left > 0 && this.moved.size > before; ) {
       before = this.moved.size;
-      for (const ward of wards) {
+      for (const entry of entries) {
         if (left <= 0) break;
-        const restore = this.moveOne(ward);
+        const restore = this.moveOne(entry);
         if (restore === undefined) continue;
         undo.push(restore);
         left -= 1;
@@ -97,14 +97,16 @@ class RebalanceRun {
   outcome(services: readonly Service[]): Rebalancing {
     const { rebalanceRequestedAtMs: requestedAtMs } = this.cluster;
     if (requestedAtMs === undefined) {
-      const looksOn =
+      const needsResync =
         services.some((service) => modeOf(this.cluster, service) === 'continuous') ||
         (services.length > 0 && this.view.list('node').some((node) => this.isFresh(node)));
-      return looksOn ? { changes: this.changes, requeueAtMs: this.now + LOOK_PERIOD_MS } : { changes: this.changes };
+      return needsResync
+        ? { changes: this.changes, requeueAtMs: this.now + RESYNC_PERIOD_MS }
+        : { changes: this.changes };
     }
-    const waits = this.unsettled > 0 && this.now < requestedAtMs + REQUEST_PATIENCE_MS;
-    if (this.moved.size > 0 || this.underWay > 0 || waits) {
-      return { changes: this.changes, requeueAtMs: this.now + REQUEST_LOOK_PERIOD_MS };
+    const waits = this.unsettled > 0 && this.now < requestedAtMs + REQUEST_WAIT_MS_MAX;
+    if (this.moved.size > 0 || this.movesInProgress > 0 || waits) {
+      return { changes: this.changes, requeueAtMs: this.now + REQUEST_RESYNC_PERIOD_MS };
     }
     const { rebalanceRequestedAtMs: _, ...done } = this.cluster;
     const { id, meta } = this.cluster;
@@ -118,15 +120,15 @@ class RebalanceRun {
     };
   }
 
-  /** Undefined for a service of which nothing may move now. Counts the moves that are under way. */
-  private survey(service: Service): Ward | undefined {
+  /** Finds a service's movable tasks, and counts its moves in progress. Undefined if it must be skipped for now. */
+  private survey(service: Service): MovableService | undefined {
     const tasks = this.view.tasksOfService(service.id);
     const live = tasks.filter((task) => isDesired(task) && !isTerminal(task.status.state));
     const running = live.filter(({ status, desiredState }) => status.state === 'running' && desiredState === 'running');
     const moving = live.filter(({ relocation, nodeId, status }) => {
       return relocation !== undefined && (relocation.nodeId !== nodeId || status.state !== 'running');
     });
-    this.underWay += new Set(moving.map(({ slot }) => slot)).size;
+    this.movesInProgress += new Set(moving.map(({ slot }) => slot)).size;
     const updateState = service.updateStatus?.state ?? 'completed';
     const isUpdated = updateState === 'completed' || updateState === 'rollback-completed';
     if (!isUpdated || live.length !== running.length || running.length !== resolveReplicas(service.spec.mode)) {
@@ -145,8 +147,9 @@ class RebalanceRun {
   }
 
   /**
-   * A node that is paused keeps what it has, and from one that is drained tasks go anyway. A cluster volume may be with
-   * one task alone, whose successor could not start before it has ended. A local volume keeps its task on its node.
+   * Whether a task may move off its node. A paused node keeps its tasks, and a drained node loses them anyway. A
+   * cluster volume may be exclusive, so that the replacement could not start before the task ends. A pinned local
+   * volume keeps its task on its node.
    */
   private mayLeave(task: Task): boolean {
     if (task.volumes !== undefined || VolumeNeeds.for(task, this.view)?.isFree === false) return false;
@@ -155,26 +158,27 @@ class RebalanceRun {
   }
 
   /**
-   * Marks the first task of the service that would be better off elsewhere. Returns how to take it out of the index.
+   * Marks the service's first task that has a better node, and moves it in the index. Returns a function that undoes
+   * the index change.
    */
-  private moveOne(ward: Ward): (() => void) | undefined {
-    if (ward.allowance <= 0) return undefined;
-    // All tasks of the service on one node are in the same position, if they are made from the same spec.
+  private moveOne(entry: MovableService): (() => void) | undefined {
+    if (entry.allowance <= 0) return undefined;
+    // Tasks with the same node and spec version get the same result, so only one of them is checked.
     const seen = new Set<string>();
-    const places = new Map<number, BetterNodeFinder>();
-    for (const task of ward.movable) {
+    const finders = new Map<number, BetterNodeFinder>();
+    for (const task of entry.movable) {
       const key = `${task.nodeId} ${task.specVersion}`;
       if (this.moved.has(task.id) || seen.has(key)) continue;
       seen.add(key);
       const own = this.index.candidate(task.nodeId);
       if (own === undefined) continue;
-      const ofSpec = places.get(task.specVersion) ?? this.placesFor(ward, task);
-      places.set(task.specVersion, ofSpec);
-      const found = ofSpec.find(task, own);
+      const finder = finders.get(task.specVersion) ?? this.finderFor(entry, task);
+      finders.set(task.specVersion, finder);
+      const found = finder.find(task, own);
       if (found === undefined) continue;
       this.index.place(own, task, -1);
       this.index.place(found.candidate, task, 1);
-      ward.allowance -= 1;
+      entry.allowance -= 1;
       this.moved.add(task.id);
       this.mark(task, found.candidate.node, found.reason);
       return () => {
@@ -185,10 +189,10 @@ class RebalanceRun {
     return undefined;
   }
 
-  private placesFor({ service, mode }: Ward, task: Task): BetterNodeFinder {
+  private finderFor({ service, mode }: MovableService, task: Task): BetterNodeFinder {
     const { view, index, now } = this;
-    const also = mode === 'on-join' ? [this.freshNodes()] : [];
-    return new BetterNodeFinder(asPlacedNow(task, service), { view, index, now, also });
+    const extraFilters = mode === 'on-join' ? [this.freshNodes()] : [];
+    return new BetterNodeFinder(asPlacedNow(task, service), { view, index, now, extraFilters });
   }
 
   private freshNodes(): Filter {
@@ -216,7 +220,7 @@ class RebalanceRun {
   }
 }
 
-/** How many tasks of a service, all of whose tasks run, may move at the same time. */
+/** How many tasks of a fully running service may move concurrently. */
 function allowanceOf({ spec }: Service): number {
   const isStartFirst = resolveUpdateConfig(spec.update).order === 'start-first' && spec.task.fenceAfterMs === undefined;
   return isStartFirst ? Number.POSITIVE_INFINITY : (spec.disruption?.maxUnavailable ?? Number.POSITIVE_INFINITY);

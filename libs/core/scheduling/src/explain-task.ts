@@ -9,21 +9,21 @@ import { isDesired, PlacementIndex } from './placement-index.ts';
 import { compareRanks, type Rank } from './ranking.ts';
 import { domainOf, nodeAffinity, type PlacementPreferences, preferencesOf } from './preferences.ts';
 
-/** Nodes listed in one answer: more than anybody reads. */
+/** The maximum number of nodes listed in one explanation. */
 export const VERDICTS_MAX = 100;
 
 export interface TaskExplanation {
   readonly summary: string;
   readonly nodeCount: number;
   readonly reasons: readonly PlacementReason[];
-  /** The best first, then those that do not fit. */
+  /** The nodes that fit, best first, followed by those that do not. */
   readonly nodes: readonly NodeVerdict[];
   readonly strategy: PlacementStrategy;
 }
 
 /**
- * Why a task has no node, or why it has the one it has, by what the cluster is now. The task itself is thought away
- * from its node, so that it is judged like any other. `index` holds the given version of it, and is used up by this.
+ * Explains why a task is pending, or why it is on its node, based on the cluster's current state. `index` must contain
+ * the given version of the task. This function modifies it, so it cannot be reused.
  */
 export function explainTask(
   view: StoreView,
@@ -34,17 +34,17 @@ export function explainTask(
   const isPlaced = TASK_STATE_RANK[given.status.state] >= TASK_STATE_RANK.assigned;
   const task = isPlaced ? asPlacedNow(given, view.get('service', given.serviceId)) : given;
   const own = task.nodeId === '' ? undefined : index.candidate(task.nodeId);
-  // Its own weight must not speak against the node it is on.
+  // Remove the task from the index, so that its own reservations do not count against its node.
   index.follow({ action: 'removed', kind: 'task', object: given });
-  const wishes = preferencesOf(task, view);
+  const preferences = preferencesOf(task, view);
   const filters = filtersFor(task, filterContextOf(index, task, view));
   const all = [...filters.ofNode, ...filters.ofRoom];
   const candidates = index.candidates();
-  const rank = rankerFor(index, task, { wishes, now });
+  const rank = rankerFor(index, task, { preferences, now });
   const fitting = candidates.filter((candidate) => passesAll(all, candidate)).map(rank);
-  fitting.sort((a, b) => compareRanks(wishes.strategy, a, b));
+  fitting.sort((a, b) => compareRanks(preferences.strategy, a, b));
   const refused = candidates.filter((candidate) => !passesAll(all, candidate)).map(rank);
-  const group = new PlacementGroup(index, task, { wishes, filters, now });
+  const group = new PlacementGroup(index, task, { preferences, filters, now });
   const chosen = group.take(() => undefined);
   const verdicts = [
     ...fitting.map((one) => verdictOf(one, undefined)),
@@ -60,33 +60,33 @@ export function explainTask(
     nodeCount: candidates.length,
     reasons: countReasons(all, candidates).reasons,
     nodes: cutVerdicts(verdicts, task.nodeId),
-    strategy: wishes.strategy,
+    strategy: preferences.strategy,
   };
 }
 
-/** Ranks nodes for a task by what is known of them now. */
+/** Returns a function that ranks a node for the task, from the current state of the index. */
 export function rankerFor(
   index: PlacementIndex,
   task: Task,
-  { wishes, now }: { readonly wishes: PlacementPreferences; readonly now: number },
+  { preferences, now }: { readonly preferences: PlacementPreferences; readonly now: number },
 ): (candidate: Candidate) => Rank {
   const failures = index.failuresOf(task, now);
-  const near = wishes.toServices.map((wish) => {
-    // Asked anew each time, as copies are.
-    if (wish.domain === undefined) {
-      return { wish, isNear: ({ node }: Candidate) => index.copiesOf(wish.serviceId).has(node.id) };
+  const near = preferences.toServices.map((preference) => {
+    // Read from the index on every call, like `copies` below, because the caller may change the index.
+    if (preference.domain === undefined) {
+      return { preference, isNear: ({ node }: Candidate) => index.copiesOf(preference.serviceId).has(node.id) };
     }
-    const nodeIds = [...index.copiesOf(wish.serviceId).keys()];
+    const nodeIds = [...index.copiesOf(preference.serviceId).keys()];
     const neighbours = nodeIds.flatMap((nodeId) => index.candidate(nodeId) ?? []);
-    const values = new Set(neighbours.map((candidate) => domainOf(wish, candidate)));
-    return { wish, isNear: (candidate: Candidate) => values.has(domainOf(wish, candidate)) };
+    const values = new Set(neighbours.map((candidate) => domainOf(preference, candidate)));
+    return { preference, isNear: (candidate: Candidate) => values.has(domainOf(preference, candidate)) };
   });
   return (candidate) => ({
     candidate,
     failures: failures.get(candidate.node.id) ?? 0,
     affinity: near.reduce(
-      (sum, { wish, isNear }) => sum + (isNear(candidate) ? wish.weight : 0),
-      nodeAffinity(wishes, candidate),
+      (sum, { preference, isNear }) => sum + (isNear(candidate) ? preference.weight : 0),
+      nodeAffinity(preferences, candidate),
     ),
     copies: index.copiesOf(task.serviceId).get(candidate.node.id) ?? 0,
   });
@@ -165,7 +165,7 @@ function summarisePending(
     return passesAll(facts.all, own) ? 'it is about to be scheduled' : explainRefusal(facts.all, [own]).summary;
   }
   if (facts.chosen !== undefined) return `it is about to be scheduled on ${nameOf(facts.chosen)}`;
-  // What the scheduler wrote may say more: that it makes room.
+  // Prefer the scheduler's own message, which may add that the task is preempting others.
   return task.status.error === '' ? explainRefusal(facts.all, facts.candidates).summary : task.status.error;
 }
 

@@ -3,13 +3,13 @@ import type { PlacementExplanation, PlacementReason } from '@skep/contracts';
 import type { Filter } from './filters.ts';
 import type { Candidate } from './node-usage.ts';
 
-/** Nodes named for each reason; the count says how many there are. */
+/** The maximum number of node IDs listed for each reason. `nodeCount` still counts all of them. */
 export const NODES_NAMED_MAX = 5;
 
 /**
- * Why none of the nodes is suitable, in one sentence: "no suitable node (2 nodes not available for new tasks;
- * insufficient memory on 1 node)", and as a table. A node counts for the first filter that refuses it; the commonest
- * reason comes first.
+ * Explains why no node is suitable, as a list of reasons and as one sentence: "no suitable node (2 nodes not available
+ * for new tasks; insufficient memory on 1 node)". Each node counts for the first filter that rejects it. The most
+ * common reason comes first.
  */
 export function explainRefusal(filters: readonly Filter[], candidates: readonly Candidate[]): PlacementExplanation {
   const { sentences, reasons } = countReasons(filters, candidates);
@@ -18,7 +18,7 @@ export function explainRefusal(filters: readonly Filter[], candidates: readonly 
   return { summary: `no suitable node (${sentences.join('; ')})`, nodeCount, reasons };
 }
 
-/** The reasons alone, for candidates of which some may be accepted. */
+/** Groups the rejected candidates by the first filter that rejects them. Accepted candidates are ignored. */
 export function countReasons(
   filters: readonly Filter[],
   candidates: readonly Candidate[],
@@ -45,7 +45,7 @@ export function countReasons(
   };
 }
 
-/** For a task that belongs to a node which is no longer there. */
+/** The explanation for a task whose node has left the cluster. */
 export function explainGoneNode(nodeId: string): PlacementExplanation {
   const text = `its node ${nodeId} is not in the cluster`;
   const reason: PlacementReason = { code: 'node-gone', nodeCount: 1, text, nodeIds: [nodeId] };

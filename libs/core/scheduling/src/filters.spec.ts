@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { Scenario } from '../testing/scenario.ts';
 import { computePlacements } from './compute-placements.ts';
 
-it('keep tasks of a network off a node whose own address lies in its subnet', () => {
+it("keeps a task off a node whose address lies in the subnet of one of the task's networks", () => {
   const inNetwork = { networks: [{ networkId: anId('network'), address: '10.64.0.9', aliases: [] }] };
   const node = (name: string, address: string): StoreAction => {
     return { action: 'create', kind: 'node', object: aNode({ id: anId(name), status: { address } }) };
@@ -116,7 +116,7 @@ describe('a task goes to a node', () => {
   });
 });
 
-it('explain each of two tasks by what it asks for itself', () => {
+it("does not reuse one task's explanation for a task with different requirements", () => {
   const files = { container: { files: { secrets: [], configs: [] } } };
   const situation = new Scenario()
     .node('n1', { description: { resources: { memoryBytes: 1024 } } })

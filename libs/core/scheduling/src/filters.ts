@@ -15,7 +15,7 @@ import { type Candidate, freeGeneric, hostPortKeys } from './node-usage.ts';
 import { VolumeChooser } from './volume-choice.ts';
 import type { VolumeUses } from './volume-uses.ts';
 
-/** Why a node is refused, for programs; the words of PlacementReason. */
+/** The machine-readable reason why a filter rejects a node. It becomes the `code` of a PlacementReason. */
 export type RefusalCode =
   | 'not-ready'
   | 'constraint'
@@ -34,30 +34,30 @@ export type RefusalCode =
   | 'cluster-volume'
   | 'local-volume';
 
-/**
- * One reason why a task may not go to a node. Stateless; made for one group of identical tasks, whose requirements it
- * has read once.
- */
+/** A check that can exclude a node for a task. It is stateless, and is created once for a group of identical tasks. */
 export interface Filter {
   readonly code: RefusalCode;
   accepts(candidate: Candidate): boolean;
-  /** Half a sentence about the nodes it refused, of which there is at least one. */
+  /** A clause for the one-line summary, such as "insufficient CPU on 2 nodes". `refused` is never empty. */
   explain(count: number, refused: readonly Candidate[]): string;
-  /** What is required, and how near the refused nodes come to it. */
+  /** What the task requires, and how close the rejected nodes come to it. */
   detail(refused: readonly Candidate[]): string;
 }
 
-/** What the filters of a task look at. */
+/** A task's filters, split by what their result depends on. */
 export interface Filters {
-  /** The node itself, whatever is on it. Tasks of many services share them. */
+  /** Filters that depend only on the node, not on its tasks. Their results are shared between services. */
   readonly ofNode: readonly Filter[];
-  /** What is on the node. For identical tasks what one refuses it goes on refusing while more are placed. */
+  /**
+   * Filters that depend on what runs on the node. Once one rejects a node, placing more identical tasks cannot make it
+   * accept that node.
+   */
   readonly ofRoom: readonly Filter[];
 }
 
-/** What filters need to know beside the node. */
+/** What filters need to know besides the node. */
 export interface FilterContext {
-  /** Tasks of the same service that should run on a node. */
+  /** The number of the service's tasks that should run on a node. */
   readonly copiesOn: (nodeId: string) => number;
   /** Ids of the nodes whose own address lies in the subnet of a network. */
   readonly nodesInside: (networkId: string) => ReadonlySet<string>;
@@ -78,7 +78,7 @@ export interface FilterIndex {
 export function filterContextOf(index: FilterIndex, task: Task, view: StoreView): FilterContext {
   const needs = VolumeNeeds.for(task, view);
   return {
-    // Asked anew each time: the first copy makes the map.
+    // Look the map up on every call, because it does not exist until the service's first task is placed.
     copiesOn: (nodeId) => index.copiesOf(task.serviceId).get(nodeId) ?? 0,
     nodesInside: (networkId) => index.nodesInside(view.get('network', networkId)?.subnet ?? ''),
     volumes: VolumeChooser.for(task, view, index.volumeUses),
@@ -86,7 +86,7 @@ export function filterContextOf(index: FilterIndex, task: Task, view: StoreView)
   };
 }
 
-/** Makes a filter, or nothing when the task leaves the matter open. */
+/** Creates a filter, or returns undefined if the task has no such requirement. */
 type FilterMaker = (task: Task, context: FilterContext) => Filter | undefined;
 type NodeFilterMaker = (task: Task) => Filter | undefined;
 
@@ -112,7 +112,7 @@ const meetsConstraints: NodeFilterMaker = (task) => {
   const texts = task.spec.placement?.constraints ?? [];
   if (texts.length === 0) return undefined;
   const parsed = texts.map(parseConstraint);
-  // A constraint that can't be read holds nowhere; the API refuses such specs.
+  // No node meets a constraint that cannot be parsed. The API rejects such specs.
   const holds = (index: number, node: Node): boolean => {
     const result = parsed[index];
     return result?.kind === 'constraint' && meetsConstraint(node, result.constraint);
@@ -133,7 +133,7 @@ export function hasAnyPlatform(node: Node, platforms: readonly Platform[]): bool
   return platforms.length === 0 || hasCanonicalPlatform(node, platforms.map(canonicalPlatform));
 }
 
-/** Whatever the node or a platform leaves open matches everything. */
+/** An empty OS or architecture, on either side, matches any value. */
 function hasCanonicalPlatform(node: Node, platforms: readonly Platform[]): boolean {
   const own = canonicalPlatform(node.description?.platform ?? { os: '', architecture: '' });
   return platforms.some(
@@ -163,7 +163,7 @@ const hasPlugins: NodeFilterMaker = (task) => {
     return volume === undefined || volume.driver === '' || volume.driver === 'local' ? [] : [volume.driver];
   });
   const logDriver = task.spec.logDriver?.name ?? '';
-  // Every engine can do without logs, whether or not it says so.
+  // Every engine supports the log driver "none", even if it does not list it.
   const logDrivers = logDriver === '' || logDriver === 'none' ? [] : [logDriver];
   if (volumeDrivers.length + logDrivers.length === 0) return undefined;
   const missing = (node: Node): readonly string[] => {
@@ -171,7 +171,7 @@ const hasPlugins: NodeFilterMaker = (task) => {
     if (plugins === undefined) return [];
     return [
       ...volumeDrivers.filter((name) => !has(plugins.volume, name)).map((name) => `volume driver ${name}`),
-      // An engine that lists no log drivers at all is one that does not tell.
+      // An empty list means that the engine does not report its log drivers, so any driver is accepted.
       ...logDrivers
         .filter((name) => plugins.log.length > 0 && !has(plugins.log, name))
         .map((name) => `log driver ${name}`),
@@ -186,7 +186,7 @@ const hasPlugins: NodeFilterMaker = (task) => {
 };
 
 function has(names: readonly string[], wanted: string): boolean {
-  // Engines name a plugin with its tag, users without.
+  // Engines report plugin names with a tag, which users usually omit.
   return names.some((name) => name === wanted || name === `${wanted}:latest`);
 }
 
@@ -306,8 +306,9 @@ const isBelowMaxReplicas: FilterMaker = (task, { copiesOn }) => {
 };
 
 /**
- * A node whose own address lies in a network's subnet would lose the machines around it to the network, managers first.
- * Routes that merely overlap are told of and no more: a node with a wide one may never need what the network has.
+ * Excludes nodes whose own address lies in the subnet of one of the task's networks. The overlay's route would cut such
+ * a node off from its neighbours, including the managers. Other overlapping routes are only reported, because a node
+ * with a broad route may never need the addresses that the network uses.
  */
 const isOutsideNetworks: FilterMaker = (task, { nodesInside }) => {
   const networks = task.networks.filter(({ networkId }) => nodesInside(networkId).size > 0);
@@ -325,7 +326,7 @@ const isOutsideNetworks: FilterMaker = (task, { nodesInside }) => {
   };
 };
 
-/** Of the node as well as of who has the volumes; and more of them are taken with each task that is placed. */
+/** Depends on both the node and the volumes' current users, and each placed task uses up more volumes. */
 const canHaveClusterVolumes: FilterMaker = (_task, { volumes }) => {
   if (volumes === undefined) return undefined;
   return {
@@ -354,7 +355,7 @@ const hasLocalData: FilterMaker = (_task, { localVolumes }) => {
   };
 };
 
-/** In the order in which a node's refusal is explained. */
+/** The order matters: a rejected node is reported under the first filter that rejects it. */
 const OF_NODE: readonly NodeFilterMaker[] = [
   isReady,
   meetsConstraints,
@@ -376,23 +377,23 @@ const OF_ROOM: readonly FilterMaker[] = [
   canHaveClusterVolumes,
 ];
 
-/** The filters that matter to a task and to all that are identical with it. */
+/** The filters that apply to a task, and to any task with identical requirements. */
 export function filtersFor(task: Task, context: FilterContext): Filters {
   return { ofNode: nodeFiltersFor(task), ofRoom: OF_ROOM.flatMap((maker) => maker(task, context) ?? []) };
 }
 
-/** The filters that look at the node alone. */
+/** The filters that depend only on the node, not on its tasks. */
 export function nodeFiltersFor(task: Task): readonly Filter[] {
   return OF_NODE.flatMap((maker) => maker(task) ?? []);
 }
 
-/** Whether every filter lets the node pass. */
+/** Whether every filter accepts the node. */
 export function passesAll(filters: readonly Filter[], candidate: Candidate): boolean {
   for (const filter of filters) if (!filter.accepts(candidate)) return false;
   return true;
 }
 
-/** All that the filters of the node itself are made from, as text: tasks with the same may go to the same nodes. */
+/** A cache key that covers all inputs of `nodeFiltersFor`. Tasks with equal keys are eligible for the same nodes. */
 export function nodeDemandsKey({ spec }: Task): string {
   const { constraints = [], platforms = [] } = spec.placement ?? {};
   const mounts = spec.container.mounts.flatMap(({ source, volume, existingVolume }) => {
@@ -415,10 +416,10 @@ function most(candidates: readonly Candidate[], amount: (candidate: Candidate) =
   return candidates.reduce((best, candidate) => Math.max(best, amount(candidate)), 0);
 }
 
-/** Kinds named in one detail: more would hide the commonest. */
+/** The maximum number of distinct reasons in one detail text. More would obscure the most common. */
 const KINDS_NAMED_MAX = 3;
 
-/** "down (2), drain (1)": the commonest first. */
+/** Counts equal words and lists the most common first, as in "down (2), drain (1)". */
 function tally(words: readonly string[]): string {
   const counts = new Map<string, number>();
   for (const word of words) counts.set(word, (counts.get(word) ?? 0) + 1);

@@ -6,30 +6,30 @@ import type { PlacementIndex } from './placement-index.ts';
 import { notedFailures, type Rank } from './ranking.ts';
 import type { PlacementPreferences } from './preferences.ts';
 
-/** What nodes are judged by for the tasks of a service that were made from one spec. */
+/** The criteria by which nodes are compared for the tasks of one service spec. */
 export interface Measures {
   readonly preferences: PlacementPreferences;
   readonly rank: (candidate: Candidate) => Rank;
-  /** Of the service, over the labels that it is spread over, with the task in question counted in. */
+  /** The service's task counts per spread label value, including the task under consideration. */
   readonly spread: SpreadCounts;
 }
 
 /**
- * Why a task would be better off on another node than on its own, by what nodes are ranked by when a task is placed;
- * the first thing in which they differ decides. Undefined when it would not be.
+ * Explains why `other` is a better node for a task than its current node, or returns undefined if it is not. It uses
+ * the scheduler's ranking: the first term in which the nodes differ decides.
  *
- * The task is to be thought away from the index: so a move that only changes two nodes' parts is no improvement, and
- * what is moved once is not moved back.
+ * The caller must first remove the task from the index. A move that would only swap the two nodes' loads then does not
+ * count as an improvement, so tasks do not move back and forth.
  */
 export function improvementOf(own: Candidate, other: Candidate, measures: Measures): string | undefined {
-  const { preferences: wishes, rank, spread } = measures;
+  const { preferences, rank, spread } = measures;
   const difference = spread.compare(own, other);
   if (difference !== undefined) return difference.reason;
   const [a, b] = [rank(own), rank(other)];
   const terms: readonly (readonly [number, number, string])[] = [
     [notedFailures(a.failures), notedFailures(b.failures), 'fewer of its tasks failed there'],
     [-a.affinity, -b.affinity, `affinity ${b.affinity} rather than ${a.affinity}`],
-    ...(wishes.strategy === 'binpack'
+    ...(preferences.strategy === 'binpack'
       ? ([[emptinessPermille(own), emptinessPermille(other), 'the node is more fully used']] as const)
       : ([
           [a.copies, b.copies, `${b.copies} other tasks of its service there rather than ${a.copies}`],
@@ -44,7 +44,7 @@ function moreRoom(own: Candidate, other: Candidate): string {
   return `${other.usage.taskCount} other tasks there rather than ${own.usage.taskCount}`;
 }
 
-/** Copies of a service at each value of a label, at each value of the next one under it, and so on. */
+/** Counts a service's tasks by the value of the first spread label, within that by the second, and so on. */
 export class SpreadCounts {
   private readonly labels: readonly SpreadDescriptor[];
   private readonly counts = new Map<string, number>();
@@ -60,12 +60,15 @@ export class SpreadCounts {
     }
   }
 
-  /** With the same values of all labels as the node. */
+  /** The number of tasks on nodes that have the same values as this node for all labels. */
   beside(candidate: Candidate): number {
     return this.under(this.pathOf(candidate), this.labels.length);
   }
 
-  /** Undefined when both nodes have the same values of all labels. A task on `own` is thought away. */
+  /**
+   * Compares two nodes at the first label in which they differ, not counting the task on `own`. `reason` is set if
+   * `other` is better. Returns undefined if the nodes have the same values for all labels.
+   */
   compare(own: Candidate, other: Candidate): { readonly reason: string | undefined } | undefined {
     const [mine, theirs] = [this.pathOf(own), this.pathOf(other)];
     const at = mine.findIndex((value, depth) => value !== theirs[depth]);

@@ -5,99 +5,102 @@ import { type Filter, passesAll } from './filters.ts';
 import { type Candidate, reservedPermille } from './node-usage.ts';
 import { nodeAffinity, type PlacementPreferences } from './preferences.ts';
 
-/** Classes kept ready. Services of one cluster ask for few different kinds of nodes; the one asked for least goes. */
+/** The size of the LRU cache of node classes. A cluster's services have few distinct node requirements. */
 const CLASSES_MAX = 64;
-/** Changes noted before those who have not looked are better made anew. */
-const CHANGES_NOTED_MAX = 65_536;
+/** The maximum length of the usage change log. When it is full, classes that are far behind are dropped. */
+const CHANGE_LOG_LENGTH_MAX = 65_536;
 
-/** Nodes of one leaf of the tree of places that are equally welcome, before any task is looked at. */
+/** The nodes of one leaf that have the same node affinity score. */
 interface Level {
   readonly affinity: number;
   readonly members: Candidate[];
   readonly order: BucketOrder;
 }
 
-/** One combination of values of the labels that a service is spread over. Without preferences there is one. */
+/**
+ * A leaf of the spread tree: the nodes that share their values for all of a service's spread labels. Without spread
+ * preferences there is a single leaf.
+ */
 interface Leaf {
-  /** Levels of falling affinity. */
+  /** In descending order of affinity. */
   readonly levels: readonly Level[];
 }
 
-/** A branch of the tree: its children, or the leaf it is. In the order of the label values. */
+/** A vertex of the spread tree. It has either children, sorted by label value, or a `leaf` index other than -1. */
 interface Branch {
   readonly parent: number;
   readonly children: number[];
   readonly leaf: number;
 }
 
-/** Where a node stands in a class; absent when it may not be used. */
-interface Standing {
+/** A node's position in a class. Nodes that the filters reject have none. */
+interface Position {
   readonly leaf: number;
   readonly level: number;
   readonly member: number;
 }
 
 /**
- * The nodes that tasks with the same demands on the node itself may go to, in the order in which the strategy likes
- * them. What depends on the task and on what is on the node (room, ports, copies) is looked at when one is chosen.
+ * The eligible nodes for tasks with the same node filters and preferences, in the order that the strategy prefers.
+ * Checks that depend on a node's tasks (resources, ports, replica counts) are made later, when a node is chosen.
  */
 export class NodeClass {
   readonly leaves: readonly Leaf[];
   readonly branches: readonly Branch[];
-  /** By leaf: which of the branches it is. */
+  /** For each leaf, its index in `branches`. */
   readonly leafBranches: readonly number[];
-  private readonly standings: (Standing | undefined)[];
+  private readonly positions: (Position | undefined)[];
   private readonly keyOf: (candidate: Candidate) => number;
-  /** How many of the noted changes it has taken in. */
+  /** How many entries of the usage change log this class has applied. */
   changesSeen: number;
 
   constructor(
     candidates: readonly Candidate[],
     demands: {
       readonly filters: readonly Filter[];
-      readonly wishes: PlacementPreferences;
+      readonly preferences: PlacementPreferences;
       readonly changesSeen: number;
     },
   ) {
-    const { wishes } = demands;
+    const { preferences } = demands;
     this.changesSeen = demands.changesSeen;
-    this.keyOf = wishes.strategy === 'binpack' ? emptinessPermille : ({ usage }) => usage.taskCount;
+    this.keyOf = preferences.strategy === 'binpack' ? emptinessPermille : ({ usage }) => usage.taskCount;
     const branches: Branch[] = [{ parent: -1, children: [], leaf: -1 }];
     const members: Candidate[][] = [];
     const eligible = candidates.filter((candidate) => passesAll(demands.filters, candidate));
-    growBranch({ branches, members, wishes }, 0, eligible, 0);
+    growBranch({ branches, members, preferences }, 0, eligible, 0);
     this.branches = branches;
     this.leafBranches = branches.flatMap(({ leaf }, at) => (leaf === -1 ? [] : at));
-    this.standings = new Array<Standing | undefined>(candidates.length);
-    this.leaves = members.map((group, leaf) => ({ levels: this.levelsOf(group, leaf, wishes) }));
+    this.positions = new Array<Position | undefined>(candidates.length);
+    this.leaves = members.map((group, leaf) => ({ levels: this.levelsOf(group, leaf, preferences) }));
   }
 
-  standing(ordinal: number): Standing | undefined {
-    return this.standings[ordinal];
+  position(ordinal: number): Position | undefined {
+    return this.positions[ordinal];
   }
 
-  candidateAt({ leaf, level, member }: Standing): Candidate {
+  candidateAt({ leaf, level, member }: Position): Candidate {
     return mustExist(this.leaves[leaf]?.levels[level]?.members[member], 'member of a class');
   }
 
-  /** Takes in that something was placed on a node, or left it. */
+  /** Re-sorts a node after its usage has changed. */
   refresh(ordinal: number): void {
-    const standing = this.standings[ordinal];
-    if (standing === undefined) return;
-    const order = this.leaves[standing.leaf]?.levels[standing.level]?.order;
-    order?.rekey(standing.member, this.keyOf(this.candidateAt(standing)));
+    const position = this.positions[ordinal];
+    if (position === undefined) return;
+    const order = this.leaves[position.leaf]?.levels[position.level]?.order;
+    order?.rekey(position.member, this.keyOf(this.candidateAt(position)));
   }
 
   replace(candidate: Candidate): void {
-    const standing = this.standings[candidate.ordinal];
-    const members = standing && this.leaves[standing.leaf]?.levels[standing.level]?.members;
-    if (standing !== undefined && members !== undefined) members[standing.member] = candidate;
+    const position = this.positions[candidate.ordinal];
+    const members = position && this.leaves[position.leaf]?.levels[position.level]?.members;
+    if (position !== undefined && members !== undefined) members[position.member] = candidate;
   }
 
-  private levelsOf(group: readonly Candidate[], leaf: number, wishes: PlacementPreferences): Level[] {
+  private levelsOf(group: readonly Candidate[], leaf: number, preferences: PlacementPreferences): Level[] {
     const byAffinity = new Map<number, Candidate[]>();
     for (const candidate of group) {
-      const affinity = nodeAffinity(wishes, candidate);
+      const affinity = nodeAffinity(preferences, candidate);
       const level = byAffinity.get(affinity);
       if (level === undefined) byAffinity.set(affinity, [candidate]);
       else level.push(candidate);
@@ -106,25 +109,25 @@ export class NodeClass {
       .sort(([a], [b]) => b - a)
       .map(([affinity, members], level) => {
         members.forEach((candidate, member) => {
-          this.standings[candidate.ordinal] = { leaf, level, member };
+          this.positions[candidate.ordinal] = { leaf, level, member };
         });
         return { affinity, members, order: new BucketOrder(members.map(this.keyOf)) };
       });
   }
 }
 
-/** For binpack: the fuller, the earlier. */
+/** The sort key for binpack: fuller nodes have smaller keys, and come first. */
 export function emptinessPermille({ node, usage }: Candidate): number {
   return 1000 - reservedPermille(node, usage);
 }
 
 function growBranch(
-  tree: { readonly branches: Branch[]; readonly members: Candidate[][]; readonly wishes: PlacementPreferences },
+  tree: { readonly branches: Branch[]; readonly members: Candidate[][]; readonly preferences: PlacementPreferences },
   at: number,
   candidates: readonly Candidate[],
   depth: number,
 ): void {
-  const descriptor = tree.wishes.spread[depth];
+  const descriptor = tree.preferences.spread[depth];
   const branch = mustExist(tree.branches[at], 'branch');
   if (descriptor === undefined) {
     tree.branches[at] = { ...branch, leaf: tree.members.length };
@@ -146,22 +149,22 @@ function growBranch(
   }
 }
 
-/** The classes in use, each brought up to date when it is asked for. */
+/** An LRU cache of node classes. Each class catches up with usage changes when it is requested. */
 export class NodeClasses {
   private readonly byKey = new Map<string, NodeClass>();
   private readonly changes: number[] = [];
 
-  /** `key` says all that `filters` and `wishes` are made from. */
+  /** `key` must cover all inputs from which `filters` and `preferences` were derived. */
   get(
     key: string,
     candidates: readonly Candidate[],
-    demands: { readonly filters: readonly Filter[]; readonly wishes: PlacementPreferences },
+    demands: { readonly filters: readonly Filter[]; readonly preferences: PlacementPreferences },
   ): NodeClass {
     let found = this.byKey.get(key);
     if (found === undefined) {
       found = new NodeClass(candidates, { ...demands, changesSeen: this.changes.length });
     } else {
-      // To the end of the line: the first in it is the one that has not been asked for the longest.
+      // Deleting and reinserting the key makes it the most recently used.
       this.byKey.delete(key);
       for (; found.changesSeen < this.changes.length; found.changesSeen += 1) {
         found.refresh(this.changes[found.changesSeen] as number);
@@ -174,7 +177,7 @@ export class NodeClasses {
 
   noteChange(ordinal: number): void {
     if (this.byKey.size === 0) return;
-    if (this.changes.length >= CHANGES_NOTED_MAX) this.forgetChanges();
+    if (this.changes.length >= CHANGE_LOG_LENGTH_MAX) this.forgetChanges();
     this.changes.push(ordinal);
   }
 
@@ -182,13 +185,13 @@ export class NodeClasses {
     for (const nodeClass of this.byKey.values()) nodeClass.replace(candidate);
   }
 
-  /** The nodes are others than before. */
+  /** Drops all classes. Call it when the set of nodes or their attributes change. */
   clear(): void {
     this.byKey.clear();
     this.changes.length = 0;
   }
 
-  /** A class that has missed this many changes is made anew sooner than it takes them in. */
+  /** Empties the change log. A class that missed more than half of it is dropped, since a rebuild is cheaper. */
   private forgetChanges(): void {
     for (const [key, nodeClass] of this.byKey) {
       if (nodeClass.changesSeen < this.changes.length / 2) this.byKey.delete(key);

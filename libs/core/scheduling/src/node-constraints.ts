@@ -1,7 +1,7 @@
 import type { Node, TaskSpec } from '@skep/contracts';
 import { meetsConstraint, parseConstraint } from '@skep/objects';
 
-/** The first constraint of a task spec that a node does not meet. One that cannot be parsed holds nowhere. */
+/** The first constraint of a task spec that a node does not meet. No node meets one that cannot be parsed. */
 export function findUnmetConstraint({ placement }: TaskSpec, node: Node): string | undefined {
   return placement?.constraints.find((text) => {
     const parsed = parseConstraint(text);

@@ -3,24 +3,24 @@ import type { GenericResource, Node, Task } from '@skep/contracts';
 import { isTerminal, resolvePort, TASK_STATE_RANK } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
-/** What the tasks of one node use up. */
+/** The resources that the tasks on one node use. */
 export interface NodeUsage {
   nanoCpus: number;
   memoryBytes: number;
   pids: number;
-  /** Tasks that hold anything there. */
+  /** The number of tasks that hold resources on the node, including those that are stopping. */
   holderCount: number;
-  /** Those of them that should run there. */
+  /** The number of those tasks that should keep running. */
   taskCount: number;
   /** How many tasks hold each host-mode port; a count, since an ending task and its successor may overlap. */
   hostPorts: Map<string, number> | undefined;
-  /** By kind. */
+  /** By resource kind. */
   generic: Map<string, GenericUsage> | undefined;
 }
 
 interface GenericUsage {
   count: number;
-  /** Of named resources: how many tasks hold each. */
+  /** For named resources, the number of tasks that hold each name. */
   readonly values: Map<string, number>;
 }
 
@@ -28,7 +28,7 @@ interface GenericUsage {
 export interface Candidate {
   readonly node: Node;
   readonly usage: NodeUsage;
-  /** Its place among all nodes in order of their ids. */
+  /** The node's index among all nodes sorted by ID. */
   readonly ordinal: number;
 }
 
@@ -44,7 +44,7 @@ export function emptyUsage(): NodeUsage {
   };
 }
 
-/** Adds what a task holds on its node to the usage, or takes it away again: the two are each other's opposite. */
+/** Adds a task's resources to the usage (`sign` 1), or exactly reverses that (`sign` -1). */
 export function countTask(usage: NodeUsage, task: Task, sign: 1 | -1): void {
   usage.holderCount += sign;
   const reservations = task.spec.resources?.reservations;
@@ -72,7 +72,7 @@ function countGeneric(usage: NodeUsage, { kind, count, values }: GenericResource
   for (const value of values) raise(used.values, value, sign);
 }
 
-/** Host-mode ports that a task binds on its node, each as "tcp/8080". One that the engine chooses can't collide. */
+/** The host-mode ports that a task binds, each as "tcp/8080". Ports that the engine chooses cannot collide. */
 export function hostPortKeys(task: Task): readonly string[] {
   if (task.ports.length === 0) return NONE;
   return task.ports
@@ -90,8 +90,8 @@ export function freeGeneric(node: Node, usage: NodeUsage, kind: string): number 
 }
 
 /**
- * What a task that goes to the node takes of its generic resources: of named ones the first that are free, in the order
- * in which the node lists them. Undefined when it asks for none.
+ * Chooses the generic resources that a task gets on the node. For named resources it takes the first free names, in the
+ * order in which the node lists them. Undefined if the task requests none.
  */
 export function chooseGeneric(task: Task, node: Node, usage: NodeUsage): readonly GenericResource[] | undefined {
   const wanted = task.spec.resources?.reservations?.generic?.items;
@@ -104,21 +104,21 @@ export function chooseGeneric(task: Task, node: Node, usage: NodeUsage): readonl
   });
 }
 
-/** The larger of the shares of CPU and memory that are reserved, in thousandths; 0 for what a node has not said. */
+/** The reserved fraction of CPU or memory, whichever is larger, in thousandths. An unreported capacity gives 0. */
 export function reservedPermille(node: Node, usage: NodeUsage): number {
   const has = node.description?.resources;
   if (has === undefined) return 0;
   return Math.max(permille(usage.nanoCpus, has.nanoCpus), permille(usage.memoryBytes, has.memoryBytes));
 }
 
-/** `reservedPermille` for who has no index at hand: looks at every task on the node. */
+/** `reservedPermille` for callers without a placement index. It scans every task on the node. */
 export function nodeFullnessPermille(view: StoreView, node: Node): number {
   const usage = emptyUsage();
   for (const task of view.tasksOnNode(node.id)) if (holdsNode(task)) countTask(usage, task, 1);
   return reservedPermille(node, usage);
 }
 
-/** Whether the task has what it reserves on its node, whatever its desired state. */
+/** Whether the task currently holds its reservations on its node, whatever its desired state. */
 export function holdsNode({ status }: Task): boolean {
   return TASK_STATE_RANK[status.state] >= TASK_STATE_RANK.assigned && !isTerminal(status.state);
 }

@@ -43,7 +43,7 @@ function apply(store: Store, changes: readonly Change[]): Task | undefined {
 }
 
 describe('a task that gets its addresses', () => {
-  it('goes to its node in the same change, which rests on all that either needs', () => {
+  it('is assigned to a node in the same change, with the preconditions of both steps', () => {
     const { store, allocation } = newTask();
     const changes = placeAllocated(store, 2, [allocation]);
     expect(changes).toHaveLength(1);
@@ -53,7 +53,7 @@ describe('a task that gets its addresses', () => {
     expect(apply(store, changes)).toMatchObject({ nodeId: NODE, networks: NETWORKS, status: { state: 'assigned' } });
   });
 
-  it('keeps them, and is told why it waits, where no node takes it', () => {
+  it('keeps them and gets an explanation if no node fits', () => {
     const { store, allocation } = newTask({ spec: { placement: { constraints: ['node.labels.disk == ssd'] } } });
     const changes = placeAllocated(store, 2, [allocation]);
     expect(changes).toHaveLength(1);
@@ -62,7 +62,7 @@ describe('a task that gets its addresses', () => {
     expect(task?.status.error).toMatch(/^no suitable node/);
   });
 
-  it('leaves the changes of anything else as they are', () => {
+  it("does not affect the allocator's changes to other objects", () => {
     const { store, allocation } = newTask();
     const other: Change = {
       preconditions: [],

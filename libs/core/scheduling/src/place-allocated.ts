@@ -4,9 +4,9 @@ import { computePlacements, DEFAULT_PLACEMENT_OPTIONS, type PlacementOptions } f
 import { PlacementIndex } from './placement-index.ts';
 
 /**
- * As computePlacements, for tasks too that only now get their addresses. `allocations` are the allocator's changes,
- * which are yet to be made: a task that gets its addresses by one of them goes to its node in the same change, or is
- * told there why it has none. All others come along as they are.
+ * Like computePlacements, but also places tasks that get their addresses from `allocations`, the allocator's
+ * uncommitted changes. Such a task's allocation is merged with its assignment, or with the explanation of why it is
+ * pending, into one change. All other allocations are returned unchanged.
  */
 export function placeAllocated(
   view: StoreView,
@@ -22,7 +22,7 @@ export function placeAllocated(
   }
   for (const { task } of allocated.values()) index.waiting.enter(task);
   const placements = computePlacements(view, now, options, index).changes;
-  // The store's events tell of them.
+  // Store events add the tasks again if they are still pending after the commit.
   for (const { task } of allocated.values()) index.waiting.leave(task);
   const joined = new Set<Change>();
   const changes = placements.map((placement) => {
@@ -38,7 +38,7 @@ export function placeAllocated(
   return [...allocations.filter((change) => !joined.has(change)), ...changes];
 }
 
-/** The task that has all its addresses by this change, as it is then. */
+/** The updated task, if this change completes its address allocation. */
 function allocatedTask({ actions: [action] }: Change): Task | undefined {
   if (action?.action !== 'update' || action.kind !== 'task') return undefined;
   return action.object.status.state === 'pending' ? action.object : undefined;

@@ -46,7 +46,8 @@ export function placeContainer(view: StoreView, demands: ContainerDemands): Cont
   const fitting = index.candidates().filter((candidate) => passesAll(filters, candidate));
   const preferred = demands.preferredNodeIds.map((id) => ({ accepts: ({ node }: Candidate) => node.id === id }));
   const best = [...soft, ...preferred].reduce(
-    (left, wish) => (left.some((one) => wish.accepts(one)) ? left.filter((one) => wish.accepts(one)) : left),
+    (left, preference) =>
+      left.some((one) => preference.accepts(one)) ? left.filter((one) => preference.accepts(one)) : left,
     fitting,
   );
   const { strategy } = preferencesOf(task, view);

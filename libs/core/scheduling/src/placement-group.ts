@@ -9,66 +9,66 @@ import type { PlacementIndex } from './placement-index.ts';
 import { compareRanks, FAILURES_NOTED_MIN, notedFailures, type Rank } from './ranking.ts';
 import { domainOf, type PlacementPreferences } from './preferences.ts';
 
-/** Where the search of one leaf of the tree of places has come to. */
+/** The state of the search in one leaf of the spread tree. */
 interface LeafSearch {
-  /** Nodes whose rank is not that of an untouched node of the class: they have copies, failures or a neighbour. */
+  /** Nodes that are ranked individually, because they have tasks or failures of the service, or a service affinity. */
   readonly special: CandidateHeap<Rank>;
-  /** Of the others, those before it have been refused. */
+  /** With `cursor`, the position among the other nodes. Those before it were rejected or are ranked individually. */
   level: number;
   cursor: BucketCursor;
 }
 
 /**
- * Chooses nodes for tasks that are identical. Nodes that nothing sets apart are taken in the order in which their class
- * keeps them; only those that something does (copies of the service, its failures, a service it likes or dislikes) are
- * ranked for this group. So the cost of a group is that of its own copies, not of all nodes.
+ * Chooses nodes for a group of identical tasks. Most nodes are taken in the order that their NodeClass caches. Only the
+ * "special" ones are ranked for this group: those with tasks or failures of the service, or that match a service
+ * affinity. The cost of a group therefore grows with the service's tasks, not with the number of nodes.
  */
 export class PlacementGroup {
   private readonly nodeClass: NodeClass;
-  private readonly wishes: PlacementPreferences;
+  private readonly preferences: PlacementPreferences;
   private readonly filters: Filters;
   private readonly searches: LeafSearch[];
   private readonly special = new Map<number, Rank>();
-  /** Copies under each branch of the tree; infinite for one in which nothing is left. */
+  /** The service's task count under each branch of the spread tree. Infinity marks a branch with no usable node. */
   private readonly branchCopies: number[];
-  /** By place in `wishes.toServices`: where a task of that service is. */
-  private readonly neighbourhoods: Set<string>[];
+  /** For each entry of `preferences.toServices`, the topology domains that contain a task of that service. */
+  private readonly occupiedDomains: Set<string>[];
   private readonly serviceId: string;
   private readonly index: PlacementIndex;
 
   constructor(
     index: PlacementIndex,
     task: Task,
-    options: { wishes: PlacementPreferences; filters: Filters; now: number },
+    options: { preferences: PlacementPreferences; filters: Filters; now: number },
   ) {
-    const { wishes, filters, now } = options;
+    const { preferences, filters, now } = options;
     this.index = index;
-    this.wishes = wishes;
+    this.preferences = preferences;
     this.filters = filters;
     this.serviceId = task.serviceId;
-    const key = classKey(task, wishes);
-    this.nodeClass = index.classes.get(key, index.candidates(), { filters: filters.ofNode, wishes });
+    const key = classKey(task, preferences);
+    this.nodeClass = index.classes.get(key, index.candidates(), { filters: filters.ofNode, preferences });
     this.branchCopies = this.nodeClass.branches.map(() => 0);
-    this.neighbourhoods = wishes.toServices.map((wish) => {
+    this.occupiedDomains = preferences.toServices.map((preference) => {
       const values = new Set<string>();
-      for (const nodeId of index.copiesOf(wish.serviceId).keys()) {
+      for (const nodeId of index.copiesOf(preference.serviceId).keys()) {
         const candidate = index.candidate(nodeId);
-        if (candidate !== undefined) values.add(domainOf(wish, candidate));
+        if (candidate !== undefined) values.add(domainOf(preference, candidate));
       }
       return values;
     });
     const ranks = this.specialRanks(index.failuresOf(task, now));
     this.searches = this.nodeClass.leaves.map((_, leaf) => ({
-      special: new CandidateHeap(ranks[leaf] ?? [], (a, b) => compareRanks(wishes.strategy, a, b)),
+      special: new CandidateHeap(ranks[leaf] ?? [], (a, b) => compareRanks(preferences.strategy, a, b)),
       level: 0,
       cursor: { key: 0, member: 0 },
     }));
   }
 
   /**
-   * Takes the best node that has room and calls `place` with it, which must enter the task into the node's usage.
-   * Undefined when there is none: then there is none for the tasks that follow either.
-   * `preferred` is taken instead if only its number of other services' tasks makes it worse.
+   * Chooses the best node that has room and calls `place`, which must add the task to the node's usage. Returns
+   * undefined if no node fits, in which case none fits the group's remaining tasks either. `preferred` is chosen
+   * instead if it is worse only in its number of other services' tasks.
    */
   take(place: (candidate: Candidate) => void, preferred?: Candidate): Candidate | undefined {
     const best = this.best();
@@ -91,8 +91,8 @@ export class PlacementGroup {
   }
 
   /**
-   * Where a task would go that had to leave `own`, on which it still is: the best of the other nodes. Undefined when
-   * none has room. Takes nothing, so it may be asked for one task after the other, at little cost.
+   * The best other node for a task that is still on `own`. Undefined if none has room. It places nothing, so it is
+   * cheap to call for one task after another.
    */
   alternativeTo(own: Candidate): Candidate | undefined {
     this.countCopies(own, -1);
@@ -109,9 +109,9 @@ export class PlacementGroup {
 
   /** The candidate's rank, if it has room and is as good for this service as `best`, which is in `leaf`. */
   private rankIfEqual(candidate: Candidate, best: Rank, leaf: number): Rank | undefined {
-    const standing = this.nodeClass.standing(candidate.ordinal);
-    if (this.wishes.strategy === 'binpack' || standing?.leaf !== leaf) return undefined;
-    const { affinity } = mustExist(this.nodeClass.leaves[leaf]?.levels[standing.level], 'level');
+    const position = this.nodeClass.position(candidate.ordinal);
+    if (this.preferences.strategy === 'binpack' || position?.leaf !== leaf) return undefined;
+    const { affinity } = mustExist(this.nodeClass.leaves[leaf]?.levels[position.level], 'level');
     const rank = this.special.get(candidate.ordinal) ?? { candidate, failures: 0, affinity, copies: 0 };
     const isEqual =
       notedFailures(rank.failures) === notedFailures(best.failures) &&
@@ -130,7 +130,7 @@ export class PlacementGroup {
     }
   }
 
-  /** On each level the branch with the fewest copies; of several the first in the order of the label values. */
+  /** Descends the tree, always into the child with the fewest tasks. Ties go to the first label value. */
   private nextLeaf(): { readonly leaf: number; readonly branch: number } | undefined {
     let at = 0;
     while (this.branch(at).leaf === -1) {
@@ -160,10 +160,10 @@ export class PlacementGroup {
     const known = special.top;
     const fresh = this.nextPlain(leaf, search);
     if (known === undefined || fresh === undefined) return known ?? fresh;
-    return compareRanks(this.wishes.strategy, known, fresh) < 0 ? known : fresh;
+    return compareRanks(this.preferences.strategy, known, fresh) < 0 ? known : fresh;
   }
 
-  /** The best of the leaf's nodes that nothing sets apart; its rank is a new one. */
+  /** The best of the leaf's nodes that are not ranked individually, with a newly created rank. */
   private nextPlain(leaf: number, search: LeafSearch): Rank | undefined {
     const { levels } = mustExist(this.nodeClass.leaves[leaf], 'leaf');
     for (; search.level < levels.length; search.level += 1, search.cursor = { key: 0, member: 0 }) {
@@ -177,7 +177,7 @@ export class PlacementGroup {
     return undefined;
   }
 
-  /** Ranks of the nodes that something sets apart, for each leaf; notes the copies under each branch on the way. */
+  /** Ranks the special nodes and groups the ranks by leaf. Also initialises the task count of each branch. */
   private specialRanks(failures: ReadonlyMap<string, number>): Rank[][] {
     const ranks: Rank[][] = this.nodeClass.leaves.map(() => []);
     const add = (nodeId: string): void => {
@@ -190,7 +190,7 @@ export class PlacementGroup {
     const copies = this.index.copiesOf(this.serviceId);
     for (const nodeId of copies.keys()) add(nodeId);
     for (const [nodeId, weight] of failures) if (weight >= FAILURES_NOTED_MIN) add(nodeId);
-    if (this.neighbourhoods.some(({ size }) => size > 0)) {
+    if (this.occupiedDomains.some(({ size }) => size > 0)) {
       for (const candidate of this.index.candidates())
         if (this.serviceAffinity(candidate) !== 0) add(candidate.node.id);
     }
@@ -199,16 +199,16 @@ export class PlacementGroup {
   }
 
   private makeSpecial(candidate: Candidate, failures: ReadonlyMap<string, number>): number | undefined {
-    const standing = this.nodeClass.standing(candidate.ordinal);
-    if (standing === undefined) return undefined;
-    const { affinity } = mustExist(this.nodeClass.leaves[standing.leaf]?.levels[standing.level], 'level');
+    const position = this.nodeClass.position(candidate.ordinal);
+    if (position === undefined) return undefined;
+    const { affinity } = mustExist(this.nodeClass.leaves[position.leaf]?.levels[position.level], 'level');
     this.special.set(candidate.ordinal, {
       candidate,
       failures: failures.get(candidate.node.id) ?? 0,
       affinity: affinity + this.serviceAffinity(candidate),
       copies: this.index.copiesOf(this.serviceId).get(candidate.node.id) ?? 0,
     });
-    return standing.leaf;
+    return position.leaf;
   }
 
   private countBranches(copies: ReadonlyMap<string, number>): void {
@@ -219,45 +219,48 @@ export class PlacementGroup {
     }
   }
 
-  /** Under each branch that leads to the node. */
+  /** Adds `count` to every branch on the path from the root to the node. */
   private countCopies({ ordinal }: Candidate, count: number): void {
-    const standing = this.nodeClass.standing(ordinal);
-    if (standing === undefined) return;
-    for (let at = this.nodeClass.leafBranches[standing.leaf] ?? -1; at !== -1; at = this.branch(at).parent) {
+    const position = this.nodeClass.position(ordinal);
+    if (position === undefined) return;
+    for (let at = this.nodeClass.leafBranches[position.leaf] ?? -1; at !== -1; at = this.branch(at).parent) {
       this.branchCopies[at] = (this.branchCopies[at] ?? 0) + count;
     }
   }
 
   private serviceAffinity(candidate: Candidate): number {
     let sum = 0;
-    this.wishes.toServices.forEach((wish, at) => {
-      if (this.neighbourhoods[at]?.has(domainOf(wish, candidate)) === true) sum += wish.weight;
+    this.preferences.toServices.forEach((preference, at) => {
+      if (this.occupiedDomains[at]?.has(domainOf(preference, candidate)) === true) sum += preference.weight;
     });
     return sum;
   }
 
-  /** A task that likes or dislikes its own service changes the rank of all nodes near the one it went to. */
+  /**
+   * Updates affinities after a placement. If the service has an affinity or anti-affinity to itself, its first task in
+   * a domain changes the rank of every node in that domain.
+   */
   private noteNeighbour(placed: Candidate): void {
     let changed = false;
-    this.wishes.toServices.forEach((wish, at) => {
-      const values = this.neighbourhoods[at];
-      const value = domainOf(wish, placed);
-      if (wish.serviceId !== this.serviceId || values === undefined || values.has(value)) return;
+    this.preferences.toServices.forEach((preference, at) => {
+      const values = this.occupiedDomains[at];
+      const value = domainOf(preference, placed);
+      if (preference.serviceId !== this.serviceId || values === undefined || values.has(value)) return;
       values.add(value);
       changed = true;
     });
     if (!changed) return;
     for (const candidate of this.index.candidates()) {
-      const standing = this.nodeClass.standing(candidate.ordinal);
-      if (standing === undefined) continue;
+      const position = this.nodeClass.position(candidate.ordinal);
+      if (position === undefined) continue;
       const known = this.special.get(candidate.ordinal);
-      const level = mustExist(this.nodeClass.leaves[standing.leaf]?.levels[standing.level], 'level');
+      const level = mustExist(this.nodeClass.leaves[position.leaf]?.levels[position.level], 'level');
       const affinity = level.affinity + this.serviceAffinity(candidate);
       if (known !== undefined) known.affinity = affinity;
       else if (affinity !== level.affinity) {
         const rank: Rank = { candidate, failures: 0, affinity, copies: 0 };
         this.special.set(candidate.ordinal, rank);
-        this.searches[standing.leaf]?.special.push(rank);
+        this.searches[position.leaf]?.special.push(rank);
       }
     }
     for (const { special } of this.searches) special.settleAll();
@@ -276,8 +279,8 @@ export class PlacementGroup {
   }
 }
 
-/** All that the class of nodes for a task is made from. */
+/** A cache key that covers all inputs of the task's NodeClass. */
 function classKey(task: Task, { strategy, spread, toNodes }: PlacementPreferences): string {
-  const wishes = spread.length + toNodes.length === 0 ? '' : JSON.stringify([spread, toNodes]);
-  return `${strategy} ${nodeDemandsKey(task)} ${wishes}`;
+  const preferences = spread.length + toNodes.length === 0 ? '' : JSON.stringify([spread, toNodes]);
+  return `${strategy} ${nodeDemandsKey(task)} ${preferences}`;
 }

@@ -8,41 +8,40 @@ import { type Candidate, countTask, emptyUsage, type NodeUsage } from './node-us
 import { WaitingTasks } from './waiting-tasks.ts';
 import { VolumeUses } from './volume-uses.ts';
 
-/** Failures of a service on a node older than this no longer speak against the node. */
+/** How long a service's failure on a node counts against that node. */
 export const FAILURE_MEMORY_MS = 5 * 60_000;
 
 interface Failure {
   readonly nodeId: string;
   readonly atMs: number;
   readonly weight: number;
-  /** The place of the task in its service. */
   readonly slot: number;
   readonly createdAtMs: number;
-  /** How many tasks of the slot had ended in a row before this one was made. */
+  /** How many consecutive tasks of the slot had ended before this one was created. */
   readonly endedBefore: number;
 }
 
 /**
- * What the scheduler has to know of all nodes and tasks, kept over many runs: made from a view once, then carried along
- * by the store's events, so that a run costs what it places and not what there is.
+ * The scheduler's summary of all nodes and tasks. It is built from a view once and then updated from store events, so
+ * the cost of a run depends on the tasks that it places, not on the size of the cluster.
  *
- * Contract: `follow` is given every event since the view it was made from, in order; the index then says the same as
- * one made from the present view.
+ * Contract: `follow` must receive every event after that view, in order. The index is then equivalent to one built from
+ * the current view.
  */
 export class PlacementIndex {
   readonly classes: NodeClasses = new NodeClasses();
-  /** Tasks that are to get a node, and may still run. */
+  /** The pending tasks that should still run. */
   readonly waiting: WaitingTasks = new WaitingTasks();
   readonly volumeUses: VolumeUses = new VolumeUses();
   private readonly usages = new Map<string, NodeUsage>();
   private readonly copies = new Map<string, Map<string, number>>();
   private readonly failures = new Map<string, Map<string, Failure>>();
-  /** By service: how many of its tasks hold anything on nodes. */
+  /** By service ID, the number of its tasks that hold resources on nodes. */
   private readonly holders = new Map<string, number>();
   private readonly nodes = new Map<string, Node>();
   private ordered: readonly Candidate[] | undefined;
   private byId = new Map<string, Candidate>();
-  /** Answers of `nodesInside`, while nodes stay where they are. */
+  /** Cached results of `nodesInside`, cleared when the nodes change. */
   private readonly inside = new Map<string, ReadonlySet<string>>();
   private addresses: NodeAddresses | undefined;
 
@@ -50,7 +49,7 @@ export class PlacementIndex {
     return atOnce(PlacementIndex.build(view.list('node'), view.list('task'), view.list('container')));
   }
 
-  /** The same in steps, from lists of one version of the store. */
+  /** Like `fromView`, in steps that can be time-sliced. The lists must come from one version of the store. */
   static *build(
     nodes: readonly Node[],
     tasks: Iterable<Task>,
@@ -84,7 +83,7 @@ export class PlacementIndex {
     return this.byId.get(nodeId);
   }
 
-  /** Tasks of a service that should run on a node, by the node's id. */
+  /** By node ID, the number of a service's tasks that should run there. */
   copiesOf(serviceId: string): ReadonlyMap<string, number> {
     return this.copies.get(serviceId) ?? NO_COPIES;
   }
@@ -101,9 +100,9 @@ export class PlacementIndex {
   }
 
   /**
-   * The weight of a service version's recent failures on each node; see FAILURE_WEIGHTS. The history of a slot may be
-   * short: those that it no longer holds are known by their number alone, and count one each where the oldest was that
-   * it does hold.
+   * By node ID, the total weight of recent failures of the task's spec version (see FAILURE_WEIGHTS). A slot's history
+   * may have been trimmed. Failures that are no longer in it are known only by their count, and each adds 1 to the node
+   * of the slot's oldest recent failure.
    */
   failuresOf(task: Task, now: number): ReadonlyMap<string, number> {
     const failures = this.failures.get(failureKey(task));
@@ -118,13 +117,13 @@ export class PlacementIndex {
       if (known === undefined || failure.createdAtMs < known.createdAtMs) oldest.set(failure.slot, failure);
     }
     for (const { nodeId, createdAtMs, endedBefore } of oldest.values()) {
-      // A task is made when the one before it ends.
+      // A task is created when its predecessor ends, so `createdAtMs` is the time of the last earlier failure.
       if (endedBefore > 0 && createdAtMs > sinceMs) raise(weights, nodeId, endedBefore);
     }
     return weights;
   }
 
-  /** Services with a task on any node, also one that is to stop. */
+  /** The IDs of the services that have a task on any node, including tasks that are stopping. */
   get servicesOnNodes(): Iterable<string> {
     return this.holders.keys();
   }
@@ -151,7 +150,7 @@ export class PlacementIndex {
     if (event.action !== 'removed' && waits(event.object)) this.waiting.enter(event.object);
   }
 
-  /** A placement of the run under way; to be taken back at its end, when the store's events tell of it. */
+  /** Adds or removes a tentative placement. A run must undo its own, because store events will count them again. */
   place(candidate: Candidate, task: Task, sign: 1 | -1): void {
     this.hold(candidate.node.id, task, sign, true);
   }
@@ -161,7 +160,7 @@ export class PlacementIndex {
     if (event.action === 'removed') this.nodes.delete(object.id);
     else this.nodes.set(object.id, object);
     if (event.action === 'updated' && sameForPlacement(object, event.previous)) {
-      // What the classes hold stays right, and so does the order; only the object is another.
+      // The classes and the node order stay valid, so only the node object is replaced.
       const known = this.ordered === undefined ? undefined : this.byId.get(object.id);
       if (known === undefined) return;
       const candidate = { ...known, node: object };
@@ -199,7 +198,7 @@ export class PlacementIndex {
 
   private countIn(task: Task, sign: 1 | -1): void {
     const hold = holdOf(task);
-    if (hold === 'copy' || hold === 'rest') this.hold(task.nodeId, task, sign, hold === 'copy');
+    if (hold === 'copy' || hold === 'stopping') this.hold(task.nodeId, task, sign, hold === 'copy');
     if (hold === 'failed' || hold === 'rejected' || hold === 'stuck')
       this.noteFailure(task, sign, FAILURE_WEIGHTS[hold]);
   }
@@ -247,27 +246,28 @@ export class PlacementIndex {
 const NO_COPIES: ReadonlyMap<string, number> = new Map();
 
 /**
- * What one failure counts. A task that could not be started at all says more about its node than one that ran and died,
- * which may be the fault of what it runs. One that the node gave up preparing is enough to prefer any other node.
+ * The weight of each kind of failure. A task that could not start (`rejected`) says more about its node than one that
+ * ran and died (`failed`), which may be the application's fault. A single task that the node gave up preparing
+ * (`stuck`) is enough to prefer any other node.
  */
 export const FAILURE_WEIGHTS = { failed: 1, rejected: 2, stuck: 5 } as const;
 
-/** Failures of another version of the service say nothing about this one: that is what an update is for. */
+/** Failures are counted per spec version, because an update may have fixed their cause. */
 function failureKey(task: Task): string {
   return `${task.serviceId}/${task.specVersion}`;
 }
 
 /**
- * What a task is to its node: `copy` holds what it reserved and counts as a task of its service, `rest` is to stop and
- * still holds it, the others hold nothing.
+ * How a task counts on its node. `copy` holds its reservations and counts as a replica of its service. `stopping` is
+ * stopping and still holds its reservations. The others hold nothing.
  */
-function holdOf(task: Task): 'copy' | 'rest' | 'failed' | 'rejected' | 'stuck' | 'none' {
+function holdOf(task: Task): 'copy' | 'stopping' | 'failed' | 'rejected' | 'stuck' | 'none' {
   if (task.nodeId === '') return 'none';
   const { state, causedByNode } = task.status;
   if (causedByNode === true) return state === 'rejected' ? 'stuck' : 'none';
   if (state === 'failed' || state === 'rejected') return state;
   if (TASK_STATE_RANK[state] < TASK_STATE_RANK.assigned || isTerminal(state)) return 'none';
-  return isDesired(task) ? 'copy' : 'rest';
+  return isDesired(task) ? 'copy' : 'stopping';
 }
 
 function waits(task: Task): boolean {
@@ -279,7 +279,7 @@ export function isDesired(task: Task): boolean {
   return TASK_STATE_RANK[task.desiredState] <= TASK_STATE_RANK.complete;
 }
 
-/** Whether the change of a node can't change where tasks go. */
+/** Whether two versions of a node are equivalent for scheduling. */
 function sameForPlacement(a: Node, b: Node): boolean {
   return (
     a.spec === b.spec &&

@@ -7,30 +7,30 @@ import { type Candidate, countTask, emptyUsage, holdsNode, type NodeUsage, reser
 import { isDesired, type PlacementIndex } from './placement-index.ts';
 import { priorityOf } from './waiting-tasks.ts';
 
-/** Looks for room on all nodes in one run; each costs a walk over the tasks of every node. */
+/** The budget of one run, in searches of the whole cluster. Each search scans the tasks of every node. */
 export const PREEMPTIONS_MAX = 50;
 
 /** A node that a task will fit on, and the tasks that must be preempted there first. */
 export interface PreemptionChoice {
   readonly candidate: Candidate;
-  /** To be told to stop. Empty when enough is stopping already. */
+  /** The tasks to stop. Empty if the tasks that are already stopping free enough resources. */
   readonly victims: readonly Task[];
-  /** Tasks on the node that were told to stop before, and hold what the task needs until they have. */
+  /** The number of tasks on the node that are already stopping, and hold their resources until they end. */
   readonly stoppingCount: number;
 }
 
 /**
- * Finds room for tasks that fit nowhere, by preempting tasks of a lower priority. Never tasks of the same or a higher
- * one, never more of a service than its disruption limit allows, and never one that could stay.
+ * Finds room for tasks that fit nowhere, by preempting tasks of strictly lower priority. It respects each service's
+ * disruption limit, and never preempts a task that could stay.
  */
 export class Preemption {
   private readonly view: StoreView;
   private readonly index: PlacementIndex;
   private readonly chosen = new Set<string>();
-  /** How many more tasks of a service may be displaced. */
+  /** By service ID, how many more tasks may be preempted. */
   private readonly allowances = new Map<string, number>();
-  /** Looks at single nodes so far. */
-  private lookCount = 0;
+  /** The number of node examinations in this run so far. */
+  private examinedCount = 0;
   private lowest: number | undefined;
 
   constructor(view: StoreView, index: PlacementIndex) {
@@ -38,19 +38,17 @@ export class Preemption {
     this.index = index;
   }
 
-  /**
-   * Undefined when there is no room to make. Of several nodes the one with the least important victims, then fewest.
-   */
+  /** Chooses the node with the least important victims, then the fewest. Undefined if preemption cannot help. */
   find(
     task: Task,
     where: { readonly candidates: readonly Candidate[]; readonly filters: Filters },
   ): PreemptionChoice | undefined {
     const priority = priorityOf(task);
-    // Without this, tasks of one priority would wait for each other's room in clusters that know no priorities.
+    // Without this check, tasks in a cluster without priorities would wait for nodes where others are stopping.
     if (this.lowestPriority() >= priority) return undefined;
-    // By nodes: a task that can go to one only costs little, and there may be one such for each.
-    if (this.lookCount >= PREEMPTIONS_MAX * this.index.candidates().length) return undefined;
-    this.lookCount += where.candidates.length;
+    // The budget counts nodes, not tasks: a task bound to one node is cheap, and there may be one for every node.
+    if (this.examinedCount >= PREEMPTIONS_MAX * this.index.candidates().length) return undefined;
+    this.examinedCount += where.candidates.length;
     let best: (PreemptionChoice & { readonly cost: readonly number[] }) | undefined;
     for (const candidate of where.candidates) {
       if (!passesAll(where.filters.ofNode, candidate)) continue;
@@ -67,7 +65,10 @@ export class Preemption {
     return best;
   }
 
-  /** Of all tasks on nodes. Those that this run places don't count: they are of a higher one, or as high. */
+  /**
+   * The lowest priority of any task on a node. It can be cached, because a run places tasks in descending order of
+   * priority, so those placed earlier cannot be victims.
+   */
   private lowestPriority(): number {
     if (this.lowest === undefined) {
       this.lowest = Number.POSITIVE_INFINITY;
@@ -79,7 +80,7 @@ export class Preemption {
     return this.lowest;
   }
 
-  /** Of a task that has its node. */
+  /** The priority of an assigned task, which follows its service's current spec. */
   private weightOf(task: Task): number {
     return presentPriorityOf(task, this.view.get('service', task.serviceId));
   }
@@ -96,20 +97,20 @@ export class Preemption {
     if (stopping.length + lower.length === 0) return undefined;
     const room = new Room(node, candidate, stopping);
     if (room.accepts(filters)) return { candidate, victims: [], stoppingCount: stopping.length };
-    const removed = this.withinAllowances(lower.sort((a, b) => this.compareDispensable(a, b)));
+    const removed = this.withinAllowances(lower.sort((a, b) => this.compareVictims(a, b)));
     for (const other of removed) room.remove(other);
     if (!room.accepts(filters)) return undefined;
-    // All that can stay is let back in: the important first, and the small before the large, so that fewer have to go.
+    // Spare every victim that can stay: higher priorities first, and small before large so that fewer must stop.
     const victims = removed
       .sort(
         (a, b) => this.weightOf(b) - this.weightOf(a) || sizeOf(node, a) - sizeOf(node, b) || compareText(a.id, b.id),
       )
-      .filter((other) => !room.letBackIn(other, filters));
+      .filter((other) => !room.tryAddBack(other, filters));
     return { candidate, victims, stoppingCount: stopping.length };
   }
 
-  /** The least important first; of those the youngest, which has done the least. */
-  private compareDispensable(a: Task, b: Task): number {
+  /** Orders victims by lowest priority, then youngest first, because it has done the least work. */
+  private compareVictims(a: Task, b: Task): number {
     return this.weightOf(a) - this.weightOf(b) || b.meta.createdAtMs - a.meta.createdAtMs || compareText(a.id, b.id);
   }
 
@@ -140,29 +141,29 @@ export class Preemption {
   }
 }
 
-/** A node's usage, with some of its tasks thought away. */
+/** A copy of a node's usage, for simulating the removal of some of its tasks. */
 class Room {
-  private readonly thought: Candidate;
+  private readonly simulated: Candidate;
 
   constructor(node: Node, candidate: Candidate, gone: readonly Task[]) {
     const usage = copyOf(candidate.usage);
     for (const task of gone) countTask(usage, task, -1);
-    this.thought = { node, usage, ordinal: candidate.ordinal };
+    this.simulated = { node, usage, ordinal: candidate.ordinal };
   }
 
   accepts({ ofRoom }: Filters): boolean {
-    return passesAll(ofRoom, this.thought);
+    return passesAll(ofRoom, this.simulated);
   }
 
   remove(task: Task): void {
-    countTask(this.thought.usage, task, -1);
+    countTask(this.simulated.usage, task, -1);
   }
 
-  /** False, and nothing has changed, when there would not be room enough. */
-  letBackIn(task: Task, filters: Filters): boolean {
-    countTask(this.thought.usage, task, 1);
+  /** Adds a removed task back if the filters still pass with it. Otherwise changes nothing and returns false. */
+  tryAddBack(task: Task, filters: Filters): boolean {
+    countTask(this.simulated.usage, task, 1);
     if (this.accepts(filters)) return true;
-    countTask(this.thought.usage, task, -1);
+    countTask(this.simulated.usage, task, -1);
     return false;
   }
 }
@@ -178,7 +179,7 @@ function copyOf(usage: NodeUsage): NodeUsage {
   };
 }
 
-/** By the priorities of the victims. */
+/** A cost to compare lexicographically: the victims' highest priority, their number, and their sum of priorities. */
 function costOf(priorities: readonly number[]): readonly number[] {
   const highest = priorities.reduce((most, priority) => Math.max(most, priority), Number.NEGATIVE_INFINITY);
   return [highest, priorities.length, priorities.reduce((sum, priority) => sum + priority, 0)];

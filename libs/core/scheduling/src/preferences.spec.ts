@@ -17,7 +17,7 @@ const near = (weight: number, to: Partial<Affinity>): readonly Affinity[] => [
 ];
 
 describe('affinities', () => {
-  it('draw tasks to nodes, spread over those that are liked the same, and rule none out', () => {
+  it('order the nodes by total weight, and exclude none', () => {
     const affinities = [
       ...near(50, { node: 'node.labels.zone == b' }),
       ...near(30, { node: 'node.labels.zone exists' }),
@@ -29,7 +29,7 @@ describe('affinities', () => {
     expect(situation.run()).toEqual(['t01 → n3', 't02 → n4', 't03 → n2', 't04 → n1']);
   });
 
-  it('draw tasks to the zone of another service, by its name', () => {
+  it('attract tasks to the zone of another service, given by name', () => {
     const affinities = near(10, { service: 'db', domain: 'node.labels.zone' });
     const situation = new Scenario().node('n1', zone('a')).node('n2', zone('b')).node('n3', zone('b')).service('db');
     situation.task('db-1', { on: 'n3' });
@@ -37,27 +37,27 @@ describe('affinities', () => {
     expect(situation.run()).toEqual(['web01 → n2', 'web02 → n3', 'web03 → n2']);
   });
 
-  it('keep the tasks of a service away from their own kind', () => {
+  it('spread a service over zones when it has an anti-affinity to itself', () => {
     const affinities = near(-10, { service: 'web', domain: 'node.labels.zone' });
     const situation = new Scenario().node('n1', zone('a')).node('n2', zone('a')).node('n3', zone('b')).service('web');
     for (const name of ['web-1', 'web-2', 'web-3']) situation.task(name, { affinities });
     expect(situation.run()).toEqual(['web01 → n1', 'web02 → n3', 'web03 → n2']);
   });
 
-  it('say nothing about a service that does not exist', () => {
+  it('are ignored if they name a service that does not exist', () => {
     const situation = new Scenario().node('n1').task('web-1', { affinities: near(10, { service: 'gone' }) });
     expect(situation.run()).toEqual(['web01 → n1']);
   });
 });
 
 describe('strategy binpack', () => {
-  it('fills the fullest node that has room, and goes on with the next', () => {
+  it('fills the fullest node that has room, then the next', () => {
     const situation = new Scenario().node('n1').node('n2').node('n3').task('a-1', { on: 'n2', memory: 1 });
     for (const name of ['t-1', 't-2', 't-3', 't-4']) situation.task(name, { memory: 3, strategy: 'binpack' });
     expect(situation.run()).toEqual(['t01 → n2', 't02 → n2', 't03 → n1', 't04 → n1']);
   });
 
-  it('may be what the cluster does by default', () => {
+  it("can be the cluster's default", () => {
     const situation = new Scenario().node('n1').node('n2').task('a-1', { on: 'n2', memory: 1 });
     const object = aCluster({ spec: { placementStrategy: 'binpack' } });
     situation.create({ action: 'create', kind: 'cluster', object }).task('t-1', { memory: 1 });
@@ -71,7 +71,7 @@ describe('generic resources', () => {
     spec: { resources: { reservations: { generic: { items: [{ kind: 'gpu', count, values: [] }] } } } },
   });
 
-  it('are given by name, once each, and come back with the task that ends', () => {
+  it('are assigned by name to one task each, and are freed when it ends', () => {
     const situation = new Scenario().node('n1', { description: { resources: gpus } }).node('n2');
     situation
       .task('t-1', { task: wanted(2) })
@@ -100,13 +100,13 @@ describe('failures', () => {
     task: { specVersion, desiredState: 'shutdown', status: { state, appliedAtMs: NOW - 1_000 } },
   });
 
-  it('of a kind that speaks against the node count double', () => {
+  it('count double when the task was rejected', () => {
     const situation = new Scenario().node('n1').node('n2').task('a-1', { on: 'n2' });
     for (const name of ['t-5', 't-6', 't-7']) situation.task(name, failed('rejected'));
     expect(situation.task('t-1', {}).run()).toEqual(['t01 → n2']);
   });
 
-  it('of an earlier version are forgiven', () => {
+  it('of an earlier spec version are ignored', () => {
     const situation = new Scenario().node('n1').node('n2').task('a-1', { on: 'n2' });
     for (const name of ['t-5', 't-6', 't-7']) situation.task(name, failed('rejected', 1));
     expect(situation.task('t-1', { task: { specVersion: 2 } }).run()).toEqual(['t01 → n1']);
@@ -120,12 +120,12 @@ describe('priorities', () => {
     return situation.task('mid-1', { on: 'n2', memory: 7, priority: 10 });
   };
 
-  it('go first when there is room for one', () => {
+  it('decide which task is placed when only one fits', () => {
     const situation = new Scenario().node('n1').task('a-1', { memory: 5 }).task('b-1', { memory: 5, priority: 1 });
     expect(situation.run()[0]).toBe('b01 → n1');
   });
 
-  it('displace the least important tasks that make room, and no more', () => {
+  it('preempt the lowest-priority tasks, and only as many as needed', () => {
     const situation = full().task('top-1', { memory: 4, priority: 20 });
     expect(situation.run()).toEqual([
       'top01: waiting for resources on node node-1, where 1 task has to stop first',
@@ -139,11 +139,11 @@ describe('priorities', () => {
     const status = { ...victim.status, state: 'shutdown' } as const;
     situation.task('low-9', { memory: 3 });
     situation.apply([{ action: 'update', kind: 'task', object: { ...victim, status } }]);
-    // Its place is not taken by another that waits.
+    // The freed resources do not go to another pending task.
     expect(situation.run()[0]).toBe('top01 → n1');
   });
 
-  it('displace nobody for a task that is held back, before it may start', () => {
+  it('preempt nothing for a task that is blocked from starting', () => {
     const held = { desiredState: 'ready', holdReason: 'crash-loop: exited 4 times in a row' } as const;
     const situation = full().task('top-1', { memory: 4, priority: 20, task: held });
     expect(situation.run()).toEqual(['top01: no suitable node (insufficient memory on 2 nodes)']);
@@ -152,7 +152,7 @@ describe('priorities', () => {
     expect(situation.run()).toContain('low02: preempted by a task of service "top", which has priority 20');
   });
 
-  it('never displace what is as important, or of the same service', () => {
+  it('preempt only tasks of strictly lower priority', () => {
     expect(full().task('top-1', { memory: 8, priority: 10 }).run()).toEqual([
       'top01: waiting for resources on node node-1, where 2 tasks have to stop first',
       'low01: preempted by a task of service "top", which has priority 10',
@@ -166,7 +166,7 @@ describe('priorities', () => {
   it.each([
     ['no node meets its constraint', { constraints: ['node.labels.gpu exists'] }, (): string => ''],
     ['each of its nodes is too small', { memory: 9 }, (n: number): string => anId(`n${n}x`)],
-  ])('help one service when the tasks of a more important one are without hope: %s', (_, wanted, nodeOf) => {
+  ])('let a service preempt although a higher-priority service is unschedulable: %s', (_, wanted, nodeOf) => {
     const situation = new Scenario().service('low').service('mid').service('top');
     for (let n = 0; n <= PREEMPTIONS_MAX; n += 1) {
       situation.node(`n${n}x`).task(`low-${n}x`, { on: `n${n}x`, memory: 7 });
@@ -176,7 +176,7 @@ describe('priorities', () => {
     expect(situation.run()).toContain('mid01: waiting for resources on node node-1, where 1 task has to stop first');
   });
 
-  it('count as the service says now, whatever its running tasks were made from', () => {
+  it("of running tasks follow the service's current spec", () => {
     const situation = new Scenario().node('n1').task('old-1', { on: 'n1', memory: 6, priority: 9 });
     const spec = { annotations: { name: 'old' }, task: { placement: { ...emptyPlacement(), priority: 1 } } };
     const object = aService({ id: anId('old'), specVersion: 2, spec });
@@ -189,7 +189,7 @@ describe('priorities', () => {
     );
   });
 
-  it('respect how much of a service may be missing', () => {
+  it("respect the disruption limit of the victim's service", () => {
     const situation = new Scenario().node('n1').service('low', 1).service('top');
     situation.task('low-1', { on: 'n1', memory: 4 }).task('low-2', { on: 'n1', memory: 4 });
     situation.task('top-1', { memory: 6, priority: 1 });
@@ -254,7 +254,7 @@ describe('properties', () => {
     return situation;
   }
 
-  it('an index that followed the store says the same as a new one', () => {
+  it('an incrementally updated index gives the same placements as a new one', () => {
     fc.assert(
       fc.property(shapes, (shape) => {
         const situation = situationOf(shape);
@@ -269,7 +269,7 @@ describe('properties', () => {
     );
   });
 
-  it('nobody is displaced by its equal, none needlessly, and whoever waits for room gets it', () => {
+  it('victims have a lower priority than the pending task, and free enough room for it', () => {
     fc.assert(
       fc.property(shapes, (shape) => {
         const situation = situationOf(shape);
@@ -286,7 +286,7 @@ describe('properties', () => {
             expect(victim.nodeId).toBe(node?.id);
             expect(before.get(victim.id)?.spec.placement?.priority).toBeLessThan(first.spec.placement?.priority ?? 0);
           }
-          // What stays, and what was put there in this run: with any one victim left, the task would not fit.
+          // The task must fit beside the tasks that stay and those placed on the node in this run.
           const gone = new Set(
             changes.flatMap((change) =>
               change.actions.flatMap((action) => {
@@ -311,7 +311,7 @@ describe('properties', () => {
     );
   });
 
-  it('copies differ by one at most between zones that have room', () => {
+  it('each new task goes to the zone with the fewest tasks of its service', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 4 }),
@@ -330,7 +330,7 @@ describe('properties', () => {
             return situation.store.list('task').filter((task) => task.nodeId.startsWith(value)).length;
           });
           const start = ['a', 'b', 'c'].map((value) => running.filter((one) => one === value).length);
-          // As if water were poured into vessels that start at different heights.
+          // The expected counts: each new task goes to the zone that has the fewest.
           const level = [...start];
           for (let n = 0; n < count; n += 1) level[level.indexOf(Math.min(...level))] = Math.min(...level) + 1;
           expect(copies).toEqual(level);

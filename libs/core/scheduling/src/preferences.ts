@@ -10,13 +10,13 @@ import {
 import type { StoreView } from '@skep/store';
 import type { Candidate } from './node-usage.ts';
 
-/** For services and clusters that say nothing: as Swarm does. */
+/** Applies when neither the service nor the cluster sets a strategy. Matches Swarm. */
 export const DEFAULT_STRATEGY: PlacementStrategy = 'spread';
 
 /** How a task's node is chosen among the eligible ones. */
 export interface PlacementPreferences {
   readonly strategy: PlacementStrategy;
-  /** The first weighs most. One that can't be read is left out. */
+  /** The labels to spread over, most significant first. Descriptors that cannot be parsed are omitted. */
   readonly spread: readonly SpreadDescriptor[];
   /** Affinities to nodes. */
   readonly toNodes: readonly { readonly weight: number; readonly constraint: Constraint }[];
@@ -27,7 +27,7 @@ export interface PlacementPreferences {
 export interface ServicePreference {
   readonly weight: number;
   readonly serviceId: string;
-  /** Undefined: the same node. */
+  /** The label that defines a topology domain. If undefined, each node is its own domain. */
   readonly domain: SpreadDescriptor | undefined;
 }
 
@@ -51,12 +51,12 @@ export function preferencesOf({ spec }: Pick<Task, 'spec'>, view: StoreView): Pl
   return { strategy, spread, toNodes, toServices };
 }
 
-/** The sum of the weights of the node affinities that hold there. */
+/** The sum of the weights of the node affinities that the node matches. */
 export function nodeAffinity({ toNodes }: PlacementPreferences, { node }: Pick<Candidate, 'node'>): number {
   return toNodes.reduce((sum, { weight, constraint }) => sum + (meetsConstraint(node, constraint) ? weight : 0), 0);
 }
 
-/** The value by which nodes count as near each other for a preference. */
+/** The node's topology domain for a service affinity. Nodes in the same domain count as near each other. */
 export function domainOf({ domain }: ServicePreference, { node }: Candidate): string {
   return domain === undefined ? node.id : spreadValueOf(node, domain);
 }

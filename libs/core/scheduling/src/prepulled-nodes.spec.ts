@@ -19,7 +19,7 @@ it('places a replacement on the node that has pulled its image', () => {
   expect(anUpdate().run()).toEqual(['web0new → a']);
 });
 
-it('does so among nodes with equally many replicas, and counts it there', () => {
+it('prefers that node among nodes with equally many replicas, and counts the replacement there', () => {
   const scenario = anUpdate().task('web-2', { on: 'a' }).task('web-3', { on: 'b' });
   expect(scenario.task('web-next', { task: { specVersion: 2 } }).run()).toEqual(['web0new → a', 'web0next → b']);
 });

@@ -2,23 +2,23 @@ import type { PlacementStrategy } from '@skep/contracts';
 import { emptinessPermille } from './node-classes.ts';
 import type { Candidate } from './node-usage.ts';
 
-/** A smaller weight of failures within the memory is bad luck and does not count against a node. */
+/** A total weight of recent failures below this is treated as chance, and does not count against a node. */
 export const FAILURES_NOTED_MIN = 5;
 
-/** What a node is judged by for one task. */
+/** The values by which a node is ranked for one task. */
 export interface Rank {
   readonly candidate: Candidate;
   /** Weight of the service's recent failures there. */
   failures: number;
-  /** Sum of the weights of the affinities that hold there. */
+  /** The sum of the weights of the affinities that the node matches. */
   affinity: number;
-  /** Tasks of the service that should run there. */
+  /** The number of the service's tasks that should run on the node. */
   copies: number;
 }
 
 /**
- * Orders nodes for a task, the best first: fewest failures, once there are enough of them; highest affinity; then by
- * the strategy. Total: no two nodes are equal.
+ * Orders nodes for a task, best first: by lowest failure weight (see FAILURES_NOTED_MIN), then highest affinity, then
+ * the strategy. The order is total: no two nodes compare equal.
  */
 export function compareRanks(strategy: PlacementStrategy, a: Rank, b: Rank): number {
   return (
@@ -37,7 +37,7 @@ function compareByFullness(a: Rank, b: Rank): number {
   return emptinessPermille(a.candidate) - emptinessPermille(b.candidate);
 }
 
-/** The weight as far as it counts. */
+/** The failure weight that counts in the ranking: 0 below the threshold. */
 export function notedFailures(failures: number): number {
   return failures >= FAILURES_NOTED_MIN ? failures : 0;
 }

@@ -34,11 +34,11 @@ function has(name: string, readOnly = false): { readonly volumes: TaskVolumes } 
   return { volumes: { items: [{ target: '/data', volumeId: anId(name), readOnly }] } };
 }
 
-/** What becomes of one task that asks for "data", while another on n1 has it, or nobody has. */
+/** The outcome for a task that mounts the volume "data", which another task on n1 may already use. */
 interface Case {
   readonly name: string;
   readonly volume?: DeepPartial<Volume>;
-  /** How the task on n1 has it; absent: there is no such task. */
+  /** How the task on n1 mounts the volume. Absent if there is no such task. */
   readonly held?: 'to read' | 'to write';
   readonly readOnly?: boolean;
   readonly want: string;
@@ -47,9 +47,9 @@ interface Case {
 describe('a task with a cluster volume', () => {
   it.each<Case>([
     { name: 'goes where the plugin is', want: 'new → n1' },
-    { name: 'waits for one task to end that has it alone', held: 'to read', want: 'in use by another task (1)' },
+    { name: 'waits while another task uses an unshared volume', held: 'to read', want: 'in use by another task (1)' },
     {
-      name: 'joins the others on the node of a volume for one node',
+      name: 'joins the other users of a single-node volume on their node',
       volume: { spec: { sharing: 'all' } },
       held: 'to write',
       want: 'new → n1',
@@ -68,12 +68,12 @@ describe('a task with a cluster volume', () => {
       want: 'new → n1',
     },
     {
-      name: 'does not write to what is to be read',
+      name: 'cannot mount a read-only volume for writing',
       volume: { spec: { sharing: 'readonly' } },
       want: 'only be mounted with "readonly" (1)',
     },
     {
-      name: 'waits until it is made',
+      name: 'waits until the volume is created',
       volume: { pluginVolume: undefined, problem: 'no room' },
       want: 'has not been created yet: no room (1)',
     },
@@ -93,7 +93,7 @@ describe('a task with a cluster volume', () => {
     expect(explanation === undefined ? outcome : explanation.reasons[0]?.text).toContain(want);
   });
 
-  it('is told of each node why it has none', () => {
+  it('gets an explanation that covers every node', () => {
     const situation = new Scenario()
       .node('n1', PLUGIN)
       .node('n2')
@@ -106,7 +106,7 @@ describe('a task with a cluster volume', () => {
     ]);
   });
 
-  it('does not come to a node that takes no more volumes, unless it has the same one', () => {
+  it("avoids a node that has reached its plugin's volume limit", () => {
     const items = [{ name: 'csi.test', pluginNodeId: 'p', isController: true, volumesMax: 2 }];
     const situation = new Scenario().node('n1', { description: { volumePlugins: { items } } });
     for (const name of ['a', 'b', 'c']) situation.create(volume(name, { spec: { sharing: 'all' } }));
@@ -118,7 +118,7 @@ describe('a task with a cluster volume', () => {
     expect(reason?.text).toBe('the node has reached its limit of 2 volumes of csi.test (1)');
   });
 
-  it('goes to a zone of the volume', () => {
+  it("goes to a node in one of the volume's zones", () => {
     const inZone = {
       pluginVolume: { accessibleTopologies: [{ segments: { zone: 'b' } }, { segments: { zone: 'a' } }] },
     };
@@ -126,14 +126,14 @@ describe('a task with a cluster volume', () => {
     expect(situation.task('new', wants(mount('data'))).run()).toEqual(['new → n2']);
   });
 
-  it('is told when there is none of the name', () => {
+  it('gets an explanation when the volume does not exist', () => {
     const situation = new Scenario().node('n1', PLUGIN).task('new', wants(mount('nothing')));
     situation.run();
     const [reason] = situation.store.get('task', anId('new'))?.status.explanation?.reasons ?? [];
     expect(reason).toMatchObject({ code: 'cluster-volume', text: 'volume "nothing" does not exist (1)' });
   });
 
-  it('gets one of its own out of a group, as long as there are any', () => {
+  it('gets its own volume from a group, until the group runs out', () => {
     const situation = new Scenario().node('n1', PLUGIN).node('n2', PLUGIN);
     for (const name of ['a', 'b', 'c']) situation.create(volume(name, { spec: { group: 'fast' } }));
     for (const slot of [1, 2, 3, 4])
@@ -148,7 +148,7 @@ describe('a task with a cluster volume', () => {
     expect(given).toEqual([['a'], ['b'], ['c'], undefined]);
   });
 
-  it('gets a named one even if another of its mounts could have it', () => {
+  it('gets a named volume even if another of its mounts could take it from the group', () => {
     const situation = new Scenario().node('n1', PLUGIN);
     for (const name of ['a', 'b']) situation.create(volume(name, { spec: { group: 'fast' } }));
     situation.task('new', wants(mount('group:fast', false, '/one'), mount('a', false, '/two'))).run();

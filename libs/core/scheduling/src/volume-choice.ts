@@ -4,20 +4,20 @@ import { groupOfMount } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { VolumeUses } from './volume-uses.ts';
 
-/** The volumes that a task would have on a node, or why it can't have them there. */
+/** The volumes that a task would get on a node, or why it cannot get them there. */
 export type VolumeChoice =
   | { readonly kind: 'chosen'; readonly volumes: readonly TaskVolume[] }
   | { readonly kind: 'refused'; readonly reason: string };
 
-/** A mount of type cluster, with all volumes that it may be given. */
+/** A mount of type cluster, with all volumes that could satisfy it. */
 interface Demand {
   readonly mount: Mount;
   readonly volumes: readonly Volume[];
 }
 
 /**
- * Chooses cluster volumes for tasks that are identical. Each mount gets a volume of its own: of a group the one that
- * the fewest tasks have.
+ * Chooses cluster volumes for a group of identical tasks. Each mount gets a different volume. A mount that names a
+ * volume group gets the volume with the fewest users.
  */
 export class VolumeChooser {
   private readonly demands: readonly Demand[];
@@ -35,7 +35,7 @@ export class VolumeChooser {
     const mounts = spec.container.mounts.filter(({ type }) => type === 'cluster');
     if (mounts.length === 0) return undefined;
     const demands = mounts.map((mount) => ({ mount, volumes: volumesFor(mount, view) }));
-    // What can be met in one way only goes first.
+    // Mounts with the fewest candidates go first, so that a group mount cannot take a volume that another names.
     return new VolumeChooser(
       demands.toSorted((a, b) => a.volumes.length - b.volumes.length),
       view,
@@ -70,14 +70,14 @@ export class VolumeChooser {
     }
     const plugin = pluginOn(node, volume);
     if (plugin === undefined) return `${name} needs the plugin ${spec.driver} on the node`;
-    const { accessibleTopologies: places } = pluginVolume;
-    if (places.length > 0 && !places.some((place) => isWithin(plugin.topology, place))) {
+    const { accessibleTopologies: topologies } = pluginVolume;
+    if (topologies.length > 0 && !topologies.some((topology) => isWithin(plugin.topology, topology))) {
       return `${name} is not accessible from the node`;
     }
     return this.conflict(volume, mount, node);
   }
 
-  /** What the tasks that have the volume already leave to others. */
+  /** Why the volume's access mode and current users rule out this mount. Undefined if they do not. */
   private conflict(volume: Volume, { readOnly }: Mount, node: Node): string | undefined {
     const { scope, sharing } = volume.spec;
     const name = nameOf(volume);
@@ -90,7 +90,7 @@ export class VolumeChooser {
     return undefined;
   }
 
-  /** That the plugin has no place on the node for one more, beside those that this task takes itself. */
+  /** A refusal if the plugin's volume limit on the node is reached, counting the volumes this task has `taken`. */
   private lackOfRoom(volume: Volume, node: Node, taken: ReadonlyMap<string, unknown>): string | undefined {
     const { driver } = volume.spec;
     const limit = pluginOn(node, volume)?.volumesMax;
@@ -113,7 +113,7 @@ function volumesFor({ source }: Mount, view: StoreView): readonly Volume[] {
   return named === undefined ? [] : [named];
 }
 
-/** The plugin of the volume, as it answers on the node. */
+/** The volume's plugin, as the node reports it. */
 export function pluginOn(node: Node, { spec }: Volume): VolumePlugin | undefined {
   return node.description?.volumePlugins?.items.find(({ name }) => name === spec.driver);
 }
@@ -123,9 +123,9 @@ function absenceOf({ source }: Mount): string {
   return group === undefined ? `volume "${source}" does not exist` : `no volume is in the group "${group}"`;
 }
 
-/** A node that has not said where it is, is nowhere. */
-function isWithin(node: VolumeTopology | undefined, place: VolumeTopology): boolean {
-  return Object.entries(place.segments).every(([key, value]) => node?.segments[key] === value);
+/** A node that reports no topology matches no segment. */
+function isWithin(node: VolumeTopology | undefined, topology: VolumeTopology): boolean {
+  return Object.entries(topology.segments).every(([key, value]) => node?.segments[key] === value);
 }
 
 function nameOf({ spec }: Volume): string {

@@ -2,7 +2,7 @@ import type { Task } from '@skep/contracts';
 import { isTerminal, TASK_STATE_RANK } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
 
-/** How many tasks have a volume on one node. */
+/** The number of tasks that use a volume on one node. */
 interface NodeUse {
   readonly readers: number;
   readonly writers: number;
@@ -12,8 +12,8 @@ const UNUSED: ReadonlyMap<string, NodeUse> = new Map();
 const NO_VOLUMES: ReadonlySet<string> = new Set();
 
 /**
- * Which nodes have tasks with which cluster volumes. A task has its volumes from the moment it has a node until it was
- * seen to end, also on a node that is down: it may still write there.
+ * Tracks which nodes have tasks that use each cluster volume. A task uses its volumes from its assignment until it is
+ * seen to end. That includes tasks on a down node, which may still be writing.
  */
 export class VolumeUses {
   private readonly byVolume = new Map<string, Map<string, NodeUse>>();
@@ -25,7 +25,7 @@ export class VolumeUses {
     return uses;
   }
 
-  /** By the node's id; only those with such a task. */
+  /** The uses of a volume by node ID. Nodes that do not use it are absent. */
   of(volumeId: string): ReadonlyMap<string, NodeUse> {
     return this.byVolume.get(volumeId) ?? UNUSED;
   }
@@ -35,7 +35,7 @@ export class VolumeUses {
     return this.byNode.get(nodeId) ?? NO_VOLUMES;
   }
 
-  /** Takes in an event of the store. Returns the volumes that it concerns. */
+  /** Applies a store event. Returns the IDs of the volumes whose use changed. */
   follow(event: ChangeEvent): readonly string[] {
     if (event.kind !== 'task') return [];
     const before = event.action === 'updated' ? event.previous : event.action === 'removed' ? event.object : undefined;
@@ -49,7 +49,7 @@ export class VolumeUses {
     return ((has ? after : before)?.volumes?.items ?? []).map(({ volumeId }) => volumeId);
   }
 
-  /** Adds the volumes of a task on a node, or takes them away again. */
+  /** Adds (`sign` 1) or removes (`sign` -1) a task's volume uses on a node. */
   count(nodeId: string, task: Task, sign: 1 | -1): void {
     for (const { volumeId, readOnly } of task.volumes?.items ?? []) {
       const nodes = this.byVolume.get(volumeId) ?? new Map<string, NodeUse>();

@@ -5,13 +5,13 @@ import { hostPortKeys } from './node-usage.ts';
 
 interface Group {
   readonly tasks: Map<string, Task>;
-  /** Whose turn comes first; undefined: to be looked for. */
+  /** The task to schedule first. Undefined when it must be recomputed. */
   first: Task | undefined;
 }
 
 /**
- * Tasks that wait for a node, identical ones together. Kept up by the store's events, since a large rollout has
- * hundreds of thousands of them, and a run of the scheduler places a small part.
+ * The pending tasks, grouped by identical requirements. They are maintained from store events, because a large rollout
+ * can have hundreds of thousands, of which one scheduler run places only a small part.
  */
 export class WaitingTasks {
   private readonly groups = new Map<string, Group>();
@@ -28,7 +28,7 @@ export class WaitingTasks {
       return;
     }
     group.tasks.set(task.id, task);
-    if (group.first !== undefined && compareTurns(task, group.first) < 0) group.first = task;
+    if (group.first !== undefined && compareSchedulingOrder(task, group.first) < 0) group.first = task;
   }
 
   leave(task: Task): void {
@@ -39,13 +39,13 @@ export class WaitingTasks {
     else if (group.first?.id === task.id) group.first = undefined;
   }
 
-  /** Groups in the order of the first of each, and so are the tasks in them. */
+  /** Yields each group's tasks in scheduling order. Groups are ordered by their first task. */
   *inOrder(): Generator<readonly Task[], void, undefined> {
-    const heap = new CandidateHeap([...this.groups.values()], (a, b) => compareTurns(firstOf(a), firstOf(b)));
+    const heap = new CandidateHeap([...this.groups.values()], (a, b) => compareSchedulingOrder(firstOf(a), firstOf(b)));
     for (let group = heap.top; group !== undefined; group = heap.top) {
       heap.dropTop();
-      // Only of what has its turn now.
-      yield [...group.tasks.values()].sort(compareTurns);
+      // Sort lazily, because the caller may stop before it reaches the later groups.
+      yield [...group.tasks.values()].sort(compareSchedulingOrder);
     }
   }
 }
@@ -53,34 +53,34 @@ export class WaitingTasks {
 function firstOf(group: Group): Task {
   if (group.first === undefined) {
     for (const task of group.tasks.values()) {
-      if (group.first === undefined || compareTurns(task, group.first) < 0) group.first = task;
+      if (group.first === undefined || compareSchedulingOrder(task, group.first) < 0) group.first = task;
     }
   }
   return mustExist(group.first, 'the first of a group');
 }
 
-/** Of a task that waits for its node; 0 where it says nothing. */
+/** The priority in a pending task's own spec, or 0 if it has none. */
 export function priorityOf(task: Task): number {
   return task.spec.placement?.priority ?? 0;
 }
 
 /**
- * The highest priority first; within it tasks that can go to one node only, before others take what it has; then the
- * oldest, and of those that were made together the lower slot.
+ * The scheduling order: highest priority first, then tasks bound to one node (before others take its resources), then
+ * the oldest, then by service name and slot.
  */
-function compareTurns(a: Task, b: Task): number {
+function compareSchedulingOrder(a: Task, b: Task): number {
   return (
     priorityOf(b) - priorityOf(a) ||
     Number(a.nodeId === '') - Number(b.nodeId === '') ||
     a.meta.createdAtMs - b.meta.createdAtMs ||
-    // Before the id, which is random: tasks made together go the same way in a plan and when it is carried out.
+    // Compared before the random ID, so that a dry run and the real run order tasks created together alike.
     compareText(a.serviceName, b.serviceName) ||
     a.slot - b.slot ||
     compareText(a.id, b.id)
   );
 }
 
-/** The same for tasks that differ in nothing that matters to where they may go. */
+/** A key that is equal for tasks with identical scheduling requirements. */
 function keyOf(task: Task): string {
   const belongs = task.nodeId === '' ? 'anywhere' : 'preassigned';
   const ports = task.ports.length === 0 ? '' : hostPortKeys(task).join(' ');

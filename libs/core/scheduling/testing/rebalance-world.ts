@@ -7,20 +7,20 @@ import { computeRebalance, type Rebalancing } from '../src/compute-rebalance.ts'
 import { PlacementIndex } from '../src/placement-index.ts';
 import { short } from './scenario.ts';
 
-/** The time of all runs that are given none. */
+/** The default time of a run. */
 export const NOW = 100_000_000;
 const GIB = 1024 ** 3;
 
 export interface Given {
   readonly cluster?: DeepPartial<Cluster>;
   readonly nodes: Readonly<Record<string, DeepPartial<Node>>>;
-  /** By name; how many tasks are on which node, by the node's name. */
+  /** By service name. `on` lists the node name of each task. */
   readonly services: Readonly<Record<string, { readonly on: readonly string[] } & DeepPartial<Service>>>;
-  /** What is else to be said of tasks; "web1" is the first of web. */
+  /** Overrides for single tasks. "web1" is the first task of the service web. */
   readonly tasks?: Readonly<Record<string, DeepPartial<Task>>>;
 }
 
-/** A store that changes can be made in. */
+/** A store filled from a `Given`, with helpers that run the rebalancer on it. */
 export class World {
   readonly store = new Store();
   private version = 0;
@@ -57,7 +57,7 @@ export class World {
     expect(outcome.kind).toBe('applied');
   }
 
-  /** One run; the index is found as it was. */
+  /** Runs the rebalancer once, and checks that it leaves the index unchanged. */
   run(now = NOW): Rebalancing {
     const index = PlacementIndex.fromView(this.store);
     const before = usages(index);
@@ -88,7 +88,7 @@ function usages(index: PlacementIndex): unknown {
   return index.candidates().map(({ node, usage }) => [node.id, structuredClone(usage)]);
 }
 
-/** What a node with 8 cores and 8 GiB says of itself. */
+/** The description of a node with 8 cores and 8 GiB. */
 export function big(): DeepPartial<Node['description']> & object {
   return { hostname: 'x', resources: { nanoCpus: 8e9, memoryBytes: 8 * GIB, pids: 0 } };
 }
@@ -99,7 +99,7 @@ export function reserving(gibibytes: number): DeepPartial<Service> {
   return { spec: { task: { resources: { reservations: { ...none, memoryBytes: gibibytes * GIB } } } } };
 }
 
-/** Services on nodes in zones, however they came to be there. */
+/** Generates services whose tasks are placed arbitrarily on nodes in zones. */
 export const aScenario = fc.record({
   strategy: fc.constantFrom('spread' as const, 'binpack' as const),
   zones: fc.array(fc.constantFrom('x', 'y', 'z'), { minLength: 2, maxLength: 6 }),
@@ -114,7 +114,7 @@ export const aScenario = fc.record({
   ),
 });
 
-/** Its nodes are n0, n1 and so on, its services s0, s1 and so on. */
+/** Builds a generated scenario. Its nodes are n0, n1 and so on, and its services s0, s1 and so on. */
 export function worldOf(
   { strategy, zones, services }: typeof aScenario extends fc.Arbitrary<infer T> ? T : never,
   more: { readonly maxMoves: number; readonly affinities?: readonly Affinity[]; readonly paused?: string },

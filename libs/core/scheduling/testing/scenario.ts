@@ -26,7 +26,7 @@ export class Scenario {
     return this.create({ action: 'create', kind: 'service', object: aService({ id: anId(name), spec }) });
   }
 
-  /** `on` names the node it runs on; without it the task waits. The service has the name before the dash. */
+  /** Adds a task that runs on the node `on`, or is pending without it. Its service is the name before the dash. */
   task(name: string, wanted: { on?: string; memory?: number; task?: DeepPartial<Task> } & Partial<Placement>): this {
     const { on, memory, task, ...placement } = wanted;
     const [service = ''] = name.split('-');
@@ -55,7 +55,7 @@ export class Scenario {
     for (const event of outcome.commit.events) this.index.follow(event);
   }
 
-  /** One run, applied: "task → node" for placements, "task: reason" for others. */
+  /** Runs the scheduler and applies its changes. Returns "task → node" or "task: reason" for each. */
   run(): readonly string[] {
     const { changes } = computePlacements(this.store, NOW, DEFAULT_PLACEMENT_OPTIONS, this.index);
     return changes.flatMap(({ actions }) => {

@@ -61,7 +61,10 @@ function hasContainers(view: StoreView, name: string): boolean {
   return view.list('container').some(({ spec }) => spec.volumes.includes(name));
 }
 
-/** Such a pin would name a stale copy by the time that somebody opts in again. */
+/**
+ * Removes pins that all users of the volume have opted out of. Such a pin could name a stale copy by the time that a
+ * service opts in again.
+ */
 function optedOut(view: StoreView, service: Service): readonly Change[] {
   const slots = new Set(view.tasksOfService(service.id).map(({ slot }) => slot));
   const names = service.spec.task.container.mounts

@@ -31,8 +31,8 @@ export function pinAt(view: StoreView, name: string, nodeId: string, facts: PinF
 }
 
 /**
- * As `pinAt`, where a volume is pinned as a side effect of using it, and has no pin or a provisional one.
- * Whatever uses other copies of it at this time is left alone.
+ * Like `pinAt`, for a volume with no pin or a provisional one that is pinned as a side effect of being used. If tasks
+ * are using copies on other nodes, the pin is marked `perNode` so that they can continue.
  */
 export function firstPinAt(view: StoreView, name: string, nodeId: string, facts: PinFacts): VolumePin {
   const { formerNodeId: _, perNode: __, definition, ...pin } = pinAt(view, name, nodeId, facts);

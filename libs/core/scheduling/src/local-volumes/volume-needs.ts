@@ -18,7 +18,7 @@ export interface VolumeNeed extends LocalVolumeUse {
   readonly site: VolumeSite;
 }
 
-/** The nodes that a task's local volumes leave it, and the pins that placing it writes. */
+/** The nodes to which a task's local volumes restrict it, and the pins to write when it is placed. */
 export class VolumeNeeds {
   readonly needs: readonly VolumeNeed[];
   private readonly view: StoreView;
@@ -59,15 +59,15 @@ export class VolumeNeeds {
     return this.needs.find(({ site }) => !allows(site, nodeId));
   }
 
-  /** Whether the volume's data is elsewhere than on the node, or has been given up. */
+  /** Whether the node's copy of the volume is stale: the data is on another node, or has been released. */
   isStaleOn(name: string, nodeId: string): boolean {
     const isElsewhere = (site: VolumeSite): boolean => site.kind !== 'except' && !allows(site, nodeId);
     return this.needs.some((need) => need.name === name && isElsewhere(need.site));
   }
 
   /**
-   * A volume on the node that the task's predecessor may still write to, although it was told to stop. A task that is
-   * only to be prepared does not wait for that.
+   * A volume on the node that the task's predecessor may still write to, although it was told to stop. A task with the
+   * desired state `ready` does not wait for that.
    */
   stillWrittenOn(nodeId: string): VolumeNeed | undefined {
     const { view, task } = this;
@@ -81,8 +81,8 @@ export class VolumeNeeds {
   }
 
   /**
-   * For a task with a new volume: whether the other services that share it could run on a node too. Undefined if that
-   * rules out no node.
+   * For a task with a new volume, a predicate for the nodes on which the other services that share the volume could run
+   * too. Undefined if there is no preference.
    */
   preference(): ((node: Node) => boolean) | undefined {
     const { view } = this;
@@ -97,7 +97,7 @@ export class VolumeNeeds {
     return (node) => others.every(({ service }) => meetsConstraintsOf(service.spec.task, node));
   }
 
-  /** What belongs in the transaction that gives the task a node. It fails if a pin has changed in the meantime. */
+  /** The pin writes to include in the transaction that assigns the task. They fail if a pin has changed since. */
   changeFor(nodeId: string): Change {
     const { view } = this;
     const facts = { created: false, stack: this.service.spec.annotations.labels[STACK_LABEL] };

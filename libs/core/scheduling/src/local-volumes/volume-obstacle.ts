@@ -5,7 +5,10 @@ import { emptyUsage } from '../node-usage.ts';
 import { VolumeNeeds } from './volume-needs.ts';
 import { describeVolumeWait } from './volume-wait.ts';
 
-/** Why no node with the task's volumes would take it, however much room it had. Undefined if one would. */
+/**
+ * Explains why the task cannot run on any node that has its volumes, regardless of free resources. Undefined if it can
+ * run on one.
+ */
 export function volumeObstacleOf(view: StoreView, task: Task): string | undefined {
   const needs = VolumeNeeds.for({ ...task, desiredState: 'ready' }, view);
   const nodeIds = needs?.nodeIds;

@@ -30,7 +30,7 @@ export type VolumeSite =
 
 const FREE: VolumeSite = { kind: 'free' };
 
-/** `spec` is the service's, with the task spec of the task in question. */
+/** Where a mount finds its data. `spec` is the service's spec, with `task` replaced by the task's own spec. */
 export function siteOf(view: StoreView, spec: ServiceSpec, use: LocalVolumeUse): VolumeSite {
   const pin = view.get('pin', use.name);
   const site = pinningOf(spec, use.mount) === 'ignores' ? FREE : siteAtRest(view, spec, use, pin);
@@ -73,7 +73,7 @@ function awaitsDefinition(view: StoreView, { id, nodeId, definition }: VolumePin
   return definition === undefined && node !== undefined && isConfiguredOn(node, id);
 }
 
-/** A mount that needs no pin still keeps to existing copies if an empty one would be of no use to it. */
+/** A mount that needs no pin is still restricted to existing copies if an empty volume would be useless to it. */
 function siteWithoutPin(view: StoreView, spec: ServiceSpec, { name, mount }: LocalVolumeUse): VolumeSite {
   if (hasDriverSettings(mount.volume)) return FREE;
   const holders = holdersOf(view, name);
@@ -87,7 +87,7 @@ function siteWithoutPin(view: StoreView, spec: ServiceSpec, { name, mount }: Loc
   return needsData && nodeIds.length > 0 ? { kind: 'only', nodeIds, pins: false } : FREE;
 }
 
-/** The volume has no pin, or a provisional one, which may name an unused copy. */
+/** The site of a volume that needs a pin but has none, or only a provisional one that may name an unused copy. */
 function siteToPin(
   view: StoreView,
   spec: ServiceSpec,
@@ -111,7 +111,7 @@ function acceptsAnyCopy(holders: readonly Node[], name: string, { existingVolume
   return existingVolume === true || holders.every((node) => isConfiguredOn(node, name));
 }
 
-/** The task that shows best where a volume's current data is, of one service or of any. It has started. */
+/** The started task that best indicates where a volume's current data is, optionally among one service's tasks. */
 export function lastUserOf(view: StoreView, name: string, serviceName?: string): VolumeTask | undefined {
   const isEvidence = ({ status, desiredState, nodeId }: Task): boolean => {
     if (desiredState === 'remove' || (status.state !== 'running' && status.container === undefined)) return false;
@@ -128,7 +128,7 @@ export function lastUserOf(view: StoreView, name: string, serviceName?: string):
     .sort((a, b) => weightOf(b) - weightOf(a) || b.task.meta.createdAtMs - a.task.meta.createdAtMs)[0];
 }
 
-/** By the store's list of nodes, which stays the same array until a node changes. */
+/** A cache keyed by the store's node list, which stays the same array until a node changes. */
 const HOLDERS = new WeakMap<readonly Node[], ReadonlyMap<string, readonly Node[]>>();
 
 /** The nodes that last reported a volume of this name, whatever their state. */

@@ -23,7 +23,7 @@ interface MountIndex {
   readonly perSlot: readonly ServiceMount[];
 }
 
-/** By the store's list of services, which stays the same array until a service changes. */
+/** A cache keyed by the store's service list, which stays the same array until a service changes. */
 const INDEXES = new WeakMap<readonly Service[], MountIndex>();
 
 /** The mounts of the services' current specs that name a volume. */
@@ -32,15 +32,15 @@ export function servicesMounting(view: StoreView, name: string): readonly Servic
   return [...(byName.get(name) ?? []), ...perSlot.filter(({ service, mount }) => mountsVolume(service, mount, name))];
 }
 
-/** The tasks on a node, ended ones too, that mount a volume. */
+/** The tasks on a node that mount a volume, including tasks that have ended. */
 export function tasksMounting(view: StoreView, name: string, nodeId: string): readonly Task[] {
   const node = view.get('node', nodeId);
   return view.tasksOnNode(nodeId).filter((task) => localVolumesOf(task, node).some((use) => use.name === name));
 }
 
 /**
- * The volume and all that must be on its node, because a chain of services mounts them together. Sorted. Some may have
- * no pin, or need none.
+ * The sorted names of the volume and of all volumes that must share its node, because services mount them together,
+ * directly or transitively. Some of them may have no pin, or need none.
  */
 export function volumesBoundTogether(view: StoreView, name: string): readonly string[] {
   const found = new Set([name]);
@@ -53,7 +53,7 @@ export function volumesBoundTogether(view: StoreView, name: string): readonly st
   return [...found].sort(compareText);
 }
 
-/** The volumes of the service's slots that have the volume `name`. */
+/** All volumes of those slots of the service that mount the volume `name`. */
 function mountedBeside(view: StoreView, { service, mount }: ServiceMount, name: string): readonly string[] {
   const mounts = service.spec.task.container.mounts.filter((one) => pinningOf(service.spec, one) !== 'ignores');
   if (mounts.length < 2) return [];
@@ -84,7 +84,7 @@ export interface VolumeTask extends ServiceMount {
   readonly task: Task;
 }
 
-/** The tasks that were given a node with the volume, of the services that do not ignore its pin. */
+/** The tasks that mount the volume and were assigned a node, except those of services that ignore its pin. */
 export function tasksWithVolume(view: StoreView, name: string): readonly VolumeTask[] {
   return servicesMounting(view, name)
     .filter(({ service, mount }) => pinningOf(service.spec, mount) !== 'ignores')

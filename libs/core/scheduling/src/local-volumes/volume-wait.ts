@@ -36,8 +36,8 @@ export function describeNeed(view: StoreView, { name, site }: VolumeNeed): strin
 }
 
 /**
- * What a task without a node says about its volumes, with the ways out. `refusalOn` tells why else a node refuses it.
- * Undefined if its volumes are not what it waits for.
+ * Explains which volume a pending task waits for, and what the user can do about it. Undefined if it does not wait for
+ * a volume. `refusalOn` gives any other reason why a node rejects the task.
  */
 export function describeVolumeWait(
   view: StoreView,
@@ -77,7 +77,7 @@ export function describeVolumeWait(
   return written && `${describeNeed(view, written)}, where the previous task has yet to stop`;
 }
 
-/** For a volume that no node can give to the task until somebody acts, or an operation ends. */
+/** What to do about a volume that no node can provide until a user acts or an operation ends. */
 function remedyOf(
   view: StoreView,
   { name, site }: VolumeNeed,
