@@ -8,7 +8,7 @@ import { BACK_OFF_MS_MAX, computeBackOff, RESTART_HISTORY_MAX, STABLE_RUN_MS } f
 const NOW = 10_000_000;
 const DEFAULT_POLICY = resolveRestartPolicy(aTask().spec);
 
-/** A task that has just failed after running for so long, as the next one in a row. */
+/** A task that has just failed after running for `ranForMs`, and after `inARow` consecutive restarts. */
 function failed(inARow: number, ranForMs?: number, id = 'a'): Task {
   const runningSince = ranForMs === undefined ? {} : { runningSinceMs: NOW - ranForMs };
   return aTask({
@@ -32,21 +32,21 @@ describe('the wait before a restart', () => {
     [3, 40_000],
     [6, 300_000],
     [1_000, 300_000],
-  ])('after %s before in a row is up to a fifth shorter than %s ms', (inARow, fullMs) => {
+  ])('after %s consecutive restarts is up to 20%% shorter than %s ms', (inARow, fullMs) => {
     const { waitMs, isCrashLoop } = waitAfter(inARow);
     expect(waitMs).toBeGreaterThan(fullMs * 0.8 - 1);
     expect(waitMs).toBeLessThanOrEqual(fullMs);
     expect(isCrashLoop).toBe(true);
   });
 
-  it('starts over after a stable run, and counts on', () => {
+  it('is reset by a stable run, while the total restart count continues', () => {
     const { waitMs, record } = computeBackOff(failed(7, STABLE_RUN_MS), DEFAULT_POLICY, NOW);
     expect({ waitMs, record }).toEqual({ waitMs: 5_000, record: { count: 8, inARow: 1 } });
     expect(computeBackOff(failed(7, STABLE_RUN_MS - 1), DEFAULT_POLICY, NOW).record.inARow).toBe(8);
     expect(computeBackOff(failed(7), DEFAULT_POLICY, NOW).record.inARow).toBe(8);
   });
 
-  it('grows even when the policy has none', () => {
+  it("grows even when the policy's delay is 0", () => {
     expect(waitAfter(0, { delayMs: 0 }).waitMs).toBe(0);
     expect(waitAfter(3, { delayMs: 0 }).waitMs).toBeGreaterThanOrEqual(6_400);
   });
@@ -54,7 +54,7 @@ describe('the wait before a restart', () => {
   it.each([
     [10, 10],
     [4_000_000_000, RESTART_HISTORY_MAX],
-  ])('grows only after a limit of %s within a window was not reached by %s in a row', (maxAttempts, inARow) => {
+  ])('with a limit of %s attempts in a window grows only after %s consecutive restarts', (maxAttempts, inARow) => {
     const limited = { maxAttempts, windowMs: 120_000 };
     expect(waitAfter(inARow - 1, limited)).toMatchObject({ waitMs: 5_000, isCrashLoop: false });
     const { waitMs, isCrashLoop } = waitAfter(inARow, limited);
@@ -68,7 +68,7 @@ describe('the wait before a restart', () => {
     expect(waits.size).toBeGreaterThan(40);
   });
 
-  it('is never below the delay nor above both limits, and the same whenever it is asked for', () => {
+  it('is deterministic, at least the delay, and at most the larger of the delay and the backoff cap', () => {
     fc.assert(
       fc.property(fc.nat(1_000_000), fc.nat(100_000), fc.string({ minLength: 1 }), (delayMs, inARow, id) => {
         const { waitMs } = waitAfter(inARow, { delayMs }, id);

@@ -4,46 +4,46 @@ import type { ResolvedRestartPolicy } from '@skep/objects';
 import { endedByItself, stateSinceMs } from './task-condition.ts';
 
 /**
- * The longest wait that back-off makes of a restart delay. Kubernetes' figure: a service that comes right by itself is
- * back within five minutes, and one that does not costs its node next to nothing.
+ * The cap on restart backoff, the same as in Kubernetes. A service that recovers by itself is back within five minutes,
+ * and one that does not costs its node almost nothing.
  */
 export const BACK_OFF_MS_MAX = 5 * 60 * 1000;
 
-/** What is doubled when the policy's own delay is shorter; a delay of 0 would stay 0 for ever. */
+/** The smallest base for doubling, because a delay of 0 would never grow. */
 const BACK_OFF_BASE_MS_MIN = 1_000;
 
-/** A task that ran for so long was stable: its end is no part of a crash loop. */
+/** A task that ran this long was stable, so its exit resets the backoff. */
 export const STABLE_RUN_MS = 60_000;
 
-/** Waits differ by up to this share, so that what fell together does not get up together. */
+/** Waits are shortened by up to this fraction, so that tasks that failed together do not restart together. */
 const JITTER_SHARE = 0.2;
 
-/** Doubling more often would exceed any wait, and at last the range of numbers. */
+/** Caps the exponent. More doublings would exceed any wait, and eventually overflow. */
 const DOUBLINGS_MAX = 30;
 
 /**
- * Ended tasks of one place that are kept so that restarts within a window can be counted. A policy that allows more is
- * obeyed at the same rate: 500 in ten minutes as 100 in two.
+ * The maximum number of ended tasks kept per slot to count restarts within a window. A policy that allows more attempts
+ * is scaled down to the same rate: 500 in ten minutes becomes 100 in two.
  */
 export const RESTART_HISTORY_MAX = 100;
 
-/** How long a place waits after its youngest task has ended by itself. */
+/** How long a slot waits after its newest task has ended by itself. */
 export interface BackOff {
   readonly waitMs: number;
-  /** What the next task of the place carries. */
+  /** The restart counts to store in the slot's next task. */
   readonly record: RestartRecord;
   /** Whether the wait is longer than the policy's delay. */
   readonly isCrashLoop: boolean;
 }
 
 /**
- * The first restart waits for the policy's delay, as in Swarm; each further one in a row for twice as long as the one
- * before, up to BACK_OFF_MS_MAX. A stable run starts it over.
+ * The first restart waits for the policy's delay, as in Swarm. Each consecutive restart waits twice as long, up to
+ * BACK_OFF_MS_MAX. A stable run resets the backoff.
  *
- * A policy with a limit of attempts within a window has as many at its own pace. Further ones in a row mean that the
- * limit is not reached, since the window is too short for them: they have to wait like all others.
+ * A policy that limits attempts within a window gets that many restarts without backoff. If restarts continue after
+ * that, the window is too short for the limit ever to be reached, so backoff applies.
  *
- * The jitter comes from the ended task's id: every leader finds the same time.
+ * The jitter is derived from the ended task's ID, so that every leader computes the same time.
  */
 export function computeBackOff(ended: Task, policy: ResolvedRestartPolicy, now: number): BackOff {
   const before = ended.restarts ?? { count: 0, inARow: 0 };
@@ -58,7 +58,7 @@ export function computeBackOff(ended: Task, policy: ResolvedRestartPolicy, now: 
   return { waitMs, record, isCrashLoop: waitMs > policy.delayMs };
 }
 
-/** What the next task carries when the last one did not end by itself: what that one carried. */
+/** The restart counts for a replacement that is not a restart: its predecessor's, if the spec version is the same. */
 export function inheritedRecord(predecessor: Task, specVersion: number): RestartRecord | undefined {
   return predecessor.specVersion === specVersion ? predecessor.restarts : undefined;
 }
@@ -70,7 +70,7 @@ function wasStable(ended: Task, now: number): boolean {
   );
 }
 
-/** A number in [0, 1) that belongs to the id. */
+/** A pseudo-random number in [0, 1), determined by the ID. */
 function fractionOf(id: string): number {
   let hash = 0;
   for (let at = 0; at < id.length; at += 1) hash = (Math.imul(hash, 31) + id.charCodeAt(at)) >>> 0;

@@ -23,7 +23,7 @@ interface Setting {
   readonly faults: readonly Fault[];
 }
 
-/** Slots that have been given the new spec, and are still there: one that was scaled away makes room for another. */
+/** Checks that no more slots have the new spec than there are canaries. Slots removed by scaling do not count. */
 class CanaryWatch {
   private readonly slots = new Set<number>();
   private readonly world: ServiceWorld;
@@ -36,7 +36,7 @@ class CanaryWatch {
     this.canary = canary;
   }
 
-  look(): void {
+  check(): void {
     const kept = this.world.tasks(this.id).filter(({ desiredState }) => desiredState !== 'remove');
     for (const { slot, specVersion } of kept) if (specVersion === 2) this.slots.add(slot);
     for (const slot of this.slots) if (!kept.some((task) => task.slot === slot)) this.slots.delete(slot);
@@ -60,10 +60,10 @@ function checkCanaries({ seed, canary, parallelism, faults }: Setting): void {
     inflict(world, id, fault);
     for (let tick = 0; tick < (fault.kind === 'wait' ? fault.ticks : 2); tick += 1) {
       world.tick();
-      // What was lost on its way is made up for before the look: it is about plans, not about halves of them.
+      // Reconcile again without losses before checking, so that the check does not see a partly applied plan.
       world.hazards = { ...world.hazards, lostChange: 0 };
       world.orchestrate();
-      watch.look();
+      watch.check();
       world.hazards = { ...world.hazards, lostChange: 0.2 };
     }
   }
@@ -71,7 +71,7 @@ function checkCanaries({ seed, canary, parallelism, faults }: Setting): void {
   for (let node = 1; node <= NODES; node += 1) inflict(world, id, { kind: 'return', node });
   world.steer(id, 'resume');
   world.run(400);
-  watch.look();
+  watch.check();
   expect(world.service(id).updateStatus?.state).toBe('canary');
   world.steer(id, 'promote');
   world.run(400);
@@ -79,8 +79,8 @@ function checkCanaries({ seed, canary, parallelism, faults }: Setting): void {
   expect(world.running(id).every(({ specVersion }) => specVersion === 2)).toBe(true);
 }
 
-describe('canaries in troubled times', () => {
-  it('are all that gets the new spec until they are promoted, and then everything does', { timeout: 60_000 }, () => {
+describe('canaries under faults', () => {
+  it('are the only slots with the new spec until promotion, after which all slots get it', { timeout: 60_000 }, () => {
     const aSetting = fc.record({
       seed: fc.integer(),
       canary: fc.integer({ min: 1, max: 3 }),

@@ -15,9 +15,11 @@ import { isOrderedToStop } from './task-condition.ts';
 export const ORPHAN_AFTER_MS = 24 * 60 * 60 * 1000;
 
 /**
- * What is to be done about tasks that nobody looks after: those whose service is gone are stopped and forgotten, those
- * whose node was removed or has been down for too long are marked `orphaned`. `ownerIds` are services and nodes to look
- * at: to be asked for each that is removed or goes down, and at `requeueAtMs`; without them, for all there are.
+ * Cleans up orphaned tasks. Tasks of a removed service are stopped and deleted. Tasks whose node was removed, or has
+ * been down for too long, are marked `orphaned`.
+ *
+ * `ownerIds` are the services and nodes to check, and default to all that `findLostOwners` finds. Call this when one is
+ * removed or goes down, and at `requeueAtMs`.
  */
 export function computeOrphans(view: StoreView, now: number, ownerIds = atOnce(findLostOwners(view))): ServicePlan {
   const plan = new PlanBuilder();
@@ -35,8 +37,8 @@ export function computeOrphans(view: StoreView, now: number, ownerIds = atOnce(f
 }
 
 /**
- * Services that are gone, and nodes that are gone or down, but still have tasks. Looks at every task: for the start of
- * a term.
+ * The IDs of removed services, and of removed or down nodes, that still have tasks. It scans every task, so it is meant
+ * for the start of a leader's term.
  */
 export function* findLostOwners(view: StoreView): Steps<readonly string[]> {
   const ids = new Set<string>();
@@ -54,18 +56,18 @@ interface Run {
 
 function maybeOrphan(view: StoreView, service: Service, task: Task, run: Run): void {
   if (task.nodeId === '' || isTerminal(task.status.state)) return;
-  // What the node never had can't be running on it; the scheduler or the orchestrator deals with it.
+  // A task that was never assigned cannot be running on the node. The scheduler or the orchestrator handles it.
   if (compareTaskStates(task.status.state, 'assigned') < 0) return;
   const node = view.get('node', task.nodeId);
   const reason = orphanReason(service, task, node, run);
   if (reason !== undefined)
-    run.plan.add(new ChangeDraft().restsOnNode(task.nodeId, node).orphan(task, reason, run.now));
+    run.plan.add(new ChangeDraft().requireNode(task.nodeId, node).orphan(task, reason, run.now));
 }
 
 function orphanReason(service: Service, task: Task, node: Node | undefined, { now, plan }: Run): string | undefined {
   if (node === undefined) return 'its node was removed';
   if (node.status.state !== 'down') return undefined;
-  // One that its service lets its node keep is not given up before it may be replaced.
+  // If the service lets a down node keep its tasks, they are not orphaned before they may be replaced.
   const keptUntilMs = isOrderedToStop(task) ? 0 : replacementDueAtMs(service, node, task);
   const dueAtMs = Math.max(node.status.sinceAtMs + ORPHAN_AFTER_MS, keptUntilMs);
   if (dueAtMs <= now) return 'its node has been down for too long';

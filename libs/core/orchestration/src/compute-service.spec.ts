@@ -34,7 +34,7 @@ describe('a new task', () => {
     ['its variables', { env: ['TIER={{index .Service.Labels "tier"}}'] }, { items: { tier: 'front' } }],
     ['a config, which may be a template', { files: { secrets: [], configs: [] } }, { items: { tier: 'front' } }],
     ['nothing', { env: ['TIER=front'] }, undefined],
-  ])("carries its service's labels when %s may ask for them", (_place, container, want) => {
+  ])("carries its service's labels when %s may ask for them", (_name, container, want) => {
     const annotations = { labels: { tier: 'front' } };
     const plan = planFor({ service: { spec: { annotations, task: { container } } } });
     const made = plan.changes.flatMap(({ actions }) => actions).find(({ kind }) => kind === 'task');
@@ -61,7 +61,7 @@ describe('slots of a replicated service', () => {
       want: [],
     },
     {
-      name: 'that do not run go first when the service shrinks, without a word to anybody if no node has them',
+      name: 'that do not run go first when the service shrinks, and are deleted at once if unassigned',
       given: { service: replicas(1), nodes, tasks: { a: { slot: 1 }, b: { slot: 2, on: 'n2' } } },
       want: ['a: delete'],
     },
@@ -89,7 +89,7 @@ describe('slots of a replicated service', () => {
       want: ['b: remove', 'old: delete'],
     },
     {
-      name: 'that are still being given up are prepared anew, and wait',
+      name: 'whose task is still being removed get a prepared task that waits',
       given: { service: replicas(1), nodes, tasks: { a: { on: 'n1', desiredState: 'remove' } } },
       want: ['slot 1: create ready'],
     },
@@ -100,7 +100,7 @@ describe('a task that has ended', () => {
   const restart = (policy: Partial<RestartPolicy>): NonNullable<Given['service']> => {
     return { spec: { task: { restart: { maxAttempts: 0, windowMs: 0, ...policy } } } };
   };
-  /** Of a place that has been restarted so often, each time after a stable run. */
+  /** The record of a slot that was restarted `count` times, each time after a stable run. */
   const restarted = (count: number) => ({ restarts: { count, inARow: 0 } });
   const failures = (count: number, everyMs: number): Record<string, GivenTask> =>
     Object.fromEntries(
@@ -127,7 +127,7 @@ describe('a task that has ended', () => {
       want: ['a: shutdown'],
     },
     {
-      name: 'without error is not replaced under condition on-failure',
+      name: 'successfully is not replaced under condition on-failure',
       given: { service: restart({ condition: 'on-failure' }), nodes, tasks: { a: ended('complete') } },
       want: ['a: shutdown'],
     },
@@ -142,7 +142,7 @@ describe('a task that has ended', () => {
       want: ['a: shutdown'],
     },
     {
-      name: 'keeps its place once it rests, so that no further slot is made',
+      name: 'keeps its slot when it is not restarted, so that no new slot is added',
       given: { service: restart({ condition: 'none' }), nodes, tasks: { a: ended('complete', gone) } },
       want: [],
     },
@@ -152,12 +152,12 @@ describe('a task that has ended', () => {
       want: ['a: shutdown', 'slot 1: create ready in 4000'],
     },
     {
-      name: 'is not replaced when its place has used up its attempts',
+      name: 'is not replaced when its slot has used up its attempts',
       given: { service: restart({ maxAttempts: 3 }), nodes, tasks: { a: ended('failed', restarted(3)) } },
       want: ['a: shutdown'],
     },
     {
-      name: 'is not replaced when its place has used up its attempts within the window',
+      name: 'is not replaced when its slot has used up its attempts within the window',
       given: { service: restart({ maxAttempts: 3, windowMs: 3_500 }), nodes, tasks: failures(4, 1_000) },
       want: ['f0x: shutdown'],
     },
@@ -169,7 +169,7 @@ describe('a task that has ended', () => {
   ]);
 });
 
-describe('a node that can not keep its tasks', () => {
+describe('a node that cannot keep its tasks', () => {
   const two = { a: { slot: 1, on: 'n1' }, b: { slot: 2, on: 'n2' } };
   const service = replicas(2);
   const onSsd = { placement: { constraints: ['node.labels.disk == ssd'] } };
@@ -200,10 +200,10 @@ describe('a node that can not keep its tasks', () => {
     },
     ...(['unknown', 'disconnected'] as const).map((state) => {
       const given = { service, nodes: { n1: { status: { state } }, n2: {} }, tasks: two };
-      return { name: `does not count as such while it is ${state}`, given, want: [] };
+      return { name: `excludes one that is ${state}`, given, want: [] };
     }),
     {
-      name: 'does not count as such while it is paused',
+      name: 'excludes one that is paused',
       given: { service, nodes: { n1: { spec: { availability: 'pause' } }, n2: {} }, tasks: two },
       want: [],
     },
@@ -234,7 +234,7 @@ describe('a prepared task', () => {
       want: [],
     },
     {
-      name: 'starts all the same when the previous task is taking too long to stop',
+      name: 'starts anyway when the previous task is taking too long to stop',
       given: {
         nodes,
         tasks: { a: { on: 'n1', ...gone }, b: { ...waiting, createdAtMs: NOW - PREDECESSOR_WAIT_MAX_MS - 10_000 } },
@@ -243,7 +243,7 @@ describe('a prepared task', () => {
     },
   ]);
 
-  it('is looked at again when its delay is over', () => {
+  it('is requeued for the end of its delay', () => {
     const plan = planFor({ nodes, tasks: { a: ended('failed', gone), b: { ...waiting, startNotBeforeMs: NOW + 7 } } });
     expect(plan.requeueAtMs).toBe(NOW + 7);
   });
@@ -289,7 +289,7 @@ describe('a global service', () => {
       want: ['a: shutdown'],
     },
     {
-      name: 'forgets a node that was removed',
+      name: 'deletes its tasks on a node that was removed',
       given: { service, nodes: { n2: {} }, tasks: { ...onFirst, b: { slot: 0, on: 'n2' } } },
       want: ['a: delete'],
     },
@@ -317,7 +317,7 @@ describe('history', () => {
       want: ['f2x: delete', 'f3x: delete'],
     },
     {
-      name: 'of a resting place keeps the task that it rests on, whatever the limit',
+      name: 'of a slot that is not restarted keeps its last task, whatever the limit',
       given: {
         cluster: limit(0),
         service: { spec: { task: { restart: { condition: 'none', maxAttempts: 0, windowMs: 0 } } } },
@@ -347,15 +347,15 @@ describe('history', () => {
       want: ['f1x: delete'],
     },
     {
-      name: 'drops what was to be forgotten as soon as it has ended',
+      name: 'drops a task marked for removal as soon as it has ended',
       given: { nodes, tasks: { live, a: ended('shutdown', { desiredState: 'remove', slot: 9 }) } },
       want: ['a: delete'],
     },
   ]);
 });
 
-describe('tasks that nobody looks after', () => {
-  it('are stopped and forgotten when their service is gone', () => {
+describe('orphaned tasks', () => {
+  it('are stopped and deleted when their service is removed', () => {
     const store = storeOf({ nodes, tasks: { a: { on: 'n1' }, b: {}, c: ended('failed'), d: { on: 'lost' } } });
     const serviceId = store.list('service')[0]?.id ?? '';
     store.apply(100, { preconditions: [], actions: [{ action: 'remove', kind: 'service', id: serviceId }], atMs: NOW });
@@ -364,7 +364,7 @@ describe('tasks that nobody looks after', () => {
     expect(summarise(computeOrphans(store, NOW))).toEqual(want);
   });
 
-  it('are given up when their node was removed, or down for a day', () => {
+  it('are marked orphaned when their node was removed or has been down for a day', () => {
     const down = (forMs: number) => ({ status: { state: 'down', sinceAtMs: NOW - forMs } }) as const;
     const store = storeOf({
       service: replicas(3),

@@ -14,44 +14,44 @@ import { ServiceContext } from './task-condition.ts';
 import { stepUpdate } from './update.ts';
 
 /**
- * Which tasks of a service should be created, started, stopped and deleted now. Also for a service that is gone: its
- * tasks are stopped and forgotten.
+ * Computes which tasks of a service to create, start, stop and delete now. If the service was removed, its tasks are
+ * stopped and deleted.
  *
- * To be asked whenever the service, one of its tasks, a node or the cluster has changed, and at `requeueAtMs`. Asking
- * more often does no harm. Every change carries the versions of what it rests on, so a plan that comes too late is
- * refused and computed again.
+ * Call it whenever the service, one of its tasks, a node or the cluster changes, and at `requeueAtMs`. Extra calls are
+ * harmless. Every change has version preconditions on the objects that it depends on, so a stale plan is rejected and
+ * computed again.
  *
- * `newId` gives ids that no object has had.
+ * `newId` must return IDs that no object has ever had.
  */
 export function computeService(view: StoreView, serviceId: string, now: number, newId: () => string): ServicePlan {
   const service = view.get('service', serviceId);
   if (service === undefined) return computeRemovedService(view, serviceId);
   const context = new ServiceContext(view, service, now, newId, computeDependencyHold(view, service));
-  const plan = isJob(service.spec.mode) ? computeJob(context) : computePlaces(context);
+  const plan = isJob(service.spec.mode) ? computeJob(context) : computeSlots(context);
   const { wakeAtMs } = context;
   if (wakeAtMs === undefined) return plan;
   return { ...plan, requeueAtMs: Math.min(plan.requeueAtMs ?? wakeAtMs, wakeAtMs) };
 }
 
-function computePlaces(context: ServiceContext): ServicePlan {
+function computeSlots(context: ServiceContext): ServicePlan {
   const plan = new PlanBuilder();
-  const places = placesOf(context);
-  const conditions = places.map((place) => stepSlot(context, place));
+  const slots = slotsOf(context);
+  const conditions = slots.map((slot) => stepSlot(context, slot));
   const serviceDraft = stepUpdate(context, conditions, plan);
   if (serviceDraft !== undefined) plan.add(serviceDraft);
   if (serviceDraft === undefined) stepMoves(context, conditions, plan);
-  addPlaces(conditions, serviceDraft !== undefined, plan);
-  // A task that a refused or postponed draft touches is left alone too: its turn comes in a later run.
+  addSlotDrafts(conditions, serviceDraft !== undefined, plan);
+  // The reaper skips every task that a draft touches, even a postponed draft. A later run reaps it.
   const touched = new Set(
-    places.flatMap((place, index) =>
-      place.tasks.filter((task) => conditions[index]?.draft.touches(task.id)).map((task) => task.id),
+    slots.flatMap((slot, index) =>
+      slot.tasks.filter((task) => conditions[index]?.draft.touches(task.id)).map((task) => task.id),
     ),
   );
-  reap(context, places, touched, plan);
+  reap(context, slots, touched, plan);
   return plan.build();
 }
 
-function placesOf(context: ServiceContext): Slot[] {
+function slotsOf(context: ServiceContext): Slot[] {
   const { mode } = context.service.spec;
   switch (mode.kind) {
     case 'replicated':
@@ -60,20 +60,20 @@ function placesOf(context: ServiceContext): Slot[] {
       return globalSlots(context);
     case 'replicated-job':
     case 'global-job':
-      assert(false, 'a job has runs rather than places');
+      assert(false, 'a job has runs rather than slots');
       break;
     default:
       return assertNever(mode, 'service mode');
   }
 }
 
-/** First tasks of empty places go many to a change; every other place has a change of its own. */
-function addPlaces(conditions: readonly SlotCondition[], serviceChanges: boolean, plan: PlanBuilder): void {
+/** Adds the slots' drafts to the plan. Drafts for empty slots are batched. Every other slot gets its own change. */
+function addSlotDrafts(conditions: readonly SlotCondition[], serviceChanges: boolean, plan: PlanBuilder): void {
   let fresh = new ChangeDraft();
-  for (const { place, draft, requeueAtMs } of conditions) {
+  for (const { slot, draft, requeueAtMs } of conditions) {
     if (requeueAtMs !== undefined) plan.requeueAt(requeueAtMs);
     if (draft.isEmpty || (serviceChanges && draft.dependsOnService)) continue;
-    if (place.tasks.length > 0) {
+    if (slot.tasks.length > 0) {
       plan.add(draft);
       continue;
     }

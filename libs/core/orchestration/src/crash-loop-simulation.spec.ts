@@ -10,13 +10,13 @@ const aPolicy = fc.record({
   windowMs: fc.constantFrom(0, 0, 60_000),
 });
 
-/** The world's cluster keeps five ended tasks of a slot; what a window counts by is kept too. */
+/** The cluster keeps five ended tasks per slot, or more if a restart window needs them. */
 const KEPT_MAX = 5;
 /** Half an hour. */
 const TICKS = 3_600;
 
-describe('a service that can not work', () => {
-  it('is restarted as its policy says, ever more rarely, with a bounded past, and at once mended', {
+describe('a service that always crashes', () => {
+  it('is restarted with backoff and a bounded history, and recovers promptly when its spec is fixed', {
     timeout: 60_000,
   }, () => {
     fc.assert(
@@ -53,12 +53,12 @@ describe('a service that can not work', () => {
     );
   });
 
-  it('is restarted ever more rarely too where its limit can not be reached within the window', () => {
+  it('backs off when its restart window is too short for the limit to be reached', () => {
     const world = new ServiceWorld(1, 3);
     const restart = { delayMs: 5_000, maxAttempts: 3, windowMs: 10_000 };
     const id = world.addService({ spec: { task: { container: { image: BROKEN_IMAGE }, restart } } });
     world.run(TICKS);
-    const [youngest] = world.tasks(id).toSorted((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
-    expect(youngest?.holdReason).toMatch(/^crash-loop: exited \d+ times in a row; backing off for 4m/);
+    const [newest] = world.tasks(id).toSorted((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
+    expect(newest?.holdReason).toMatch(/^crash-loop: exited \d+ times in a row; backing off for 4m/);
   });
 });

@@ -50,7 +50,7 @@ function planOf(context: Situation) {
   return computeService(storeOf(context), WEB, NOW, () => anId(`made${(count += 1)}`));
 }
 
-/** Why the first task of web is held back; undefined when it is not. */
+/** The hold reason of web's first task. Undefined if it may start. */
 function holdOf(context: Situation): string | undefined {
   const [action] = planOf(context).changes[0]?.actions ?? [];
   if (action?.action !== 'create' || action.kind !== 'task') throw new Error('a task must be made');
@@ -72,7 +72,7 @@ describe('the first task of a service that depends on another', () => {
     },
     { name: 'starts once it is healthy', context: { db: {}, dbTasks: [running] } },
     {
-      name: 'starts when it is to be no more than started',
+      name: 'starts while it is starting if the condition is started',
       context: { condition: 'started', db: {}, dbTasks: [{ status: { state: 'starting' } }] },
     },
     {
@@ -86,7 +86,7 @@ describe('the first task of a service that depends on another', () => {
       want: 'waiting for service db to be healthy, whose update is paused',
     },
     {
-      name: 'waits while no more than its canaries are changed',
+      name: 'waits while its canaries await promotion',
       context: {
         condition: 'started',
         db: { updateStatus: { ...updating.updateStatus, state: 'canary' } },
@@ -95,7 +95,7 @@ describe('the first task of a service that depends on another', () => {
       want: 'waiting for service db to start, whose update is waiting for promotion',
     },
     {
-      name: 'waits while only its former spec runs',
+      name: 'waits while only its previous spec runs',
       context: { db: { specVersion: 2, spec: { task: { container: { image: 'db:2' } } } }, dbTasks: [running] },
       want: 'waiting for service db to be healthy',
     },
@@ -162,7 +162,7 @@ describe('a task that waits for another service', () => {
     holdReason: 'dependency: waiting for service db, which does not exist',
   };
 
-  it('says anew for what, and starts when it holds, without its reason', () => {
+  it('updates its hold reason, then starts and clears it when the dependency is met', () => {
     expect(planOf({ webTasks: [held] }).changes).toEqual([]);
     expect(planOf({ db: {}, webTasks: [held] }).changes).toMatchObject([
       {
@@ -176,7 +176,7 @@ describe('a task that waits for another service', () => {
     expect(action).not.toHaveProperty('object.holdReason');
   });
 
-  it('waits on when it has to move to another node', () => {
+  it('keeps waiting when it is replaced on another node', () => {
     const store = storeOf({ db: {}, webTasks: [{ ...held, nodeId: 'gone' }] });
     const plan = computeService(store, WEB, NOW, () => anId('made'));
     expect(summarise(plan)).toEqual(['w1: shutdown', 'slot 1: create ready']);
@@ -185,13 +185,13 @@ describe('a task that waits for another service', () => {
     });
   });
 
-  it('is none of a service that has started: it may have more of them at any time', () => {
+  it('does not wait once its service has started, so scaling up is not blocked', () => {
     const web = { spec: { mode: { kind: 'replicated', replicas: 3 } } } as const;
     const plan = planOf({ db: updating, dbTasks: [running], web, webTasks: [running, { ...held, slot: 2 }] });
     expect(summarise(plan)).toEqual(['w2: running', 'slot 3: create running']);
   });
 
-  it('is no task that restarts', () => {
+  it('does not wait if it is a restart', () => {
     const failed = { status: { state: 'failed', timestampMs: NOW - 9_000 } } as const;
     expect(summarise(planOf({ webTasks: [failed] }))).toEqual(['w1: shutdown', 'slot 1: create running']);
   });
@@ -206,21 +206,21 @@ describe('an update of a service that depends on another', () => {
     return action?.action === 'update' && action.kind === 'service' ? action.object.updateStatus?.message : undefined;
   };
 
-  it('says for what it waits, from its start on, and replaces nothing', () => {
+  it('reports what it waits for, and replaces no tasks meanwhile', () => {
     const waits = 'dependency: waiting for service db to be healthy';
     expect(messageOf({ db: {}, web, webTasks: [running] })).toBe(waits);
     expect(planOf({ db: {}, web: stages(waits), webTasks: [running] }).changes).toEqual([]);
     expect(messageOf({ db: {}, web: stages('update in progress'), webTasks: [running] })).toBe(waits);
   });
 
-  it('goes on once that holds', () => {
+  it('continues once the dependency is met', () => {
     const waits = stages('dependency: waiting for service db to be healthy');
     expect(messageOf({ db: {}, dbTasks: [running], web: waits, webTasks: [running] })).toBe('update in progress');
     const plan = planOf({ db: {}, dbTasks: [running], web: stages('update in progress'), webTasks: [running] });
     expect(summarise(plan)).toEqual(['w1: shutdown', 'slot 1: create ready']);
   });
 
-  it('that is a roll-back does not wait', () => {
+  it('does not wait if it is a rollback', () => {
     const back = {
       ...web,
       updateStatus: { state: 'rollback-started', startedAtMs: NOW - 1_000, message: '' },

@@ -8,40 +8,40 @@ import {
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { holdReason } from './hold.ts';
-import { compareByYouth, isOrderedToStop } from './task-condition.ts';
+import { compareNewestFirst, isOrderedToStop } from './task-condition.ts';
 
-const WANTED_WORDS: Readonly<Record<DependencyCondition, string>> = {
+const CONDITION_TEXTS: Readonly<Record<DependencyCondition, string>> = {
   started: 'to start',
   healthy: 'to be healthy',
   completed: 'to complete',
 };
 
-/** Updates that are not over, and go no further by themselves. What they have changed may be of no use yet. */
-const STANDSTILL_WORDS: Readonly<Partial<Record<UpdateState, string>>> = {
+/** Unfinished update states that need an operator to continue. Their new tasks may not be usable yet. */
+const HALTED_UPDATE_TEXTS: Readonly<Partial<Record<UpdateState, string>>> = {
   canary: 'update is waiting for promotion',
   paused: 'update is paused',
   'rollback-paused': 'rollback is paused',
 };
 
-/** The first of the service's dependencies that does not hold, as a hold reason; undefined when all do. */
+/** The hold reason for the service's first unmet dependency. Undefined if all are met. */
 export function computeDependencyHold(view: StoreView, service: Service): string | undefined {
   for (const dependency of resolveDependencies(service.spec)) {
-    const reason = lackOf(view, dependency);
+    const reason = unmetReason(view, dependency);
     if (reason !== undefined) return holdReason('dependency', reason);
   }
   return undefined;
 }
 
-function lackOf(view: StoreView, { service: name, condition }: ResolvedDependency): string | undefined {
+function unmetReason(view: StoreView, { service: name, condition }: ResolvedDependency): string | undefined {
   const other = view.byName('service', name);
   if (other === undefined) return `waiting for service ${name}, which does not exist`;
-  const wanted = `waiting for service ${name} ${WANTED_WORDS[condition]}`;
-  const standstill = STANDSTILL_WORDS[other.updateStatus?.state ?? 'completed'];
-  if (condition !== 'completed' && standstill !== undefined) return `${wanted}, whose ${standstill}`;
+  const wanted = `waiting for service ${name} ${CONDITION_TEXTS[condition]}`;
+  const halted = HALTED_UPDATE_TEXTS[other.updateStatus?.state ?? 'completed'];
+  if (condition !== 'completed' && halted !== undefined) return `${wanted}, whose ${halted}`;
   return holds(view, other, condition) ? undefined : wanted;
 }
 
-/** Of the other service's present spec alone: what still runs from an older one is about to go. */
+/** Whether `other` meets the condition. Only tasks of its current spec count, since older ones will be replaced. */
 function holds(view: StoreView, other: Service, condition: DependencyCondition): boolean {
   if (isJob(other.spec.mode) && condition !== 'started') return hasSucceeded(other);
   const state = other.updateStatus?.state;
@@ -65,20 +65,20 @@ function isStarted(task: Task): boolean {
   return (task.status.state === 'starting' || task.status.state === 'running') && !isOrderedToStop(task);
 }
 
-/** Whether the last run of a job that has ended its work was one of the present spec, and succeeded. */
+/** Whether the job's most recently started run that has ended used the current spec and succeeded. */
 function hasSucceeded(job: Service): boolean {
   const latest = job.jobStatus?.runs.findLast((run) => run.endedAtMs !== undefined);
   return latest?.state === 'succeeded' && latest.specVersion === job.specVersion;
 }
 
-/** Whether the youngest task of every place has ended with exit code 0. */
+/** Whether the newest task of every slot has ended with exit code 0. */
 function hasCompleted(service: Service, present: readonly Task[]): boolean {
-  const youngest = new Map<string, Task>();
-  for (const task of [...present].sort(compareByYouth)) {
-    const place = task.slot === 0 ? task.nodeId : String(task.slot);
-    if (!youngest.has(place)) youngest.set(place, task);
+  const newest = new Map<string, Task>();
+  for (const task of [...present].sort(compareNewestFirst)) {
+    const slotKey = task.slot === 0 ? task.nodeId : String(task.slot);
+    if (!newest.has(slotKey)) newest.set(slotKey, task);
   }
-  const completed = [...youngest.values()].filter((task) => task.status.state === 'complete').length;
-  const wanted = resolveReplicas(service.spec.mode) ?? youngest.size;
+  const completed = [...newest.values()].filter((task) => task.status.state === 'complete').length;
+  const wanted = resolveReplicas(service.spec.mode) ?? newest.size;
   return completed >= wanted && completed > 0;
 }

@@ -4,7 +4,7 @@ const UNITS: readonly (readonly [name: string, ms: number])[] = [
   ['s', 1_000],
 ];
 
-/** A duration for people, rounded to seconds: "1h30m", "40s", "0s". */
+/** A human-readable duration, rounded to seconds: "1h30m", "40s", "0s". */
 export function durationText(durationMs: number): string {
   let restMs = Math.round(durationMs / 1_000) * 1_000;
   let text = '';

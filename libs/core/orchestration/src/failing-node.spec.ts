@@ -6,10 +6,10 @@ import { describe, expect, it } from 'vitest';
 import { NOW, storeOf } from '../testing/plan-summary.ts';
 import { computeService } from './compute-service.ts';
 
-/** More than any plan takes that comes to an end. */
+/** More runs than a converging orchestrator ever needs. */
 const RUNS_MAX = 10;
 
-/** A service of one task that fails as soon as it runs, and what places it. The scheduler knows the store alone. */
+/** Runs the orchestrator and scheduler for one replica that always fails. The scheduler has no state but the store. */
 class FailingService {
   private readonly store: Store;
   private nowMs = NOW;
@@ -26,7 +26,7 @@ class FailingService {
     });
   }
 
-  /** The node that the next task goes to, where it fails. */
+  /** Schedules the next task and makes it fail. Returns the name of its node. */
   failOnce(): string {
     this.orchestrate();
     this.changeLive({ status: 'pending' });
@@ -71,7 +71,7 @@ class FailingService {
 }
 
 describe('a task that fails again and again on one node', () => {
-  it.each([0, 1, 2, 4, 5, 20])('goes to another after the fifth time, with a history of %i tasks', (limit) => {
+  it.each([0, 1, 2, 4, 5, 20])('moves to another node after five failures, with a history limit of %i', (limit) => {
     const service = new FailingService(limit);
     const nodes = Array.from({ length: 6 }, () => service.failOnce());
     expect(nodes).toEqual(['n1', 'n1', 'n1', 'n1', 'n1', 'n2']);

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { ServiceWorld } from '../testing/service-world.ts';
 
 const NODES = 3;
-/** Clocks of a worker and of the managers differ by one part in so many, at the most. */
+/** The clock rates of a worker and the managers differ by at most one part in this many. */
 const RATE_PARTS = 100;
 
 const aNode = fc.integer({ min: 1, max: NODES });
@@ -42,12 +42,12 @@ const aSetting = fc.record({
 });
 type Setting = typeof aSetting extends fc.Arbitrary<infer T> ? T : never;
 
-/** A world whose nodes may be cut off from the managers, and then stop what they run by their own clocks. */
+/** A world whose nodes can be partitioned from the managers, and then fence their tasks by their own clocks. */
 class CutWorld {
   readonly world: ServiceWorld;
   readonly serviceId: string;
   private readonly setting: Setting;
-  /** When each node that is cut off was last heard, and when the managers notice. */
+  /** For each partitioned node, the time of its last contact, and when the managers mark it down. */
   private readonly cuts = new Map<string, { readonly sinceMs: number; readonly noticedAtMs: number }>();
 
   constructor(setting: Setting) {
@@ -100,7 +100,7 @@ class CutWorld {
       if (cut === undefined) continue;
       const rate = (this.setting.rates[Number(nodeId[1]) - 1] ?? 0) / 1000 / RATE_PARTS;
       const elapsedMs = (this.world.now - cut.sinceMs) * (1 + rate);
-      // The worst: the program takes all of its grace.
+      // The worst case: the container uses its whole stop grace period.
       if (elapsedMs >= this.setting.fenceAfterMs + this.setting.graceMs) this.world.containers.delete(taskId);
     }
   }
@@ -125,7 +125,7 @@ class CutWorld {
     this.cuts.delete(id);
     this.world.silent.delete(id);
     this.setState(id, 'ready');
-    // What the node stopped by itself it tells, before it does anything else.
+    // A reconnecting node first reports the tasks that it has fenced.
     for (const task of this.world.store.tasksOnNode(id)) {
       if (isTerminal(task.status.state) || this.world.containers.has(task.id)) continue;
       if (task.status.state !== 'running' && task.status.state !== 'starting') continue;
@@ -139,8 +139,10 @@ class CutWorld {
   }
 }
 
-describe('a service whose tasks stop themselves when they are cut off', () => {
-  it('never runs twice, whatever is cut off and ordered, and runs again once all is well', { timeout: 60_000 }, () => {
+describe('a service with fencing', () => {
+  it('never has two containers under partitions, updates and drains, and recovers afterwards', {
+    timeout: 60_000,
+  }, () => {
     fc.assert(
       fc.property(aSetting, (setting) => {
         const cut = new CutWorld(setting);

@@ -17,9 +17,14 @@ const updating = { state: 'updating', startedAtMs: 1, message: '' } as const;
 
 it.each<Case>([
   { name: 'a first task runs', before: { desiredState: 'running' }, after: running, want: true },
-  { name: 'a first task is made', after: { desiredState: 'running' }, want: true },
-  { name: 'a task is made that waits', after: { desiredState: 'ready' }, want: false },
-  { name: 'a task is let go', before: { desiredState: 'ready' }, after: { desiredState: 'running' }, want: false },
+  { name: 'a first task is created', after: { desiredState: 'running' }, want: true },
+  { name: 'a task is created that waits', after: { desiredState: 'ready' }, want: false },
+  {
+    name: 'a prepared task is promoted',
+    before: { desiredState: 'ready' },
+    after: { desiredState: 'running' },
+    want: false,
+  },
   { name: 'a task ends', before: running, after: { ...running, status: { state: 'failed' } }, want: false },
   { name: 'a task is told to stop', before: running, after: { ...running, desiredState: 'shutdown' }, want: false },
   {

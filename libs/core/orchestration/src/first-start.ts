@@ -2,9 +2,9 @@ import { isTerminal } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
 
 /**
- * Whether a change is nothing but a step of a task that is the first in its place, on its way to running. Its service
- * hardly ever has to do anything about it, and a large one takes thousands of such steps when it comes: they may be
- * looked at together. Any other change of a task may be what its service has waited for.
+ * Whether an event is only the progress of a slot's first task towards running. The orchestrator rarely has to act on
+ * these, and a large new service causes thousands, so the caller may batch them. Any other task event may be one that
+ * the service is waiting for.
  */
 export function isStepOfFirstStart(event: ChangeEvent, view: StoreView): boolean {
   if (event.kind !== 'task' || event.action === 'removed') return false;
@@ -14,7 +14,7 @@ export function isStepOfFirstStart(event: ChangeEvent, view: StoreView): boolean
   }
   if (event.action === 'updated' && event.previous.desiredState !== desiredState) return false;
   const service = view.get('service', serviceId);
-  // An update counts how many run before it goes on.
+  // An update waits for tasks to run before it continues, so it needs every event promptly.
   const updateState = service?.updateStatus?.state ?? 'completed';
   return service !== undefined && (updateState === 'completed' || updateState === 'rollback-completed');
 }

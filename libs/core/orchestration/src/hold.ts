@@ -1,9 +1,9 @@
 /**
- * Why a task is not to start yet, as it stands in `holdReason`: a stable word for programs, then a sentence for people.
- * - crash-loop: its predecessors ended one after the other; it waits longer than the restart delay.
- * - dependency: a service that its service needs is not as far as it must be.
- * - max-attempts: of an ended task; its restart policy allows no further attempt.
- * - volume: of an update alone; its new task could not run where the volume is.
+ * Why a task is blocked from starting. A `holdReason` is one of these stable codes followed by a sentence.
+ * - crash-loop: its predecessors exited repeatedly, so it waits longer than the restart delay.
+ * - dependency: a service that its service depends on does not meet the required condition yet.
+ * - max-attempts: set on an ended task whose restart policy allows no further attempt.
+ * - volume: set only on an update, whose new task could not run on the node that has the volume.
  */
 export type HoldCode = 'crash-loop' | 'dependency' | 'max-attempts' | 'volume';
 

@@ -3,7 +3,7 @@ import { emptyPlacement } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { type Given, type GivenTask, NOW, planFor, summarise } from '../testing/plan-summary.ts';
 
-/** The tasks that go when a service is scaled down, in the order of their names. */
+/** The sorted names of the tasks that are removed when a service is scaled down. */
 function goneOf(
   replicas: number,
   given: Omit<Given, 'service'>,
@@ -19,8 +19,8 @@ function goneOf(
 const inZone = (zone: string) => ({ spec: { labels: { zone } } });
 const on = (slot: number, node: string, more: GivenTask = {}): GivenTask => ({ slot, on: node, ...more });
 
-describe('a service that is to have fewer replicas', () => {
-  it('stays level over the labels that it is spread over, however many copies each node has', () => {
+describe('scaling a service down', () => {
+  it('keeps it balanced over its spread labels, regardless of the number of tasks per node', () => {
     const nodes = { a1: inZone('a'), a2: inZone('a'), a3: inZone('a'), b1: inZone('b') };
     const tasks = {
       a: on(1, 'a1'),
@@ -36,14 +36,14 @@ describe('a service that is to have fewer replicas', () => {
     expect(goneOf(4, { nodes, tasks })).toEqual(['d', 'f']);
   });
 
-  it('leaves the nodes that it likes least', () => {
+  it('removes tasks from the nodes with the lowest affinity', () => {
     const nodes = { n1: { spec: { labels: { disk: 'ssd' } } }, n2: {} };
     const tasks = { a: on(1, 'n2'), b: on(2, 'n1'), c: on(3, 'n1') };
     const affinities = [{ weight: 10, node: 'node.labels.disk == ssd', service: '', domain: '' }];
     expect(goneOf(2, { nodes, tasks }, { affinities })).toEqual(['a']);
   });
 
-  it('empties the node that has least on it, where nodes are to be filled', () => {
+  it('empties the least used node under binpack', () => {
     const resources = { reservations: { nanoCpus: 1_000_000_000, memoryBytes: 0, pids: 0 } };
     const tasks = {
       a: on(1, 'n2', { spec: { resources } }),
@@ -55,7 +55,7 @@ describe('a service that is to have fewer replicas', () => {
     expect(goneOf(2, { nodes, tasks }, { strategy: 'spread' })).toEqual(['c']);
   });
 
-  it('gives up what is on its way off a node, or can not be reached, before what can stay', () => {
+  it('first removes tasks on draining or down nodes', () => {
     const spec = { availability: 'drain', drainDeadlineMs: 60_000 } as const;
     const tasks = { a: on(1, 'n1'), b: on(2, 'n2'), c: on(3, 'n2') };
     expect(goneOf(2, { nodes: { n1: { spec, drainStartedAtMs: NOW }, n2: {} }, tasks })).toEqual(['a']);

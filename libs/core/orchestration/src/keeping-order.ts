@@ -4,27 +4,25 @@ import { spreadValueOf } from '@skep/objects';
 import { nodeAffinity, nodeFullnessPermille, type PlacementPreferences, preferencesOf } from '@skep/scheduling';
 import { isRunning, type ServiceContext } from './task-condition.ts';
 
-/** A running copy of a service. */
-interface Copy {
+/** A running replica of a service. */
+interface Replica {
   readonly slot: number;
   readonly node: Node;
 }
 
 /**
- * Slots of a service in the order in which they are worth keeping, for one that is to have fewer: the last goes first.
+ * Orders a service's slots for scaling down: the last is removed first. `slots` must be sorted by number.
  *
- * What does not run goes before what does, and what is to leave its node, or runs on one that is down, before what can
- * stay. Among the others it is the scheduler's order the other way round, so that what is left lies as if it had just
- * been placed: level over the labels that the service is spread over, on the nodes it likes, and by its strategy.
- * (Docker Swarm looks at the copies on each node alone.) Of equals the highest slot goes.
- *
- * `slots` are in order of their numbers.
+ * Slots without a running task are removed first, then those whose task is leaving its node or is on a down node. The
+ * rest are removed in the reverse of the scheduler's order, so that the remaining tasks look as if they had just been
+ * placed: by spread labels, then node affinity, then strategy. (Docker Swarm considers only the number of tasks per
+ * node.) Ties remove the highest slot.
  */
 export function inKeepingOrder(
   context: ServiceContext,
   slots: readonly { readonly slot: number; readonly tasks: readonly Task[] }[],
 ): readonly number[] {
-  const copies: Copy[] = [];
+  const replicas: Replica[] = [];
   const leaving: number[] = [];
   const idle: number[] = [];
   for (const { slot, tasks } of slots) {
@@ -33,33 +31,41 @@ export function inKeepingOrder(
     if (running === undefined) idle.push(slot);
     else if (node === undefined || node.status.state === 'down' || context.departureOf(running) !== undefined) {
       leaving.push(slot);
-    } else copies.push({ slot, node });
+    } else replicas.push({ slot, node });
   }
-  const wishes = preferencesOf({ spec: context.service.spec.task }, context.view);
-  const kept = levelOver(copies, wishes, 0, (group) => onLikedNodes(context, group, wishes));
+  const preferences = preferencesOf({ spec: context.service.spec.task }, context.view);
+  const kept = balanceOverLabels(replicas, preferences, 0, (group) =>
+    byAffinityAndStrategy(context, group, preferences),
+  );
   return [...kept.map(({ slot }) => slot), ...leaving, ...idle];
 }
 
-/** Takes copies from each value of a label in turn; within a value from each of the next label, and so on. */
-function levelOver(
-  copies: readonly Copy[],
-  wishes: PlacementPreferences,
+/** Interleaves the replicas over the values of the first spread label, within each over the next, and so on. */
+function balanceOverLabels(
+  replicas: readonly Replica[],
+  preferences: PlacementPreferences,
   depth: number,
-  withinLabels: (copies: readonly Copy[]) => readonly Copy[],
-): readonly Copy[] {
-  const label = wishes.spread[depth];
-  if (label === undefined) return withinLabels(copies);
-  const groups = Map.groupBy(copies, ({ node }) => spreadValueOf(node, label));
-  return inTurns([...groups.values()].map((group) => levelOver(group, wishes, depth + 1, withinLabels)));
+  withinLabels: (replicas: readonly Replica[]) => readonly Replica[],
+): readonly Replica[] {
+  const label = preferences.spread[depth];
+  if (label === undefined) return withinLabels(replicas);
+  const groups = Map.groupBy(replicas, ({ node }) => spreadValueOf(node, label));
+  return roundRobin(
+    [...groups.values()].map((group) => balanceOverLabels(group, preferences, depth + 1, withinLabels)),
+  );
 }
 
-function onLikedNodes(context: ServiceContext, copies: readonly Copy[], wishes: PlacementPreferences): readonly Copy[] {
-  const byAffinity = Map.groupBy(copies, ({ node }) => nodeAffinity(wishes, { node }));
+function byAffinityAndStrategy(
+  context: ServiceContext,
+  replicas: readonly Replica[],
+  preferences: PlacementPreferences,
+): readonly Replica[] {
+  const byAffinity = Map.groupBy(replicas, ({ node }) => nodeAffinity(preferences, { node }));
   return [...byAffinity]
     .sort(([a], [b]) => b - a)
     .flatMap(([, group]) => {
       const byNode = [...Map.groupBy(group, ({ node }) => node).entries()];
-      if (wishes.strategy === 'spread') return inTurns(byNode.map(([, own]) => own));
+      if (preferences.strategy === 'spread') return roundRobin(byNode.map(([, own]) => own));
       const fullness = new Map(byNode.map(([node]) => [node, nodeFullnessPermille(context.view, node)]));
       return byNode
         .sort(([a], [b]) => (fullness.get(b) ?? 0) - (fullness.get(a) ?? 0) || compareText(a.id, b.id))
@@ -67,9 +73,9 @@ function onLikedNodes(context: ServiceContext, copies: readonly Copy[], wishes: 
     });
 }
 
-/** The first of each group by slot, then the second of each, and so on. */
-function inTurns(groups: readonly (readonly Copy[])[]): readonly Copy[] {
-  const order: Copy[] = [];
+/** Round-robin: the first of every group, sorted by slot, then the second of every group, and so on. */
+function roundRobin(groups: readonly (readonly Replica[])[]): readonly Replica[] {
+  const order: Replica[] = [];
   for (let turn = 0, left = groups; left.length > 0; turn += 1) {
     left = left.filter(({ length }) => length > turn);
     order.push(...left.flatMap((group) => group[turn] ?? []).sort((a, b) => a.slot - b.slot));

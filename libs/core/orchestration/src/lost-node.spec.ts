@@ -27,12 +27,12 @@ const HORIZON = 20_000 + 10_000 + 600 + 10_000;
 describe('a task on a node that is down', () => {
   it.each<{ name: string; given: Given; want: readonly string[]; inMs?: number }>([
     {
-      name: 'is replaced at once when its service says nothing',
+      name: 'is replaced at once by default',
       given: { service: { spec: { mode: { kind: 'replicated', replicas: 1 } } }, nodes: downFor(0), tasks: one },
       want: ['a: shutdown', 'slot 1: create running'],
     },
     {
-      name: 'stays until the time its service has stated has passed',
+      name: 'stays until the delay of its service has passed',
       given: { service: after5, nodes: downFor(MINUTE), tasks: one },
       want: [],
       inMs: 4 * MINUTE,
@@ -48,7 +48,7 @@ describe('a task on a node that is down', () => {
       want: [],
     },
     {
-      name: 'leaves all the same when its node is drained',
+      name: 'is replaced anyway when its node is drained',
       given: {
         service: never,
         nodes: { ...downFor(MINUTE), n1: { ...downFor(MINUTE).n1, spec: { availability: 'drain' } } },
@@ -66,13 +66,13 @@ describe('a task on a node that is down', () => {
       want: [],
     },
     {
-      name: 'that stops itself is replaced once it must have',
+      name: 'with fencing is not replaced before the fence horizon',
       given: { service: policy({ action: 'replace' }), nodes: downFor(HORIZON - 1), tasks: { a: FENCED } },
       want: [],
       inMs: 1,
     },
     {
-      name: 'that stops itself, and was told to stop, holds its successor back until it must have',
+      name: 'with fencing that was told to stop blocks its successor until the fence horizon',
       given: {
         service: never,
         nodes: downFor(HORIZON - 1),
@@ -82,7 +82,7 @@ describe('a task on a node that is down', () => {
       inMs: 1,
     },
     {
-      name: 'that stops itself, and was told to stop, lets its successor start then',
+      name: 'with fencing that was told to stop lets its successor start at the fence horizon',
       given: {
         service: never,
         nodes: downFor(HORIZON),
@@ -96,7 +96,7 @@ describe('a task on a node that is down', () => {
     if (want.length === 0) expect(plan.requeueAtMs).toBe(inMs === undefined ? undefined : NOW + inMs);
   });
 
-  it('waits for its predecessor on a node that answers for as long as it takes, if there must never be two', () => {
+  it('with fencing blocks its replacement for as long as it is stopping on a reachable node', () => {
     const tasks = { a: { ...FENCED, desiredState: 'shutdown' }, b: { desiredState: 'ready', ...waiting() } } as const;
     const given = { service: never, nodes: { n1: {}, n2: {} } };
     expect(summarise(planFor({ ...given, tasks }))).toEqual([]);
@@ -105,7 +105,7 @@ describe('a task on a node that is down', () => {
   });
 });
 
-/** Prepared on the other node long ago. */
+/** A replacement that was prepared on the other node long ago. */
 function waiting(): GivenTask {
   return { on: 'n2', status: { state: 'ready' }, createdAtMs: NOW - 1_000_000 };
 }
@@ -114,9 +114,9 @@ describe('a task on a node that has been down for a day', () => {
   const DAY = ORPHAN_AFTER_MS;
 
   it.each<{ name: string; service: Service; desiredState?: 'shutdown'; want: readonly string[] }>([
-    { name: 'is given up', service: after5, want: ['a: orphaned'] },
-    { name: 'is not given up when its service lets the node keep it', service: never, want: [] },
-    { name: 'is given up when it was told to stop', service: never, desiredState: 'shutdown', want: ['a: orphaned'] },
+    { name: 'is orphaned', service: after5, want: ['a: orphaned'] },
+    { name: 'is not orphaned when its service lets the node keep it', service: never, want: [] },
+    { name: 'is orphaned when it was told to stop', service: never, desiredState: 'shutdown', want: ['a: orphaned'] },
   ])('$name', ({ service, desiredState, want }) => {
     const task = { on: 'n1', ...(desiredState === undefined ? {} : { desiredState }) };
     const plan = computeOrphans(storeOf({ service, nodes: downFor(DAY), tasks: { a: task } }), NOW);
@@ -158,8 +158,8 @@ describe('a node that is down for a while', () => {
   });
 });
 
-describe('the time that a task needs to stop itself', () => {
-  it('is enough for clocks that differ by the stated part, whichever way', () => {
+describe('the fence horizon', () => {
+  it("outlasts the worker's fencing when clock rates differ by up to 1% either way", () => {
     const ms = fc.integer({ min: 1, max: 3_600_000 });
     const rate = fc.double({ min: -0.005, max: 0.005, noNaN: true });
     fc.assert(
@@ -167,7 +167,7 @@ describe('the time that a task needs to stop itself', () => {
         const store = storeOf({ tasks: { a: { spec: { fenceAfterMs, container: { stopGracePeriodMs } } } } });
         const [task] = store.list('task');
         if (task === undefined) throw new Error('there is a task');
-        // Both counts begin with the last contact; the node is counted as down later than that.
+        // Both durations count from the last contact. The node is really marked down later, which is safer.
         const stoppedAtMs = (fenceAfterMs + stopGracePeriodMs) / (1 + worker);
         const replacedAtMs = fenceHorizonMs(task) / (1 + manager);
         expect(replacedAtMs).toBeGreaterThan(stoppedAtMs);

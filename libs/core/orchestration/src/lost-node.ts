@@ -1,17 +1,17 @@
 import type { Node, Service, Task } from '@skep/contracts';
 import { isJob, isShuttingDown, resolveNodeDownPolicy, resolveStopGracePeriodMs } from '@skep/objects';
 
-/** Two clocks of the cluster may differ in rate by one part in so many. */
+/** The rates of two clocks in the cluster may differ by one part in this many. */
 const CLOCK_RATE_PARTS = 100;
 
 /**
- * What a manager waits beyond a worker's own limit and the stop of its task. Covers what those leave out: wall clocks
- * of managers that differ by up to 5 s, a leader without quorum that still answers for an election's time, and an
- * engine that is slow to kill.
+ * A safety margin on top of the fence timeout and the stop grace period. It covers managers' wall clocks that differ by
+ * up to 5 s, a leader without quorum that keeps answering for one election timeout, and an engine that is slow to kill
+ * a container.
  */
 const FENCE_MARGIN_MS = 10_000;
 
-/** How long after its node went down a task with a limit of its own has surely stopped itself; 0 for one without. */
+/** How long after its node was marked down a task is certain to have been fenced. 0 for a task without fencing. */
 export function fenceHorizonMs(task: Task): number {
   const { fenceAfterMs } = task.spec;
   if (fenceAfterMs === undefined) return 0;
@@ -20,9 +20,9 @@ export function fenceHorizonMs(task: Task): number {
 }
 
 /**
- * When the tasks of a service on a node that is down are to be replaced, by the leader's wall clock; infinite for
- * never. Counted from the stored time, so that a change of leader does not restart it. With a task: not before it
- * has surely stopped.
+ * When a service's tasks on a down node are to be replaced, by the leader's wall clock. Infinity means never. It counts
+ * from the stored time, so a leader change does not restart it. If `task` is given, the result is not before that task
+ * is certain to have been fenced.
  */
 export function replacementDueAtMs(service: Service, node: Node, task?: Task): number {
   const { action, delayMs } = resolveNodeDownPolicy(service.spec);

@@ -43,7 +43,7 @@ describe('a task on a node that is drained', () => {
       want: ['slot 1: create ready', 'slot 2: create ready'],
     },
     {
-      name: 'is stopped when its replacement is prepared, as far as may be missing',
+      name: 'is stopped when its replacement is prepared, as far as maxUnavailable allows',
       given: { service: web(2, 1), nodes, tasks: { ...two, c: prepared(1), d: prepared(2) } },
       want: ['a: shutdown'],
     },
@@ -57,7 +57,7 @@ describe('a task on a node that is drained', () => {
       want: [],
     },
     {
-      name: 'waits for ever where none may be missing, until the deadline',
+      name: 'waits until the deadline with maxUnavailable 0',
       given: { service: web(1, 0), nodes, tasks: { a: { on: 'n1' }, c: prepared(1) } },
       want: [],
     },
@@ -85,7 +85,7 @@ describe('a task on a node that is drained', () => {
       want: ['a: shutdown'],
     },
     {
-      name: 'that must never run twice is stopped first all the same',
+      name: 'with fencing is stopped first despite start-first',
       given: {
         service: { spec: { ...web(1, 1, 'start-first').spec, task: { fenceAfterMs: 5_000 } } },
         nodes,
@@ -94,7 +94,7 @@ describe('a task on a node that is drained', () => {
       want: ['a: shutdown'],
     },
     {
-      name: 'is stopped when the deadline has passed, whatever may be missing',
+      name: 'is stopped when the deadline has passed, regardless of maxUnavailable',
       given: {
         service: web(1, 0),
         nodes: { ...nodes, n1: draining(5 * MINUTE, 5 * MINUTE) },
@@ -106,7 +106,7 @@ describe('a task on a node that is drained', () => {
     expect(summarise(planFor(given))).toEqual(want);
   });
 
-  describe('while its service has an update that goes no further', () => {
+  describe("while its service's update is paused", () => {
     const aged = (task: GivenTask): GivenTask => ({ ...task, specVersion: 1, spec: { container: { image: 'app:1' } } });
     const { spec } = web(2, 1);
     const paused = {
@@ -117,7 +117,7 @@ describe('a task on a node that is drained', () => {
     const a = aged({ slot: 1, on: 'n1' });
     const b = aged({ slot: 2, on: 'n2' });
 
-    it('leaves as it is', () => {
+    it('is moved with its old spec', () => {
       const plan = planFor({ service: paused, nodes, tasks: { a, b } });
       expect(summarise(plan)).toEqual(['slot 1: create ready']);
       expect(plan.changes[0]?.actions[0]).toMatchObject({ object: { specVersion: 1, spec: aged({}).spec } });
@@ -133,7 +133,7 @@ describe('a task on a node that is drained', () => {
     });
   });
 
-  it('does not run beside its successor when a new placement suits that one alone', () => {
+  it("is stopped, not duplicated, when a new constraint matches only its successor's node", () => {
     const placement = (constraints: readonly string[]) => ({ ...emptyPlacement(), constraints });
     const service = {
       specVersion: 2,
@@ -146,7 +146,7 @@ describe('a task on a node that is drained', () => {
     };
     const tasks = { a: { on: 'n1' }, c: prepared(1) };
     expect(summarise(planFor({ service, nodes: zoned, tasks }))).toEqual(['a: shutdown']);
-    // The drain was called off.
+    // The drain was cancelled.
     const stays = { ...zoned, n1: { spec: { labels: { zone: 'a' } } } };
     expect(summarise(planFor({ service, nodes: stays, tasks }))).toEqual([
       'service: updating nginx:latest',
@@ -154,7 +154,7 @@ describe('a task on a node that is drained', () => {
     ]);
   });
 
-  it('is the first of those that run to be replaced by an update', () => {
+  it('is replaced by an update before other running tasks', () => {
     const old = { specVersion: 1, spec: { container: { image: 'app:1' } } };
     const service = {
       specVersion: 2,
@@ -165,7 +165,7 @@ describe('a task on a node that is drained', () => {
     expect(summarise(planFor({ service, nodes, tasks }))).toEqual(['b: shutdown', 'slot 2: create ready']);
   });
 
-  it('asks for a look at the deadline', () => {
+  it('is requeued for the drain deadline', () => {
     const tasks = { a: { on: 'n1' }, c: prepared(1) };
     expect(planFor({ service: web(1, 0), nodes, tasks }).requeueAtMs).toBe(NOW + 4 * MINUTE);
   });
@@ -189,7 +189,7 @@ describe('a task that is to move', () => {
       want: ['c: delete', 'a: running'],
     },
     {
-      name: 'stays when its successor has come to nothing',
+      name: 'stays when its successor was rejected',
       tasks: {
         a: { on: 'n1', relocation },
         c: {
@@ -202,7 +202,7 @@ describe('a task that is to move', () => {
       },
       want: ['a: running'],
     },
-    { name: 'is left alone when it is there', tasks: { a: { on: 'n2', relocation } }, want: [] },
+    { name: 'is left alone once it is on the target node', tasks: { a: { on: 'n2', relocation } }, want: [] },
   ])('$name', ({ tasks, want }) => {
     const plan = planFor({ service: web(1), nodes: { n1: {}, n2: {} }, tasks });
     expect(summarise(plan)).toEqual(want);
@@ -218,7 +218,7 @@ describe('a task that is to move', () => {
 });
 
 describe('a drain with a deadline', () => {
-  it('empties the node, never has more missing than may be before the deadline, and has one copy of each', {
+  it('empties the node while respecting maxUnavailable and the limit of containers per slot', {
     timeout: 60_000,
   }, () => {
     fc.assert(
@@ -256,7 +256,7 @@ describe('a drain with a deadline', () => {
             }
           }
           world.hazards = { crash: 0, lostChange: 0 };
-          // A place whose task has crashed again and again waits as long as that.
+          // A slot in a crash loop can wait for the full backoff.
           world.run(crash === 0 ? 100 : 2 * (BACK_OFF_MS_MAX / 500));
           expect(world.running(id)).toHaveLength(replicas);
           expect(world.running(id).filter(({ nodeId }) => nodeId === node)).toEqual([]);

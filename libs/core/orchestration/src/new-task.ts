@@ -5,18 +5,18 @@ import type { ServiceContext, TaskVersion } from './task-condition.ts';
 
 /** What distinguishes a new task from the other tasks of its service. */
 export interface NewTaskOptions {
-  readonly place: Slot;
-  /** `ready`: prepare and wait for the order to start. */
+  readonly slot: Slot;
+  /** `ready` prepares the task, which then waits to be promoted to `running`. */
   readonly desiredState: 'ready' | 'running';
   readonly startNotBeforeMs?: number;
   readonly replaces?: Task;
   readonly restarts?: RestartRecord | undefined;
   readonly holdReason?: string | undefined;
-  /** Absent: the service's present one. */
+  /** Defaults to the service's current spec. */
   readonly spec?: TaskVersion | undefined;
 }
 
-/** A task that nobody has touched yet. */
+/** Creates a task in the state `new`. */
 export function makeTask(context: ServiceContext, options: NewTaskOptions): Task {
   const { service, now } = context;
   const { name, labels } = service.spec.annotations;
@@ -24,12 +24,12 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
   const asksForLabels = Object.keys(labels).length > 0 && mayAskForLabels(spec.container);
   const task: Task = {
     id: context.newId(),
-    // Written by apply.
+    // The store overwrites this when it applies the change.
     meta: { versionIndex: 0, createdAtMs: now, updatedAtMs: now },
     serviceId: service.id,
     serviceName: name,
-    slot: options.place.slot,
-    nodeId: options.place.nodeId,
+    slot: options.slot.number,
+    nodeId: options.slot.nodeId,
     spec,
     specVersion: options.spec?.version ?? service.specVersion,
     desiredState: options.desiredState,

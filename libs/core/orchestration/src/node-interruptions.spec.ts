@@ -26,7 +26,7 @@ describe('a slot whose restart attempts are used up', () => {
     expect(tasksIn(plan)[0]?.holdReason).toMatch(/^max-attempts: .* 2 times.*service update --force/);
   });
 
-  it('is filled after a reboot, without back-off and without counting it', () => {
+  it('is refilled after a node reboot, which does not count as an attempt or cause backoff', () => {
     const plan = actionsFor(limited, { restarts, status: { state: 'failed', timestampMs: NOW, causedByNode: true } });
     expect(summarise(plan)).toEqual(['a: shutdown', 'slot 1: create ready in 1000']);
     expect(tasksIn(plan)[1]?.restarts).toEqual(restarts);
@@ -40,7 +40,7 @@ describe('a service that is never restarted', () => {
     expect(summarise(actionsFor(once, { status: { state: 'failed', causedByNode: true } }))).toEqual(['a: shutdown']);
   });
 
-  it('gets another task for one that its node gave up before it ran', () => {
+  it('gets a new task when its node gave up the last one before it ran', () => {
     const plan = actionsFor(once, { status: { state: 'rejected', causedByNode: true } });
     expect(summarise(plan)).toEqual(['a: shutdown', 'slot 1: create running']);
   });
@@ -55,7 +55,7 @@ describe('a planned stop', () => {
     expect(summarise(actionsFor(spec, {}, { n1: { description: { plannedStop } }, n2: {} }))).toEqual(want);
   });
 
-  it('of the machine stops the task of a global service, and makes no other there', () => {
+  it('of the machine stops the task of a global service, and creates no replacement there', () => {
     const nodes = { n1: { description: { plannedStop: 'machine' } } } as const;
     expect(summarise(actionsFor({ mode: { kind: 'global' } }, { slot: 0 }, nodes))).toEqual(['a: shutdown']);
   });

@@ -4,9 +4,9 @@ import { compareTaskStates, isTerminal, presentPriorityOf } from '@skep/objects'
 import type { StoreView } from '@skep/store';
 
 /**
- * Tasks for which their node has no room any more, since it has become smaller: what others reserve there leaves too
- * little. The least important go, and of those the youngest. A node whose engine is down can't tell what it has, and a
- * paused one keeps its tasks.
+ * The IDs of the tasks that no longer fit on a node whose capacity has shrunk. Tasks with the lowest priority are
+ * evicted first, and among those the newest. A node whose engine is down cannot report its capacity, and a paused node
+ * keeps its tasks, so neither evicts any.
  */
 export function tasksWithoutRoom(view: StoreView, node: Node): ReadonlySet<string> {
   const { description, spec } = node;
@@ -14,7 +14,7 @@ export function tasksWithoutRoom(view: StoreView, node: Node): ReadonlySet<strin
     return NONE;
   }
   const all = view.tasksOnNode(node.id);
-  // Asked for each node of each service that is looked at, and nearly always so.
+  // Cached, because this runs for every node of every reconciled service, and the tasks nearly always fit.
   if (fitting.get(all) === description.resources) return NONE;
   const room = new Room(description.resources);
   if (all.every((task) => !holdsRoom(task) || room.take(task))) {
@@ -27,14 +27,14 @@ export function tasksWithoutRoom(view: StoreView, node: Node): ReadonlySet<strin
 }
 
 /**
- * Whether the scheduler has found room for the task on the node as it is now, so that its neighbours need no look. The
- * version is asked as well, since the clocks of two leaders may differ.
+ * Whether the task was created after the node last changed. The scheduler has then checked that it fits, so the node's
+ * other tasks need not be counted. Versions are compared too, because two leaders' clocks may differ.
  */
 export function isPlacedSinceLastChange({ meta }: Task, node: Node): boolean {
   return meta.createdAtMs > node.meta.updatedAtMs && meta.versionIndex > node.meta.versionIndex;
 }
 
-/** Whether the node has what a further task would reserve, beside all that others do. */
+/** Whether one more task's reservations fit on the node beside those of its current tasks. */
 export function hasRoomFor(view: StoreView, node: Node, spec: TaskSpec): boolean {
   if (node.description === undefined) return false;
   const room = new Room(node.description.resources);
@@ -44,10 +44,10 @@ export function hasRoomFor(view: StoreView, node: Node, spec: TaskSpec): boolean
 
 const NONE: ReadonlySet<string> = new Set();
 
-/** Lists of a node's tasks, which are never changed, with the resources that they were found to fit in. */
+/** Maps each immutable list of a node's tasks to the node resources in which they were found to fit. */
 const fitting = new WeakMap<readonly Task[], Resources>();
 
-/** What ends soon leaves its room by itself. */
+/** Whether the task's reservations count. Those of a task that was told to stop do not, as they are freed soon. */
 function holdsRoom({ desiredState, status, spec }: Task): boolean {
   if (spec.resources?.reservations === undefined || isTerminal(desiredState)) return false;
   return compareTaskStates(status.state, 'assigned') >= 0 && !isTerminal(status.state);
@@ -60,7 +60,7 @@ function inOrderOfImportance(view: StoreView, tasks: readonly Task[]): readonly 
   );
 }
 
-/** What a node has left. Amounts that it does not say are without end; of a generic resource it does not list, none. */
+/** A node's free resources. Unreported CPU, memory or PIDs are unlimited. An unlisted generic resource is 0. */
 class Room {
   private nanoCpus: number;
   private memoryBytes: number;
@@ -74,7 +74,7 @@ class Room {
     this.generic = new Map((generic?.items ?? []).map(({ kind, count }) => [kind, count]));
   }
 
-  /** False, and nothing is taken, when it is too little for the task. */
+  /** Subtracts the task's reservations. If they do not fit, changes nothing and returns false. */
   take({ spec }: Pick<Task, 'spec'>): boolean {
     const wanted = spec.resources?.reservations;
     if (wanted === undefined) return true;

@@ -24,7 +24,7 @@ function holding(volume: string, on: string, more: GivenTask = {}): GivenTask {
 
 interface Case {
   readonly name: string;
-  /** Of the volume "data", which the old task on n1 has. */
+  /** The spec of the volume "data", which the old task on n1 uses. */
   readonly data?: DeepPartial<Volume['spec']>;
   readonly volumes?: Given['volumes'];
   readonly mount?: Mount;
@@ -41,7 +41,7 @@ const ONE_EACH = { placement: { ...emptyPlacement(), maxReplicasPerNode: 1 } };
 describe('an update in the order start-first', () => {
   it.each<Case>([
     { name: 'stops the old task first when one task alone may have the volume', want: STOPS_FIRST },
-    { name: 'overlaps when any number may', data: { scope: 'multi', sharing: 'all' }, want: OVERLAPS },
+    { name: 'overlaps when the volume can be shared', data: { scope: 'multi', sharing: 'all' }, want: OVERLAPS },
     { name: 'stops the only writer first', data: { scope: 'multi', sharing: 'onewriter' }, want: STOPS_FIRST },
     {
       name: 'overlaps when the new task only reads beside the writer',
@@ -90,7 +90,7 @@ describe('an update in the order start-first', () => {
       want: OVERLAPS,
     },
     {
-      name: 'stops the old task first when tasks bind ports of their nodes',
+      name: 'stops the old task first when tasks bind host ports',
       data: { scope: 'multi', sharing: 'all' },
       ports: [{ name: '', targetPort: 80, publishedPort: 8080, publishMode: 'host' }],
       want: STOPS_FIRST,

@@ -7,9 +7,9 @@ import type { SlotCondition } from './slot-step.ts';
 import { isOrderedToStop, isRunning, type ServiceContext } from './task-condition.ts';
 
 /**
- * Whether a new task of the service has room while the old one runs: ports of its node, a node below the limit of
- * replicas, cluster volumes, the node of its local volumes. Without any,
- * an update in the order start-first would wait for ever.
+ * Decides whether a service's new task can run while the old one still does. Host ports, the limit of replicas per
+ * node, cluster volumes and the resources of a pinned volume's node can prevent that. A start-first update would then
+ * wait forever, so it must stop the old task first.
  */
 export class OverlapRoom {
   private readonly context: ServiceContext;
@@ -36,12 +36,12 @@ export class OverlapRoom {
     }
   }
 
-  isBeside({ place, outdated }: SlotCondition): boolean {
-    // Where the old or the new task binds ports on its node, the new one might find no room while the old one runs.
+  canOverlap({ slot, outdated }: SlotCondition): boolean {
+    // If the old or the new task binds host ports, the old one might block the new one.
     if (hasHostPorts(this.context.service.spec) || outdated.some(bindsPorts)) return false;
     if (outdated.some((task) => this.lacksRoomAtVolumes(task))) return false;
-    if ((this.limit === 0 && this.volumes === undefined) || this.isIn(place)) return true;
-    // When it would not get its volumes after the old one either, that one had better run on.
+    if ((this.limit === 0 && this.volumes === undefined) || this.isIn(slot)) return true;
+    // If stopping the old task would not free the volumes for the new one either, keep the old one running.
     return this.volumes !== undefined && !this.getsVolumesAfter(outdated.filter(isRunning), this.volumes);
   }
 
@@ -67,12 +67,12 @@ export class OverlapRoom {
       node.spec.availability === 'active' &&
       (this.limit === 0 || (this.copies.get(node.id) ?? 0) < this.limit) &&
       this.context.meetsConstraints(spec.placement?.constraints ?? [], node) &&
-      // A volume may leave it this node alone, where only the old one's end makes room.
+      // A volume may restrict the task to this node, so its free resources matter too.
       (this.volumes === undefined || (hasRoomFor(view, node, spec) && this.volumes.on(node).kind === 'chosen'))
     );
   }
 
-  /** Whether a new task could have its volumes where the old ones are, were these gone. */
+  /** Whether a new task could get its volumes on an old task's node if the old tasks were gone. */
   private getsVolumesAfter(old: readonly Task[], volumes: VolumeChooser): boolean {
     for (const task of old) this.volumeUses?.count(task.nodeId, task, -1);
     const isFreed = old.some((task) => {

@@ -10,7 +10,7 @@ const SSD = ['node.labels.disk == ssd'];
 const ssd = { spec: { labels: { disk: 'ssd' } } } as const;
 const nodes = { n1: ssd, n2: {}, n3: ssd };
 
-/** Version 2 of a service of which nothing but the placement has changed. */
+/** Version 2 of a service, in which only the placement has changed. */
 function web(placement: Partial<Placement>, state?: 'updating'): DeepPartial<Service> {
   return {
     specVersion: 2,
@@ -27,7 +27,7 @@ const placedBy = (constraints: readonly string[], slot: number, on: string): Giv
 describe('a changed placement', () => {
   it.each<{ name: string; given: Given; want: readonly string[] }>([
     {
-      name: 'replaces nothing when it is about wishes alone',
+      name: 'replaces nothing when only preferences change',
       given: { service: web({ priority: 5, strategy: 'binpack' }), nodes, tasks: two },
       want: [],
     },
@@ -42,7 +42,7 @@ describe('a changed placement', () => {
       want: ['service: updating nginx:latest'],
     },
     {
-      name: 'replaces that task alone, as gently as any update',
+      name: 'replaces only that task, in a rolling update',
       given: { service: web({ constraints: SSD }, 'updating'), nodes, tasks: two },
       want: ['b: shutdown', 'slot 2: create ready'],
     },
@@ -70,19 +70,19 @@ describe('a changed placement', () => {
 });
 
 describe('a node whose labels change under tasks of an older placement', () => {
-  it('keeps them when the service does not ask for the label any more', () => {
+  it('keeps them when the service no longer requires the label', () => {
     const tasks = { a: placedBy(SSD, 1, 'n2'), b: { slot: 2, on: 'n1' } };
     expect(summarise(planFor({ service: web({}), nodes, tasks }))).toEqual([]);
   });
 
-  it('loses them at once when it is neither what they were placed by nor what the service asks for', () => {
+  it("evicts them when it meets neither their own constraints nor the service's current ones", () => {
     const tasks = { a: placedBy(SSD, 1, 'n2'), b: placedBy(SSD, 2, 'n1') };
     const service = web({ constraints: SSD, priority: 5 });
     expect(summarise(planFor({ service, nodes, tasks }))).toEqual(['a: shutdown', 'slot 1: create ready']);
   });
 });
 
-describe('a node that has become smaller', () => {
+describe('a node whose capacity has shrunk', () => {
   const reserving = (gib: number, slot: number, task: GivenTask = {}): GivenTask => {
     const reservations = { nanoCpus: 0, memoryBytes: gib * GIB, pids: 0 };
     return { slot, on: 'n1', spec: { resources: { reservations } }, createdAtMs: 100_000 + slot, ...task };
@@ -99,7 +99,7 @@ describe('a node that has become smaller', () => {
     },
     { name: 'keeps all when they just fit', given: { service, nodes: { n1: memory(7), n2: {} }, tasks }, want: [] },
     {
-      name: 'counts what other services reserve there, by their importance',
+      name: 'counts what other services reserve there, in order of priority',
       given: {
         service,
         nodes: { n1: memory(7), n2: {} },
@@ -117,7 +117,7 @@ describe('a node that has become smaller', () => {
       want: ['c: shutdown', 'slot 3: create ready'],
     },
     {
-      name: 'does not count what is to stop',
+      name: 'does not count stopping tasks',
       given: {
         service,
         nodes: { n1: memory(7), n2: {} },
@@ -126,7 +126,7 @@ describe('a node that has become smaller', () => {
       want: [],
     },
     {
-      name: 'keeps all while its engine can not tell what it has, or it is paused',
+      name: 'keeps all while its engine cannot report its capacity, or it is paused',
       given: {
         service: { spec: { mode: { kind: 'replicated', replicas: 2 } } },
         nodes: {
@@ -151,7 +151,7 @@ describe('a node that has become smaller', () => {
       want: ['a: shutdown', 'slot 1: create ready'],
     },
   ])('$name', ({ given, want }) => {
-    // Also by a clock that is far behind the one by which the tasks were made.
+    // Also with a clock that is far behind the one that dated the tasks.
     for (const nodesChangedAtMs of [NOW, 1]) expect(summarise(planFor({ ...given, nodesChangedAtMs }))).toEqual(want);
   });
 });

@@ -5,39 +5,39 @@ import type { Change, Precondition, StoreAction } from '@skep/store';
 import { isUnassigned } from './task-condition.ts';
 
 /**
- * One thing a plan does, for logs and dry runs.
- * - create: a new task in a place.
+ * One action of a plan, for logs and dry runs.
+ * - create: a new task is created in a slot.
  * - promote: a prepared task may start.
- * - hold: a task that is not to start yet says why.
+ * - hold: a task records why it is blocked from starting, or why its move was cancelled.
  * - stop: a task is told to stop.
- * - complete: a task of a job has run to its end.
- * - forget: a task is told to stop and be forgotten.
- * - delete: a task leaves the store.
- * - orphan: a task counts as ended because nothing will be heard of it.
- * - update: the service's update, or a run of a job, moves on.
+ * - complete: a job's task has completed.
+ * - forget: a task is told to stop, and will then be deleted.
+ * - delete: a task is removed from the store.
+ * - orphan: a task is presumed ended because its node will not report again.
+ * - update: the service's update, or a run of a job, changes state.
  */
 export interface OrchestrationFact {
   readonly kind: 'create' | 'promote' | 'hold' | 'stop' | 'complete' | 'forget' | 'delete' | 'orphan' | 'update';
   readonly serviceId: string;
   /** Empty for `update`. */
   readonly taskId: string;
-  /** Why, for people. */
+  /** A human-readable explanation. */
   readonly reason: string;
 }
 
-/** What is to be done for one service. */
+/** The changes that reconcile one service. */
 export interface ServicePlan {
-  /** Each stands for itself; no two touch the same object. */
+  /** Independent changes. No two write the same object. */
   readonly changes: readonly Change[];
   readonly facts: readonly OrchestrationFact[];
-  /** When the answer may change although nothing in the store has; absent when it never will. */
+  /** When to reconcile again even if the store does not change. Absent if no timer is needed. */
   readonly requeueAtMs?: number;
 }
 
 /** Tasks created by one change at most: keeps a transaction far below the log's size limit. */
 export const NEW_TASKS_PER_CHANGE_MAX = 50;
 
-/** Actions that belong together, and what they rest on. */
+/** Builds one atomic change: its actions, and the version preconditions on the objects that they depend on. */
 export class ChangeDraft {
   private readonly preconditions = new Map<string, Precondition>();
   private readonly actions: StoreAction[] = [];
@@ -56,22 +56,22 @@ export class ChangeDraft {
     return this.facts.some((fact) => fact.taskId === taskId);
   }
 
-  /** Whether the draft is void once the service changes. */
+  /** Whether the draft has a precondition on the service, and so fails if the service changes. */
   get dependsOnService(): boolean {
     return [...this.preconditions.values()].some((precondition) => precondition.kind === 'service');
   }
 
-  restsOnService(service: Service): this {
-    return this.restsOn({ kind: 'service', id: service.id, versionIndex: service.meta.versionIndex });
+  requireService(service: Service): this {
+    return this.addPrecondition({ kind: 'service', id: service.id, versionIndex: service.meta.versionIndex });
   }
 
-  restsOnTask(task: Task): this {
-    return this.restsOn({ kind: 'task', id: task.id, versionIndex: task.meta.versionIndex });
+  requireTask(task: Task): this {
+    return this.addPrecondition({ kind: 'task', id: task.id, versionIndex: task.meta.versionIndex });
   }
 
-  /** Pass undefined for a node that is not there. */
-  restsOnNode(id: string, node: Node | undefined): this {
-    return this.restsOn({ kind: 'node', id, versionIndex: node?.meta.versionIndex ?? 0 });
+  /** Pass undefined to require that the node does not exist. */
+  requireNode(id: string, node: Node | undefined): this {
+    return this.addPrecondition({ kind: 'node', id, versionIndex: node?.meta.versionIndex ?? 0 });
   }
 
   create(task: Task, reason: string): this {
@@ -83,29 +83,29 @@ export class ChangeDraft {
     return this.raiseDesired(withHold(task, undefined), 'running', 'promote', reason);
   }
 
-  /** Updates why a task is not to start. */
+  /** Updates the reason why a task is blocked from starting. */
   hold(task: Task, reason: string): this {
-    this.restsOnTask(task);
+    this.requireTask(task);
     this.actions.push({ action: 'update', kind: 'task', object: withHold(task, reason) });
     return this.note('hold', task, reason);
   }
 
-  /** A task that was to move stays; it counts as having moved, so that it is not tried again at once. */
-  keepWhereItIs(task: Task, reason: string): this {
+  /** Cancels a task's move. It still counts as recently moved, so that the move is not retried immediately. */
+  cancelMove(task: Task, reason: string): this {
     const { relocation } = task;
     assert(relocation !== undefined, `task ${task.id} was to move`);
     const kept = { ...relocation, nodeId: task.nodeId, reason: `stays: ${reason}` };
-    this.restsOnTask(task);
+    this.requireTask(task);
     this.actions.push({ action: 'update', kind: 'task', object: { ...task, relocation: kept } });
     return this.note('hold', task, kept.reason);
   }
 
-  /** A task of a job is over, and well: it is told to do no more than it has done. */
+  /** Sets the desired state of a job's successful task to `complete`, to match its observed state. */
   complete(task: Task, reason: string): this {
     return this.raiseDesired(task, 'complete', 'complete', reason);
   }
 
-  /** Tells the task to stop; one that no node has is removed instead, since nobody could report that it has ended. */
+  /** Tells the task to stop. An unassigned task is deleted instead, since no worker could report that it ended. */
   stop(task: Task, reason: string): this {
     if (isUnassigned(task)) return this.delete(task, reason);
     return this.raiseDesired(task, 'shutdown', 'stop', reason);
@@ -116,43 +116,43 @@ export class ChangeDraft {
     return this.raiseDesired(withHold(task, hold), 'shutdown', 'stop', reason);
   }
 
-  /** As `stop`, and the task leaves the store once it has ended. */
+  /** Like `stop`, but the task is also deleted once it has ended. */
   forget(task: Task, reason: string): this {
     if (isUnassigned(task)) return this.delete(task, reason);
     return this.raiseDesired(task, 'remove', 'forget', reason);
   }
 
   delete(task: Task, reason: string): this {
-    this.restsOnTask(task);
+    this.requireTask(task);
     this.actions.push({ action: 'remove', kind: 'task', id: task.id });
     return this.note('delete', task, reason);
   }
 
   orphan(task: Task, reason: string, now: number): this {
     const status = { ...task.status, state: 'orphaned', timestampMs: now, appliedAtMs: now, message: reason } as const;
-    this.restsOnTask(task);
+    this.requireTask(task);
     this.actions.push({ action: 'update', kind: 'task', object: { ...task, status } });
     return this.note('orphan', task, reason);
   }
 
   updateService(before: Service, after: Service, reason: string): this {
-    this.restsOnService(before);
+    this.requireService(before);
     this.actions.push({ action: 'update', kind: 'service', object: after });
     this.facts.push({ kind: 'update', serviceId: before.id, taskId: '', reason });
     return this;
   }
 
-  /** The service leaves the store; its tasks are then nobody's, and are stopped and removed. */
+  /** Removes the service. Its tasks are then stopped and deleted as orphans. */
   removeService(service: Service, reason: string): this {
-    this.restsOnService(service);
+    this.requireService(service);
     this.actions.push({ action: 'remove', kind: 'service', id: service.id });
     this.facts.push({ kind: 'update', serviceId: service.id, taskId: '', reason });
     return this;
   }
 
-  /** Takes over everything in another draft. */
+  /** Merges another draft into this one. */
   absorb(other: ChangeDraft): void {
-    for (const precondition of other.preconditions.values()) this.restsOn(precondition);
+    for (const precondition of other.preconditions.values()) this.addPrecondition(precondition);
     this.actions.push(...other.actions);
     this.facts.push(...other.facts);
   }
@@ -161,7 +161,7 @@ export class ChangeDraft {
     return { change: { preconditions: [...this.preconditions.values()], actions: this.actions }, facts: this.facts };
   }
 
-  private restsOn(precondition: Precondition): this {
+  private addPrecondition(precondition: Precondition): this {
     this.preconditions.set(`${precondition.kind}/${precondition.id}`, precondition);
     return this;
   }
@@ -171,7 +171,7 @@ export class ChangeDraft {
       compareTaskStates(to, task.desiredState) > 0,
       `desired state of a task rises, ${task.desiredState} to ${to}`,
     );
-    this.restsOnTask(task);
+    this.requireTask(task);
     this.actions.push({ action: 'update', kind: 'task', object: { ...task, desiredState: to } });
     return this.note(kind, task, reason);
   }
@@ -205,7 +205,7 @@ export class PlanBuilder {
     this.facts.push(...facts);
   }
 
-  /** The plan is to be computed again at this time at the latest. */
+  /** Requests another reconciliation at this time at the latest. */
   requeueAt(atMs: number): void {
     if (this.requeueAtMs === undefined || atMs < this.requeueAtMs) this.requeueAtMs = atMs;
   }

@@ -45,7 +45,7 @@ function plan({ status, update, reports = [], reportedAtMs, nodes, spec, task, l
 
 const statusOf = ({ changes }) => changes[0].actions[0].object.updateStatus;
 
-describe('an update begins by pulling', () => {
+describe('an update starts with a pre-pull', () => {
   it.each([
     ['in the order stop-first', {}, true],
     ['when host ports force that order', { update: { order: 'start-first' }, spec: HOST_PORT }, true],
@@ -69,7 +69,7 @@ describe('an update begins by pulling', () => {
   });
 });
 
-describe('an update that pulls', () => {
+describe('an update that is pre-pulling', () => {
   it.each([
     ['no node has reported', {}],
     ['one node has not', { reports: [DONE] }],

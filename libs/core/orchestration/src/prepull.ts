@@ -14,7 +14,8 @@ export function needsPrepull(context: ServiceContext, rollout: Rollout): boolean
   if (featureLevelOf(context.view.cluster()) < LEVEL_OF_PREPULLS) return false;
   const overlapRoom = rollout.config.order === 'start-first' ? new OverlapRoom(context) : undefined;
   return rollout.due.some(
-    (slot) => slot.outdated.some((task) => canPrepull(context, task)) && overlapRoom?.isBeside(slot) !== true,
+    (condition) =>
+      condition.outdated.some((task) => canPrepull(context, task)) && overlapRoom?.canOverlap(condition) !== true,
   );
 }
 
@@ -52,7 +53,7 @@ export function stepPrepull(context: ServiceContext, rollout: Rollout, plan: Pla
   return fail(`after no progress for ${durationText(progressDeadlineMs)}: node ${name} has not pulled the image`);
 }
 
-/** For each node that the update waits for, the task with its report; undefined while it has made none. */
+/** For each node that the update waits for, the task that carries its pull report, or undefined if it has none yet. */
 function reportersByNode(context: ServiceContext, rollout: Rollout): Map<string, Task | undefined> {
   const reporters = new Map<string, Task | undefined>();
   for (const task of rollout.due.flatMap(({ outdated }) => outdated)) {

@@ -7,22 +7,24 @@ import { isOrderedToStop, isUnassigned, type ServiceContext } from './task-condi
 import { isFailure } from './rollout.ts';
 
 /**
- * Removes tasks that are of no more use: those to be forgotten once nothing of them can run, and ended ones beyond the
- * history limit of their place.
+ * Deletes tasks that are no longer needed: those marked for removal once they cannot be running, and ended tasks beyond
+ * their slot's history limit.
  *
- * Kept beyond the limit: the youngest ended task of a place with nothing else, by which its restart is judged, or whose
- * next task has no node yet, since the scheduler chooses by where that one failed; as many as the restart policy
- * counts; and one failure of the update under way.
+ * These are kept even beyond the limit:
+ * - The newest ended task of a slot that has no later task, because the restart decision depends on it.
+ * - The same task while its replacement is unassigned, because the scheduler avoids nodes where tasks failed.
+ * - As many tasks as the restart policy needs to count attempts.
+ * - One task that failed in the current update.
  */
 export function reap(
   context: ServiceContext,
-  places: readonly Slot[],
+  slots: readonly Slot[],
   touched: ReadonlySet<string>,
   plan: PlanBuilder,
 ): void {
   let draft = new ChangeDraft();
-  for (const place of places) {
-    for (const { task, reason } of reapable(context, place)) {
+  for (const slot of slots) {
+    for (const { task, reason } of reapable(context, slot)) {
       if (touched.has(task.id)) continue;
       draft.delete(task, reason);
       if (draft.actionCount < NEW_TASKS_PER_CHANGE_MAX) continue;
@@ -33,10 +35,10 @@ export function reap(
   plan.add(draft);
 }
 
-function reapable(context: ServiceContext, place: Slot): { readonly task: Task; readonly reason: string }[] {
+function reapable(context: ServiceContext, slot: Slot): { readonly task: Task; readonly reason: string }[] {
   const found: { readonly task: Task; readonly reason: string }[] = [];
   const history: Task[] = [];
-  for (const task of place.tasks) {
+  for (const task of slot.tasks) {
     const ended = isTerminal(task.status.state);
     if (isOrderedToStop(task) && isUnassigned(task)) {
       found.push({ task, reason: 'it was stopped before it was scheduled' });
@@ -47,8 +49,8 @@ function reapable(context: ServiceContext, place: Slot): { readonly task: Task; 
     }
   }
   const limit = context.view.cluster()?.spec.taskHistoryLimit ?? DEFAULT_TASK_HISTORY_LIMIT;
-  const youngest = place.tasks.find((task) => task.desiredState !== 'remove');
-  const isNeeded = youngest === history[0] || (youngest !== undefined && isUnassigned(youngest));
+  const newest = slot.tasks.find((task) => task.desiredState !== 'remove');
+  const isNeeded = newest === history[0] || (newest !== undefined && isUnassigned(newest));
   const kept = Math.max(limit, restartHistoryNeeded(context), isNeeded ? 1 : 0);
   const failure = history.find((task) => isFailure(context, task));
   for (const task of history.slice(kept)) {

@@ -8,7 +8,7 @@ import { ServiceContext } from './task-condition.ts';
 
 type WindowPolicy = Required<Pick<RestartPolicy, 'delayMs' | 'windowMs' | 'maxAttempts'>>;
 
-/** How many tasks of a place fail, each after so long, before its policy wants no more; undefined: it never does. */
+/** How many tasks with these lifetimes fail before the policy stops restarting. Undefined if it never stops. */
 function attemptsOf(policy: WindowPolicy, lifetimesMs: readonly number[]): number | undefined {
   const service = aService({ spec: { task: { restart: policy } } });
   const history: Task[] = [];
@@ -35,7 +35,7 @@ function attemptsOf(policy: WindowPolicy, lifetimesMs: readonly number[]): numbe
   return undefined;
 }
 
-/** The same if each task had to wait for the policy's delay and no longer. */
+/** A reference model of `attemptsOf` in which each restart waits only for the policy's delay. */
 function attemptsWithoutBackOff(
   { delayMs, windowMs, maxAttempts }: WindowPolicy,
   lifetimesMs: readonly number[],
@@ -51,7 +51,7 @@ function attemptsWithoutBackOff(
 }
 
 describe('a limit of restarts within a window', () => {
-  it('is reached by the same attempt whether or not back-off has begun before', () => {
+  it('is reached at the same attempt with and without backoff', () => {
     const aPolicy = fc.record({
       delayMs: fc.constantFrom(0, 500, 5_000),
       windowMs: fc.constantFrom(10_000, 60_000, 120_000),

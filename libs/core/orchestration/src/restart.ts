@@ -6,48 +6,48 @@ import { holdReason } from './hold.ts';
 import { endedByItself, type ServiceContext, stateSinceMs } from './task-condition.ts';
 
 /**
- * Whether an empty place gets a new task.
- * - start: yes, not before the time given (which may have passed).
- * - rest: the restart policy says no; the place stays as it is until the service changes.
+ * Whether a slot without a live task gets a new one.
+ * - start: yes, at `notBeforeMs` or later. That time may have passed.
+ * - rest: no. The restart policy forbids it, and the slot stays empty until the service changes.
  */
 export type RestartVerdict =
   | {
       readonly kind: 'start';
       readonly notBeforeMs: number;
       readonly reason: string;
-      /** What the new task carries, if it is made from the same spec. */
+      /** The restart counts for the new task. Set only if it has the same spec version as its predecessor. */
       readonly restarts?: RestartRecord;
-      /** Why it waits longer than the restart delay. */
+      /** Why the task waits longer than the restart delay. */
       readonly holdReason?: string;
     }
   | { readonly kind: 'rest'; readonly reason: string; readonly holdReason?: string };
 
 /**
- * Judges a place without a live task by its youngest task. The verdict rests on stored facts alone and stays the same
- * however often and by whichever leader it is asked for.
+ * Applies the restart policy to a slot without a live task. The verdict depends only on stored state, so it is the same
+ * on every call and on every leader.
  *
- * `history` are the tasks of the place that are not to be forgotten, youngest first, none of them live. `specVersion`
- * is that of the task that would be made.
+ * `history` holds the slot's tasks, newest first, without those marked for removal. None of them is live. `specVersion`
+ * is that of the task that would be created.
  */
 export function computeRestart(context: ServiceContext, history: readonly Task[], specVersion: number): RestartVerdict {
-  const [youngest] = history;
-  if (youngest === undefined) return { kind: 'start', notBeforeMs: context.now, reason: 'the slot is empty' };
-  if (!endedByItself(youngest)) {
-    // Stopped by order or lost with its node: no fault of the task, so no delay and no count.
-    const reason = context.evictionReason(youngest) ?? 'the previous task was stopped';
-    const restarts = inheritedRecord(youngest, specVersion);
+  const [newest] = history;
+  if (newest === undefined) return { kind: 'start', notBeforeMs: context.now, reason: 'the slot is empty' };
+  if (!endedByItself(newest)) {
+    // The task was told to stop or was lost with its node. That is not a failure, so it is not delayed or counted.
+    const reason = context.evictionReason(newest) ?? 'the previous task was stopped';
+    const restarts = inheritedRecord(newest, specVersion);
     return { kind: 'start', notBeforeMs: context.now, reason, ...(restarts === undefined ? {} : { restarts }) };
   }
-  const state = youngest.status.state;
+  const state = newest.status.state;
   const policy = resolveRestartPolicy(context.service.spec.task);
   if (policy.condition === 'none') return { kind: 'rest', reason: 'the restart condition is none' };
   if (policy.condition === 'on-failure' && state === 'complete') {
     return { kind: 'rest', reason: 'the task completed and the restart condition is on-failure' };
   }
-  const sinceMs = stateSinceMs(youngest, context.now);
+  const sinceMs = stateSinceMs(newest, context.now);
   const reason = `the previous task is ${state}`;
-  if (youngest.status.causedByNode === true) {
-    const restarts = inheritedRecord(youngest, specVersion);
+  if (newest.status.causedByNode === true) {
+    const restarts = inheritedRecord(newest, specVersion);
     return { kind: 'start', notBeforeMs: sinceMs + policy.delayMs, reason, ...(restarts && { restarts }) };
   }
   if (policy.maxAttempts > 0 && isLimitReached(context, history, policy)) {
@@ -55,11 +55,11 @@ export function computeRestart(context: ServiceContext, history: readonly Task[]
     const remedy = `To try again, run "swarmctl service update --force ${context.service.spec.annotations.name}"`;
     return { kind: 'rest', reason: limit, holdReason: holdReason('max-attempts', `${limit}. ${remedy}`) };
   }
-  // A new spec may well be the cure: it is not made to wait for the failures of the old one.
-  if (youngest.specVersion !== specVersion) {
+  // A new spec may fix the failures, so it does not inherit the backoff of the old one.
+  if (newest.specVersion !== specVersion) {
     return { kind: 'start', notBeforeMs: sinceMs + policy.delayMs, reason };
   }
-  const { waitMs, record, isCrashLoop } = computeBackOff(youngest, policy, context.now);
+  const { waitMs, record, isCrashLoop } = computeBackOff(newest, policy, context.now);
   const verdict = { kind: 'start', notBeforeMs: sinceMs + waitMs, reason, restarts: record } as const;
   if (!isCrashLoop) return verdict;
   const sentence = `exited ${record.inARow} times in a row; backing off for ${durationText(waitMs)}`;
@@ -68,40 +68,40 @@ export function computeRestart(context: ServiceContext, history: readonly Task[]
 
 function isLimitReached(context: ServiceContext, history: readonly Task[], policy: ResolvedRestartPolicy): boolean {
   const { maxAttempts, windowMs } = policy;
-  const [youngest] = history;
-  if (windowMs === 0) return (youngest?.restarts?.count ?? 0) >= maxAttempts;
+  const [newest] = history;
+  if (windowMs === 0) return (newest?.restarts?.count ?? 0) >= maxAttempts;
   const limit = Math.min(maxAttempts, RESTART_HISTORY_MAX);
   return countWithin(context, history, { ...policy, windowMs: (windowMs * limit) / maxAttempts }) >= limit;
 }
 
 /**
- * How often the place was restarted within the window that ends with its youngest task. The window is laid back from
- * that end, not from now: otherwise a place that has used up its attempts would start again once the window passes.
- * What back-off has added to the policy's delay is thought away, or it would carry the attempts out of the window.
+ * Counts the slot's restarts within the window. The window ends when the newest task ended, not now. Otherwise a slot
+ * that has used up its attempts would restart once the window had passed. Time added by backoff is excluded, because it
+ * would push earlier attempts out of the window.
  */
 function countWithin({ now }: ServiceContext, history: readonly Task[], policy: ResolvedRestartPolicy): number {
-  const [youngest, ...older] = history;
-  if (youngest === undefined) return 0;
-  let sinceMs = stateSinceMs(youngest, now) - policy.windowMs;
+  const [newest, ...older] = history;
+  if (newest === undefined) return 0;
+  let sinceMs = stateSinceMs(newest, now) - policy.windowMs;
   let count = 0;
   for (const [at, task] of older.entries()) {
     if (!endedByItself(task) || task.status.causedByNode === true) continue;
-    if (task.specVersion !== youngest.specVersion) continue;
-    sinceMs -= addedWaitMs(task, history[at] ?? youngest, policy, now);
+    if (task.specVersion !== newest.specVersion) continue;
+    sinceMs -= addedWaitMs(task, history[at] ?? newest, policy, now);
     if (stateSinceMs(task, now) > sinceMs) count += 1;
   }
   return count;
 }
 
-/** How much longer than the policy's delay the next task of the place had to wait after this one. */
+/** How much longer than the policy's delay the slot's next task waited after `ended`. */
 function addedWaitMs(ended: Task, next: Task, policy: ResolvedRestartPolicy, now: number): number {
-  // It may have been stopped while it waited, or made by a program that knew no such waits.
+  // `next` may have been stopped while it waited, or created by an older release without backoff.
   const waitedUntilMs = Math.min(next.startNotBeforeMs ?? next.meta.createdAtMs, stateSinceMs(next, now));
   const waitedMs = Math.min(waitedUntilMs - stateSinceMs(ended, now), computeBackOff(ended, policy, now).waitMs);
   return Math.max(0, waitedMs - policy.delayMs);
 }
 
-/** How many ended tasks of a place the reaper must leave for restarts to be counted. */
+/** How many ended tasks per slot the reaper must keep so that restarts can be counted. */
 export function restartHistoryNeeded(context: ServiceContext): number {
   const { maxAttempts, windowMs } = resolveRestartPolicy(context.service.spec.task);
   return maxAttempts === 0 || windowMs === 0 ? 0 : Math.min(maxAttempts, RESTART_HISTORY_MAX) + 1;

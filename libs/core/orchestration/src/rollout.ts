@@ -15,15 +15,15 @@ import type { PlanBuilder } from './plan.ts';
 import { endedByItself, isRunning, isUnassigned, type ServiceContext, stateSinceMs } from './task-condition.ts';
 
 /**
- * How far an update under way has come, read from the tasks in the store alone: which places hold a task of an older
- * spec, which new tasks run and since when, which have failed.
+ * The progress of an update, derived only from the tasks in the store: which slots have an outdated task, which new
+ * tasks are running and since when, and which have failed.
  */
 export class Rollout {
   readonly isRollback: boolean;
   readonly config: ResolvedUpdateConfig;
-  /** Places that should hold a task. */
+  /** The slots that should have a task. */
   readonly filled: readonly SlotCondition[];
-  /** Of these, those that have nothing made from the present spec yet. */
+  /** Those of `filled` that still need a task of the current spec. */
   readonly due: readonly SlotCondition[];
   /** When the update started or was last resumed. */
   readonly resumedAtMs: number;
@@ -43,19 +43,19 @@ export class Rollout {
     this.resumedAtMs = attemptStartedAtMs(updateStatus);
   }
 
-  /** Whether only canaries are changed for now. */
+  /** Whether the update is limited to its canaries because it has not been promoted yet. */
   get isCanary(): boolean {
     return !this.isRollback && this.config.canary > 0 && this.context.service.updateStatus?.promoted !== true;
   }
 
-  /** Places that may be changed at this stage at most, beside those that have been. */
+  /** How many more slots may be updated at this stage. */
   get room(): number {
     if (!this.isCanary) return this.due.length;
     const changed = this.filled.filter((condition) => this.isChanged(condition)).length;
     return Math.min(this.due.length, Math.max(0, this.config.canary - changed));
   }
 
-  /** Why a running task is not replaced for now: its successor could not run where their volume is. */
+  /** Why running tasks are not replaced yet: a replacement could not run on the node that has its volume. */
   get volumeHold(): string | undefined {
     const { view, service } = this.context;
     if (!service.spec.task.container.mounts.some(isLocalVolume)) return undefined;
@@ -66,17 +66,17 @@ export class Rollout {
     return undefined;
   }
 
-  /** Why the update has failed, to follow "update paused"; undefined while it has not. */
+  /** Why the update has failed, as text that follows "update paused". Undefined if it has not failed. */
   failure(): string | undefined {
     if (this.config.failureAction === 'continue') return undefined;
-    const failed = this.filled.flatMap(({ place }) => place.tasks.find((task) => isFailure(this.context, task)) ?? []);
+    const failed = this.filled.flatMap(({ slot }) => slot.tasks.find((task) => isFailure(this.context, task)) ?? []);
     const base = this.isCanary ? Math.min(this.config.canary, this.filled.length) : this.filled.length;
     const [first] = failed;
     if (first === undefined || failed.length <= this.config.maxFailureRatio * base) return undefined;
     return `due to failure or early termination of task ${first.id}`;
   }
 
-  /** As `failure`, of an update that gets no further. */
+  /** Like `failure`, for an update that has missed its progress deadline. */
   stall(): string | undefined {
     const { progressDeadlineMs, failureAction, delayMs } = this.config;
     const stuck = this.underWay();
@@ -85,7 +85,7 @@ export class Rollout {
     const progressAtMs = Math.max(
       this.resumedAtMs,
       this.context.service.updateStatus?.prepulledAtMs ?? 0,
-      ...this.changedByUs()
+      ...this.updatedSlots()
         .filter((condition) => !this.hasFailed(condition))
         .flatMap(({ current }) => {
           if (current === undefined) return [];
@@ -98,22 +98,22 @@ export class Rollout {
       this.plan.requeueAt(deadlineMs);
       return undefined;
     }
-    // A roll-back waits for no other service, and nor does a task that the update has made.
+    // Dependencies are not the cause if this is a rollback or a new task is stuck, since neither waits for them.
     const waitsForOthers = stuck.length === 0 && !this.isRollback;
     const what =
       (waitsForOthers ? this.context.dependencyHold : undefined) ?? this.volumeHold ?? describeStuck(stuck[0]);
     return `after no progress for ${durationText(progressDeadlineMs)}${what === '' ? '' : `: ${what}`}`;
   }
 
-  /** How many places wait for their new task; so many fewer may be changed at the same time. */
+  /** The number of slots that are still waiting for their new task. They count against the parallelism. */
   unsettledCount(): number {
     return this.filled.filter((condition) => !this.isSettled(condition)).length;
   }
 
   /** Whether all new tasks have run for the monitor time; requests a reconciliation for when they will have. */
-  isWatchedToTheEnd(): boolean {
-    const watched = this.changedByUs();
-    if (watched.some((condition) => !runs(condition) && !this.isPassedOver(condition))) return false;
+  hasMonitorPeriodEnded(): boolean {
+    const watched = this.updatedSlots();
+    if (watched.some((condition) => !runs(condition) && !this.isSkipped(condition))) return false;
     const endMs = Math.max(
       this.startedAtMs,
       ...watched.flatMap(({ current }) =>
@@ -125,35 +125,35 @@ export class Rollout {
     return false;
   }
 
-  /** What the tasks that new ones wait for may yet take to stop: time that was asked for, and no standstill. */
+  /** The longest stop grace period of the tasks that new ones wait for. It extends the progress deadline. */
   private stopGraceMs(stuck: readonly SlotCondition[]): number {
-    const stopping = stuck.flatMap(({ place }) => place.tasks.filter((task) => this.context.isStopping(task)));
+    const stopping = stuck.flatMap(({ slot }) => slot.tasks.filter((task) => this.context.isStopping(task)));
     return Math.max(0, ...stopping.map((task) => resolveStopGracePeriodMs(task.spec)));
   }
 
-  /** Places whose new task does not run yet. */
+  /** The slots whose new task is not running yet. */
   private underWay(): readonly SlotCondition[] {
-    return this.changedByUs().filter((condition) => !runs(condition));
+    return this.updatedSlots().filter((condition) => !runs(condition));
   }
 
-  private changedByUs(): readonly SlotCondition[] {
+  private updatedSlots(): readonly SlotCondition[] {
     return this.filled.filter(({ current }) => current !== undefined && current.meta.createdAtMs >= this.startedAtMs);
   }
 
-  /** Not those whose task serves the new spec as it is. */
-  private isChanged({ place }: SlotCondition): boolean {
+  /** Whether this update created a task in the slot. An older task that already matches the spec does not count. */
+  private isChanged({ slot }: SlotCondition): boolean {
     const { specVersion } = this.context.service;
-    return place.tasks.some((task) => task.specVersion === specVersion && task.meta.createdAtMs >= this.startedAtMs);
+    return slot.tasks.some((task) => task.specVersion === specVersion && task.meta.createdAtMs >= this.startedAtMs);
   }
 
-  /** Whether the place lets the update go on: its new task runs for `delay`, or its failure is put up with. */
+  /** Whether the slot lets the update continue: its new task has run for `delay`, or its failure is tolerated. */
   private isSettled(condition: SlotCondition): boolean {
-    const { place, current, outdated, resting } = condition;
-    // Without any live task it either rests or is given a new one in this very step, which counts as under way.
+    const { slot, current, outdated, resting } = condition;
+    // A slot without any live task is either not restarted or gets a task in this step, which counts as in progress.
     if (current === undefined) return resting || outdated.length > 0;
-    if (this.isPassedOver(condition)) return true;
-    // A place that has never run anything, and for which no node can be found, was no better off before the update.
-    if (isUnassigned(current) && place.tasks.length === 1) return true;
+    if (this.isSkipped(condition)) return true;
+    // A slot whose first task cannot be scheduled was no better before the update, so it does not block it.
+    if (isUnassigned(current) && slot.tasks.length === 1) return true;
     if (!isRunning(current)) return false;
     if (current.meta.createdAtMs < this.startedAtMs) return true;
     const settledAtMs = this.sinceMs(current) + this.config.delayMs;
@@ -162,15 +162,15 @@ export class Rollout {
     return false;
   }
 
-  /** With the failure action continue: a place that has failed, or has not run before the deadline. */
-  private isPassedOver(condition: SlotCondition): boolean {
+  /** Whether the failure action `continue` skips the slot, because it failed or did not run by the deadline. */
+  private isSkipped(condition: SlotCondition): boolean {
     const { current } = condition;
     const { failureAction, progressDeadlineMs } = this.config;
     if (failureAction !== 'continue') return false;
     if (this.hasFailed(condition)) return true;
     if (progressDeadlineMs === 0 || current === undefined || isRunning(current)) return false;
     const pulledAtMs = isPulling(current) ? this.sinceMs(current) : 0;
-    // A wrong clock may have put its creation in the future, where it stays.
+    // A wrong clock may have dated the task in the future, and creation times are never repaired.
     const createdAtMs = Math.min(current.meta.createdAtMs, this.sinceMs(current));
     const deadlineMs = Math.max(createdAtMs, this.resumedAtMs, pulledAtMs) + progressDeadlineMs;
     if (deadlineMs <= this.context.now) return true;
@@ -178,8 +178,8 @@ export class Rollout {
     return false;
   }
 
-  private hasFailed({ place }: SlotCondition): boolean {
-    return place.tasks.some((task) => isFailure(this.context, task));
+  private hasFailed({ slot }: SlotCondition): boolean {
+    return slot.tasks.some((task) => isFailure(this.context, task));
   }
 
   private sinceMs(task: Task): number {
@@ -187,21 +187,19 @@ export class Rollout {
   }
 }
 
-/** Whether the place still waits for the update: it has nothing made from the present spec, and should. */
-function isDue(context: ServiceContext, { place, current, outdated, resting }: SlotCondition): boolean {
-  if (!place.updatable || current !== undefined) return false;
+/** Whether the slot needs updating: it may be updated now, and has an outdated task but no current one. */
+function isDue(context: ServiceContext, { slot, current, outdated, resting }: SlotCondition): boolean {
+  if (!slot.updatable || current !== undefined) return false;
   if (outdated.length > 0) return true;
-  const [youngest] = place.tasks;
-  return resting && youngest !== undefined && context.isOutdated(youngest);
+  const [newest] = slot.tasks;
+  return resting && newest !== undefined && context.isOutdated(newest);
 }
 
 function runs({ current }: SlotCondition): boolean {
   return current !== undefined && isRunning(current);
 }
 
-/**
- * Whether the pull of its image was still getting further when its node last told; then its times say when that was.
- */
+/** Whether the task's node reports pull progress. The status time is then the time of the latest progress. */
 function isPulling({ status }: Task): boolean {
   return status.state === 'preparing' && status.pulledBytes !== undefined;
 }
@@ -214,9 +212,9 @@ function describeStuck(condition: SlotCondition | undefined): string {
 }
 
 /**
- * Whether the task was made by the update under way and has failed since it was last resumed. For a service that should
- * always run, to complete is to fail too. How long it had run does not matter: a task that dies before the update is
- * over speaks against the update (the reference implementation forgives a death after `monitor`).
+ * Whether the current update created the task, and it has failed since the update was last resumed. With the restart
+ * condition `any`, exiting successfully also counts as failing. Any exit before the update ends counts, however long
+ * the task ran. (Swarm ignores an exit after the `monitor` period.)
  */
 export function isFailure(context: ServiceContext, task: Task): boolean {
   const { service } = context;

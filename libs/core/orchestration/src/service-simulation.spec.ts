@@ -107,8 +107,8 @@ function setState(world: ServiceWorld, node: number, state: 'down' | 'ready'): v
   }));
 }
 
-/** Counts of tasks by place, for those that satisfy the predicate. */
-function countByPlace(tasks: readonly Task[], predicate: (task: Task) => boolean): Map<string, number> {
+/** The number of tasks in each slot that satisfy the predicate. */
+function countBySlot(tasks: readonly Task[], predicate: (task: Task) => boolean): Map<string, number> {
   const counts = new Map<string, number>();
   for (const task of tasks) {
     if (!predicate(task)) continue;
@@ -126,15 +126,15 @@ function checkSafety(
 ): void {
   const tasks = world.tasks(serviceId);
   const mayRun = (task: Task): boolean => task.desiredState === 'running' && !isTerminal(task.status.state);
-  for (const count of countByPlace(tasks, mayRun).values()) expect(count).toBeLessThanOrEqual(copiesMax);
-  // What really runs, but for containers that went on while their node was cut off: nobody could stop those.
+  for (const count of countBySlot(tasks, mayRun).values()) expect(count).toBeLessThanOrEqual(copiesMax);
+  // The containers that really run, except those on partitioned nodes, which could not be stopped.
   const reallyRuns = (task: Task): boolean => world.containers.has(task.id) && !world.wereCutOff.has(task.id);
-  for (const count of countByPlace(tasks, reallyRuns).values()) expect(count).toBeLessThanOrEqual(copiesMax);
+  for (const count of countBySlot(tasks, reallyRuns).values()) expect(count).toBeLessThanOrEqual(copiesMax);
   const replicas = resolveReplicas(world.service(serviceId).spec.mode);
   if (replicas !== undefined) {
-    expect(
-      countByPlace(tasks, (task) => compareTaskStates(task.desiredState, 'running') <= 0).size,
-    ).toBeLessThanOrEqual(replicas);
+    expect(countBySlot(tasks, (task) => compareTaskStates(task.desiredState, 'running') <= 0).size).toBeLessThanOrEqual(
+      replicas,
+    );
   }
   for (const task of tasks) {
     const old = before.get(task.id);
@@ -145,8 +145,8 @@ function checkSafety(
   }
 }
 
-describe('a service over a long and troubled time', () => {
-  it('never has more copies than it may, and converges once the faults stop', { timeout: 60_000 }, () => {
+describe('a service under random faults', () => {
+  it('never exceeds its limit of tasks per slot, and converges once the faults stop', { timeout: 60_000 }, () => {
     fc.assert(
       fc.property(aSetting, (setting) => {
         const world = new ServiceWorld(setting.seed, NODES);
@@ -183,7 +183,7 @@ describe('a service over a long and troubled time', () => {
         }
         inflict(world, serviceId, { kind: 'placement', zone: '' });
         inflict(world, serviceId, { kind: 'update', image: 'app:9' });
-        // An operator looks on: what stands still for want of a word gets it.
+        // Act as an operator who promotes or resumes any update that waits for it.
         for (let round = 0; round < 8; round += 1) {
           world.run(50);
           world.steer(serviceId, 'promote');
@@ -205,6 +205,6 @@ function checkConverged(world: ServiceWorld, serviceId: string): void {
   expect([undefined, 'completed']).toContain(service.updateStatus?.state);
   const others = world.tasks(serviceId).filter((task) => !running.includes(task));
   expect(others.filter((task) => !isTerminal(task.status.state) || task.desiredState === 'remove')).toEqual([]);
-  for (const count of countByPlace(others, () => true).values()) expect(count).toBeLessThanOrEqual(5);
+  for (const count of countBySlot(others, () => true).values()) expect(count).toBeLessThanOrEqual(5);
   expect(historyOf(service).former.length).toBeLessThanOrEqual(FORMER_VERSIONS_MAX);
 }

@@ -26,7 +26,7 @@ const label = (team: string) => (spec: ServiceSpec) => ({
   annotations: { ...spec.annotations, labels: { team } },
 });
 
-/** A service after these changes, each with the state that its update came to. */
+/** A service after these spec changes, each with the final state of its update. */
 function after(...steps: readonly (readonly [(spec: ServiceSpec) => ServiceSpec, UpdateState?])[]): Service {
   return steps.reduce<Service>((service, [change, state], index) => {
     const changed = withSpec(service, change(service.spec), { now: 100 * (index + 1) });
@@ -37,7 +37,7 @@ function after(...steps: readonly (readonly [(spec: ServiceSpec) => ServiceSpec,
 const imageOf = (service: Service | { readonly spec: ServiceSpec } | undefined) => service?.spec.task.container.image;
 
 describe('a changed spec', () => {
-  it('makes a version, which the former ones keep with the end of its update', () => {
+  it('creates a version, and keeps the previous one with its final update status', () => {
     const service = after([image('a:2'), 'completed'], [image('a:3')]);
     expect(service).toMatchObject({ specVersion: 3, history: { version: 3, sinceAtMs: 200 } });
     expect(historyOf(service).former).toMatchObject([
@@ -47,56 +47,56 @@ describe('a changed spec', () => {
     expect(service).not.toHaveProperty('updateStatus');
   });
 
-  it('that only scales makes none, and an update under way goes on', () => {
+  it('that only scales creates no version, and does not end the current update', () => {
     const service = after([image('a:2'), 'canary'], [scale(5)]);
     expect(service).toMatchObject({ specVersion: 2, history: { version: 2 }, updateStatus: { state: 'canary' } });
   });
 
-  it('that keeps the tasks makes one, and an update under way goes on', () => {
+  it('that replaces no tasks creates a version, and does not end the current update', () => {
     const service = after([image('a:2'), 'paused'], [label('blue')]);
     expect(service).toMatchObject({ specVersion: 2, history: { version: 3 }, updateStatus: { state: 'paused' } });
   });
 });
 
-describe('the version to go back to', () => {
+describe('the rollback target', () => {
   it.each<{ name: string; service: Service; want: string | undefined }>([
-    { name: 'is none at first', service: after(), want: undefined },
+    { name: 'does not exist at first', service: after(), want: undefined },
     { name: 'is the one before', service: after([image('a:2'), 'completed'], [image('a:3')]), want: 'a:2' },
     {
-      name: 'is none that was rolled back or never got through',
+      name: 'skips versions whose update did not complete',
       service: after([image('a:2'), 'completed'], [image('a:3'), 'paused'], [image('a:4'), 'updating'], [image('a:5')]),
       want: 'a:2',
     },
     {
-      name: 'is none that is the same again',
+      name: 'skips versions equal to the current one',
       service: after([image('a:2'), 'completed'], [image('a:3'), 'rollback-started'], [image('a:2')]),
       want: 'nginx:latest',
     },
     {
-      name: 'is none that was replaced before its update had begun',
+      name: 'skips a version that was replaced before its update had begun',
       service: after([image('a:2'), 'completed'], [image('a:3')], [label('blue')], [image('a:4')]),
       want: 'a:2',
     },
-    { name: 'is not looked for in scaling', service: after([scale(3)], [scale(4)]), want: undefined },
+    { name: 'is not created by scaling', service: after([scale(3)], [scale(4)]), want: undefined },
   ])('$name', ({ service, want }) => {
     expect(imageOf(rollbackTarget(service))).toBe(want);
   });
 
-  it('is one that has needed no update for a while', () => {
+  it('can be a version that lasted a while without needing an update', () => {
     const quiet = withSpec(aService(), image('a:2')(aService().spec), { now: 100 });
     const service = withSpec(quiet, image('a:3')(quiet.spec), { now: 60_000 });
     expect(imageOf(rollbackTarget(service))).toBe('a:2');
   });
 
-  it('has other tasks, when it is to mend them', () => {
+  it('must have a different task spec when replacesTasks is set', () => {
     const service = after([image('a:2'), 'completed'], [label('blue')]);
     expect(rollbackTarget(service)?.version).toBe(2);
     expect(rollbackTarget(service, { replacesTasks: true })?.version).toBe(1);
   });
 });
 
-describe('a roll-back', () => {
-  it('is a new version with the present number of replicas', () => {
+describe('a rollback', () => {
+  it('creates a new version and keeps the current replica count', () => {
     const service = after([image('a:2'), 'updating'], [scale(7)]);
     const [target] = formerVersions(service);
     if (target === undefined) throw new Error('there must be one');
@@ -118,7 +118,7 @@ describe('a job', () => {
   };
   const job = aService({ spec, jobStatus: { iteration: 4, runs: [] } });
 
-  it('is the same version when it is made larger or suspended', () => {
+  it('keeps its version when it is scaled or suspended', () => {
     const larger = { ...spec, mode: { kind: 'replicated-job', totalCompletions: 9, maxConcurrent: 2 } } as const;
     expect(isSameVersion(spec, larger)).toBe(true);
     expect(isSameVersion(spec, { ...spec, schedule: { cron: '0 3 * * *', timeZone: 'UTC', suspend: true } })).toBe(
@@ -129,7 +129,7 @@ describe('a job', () => {
     );
   });
 
-  it('is not updated by a roll-back: its next run is of the former spec, and it stays suspended', () => {
+  it('is rolled back without an update, and stays suspended', () => {
     const changed = withSpec(job, image('a:2')(spec), { now: 100 });
     const schedule = { cron: '0 3 * * *', timeZone: 'UTC', suspend: true };
     const suspended = withSpec(changed, { ...changed.spec, schedule }, { now: 200 });
@@ -142,7 +142,7 @@ describe('a job', () => {
   });
 });
 
-describe('the former versions', () => {
+describe('the previous versions', () => {
   const aChange = fc.oneof(
     fc.nat(5).map((n) => image(`a:${n}`)),
     fc.nat(5).map(scale),

@@ -9,16 +9,16 @@ import {
   withSortedCredentials,
 } from '@skep/objects';
 
-/** Former versions that a service keeps, to roll back to. */
+/** The number of previous versions that a service keeps for rollbacks. */
 export const FORMER_VERSIONS_MAX = 10;
 
 /**
- * Size of all former versions together. A service is written whole with each step of its updates, and with its present
- * spec must stay below the store's limit for one object.
+ * The total size of the previous versions. The whole service is written at each step of an update, and together with
+ * its current spec it must stay below the store's size limit for one object.
  */
 export const FORMER_VERSIONS_BYTES_MAX = 384 * 1024;
 
-/** By then the orchestrator has begun the update that a version needs, if it needs one; also a new leader's. */
+/** Within this time the orchestrator starts any update that a version needs, even across a leader change. */
 const UPDATE_BEGINS_WITHIN_MS = 10_000;
 
 interface SpecChange {
@@ -34,9 +34,8 @@ export function historyOf(service: Service): ServiceHistory {
 }
 
 /**
- * The service with another spec, as its user or a roll-back wants it. The old spec joins the former versions, unless
- * nothing but the number of replicas differs. When tasks must be replaced for the new spec, an update that was under
- * way is over with that; otherwise it goes on as it was.
+ * Applies a new spec from a user or a rollback. The old spec is added to the history, unless only the replica count
+ * differs. If the new spec requires replacing tasks, any update in progress ends. Otherwise it continues.
  */
 export function withSpec(service: Service, spec: ServiceSpec, options: SpecChange): Service {
   const keepsTasks = sameTasksServe(service.spec, spec);
@@ -86,19 +85,19 @@ function asCompleted(status: UpdateStatus | undefined, now: number): UpdateStatu
 }
 
 /**
- * For a version that is replaced so soon that its update may not have begun: no task may ever have run it, so it must
- * not pass for one that needed no update.
+ * A synthetic status for a version that is replaced so soon that its update may not have started. No task may ever have
+ * run it, so it must not become a rollback target like a version that needed no update.
  */
 function unbegunUpdate(service: Service, now: number): UpdateStatus | undefined {
   const { specVersion, spec } = service;
   const { version, sinceAtMs, former } = historyOf(service);
-  // Versions after the one that wanted other tasks may have changed no more than its words.
+  // Count from the version that changed the task spec. Later versions may have changed only labels, for example.
   const first = former.findLast((known) => known.specVersion === specVersion) ?? { version, sinceAtMs };
   if (first.version === 1 || isJob(spec.mode) || now - first.sinceAtMs >= UPDATE_BEGINS_WITHIN_MS) return undefined;
   return { state: 'updating', startedAtMs: first.sinceAtMs, message: 'replaced before its update began' };
 }
 
-/** The youngest of them, as far as count and size allow. */
+/** The newest versions that fit within the count and size limits. */
 function bounded(versions: readonly ServiceVersion[]): readonly ServiceVersion[] {
   let bytes = 0;
   const kept: ServiceVersion[] = [];
@@ -110,10 +109,10 @@ function bounded(versions: readonly ServiceVersion[]): readonly ServiceVersion[]
   return kept;
 }
 
-/** Room for a version's numbers, times, and the state and message of its update. */
+/** An allowance for a version's numbers, timestamps and update status. */
 const VERSION_BYTES = 1_024;
 
-/** What a version takes, at most: a unit of UTF-16 is at most three bytes. Counting exactly would cost each update. */
+/** An upper bound on a version's size, at three bytes per UTF-16 unit. An exact count would slow every update. */
 function bytesAtMost({ changes }: ServiceVersion): number {
   let units = 0;
   for (const { path, value = '' } of changes) {
@@ -123,12 +122,12 @@ function bytesAtMost({ changes }: ServiceVersion): number {
   return VERSION_BYTES + 3 * units;
 }
 
-/** Whether the two differ in nothing but the number of replicas: scaling is no version to go back from. */
+/** Whether two specs differ only in scale, which does not create a version (see `withReplicasOf`). */
 export function isSameVersion(a: ServiceSpec, b: ServiceSpec): boolean {
   return deepEqual(withReplicasOf(a, b), b);
 }
 
-/** Of a job the completions, how many of them at a time, and whether it is suspended. */
+/** Copies the scale of `other`: its replica count, or a job's completions, concurrency and suspension. */
 function withReplicasOf(spec: ServiceSpec, other: ServiceSpec): ServiceSpec {
   const { kind } = spec.mode;
   const isCounted = (kind === 'replicated' || kind === 'replicated-job') && kind === other.mode.kind;
@@ -138,8 +137,8 @@ function withReplicasOf(spec: ServiceSpec, other: ServiceSpec): ServiceSpec {
 }
 
 /**
- * The version to go back to when none is named: the youngest former one that was brought to all tasks, or needed no
- * update, and that differs from the present one; with `replacesTasks` in what its tasks are made of.
+ * The default rollback target: the newest previous version that differs from the current one and was fully rolled out
+ * or needed no update. With `replacesTasks`, it must differ in a way that replaces tasks.
  */
 export function rollbackTarget(
   service: Service,
@@ -158,8 +157,8 @@ function wasGood(status: UpdateStatus | undefined): boolean {
 }
 
 /**
- * The service with the spec of a former version, as a new version, so that the tasks of the roll-back can be told from
- * those before the update. The number of replicas stays: how many are needed does not depend on the version.
+ * Applies the spec of a previous version as a new version, so that the rollback's tasks can be told from those before
+ * the update. The replica count is kept, because the required capacity does not depend on the version.
  */
 export function withRollback(
   service: Service,
@@ -169,7 +168,7 @@ export function withRollback(
   const { now, message } = options;
   const spec = withReplicasOf(target.spec, service.spec);
   const after = withSortedCredentials(withSpec(service, spec, { now, rolledBackTo: target.version }));
-  // Jobs are not updated: their next run is of the new spec.
+  // Jobs have no rolling updates. Their next run uses the new spec.
   if (after.specVersion === service.specVersion || isJob(after.spec.mode)) return after;
   return { ...after, updateStatus: { state: 'rollback-started', startedAtMs: now, message } };
 }

@@ -8,26 +8,26 @@ import { computeRestart } from './restart.ts';
 import { compareByProgress, isOrderedToStop, isRunning, type ServiceContext, specOf } from './task-condition.ts';
 
 /**
- * How long a prepared task waits for its predecessor to end beyond the predecessor's stop grace period. After that the
- * engine on the predecessor's node is taken to be stuck, and one copy too many is better than none.
+ * How long a prepared task waits for its predecessor to end, on top of the stop grace period. After that, the
+ * predecessor's engine is assumed to be stuck, and an extra replica is better than none.
  */
 export const PREDECESSOR_WAIT_MAX_MS = 60_000;
 
 /** The state of a slot after `stepSlot`, as an update needs it. */
 export interface SlotCondition {
-  readonly place: Slot;
-  /** The live task made from the present spec, if there is one. */
+  readonly slot: Slot;
+  /** The live task that matches the current spec, if any. */
   readonly current: Task | undefined;
-  /** Live tasks made from another spec, the one furthest in life first. */
+  /** The live tasks that do not match the current spec, the most advanced first. */
   readonly outdated: readonly Task[];
-  /** A live task that is to leave its node, and with it, if there is one, the task that takes its place. */
+  /** A live task that is to move off its node. `successor` is its replacement, once created. */
   readonly leaving?: Task | undefined;
   readonly successor?: Task | undefined;
-  /** No live task, and the restart policy wants none. */
+  /** The slot has no live task, and the restart policy forbids a new one. */
   readonly resting: boolean;
-  /** What is to be done for the place. Only when it is empty may the update add to it. */
+  /** The slot's change in this run. An update may add to it only if it is empty. */
   readonly draft: ChangeDraft;
-  /** When the place needs to be looked at again. */
+  /** When the slot must be reconciled again. */
   readonly requeueAtMs?: number;
 }
 
@@ -35,63 +35,63 @@ export interface SlotCondition {
  * Reconciles one slot, apart from updates: replaces an ended or evicted task, stops a surplus one, and starts a
  * prepared one once its predecessor has ended.
  */
-export function stepSlot(context: ServiceContext, place: Slot): SlotCondition {
+export function stepSlot(context: ServiceContext, slot: Slot): SlotCondition {
   const draft = new ChangeDraft();
-  const none = { place, current: undefined, outdated: [], resting: false, draft };
-  if (place.purpose === 'stop' || place.purpose === 'forget') {
-    vacate(context, place, draft);
+  const none = { slot, current: undefined, outdated: [], resting: false, draft };
+  if (slot.purpose === 'stop' || slot.purpose === 'forget') {
+    vacate(context, slot, draft);
     return none;
   }
-  const known = place.tasks.filter((task) => task.desiredState !== 'remove');
+  const known = slot.tasks.filter((task) => task.desiredState !== 'remove');
   const live = known.filter((task) => context.isLive(task)).sort(compareByProgress);
-  if (live.length > 0) return tend(context, place, live, draft);
-  if (place.purpose === 'keep') return none;
+  if (live.length > 0) return reconcileTasks(context, slot, live, draft);
+  if (slot.purpose === 'keep') return none;
 
-  return refill(context, place, known, draft);
+  return refill(context, slot, known, draft);
 }
 
-/** A place with no live task: gives it one, now or when its delay is over, unless the restart policy wants none. */
-function refill(context: ServiceContext, place: Slot, known: readonly Task[], draft: ChangeDraft): SlotCondition {
+/** Creates a task for a slot that has no live one, unless the restart policy forbids it. */
+function refill(context: ServiceContext, slot: Slot, known: readonly Task[], draft: ChangeDraft): SlotCondition {
   const { service, now } = context;
-  const none = { place, current: undefined, outdated: [], resting: false, draft };
-  const [youngest] = known;
-  const spec = specToKeep(context, youngest);
+  const none = { slot, current: undefined, outdated: [], resting: false, draft };
+  const [newest] = known;
+  const spec = specToKeep(context, newest);
   const verdict = computeRestart(context, known, spec?.version ?? service.specVersion);
   if (verdict.kind === 'rest') {
     retireGone(context, known, draft, verdict.holdReason);
     return { ...none, resting: true };
   }
   const isEarly = verdict.notBeforeMs > now;
-  // What could not even be prepared would be rejected again at once: no replacement is prepared ahead of its time.
-  if (youngest?.status.state === 'rejected' && isEarly) {
-    retireGone(context, known, draft, isFirstStart(youngest) ? undefined : verdict.holdReason);
+  // A task that failed to prepare would be rejected again at once, so its replacement is not prepared in advance.
+  if (newest?.status.state === 'rejected' && isEarly) {
+    retireGone(context, known, draft, isFirstStart(newest) ? undefined : verdict.holdReason);
     return { ...none, requeueAtMs: verdict.notBeforeMs };
   }
   retireGone(context, known, draft);
-  const dependency = isFirstStart(youngest) ? context.startHold : undefined;
-  // Asked of the tasks as they are before the draft: those it tells to stop count as stopping.
-  const waits = isEarly || dependency !== undefined || place.tasks.some((task) => context.isStopping(task));
+  const dependency = isFirstStart(newest) ? context.startHold : undefined;
+  // This reads the tasks as they were before the draft. Those that it stops already count as stopping.
+  const waits = isEarly || dependency !== undefined || slot.tasks.some((task) => context.isStopping(task));
   const task = makeTask(context, {
-    place,
+    slot,
     desiredState: waits ? 'ready' : 'running',
     holdReason: dependency ?? (isEarly ? verdict.holdReason : undefined),
     restarts: verdict.restarts,
     ...(isEarly ? { startNotBeforeMs: verdict.notBeforeMs } : {}),
-    ...(youngest === undefined ? {} : { replaces: youngest }),
+    ...(newest === undefined ? {} : { replaces: newest }),
     ...(spec === undefined ? {} : { spec }),
   });
-  draft.restsOnService(service).create(task, verdict.reason);
+  draft.requireService(service).create(task, verdict.reason);
   return none;
 }
 
-/** Whether the place has never had a task that was let go: its next one waits for what its service depends on. */
-function isFirstStart(youngest: Task | undefined): boolean {
-  return youngest === undefined || hasHoldCode('dependency', youngest.holdReason);
+/** Whether no task of the slot has been allowed to start yet, so the next must wait for the service's dependencies. */
+function isFirstStart(newest: Task | undefined): boolean {
+  return newest === undefined || hasHoldCode('dependency', newest.holdReason);
 }
 
 /**
- * The older spec that the next task of a place is made from, so that a broken new one spreads no further: the
- * predecessor's; for an empty place the one that others have.
+ * The older spec for the slot's next task while the new spec is held back, so that a broken spec does not spread. It is
+ * the predecessor's spec, or for an empty slot the spec of the slots that have not been updated.
  */
 function specToKeep(context: ServiceContext, predecessor: Task | undefined): NewTaskOptions['spec'] {
   if (!context.holdsSpecBack) return undefined;
@@ -99,17 +99,17 @@ function specToKeep(context: ServiceContext, predecessor: Task | undefined): New
   return context.isOutdated(predecessor) ? specOf(predecessor) : undefined;
 }
 
-/** A place with a live task: leaves one copy, or two while a start-first update waits for the new one. */
-function tend(context: ServiceContext, place: Slot, live: readonly Task[], draft: ChangeDraft): SlotCondition {
-  retireGone(context, place.tasks, draft);
+/** Reconciles a slot with live tasks. It keeps one, or two during a start-first update or a move. */
+function reconcileTasks(context: ServiceContext, slot: Slot, live: readonly Task[], draft: ChangeDraft): SlotCondition {
+  retireGone(context, slot.tasks, draft);
   const outdated = live.filter((task) => context.isOutdated(task));
   const move = moveAmong(context, live);
-  // One that was prepared for a move, which the update has overtaken, must not start beside the task that runs on.
+  // A task prepared for a move before the spec changed must not start beside the outdated task that still runs.
   const isOvertaken = ({ desiredState, specVersion }: Task): boolean =>
     desiredState === 'ready' && specVersion !== context.service.specVersion && outdated.some(isRunning);
   const present = live.filter((task) => !outdated.includes(task) && (move !== undefined || !isOvertaken(task)));
   const stays = (task: Task): boolean => context.departureOf(task) === undefined;
-  // Until the one that takes its place runs, a task that is to leave is the one that counts.
+  // A leaving task remains the slot's current task until its successor runs.
   const current = present.find((task) => task === move?.leaving) ?? present.find(stays) ?? present[0];
   const kept = new Set<Task>();
   if (current !== undefined) kept.add(current);
@@ -118,26 +118,26 @@ function tend(context: ServiceContext, place: Slot, live: readonly Task[], draft
   if (move?.successor !== undefined) kept.add(move.successor);
   for (const task of live) {
     if (kept.has(task)) continue;
-    // If the copy that stays should fail meanwhile, this one must not stop on its account.
+    // The precondition keeps this task running if the one that stays has failed in the meantime.
     const staying = current ?? bestOutdated;
-    if (staying !== undefined) draft.restsOnTask(staying);
+    if (staying !== undefined) draft.requireTask(staying);
     draft.stop(task, context.departureOf(task)?.reason ?? 'another task occupies its slot');
   }
   const waitUntilMs: number[] = [];
   for (const task of kept) {
-    // Nothing starts in the step that stops another: its turn comes when that has ended.
+    // No task starts in a step that stops another. It starts after that one has ended.
     if (task === move?.successor || live.length > kept.size) continue;
-    const atMs = maybePromote(context, place, task, draft);
+    const atMs = maybePromote(context, slot, task, draft);
     if (atMs !== undefined) waitUntilMs.push(atMs);
   }
   const remaining = outdated.filter((task) => kept.has(task));
-  const condition = { place, current, outdated: remaining, resting: false, draft, ...move };
+  const condition = { slot, current, outdated: remaining, resting: false, draft, ...move };
   return waitUntilMs.length === 0 ? condition : { ...condition, requeueAtMs: Math.min(...waitUntilMs) };
 }
 
 /**
- * A running task that is to leave, and the one that is to take its place, until that runs. What an update is yet to
- * replace leaves with it; where the new spec is held back, it leaves as it is.
+ * Finds a running task that is to move, and its successor if that is not running yet. An outdated task is left for the
+ * update to replace, unless the new spec is held back. It then moves with its old spec.
  */
 function moveAmong(
   context: ServiceContext,
@@ -146,7 +146,7 @@ function moveAmong(
   const leaving = live.find((task) => isRunning(task) && context.departureOf(task) !== undefined);
   const successor = live.find((task) => context.departureOf(task) === undefined);
   if (leaving === undefined || (successor !== undefined && isRunning(successor))) return undefined;
-  // Beside a third one, as an update makes it, there is no room for a move.
+  // An update has added a third task, so this is not a plain move.
   if (live.length > (successor === undefined ? 1 : 2)) return undefined;
   const leavesAsItIs = !context.isOutdated(leaving) || context.holdsSpecBack;
   if (successor === undefined) return leavesAsItIs ? { leaving } : undefined;
@@ -154,8 +154,8 @@ function moveAmong(
   return isWanted ? { leaving, successor } : undefined;
 }
 
-/** Lets a prepared task start when its time has come. Else tells when to ask again; undefined: on a store event. */
-function maybePromote(context: ServiceContext, place: Slot, task: Task, draft: ChangeDraft): number | undefined {
+/** Promotes a prepared task if it may start. Otherwise returns when to retry, or undefined to wait for an event. */
+function maybePromote(context: ServiceContext, slot: Slot, task: Task, draft: ChangeDraft): number | undefined {
   if (task.desiredState !== 'ready') return undefined;
   const notBeforeMs = task.startNotBeforeMs ?? task.meta.createdAtMs;
   if (hasHoldCode('dependency', task.holdReason) && context.startHold !== undefined) {
@@ -163,8 +163,8 @@ function maybePromote(context: ServiceContext, place: Slot, task: Task, draft: C
     return undefined;
   }
   if (task.startNotBeforeMs !== undefined && context.now < notBeforeMs) return notBeforeMs;
-  const stopping = place.tasks.filter((other) => other !== task && context.isStopping(other));
-  // Of these there must never be two: the end of one is waited for however long it takes.
+  const stopping = slot.tasks.filter((other) => other !== task && context.isStopping(other));
+  // Tasks with fencing must never overlap, so there is no timeout on waiting for one to stop.
   if (stopping.some((other) => other.spec.fenceAfterMs !== undefined)) return undefined;
   const graceMs = Math.max(0, ...stopping.map((other) => resolveStopGracePeriodMs(other.spec)));
   const waitEndMs = notBeforeMs + graceMs + PREDECESSOR_WAIT_MAX_MS;
@@ -177,8 +177,8 @@ function maybePromote(context: ServiceContext, place: Slot, task: Task, draft: C
 }
 
 /**
- * Tasks that should run but have ended or may not stay where they are are told to stop, which settles them. An ended
- * one says why its successor is yet to come, if that is held back.
+ * Sets the desired state of ended and evicted tasks to `shutdown`. If `hold` is given, ended tasks record it as the
+ * reason why their replacement is blocked.
  */
 function retireGone(context: ServiceContext, tasks: readonly Task[], draft: ChangeDraft, hold?: string): void {
   for (const task of tasks) {
@@ -190,21 +190,21 @@ function retireGone(context: ServiceContext, tasks: readonly Task[], draft: Chan
       else draft.stop(task, `it is ${task.status.state}`);
       continue;
     }
-    draft.restsOnNode(task.nodeId, context.nodeOf(task)).stop(task, eviction);
+    draft.requireNode(task.nodeId, context.nodeOf(task)).stop(task, eviction);
   }
 }
 
-function vacate(context: ServiceContext, place: Slot, draft: ChangeDraft): void {
-  for (const task of place.tasks) {
-    if (place.purpose === 'stop') {
-      if (!isOrderedToStop(task)) draft.stop(task, place.reason);
+function vacate(context: ServiceContext, slot: Slot, draft: ChangeDraft): void {
+  for (const task of slot.tasks) {
+    if (slot.purpose === 'stop') {
+      if (!isOrderedToStop(task)) draft.stop(task, slot.reason);
     } else if (isTerminal(task.status.state) || context.hasLostNode(task)) {
-      draft.delete(task, place.reason);
+      draft.delete(task, slot.reason);
     } else if (task.desiredState !== 'remove') {
-      draft.forget(task, place.reason);
+      draft.forget(task, slot.reason);
     }
   }
   if (draft.isEmpty) return;
-  draft.restsOnService(context.service);
-  if (place.nodeId !== '') draft.restsOnNode(place.nodeId, context.view.get('node', place.nodeId));
+  draft.requireService(context.service);
+  if (slot.nodeId !== '') draft.requireNode(slot.nodeId, context.view.get('node', slot.nodeId));
 }

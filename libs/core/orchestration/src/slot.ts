@@ -5,20 +5,21 @@ import type { Task } from '@skep/contracts';
  * task, and briefly two during a start-first update.
  */
 export interface Slot {
-  /** From 1; 0 for a place that is a node. */
-  readonly slot: number;
-  /** Empty for a place that is a slot. */
+  /** Starts at 1. It is 0 in a global service. */
+  readonly number: number;
+  /** Empty in a replicated service. */
   readonly nodeId: string;
-  /** All tasks of the place, youngest first; those that are to be forgotten too. */
+  /** All tasks of the slot, newest first, including those marked for removal. */
   readonly tasks: readonly Task[];
   /**
-   * - fill: it should hold a live copy.
-   * - keep: what it holds stays as it is; nothing is added or updated (a paused node).
-   * - stop: it should hold none, and its history stays (a drained node).
-   * - forget: it should hold none and be forgotten (a slot too many, a removed node).
+   * What the slot should contain.
+   * - fill: one live task.
+   * - keep: whatever it has now. Nothing is added or updated (a paused node).
+   * - stop: no live task, but its history is kept (a drained node).
+   * - forget: no tasks at all (a surplus slot, a removed node).
    */
   readonly purpose: 'fill' | 'keep' | 'stop' | 'forget';
-  /** Why, for `stop` and `forget`. */
+  /** The reason for `stop` or `forget`. */
   readonly reason: string;
   /** Whether an update may replace its task now. */
   readonly updatable: boolean;

@@ -31,7 +31,7 @@ describe('steering an update', () => {
       wants: { updating: 'rollback-started', canary: 'rollback-started', paused: 'rollback-started' },
     },
     { steering: 'promote', wants: { canary: 'updating' } },
-  ])('$steering moves it only where that makes sense', ({ steering, wants }) => {
+  ])('$steering changes the state only from the states that allow it', ({ steering, wants }) => {
     for (const state of STATES) {
       const verdict = steerUpdate(serviceIn(state), steering, NOW);
       const want = state === undefined ? undefined : wants[state];
@@ -41,20 +41,20 @@ describe('steering an update', () => {
     }
   });
 
-  it('forgives what failed before when it goes on, and remembers when it began', () => {
+  it('records when it is resumed or promoted, and keeps its start time', () => {
     for (const [steering, state] of [['resume', 'paused'] as const, ['promote', 'canary'] as const]) {
       const verdict = steerUpdate(serviceIn(state), steering, NOW);
       expect(verdict).toMatchObject({ service: { updateStatus: { startedAtMs: 2_000, resumedAtMs: NOW } } });
     }
   });
 
-  it('aborts to the version before, as a new one', () => {
+  it('aborts by rolling back to the previous spec as a new version', () => {
     const verdict = steerUpdate(serviceIn('canary'), 'abort', NOW);
     const spec = { task: { container: { image: 'nginx:latest' } } };
     expect(verdict).toMatchObject({ service: { specVersion: 3, spec, history: { version: 3, rolledBackTo: 1 } } });
   });
 
-  it('can not abort when nothing good is left to go back to', () => {
+  it('cannot abort when there is no version to roll back to', () => {
     const { history: _, ...service } = serviceIn('updating');
     expect(steerUpdate(service, 'abort', NOW)).toMatchObject({
       kind: 'refused',

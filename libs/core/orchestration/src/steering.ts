@@ -3,34 +3,34 @@ import { rollbackTarget, withRollback } from './service-versions.ts';
 import { inProgressMessage } from './update-status.ts';
 
 /**
- * What an operator's word makes of a service's update.
- * - steered: the service as it is to be stored.
- * - refused: why not, as a sentence.
+ * The result of pausing, resuming, aborting or promoting an update.
+ * - steered: the service to store.
+ * - refused: a sentence that says why the action is not possible.
  */
 export type SteeringVerdict =
   | { readonly kind: 'steered'; readonly service: Service }
   | { readonly kind: 'refused'; readonly reason: string };
 
-/** States in which each word has a meaning. */
-const FITTING_STATES: Readonly<Record<UpdateSteering, readonly UpdateState[]>> = {
+/** The update states in which each action is allowed. */
+const ALLOWED_STATES: Readonly<Record<UpdateSteering, readonly UpdateState[]>> = {
   pause: ['updating', 'canary', 'rollback-started'],
   resume: ['paused', 'rollback-paused'],
   abort: ['updating', 'paused', 'canary'],
   promote: ['canary'],
 };
 
-const DONE_WORDS: Readonly<Record<UpdateSteering, string>> = {
+const PAST_PARTICIPLES: Readonly<Record<UpdateSteering, string>> = {
   pause: 'paused',
   resume: 'resumed',
   abort: 'aborted',
   promote: 'promoted',
 };
 
-/** See UpdateSteering in the contract. */
+/** Pauses, resumes, aborts or promotes a service's update. See UpdateSteering in the contracts. */
 export function steerUpdate(service: Service, steering: UpdateSteering, now: number): SteeringVerdict {
   const status = service.updateStatus;
-  if (status === undefined || !FITTING_STATES[steering].includes(status.state)) {
-    return { kind: 'refused', reason: describeMisfit(service, steering) };
+  if (status === undefined || !ALLOWED_STATES[steering].includes(status.state)) {
+    return { kind: 'refused', reason: describeWrongState(service, steering) };
   }
   const steered = (state: UpdateState, message: string, more: Partial<typeof status> = {}): SteeringVerdict => {
     return { kind: 'steered', service: { ...service, updateStatus: { ...status, ...more, state, message } } };
@@ -63,12 +63,12 @@ function abort(service: Service, now: number): SteeringVerdict {
   return { kind: 'steered', service: withRollback(service, target, { now, message }) };
 }
 
-function describeMisfit(service: Service, steering: UpdateSteering): string {
+function describeWrongState(service: Service, steering: UpdateSteering): string {
   const state = service.updateStatus?.state;
   const found = state === undefined ? 'no update is in progress' : `its state is ${state}`;
-  const wanted = FITTING_STATES[steering].join(' or ');
+  const wanted = ALLOWED_STATES[steering].join(' or ');
   return (
-    `The update of service ${nameOf(service)} cannot be ${DONE_WORDS[steering]}: ${found}. ` +
+    `The update of service ${nameOf(service)} cannot be ${PAST_PARTICIPLES[steering]}: ${found}. ` +
     `The state must be ${wanted}.`
   );
 }

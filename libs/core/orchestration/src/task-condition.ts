@@ -19,7 +19,7 @@ import { pinnedVolumeReason } from './volumes/pinned-volumes.ts';
 
 const DRAINED = 'its node is drained';
 
-/** What decisions ask about a task; all answers come from stored objects alone. */
+/** Predicates on tasks. They depend only on stored objects. */
 
 /** Whether the task has been told to stop. */
 export function isOrderedToStop(task: Task): boolean {
@@ -35,26 +35,26 @@ export function isRunning(task: Task): boolean {
   return task.status.state === 'running' && task.desiredState === 'running';
 }
 
-/** Whether the attempt ended by itself rather than by our order, with its node, or because its node gave it up. */
+/** Whether the task exited or was rejected on its own, rather than being stopped, orphaned or given up by its node. */
 export function endedByItself(task: Task): boolean {
   const { state, causedByNode } = task.status;
   return state === 'complete' || state === 'failed' || (state === 'rejected' && causedByNode !== true);
 }
 
-/** When the task reached its state, by the leader's clock if it has noted it, and never later than `now`. */
+/** When the task reached its state, by the leader's clock if that was recorded, and never later than `now`. */
 export function stateSinceMs(task: Task, now: number): number {
   return Math.min(now, task.status.appliedAtMs ?? task.status.timestampMs);
 }
 
-/** Youngest first. Of two made in the same millisecond the one that replaces the other is the younger. */
-export function compareByYouth(a: Task, b: Task): number {
+/** Newest first. Of two tasks created in the same millisecond, the one that replaces the other is newer. */
+export function compareNewestFirst(a: Task, b: Task): number {
   if (a.meta.createdAtMs !== b.meta.createdAtMs) return b.meta.createdAtMs - a.meta.createdAtMs;
   if (a.replacesTaskId === b.id) return -1;
   if (b.replacesTaskId === a.id) return 1;
   return compareText(a.id, b.id);
 }
 
-/** Furthest in life first: of several tasks in one place that is the one to keep. */
+/** Most advanced state first. Of several tasks in one slot, the first is the one to keep. */
 export function compareByProgress(a: Task, b: Task): number {
   return (
     compareTaskStates(b.desiredState, a.desiredState) ||
@@ -63,13 +63,13 @@ export function compareByProgress(a: Task, b: Task): number {
   );
 }
 
-/** What a task is made from, and the service's spec version that it belongs to. */
+/** A task spec with its spec version. */
 export interface TaskVersion {
   readonly task: TaskSpec;
   readonly version: number;
 }
 
-/** What a task was made from, for another that is to be like it. */
+/** A task's spec and spec version, for creating an identical task. */
 export function specOf(task: Task): TaskVersion {
   return { task: task.spec, version: task.specVersion };
 }
@@ -80,14 +80,14 @@ export class ServiceContext {
   readonly service: Service;
   readonly now: number;
   readonly newId: () => string;
-  /** Why the first start and updates are to wait for other services, as a hold reason; undefined when they need not. */
+  /** The hold reason if the first start and updates must wait for other services. Otherwise undefined. */
   readonly dependencyHold: string | undefined;
   private wakeMs: number | undefined;
   private started: boolean | undefined;
-  /** Empty once looked for in vain. */
+  /** Caches `specBefore`. An empty object means that there is none. */
   private before: { readonly spec?: TaskVersion } | undefined;
   private readonly presentSpec: PresentSpec;
-  /** By node: tasks, also of other services, for which it has become too small. */
+  /** By node ID, the tasks of any service that no longer fit on the node. */
   private readonly withoutRoom = new Map<string, ReadonlySet<string>>();
   private readonly parsedConstraints = new Map<string, ParsedConstraint>();
 
@@ -103,12 +103,12 @@ export class ServiceContext {
     });
   }
 
-  /** When an answer that was given may change though nothing in the store has. */
+  /** The earliest time at which a result of this context can change without a change in the store. */
   get wakeAtMs(): number | undefined {
     return this.wakeMs;
   }
 
-  /** As `dependencyHold`, for tasks alone. A service that has started waits for nobody to have more of them. */
+  /** Like `dependencyHold`, but for new tasks. Once a service has started, its further tasks do not wait. */
   get startHold(): string | undefined {
     if (this.dependencyHold === undefined) return undefined;
     this.started ??= this.view
@@ -117,16 +117,15 @@ export class ServiceContext {
     return this.started ? undefined : this.dependencyHold;
   }
 
-  /** Whether an update or a roll-back waits for the user to resume it. */
+  /** Whether an update or a rollback waits for the user to resume it. */
   get isPaused(): boolean {
     const state = this.service.updateStatus?.state;
     return state === 'paused' || state === 'rollback-paused';
   }
 
   /**
-   * Whether nothing but the update itself may give a place the new spec: a place that has, or would have, the old one
-   * is filled with the old one again. So when an update is paused, or its canaries are not yet promoted, a broken spec
-   * spreads no further.
+   * Whether only the update itself may give a slot the new spec. Restarts and new slots then use the old spec, so a
+   * broken spec does not spread while an update is paused or its canaries are not yet promoted.
    */
   get holdsSpecBack(): boolean {
     const status = this.service.updateStatus;
@@ -136,8 +135,8 @@ export class ServiceContext {
   }
 
   /**
-   * What a new place gets while the present spec is held back: what any task has that the update has not yet reached,
-   * or the version that would be rolled back to. Undefined where there was none before.
+   * The spec for a new slot while the current spec is held back: that of any live outdated task, or else of the
+   * rollback target. Undefined if there is neither.
    */
   get specBefore(): TaskVersion | undefined {
     this.before ??= this.findSpecBefore();
@@ -157,24 +156,24 @@ export class ServiceContext {
   }
 
   /**
-   * Whether the task's node is removed or silent for too long: nothing more will be heard of the task. One that stops
-   * itself when it is partitioned counts as lost only once it must have.
+   * Whether the task's node is removed or down, so that no more reports are expected. A task with fencing counts as
+   * lost only once it is certain to have been fenced.
    */
   hasLostNode(task: Task): boolean {
     if (task.nodeId === '') return false;
     const node = this.nodeOf(task);
     if (node === undefined) return true;
-    return node.status.state === 'down' && this.hasCome(node.status.sinceAtMs + fenceHorizonMs(task));
+    return node.status.state === 'down' && this.hasPassed(node.status.sinceAtMs + fenceHorizonMs(task));
   }
 
   /** Whether the service lets a node that is down keep its tasks for now. */
   keepsDownNode(node: Node, task?: Task): boolean {
-    return !this.hasCome(replacementDueAtMs(this.service, node, task));
+    return !this.hasPassed(replacementDueAtMs(this.service, node, task));
   }
 
   /**
-   * Why the task may not stay as it is; undefined when it may. A node that is paused, unknown or disconnected keeps
-   * its tasks, and one that is down does as long as the service says.
+   * Why the task must be evicted, or undefined if it may stay. A paused, unknown or disconnected node keeps its tasks.
+   * A down node keeps them for as long as the service's policy says.
    */
   evictionReason(task: Task): string | undefined {
     if (task.nodeId === '') return undefined;
@@ -182,7 +181,7 @@ export class ServiceContext {
     if (node === undefined) return 'its node was removed';
     if (node.status.state === 'down' && !this.keepsDownNode(node, task)) return 'its node is down';
     if (leavesAtShutdown(this.service, node)) return SHUTTING_DOWN;
-    if (node.spec.availability === 'drain' && !this.drainsGently(node)) return DRAINED;
+    if (node.spec.availability === 'drain' && !this.isDrainingGracefully(node)) return DRAINED;
     if (node.description !== undefined && !this.meetsAnyConstraints(task, node)) {
       return 'its node no longer meets its constraints';
     }
@@ -203,8 +202,8 @@ export class ServiceContext {
   }
 
   /**
-   * Whether the node is what the task was placed by or what the service asks for now. Where it is the first alone, the
-   * update replaces the task, as gently as any other.
+   * Whether the node meets the task's own constraints or the service's current ones. If it meets only the task's, the
+   * task is replaced by a rolling update rather than evicted.
    */
   private meetsAnyConstraints(task: Task, node: Node): boolean {
     return [task.spec, this.service.spec.task].some(({ placement }) => {
@@ -212,25 +211,22 @@ export class ServiceContext {
     });
   }
 
-  /**
-   * Where a live task is to go, and why: to the node given or, where that is empty, to any. Undefined when it is to
-   * stay where it is.
-   */
+  /** Where a live task is to move, and why. An empty `nodeId` means any node. Undefined if it is to stay. */
   departureOf(task: Task): { readonly nodeId: string; readonly reason: string } | undefined {
     const { relocation } = task;
     const node = this.nodeOf(task);
-    if (node?.spec.availability === 'drain' && this.drainsGently(node)) return { nodeId: '', reason: DRAINED };
+    if (node?.spec.availability === 'drain' && this.isDrainingGracefully(node)) return { nodeId: '', reason: DRAINED };
     if (relocation === undefined || relocation.nodeId === task.nodeId || isUnassigned(task)) return undefined;
     return relocation;
   }
 
-  /** Whether a drained node's tasks have time to leave, and it is not over. */
-  private drainsGently({ spec, drainStartedAtMs }: Node): boolean {
+  /** Whether the node is draining with a deadline that has not passed yet. */
+  private isDrainingGracefully({ spec, drainStartedAtMs }: Node): boolean {
     if (spec.drainDeadlineMs === undefined || drainStartedAtMs === undefined) return false;
-    return !this.hasCome(drainStartedAtMs + spec.drainDeadlineMs);
+    return !this.hasPassed(drainStartedAtMs + spec.drainDeadlineMs);
   }
 
-  /** Whether all of a spec's constraints hold on the node. One that can't be read never holds. */
+  /** Whether the node meets all constraints. No node meets one that cannot be parsed. */
   meetsConstraints(constraints: readonly string[], node: Node): boolean {
     return constraints.every((text) => {
       let parsed = this.parsedConstraints.get(text);
@@ -249,19 +245,19 @@ export class ServiceContext {
     return !isOrderedToStop(task) && !isTerminal(task.status.state) && this.evictionReason(task) === undefined;
   }
 
-  /** Whether a container of a task that is to stop may still run somewhere we can hear from. */
+  /** Whether the task was told to stop or is evicted, but may still have a container on a node that is not lost. */
   isStopping(task: Task): boolean {
     const mayStay = !isOrderedToStop(task) && this.evictionReason(task) === undefined;
     return !mayStay && !isUnassigned(task) && !isTerminal(task.status.state) && !this.hasLostNode(task);
   }
 
-  /** Whether the service's present spec asks for a task that is different from this one. */
+  /** Whether the task no longer matches the service's current spec. */
   isOutdated(task: Task): boolean {
     return !this.presentSpec.isServedBy(task);
   }
 
-  /** Whether the time has come; if it has not, and ever will, the service is looked at again then. */
-  private hasCome(atMs: number): boolean {
+  /** Whether the time has passed. If not, and it is finite, the service is requeued for that time. */
+  private hasPassed(atMs: number): boolean {
     if (atMs <= this.now) return true;
     if (atMs !== Number.POSITIVE_INFINITY) this.wakeMs = Math.min(this.wakeMs ?? atMs, atMs);
     return false;

@@ -2,12 +2,12 @@ import type { UpdateConfig, UpdateStatus } from '@skep/contracts';
 import { describe, expect, it } from 'vitest';
 import { type Given, type GivenTask, NOW, planFor, summarise } from '../testing/plan-summary.ts';
 
-/** What makes version 1 of the present version. */
+/** The difference that turns the current version into version 1. */
 const OLD_IMAGE = [{ path: ['task', 'container', 'image'], value: '"app:1"' }];
 const nodes = { n1: {}, n2: {}, n3: {} };
 const HOST_PORT = [{ name: '', targetPort: 80, publishedPort: 8080, publishMode: 'host' as const }];
 
-/** A service of three replicas at app:2, on its way from app:1. */
+/** A service of three replicas that is being updated from app:1 to app:2. */
 function service(update: Partial<UpdateConfig>, status?: Partial<UpdateStatus>, spec: object = {}) {
   const config = { delayMs: 0, maxFailureRatio: 0, ...update };
   return {
@@ -36,7 +36,7 @@ const pending = (slot: number, sinceMs: number): GivenTask => {
   const { on: _, ...task } = fresh(slot, sinceMs);
   return { ...task, status: { state: 'pending', timestampMs: NOW - sinceMs, error: 'no suitable node' } };
 };
-/** Its node told so long ago that more of the image had come. */
+/** A task whose node last reported pull progress `toldMs` ago. */
 const pulling = (slot: number, toldMs: number): GivenTask =>
   fresh(slot, 40_000, {
     status: { state: 'preparing', timestampMs: NOW - 40_000, appliedAtMs: NOW - toldMs, pulledBytes: 1 },
@@ -68,17 +68,17 @@ describe('an update with canaries', () => {
   const canary = { canary: 1, parallelism: 2, order: 'start-first' as const };
   check([
     {
-      name: 'changes no more than these, whatever the parallelism',
+      name: 'updates only the canaries, whatever the parallelism',
       given: { service: service(canary, {}), tasks: allOld },
       want: ['slot 1: create running'],
     },
     {
-      name: 'counts no slot as changed whose task is as the new spec wants it already',
+      name: 'does not count a slot that already matched the new spec as a canary',
       given: { service: service(canary, {}), tasks: { n: fresh(1, 90_000), o: fresh(2, 90_000), c: old(3) } },
       want: ['slot 3: create running'],
     },
     {
-      name: 'watches them before it asks for a promotion',
+      name: 'monitors the canaries before it asks for a promotion',
       given: { service: service(canary, {}), tasks: { n: fresh(1, 4_999), b: old(2), c: old(3) } },
       want: [],
     },
@@ -111,12 +111,12 @@ describe('an update with canaries', () => {
       want: ['service: paused app:2'],
     },
     {
-      name: 'replaces an old task that fails by its like',
+      name: 'replaces an old task that fails with the old spec',
       given: { service: service(canary, { state: 'canary' }), tasks: { n: fresh(1, 9_000), b: old(2), c: broken(3) } },
       want: ['c: shutdown', 'slot 3: create running'],
     },
     {
-      name: 'that has more of them than replicas waits all the same',
+      name: 'waits for promotion even with more canaries than replicas',
       given: {
         service: service({ canary: 9 }, {}),
         tasks: { x: fresh(1, 9_000), y: fresh(2, 8_000), z: fresh(3, 7_000) },
@@ -134,19 +134,19 @@ describe('an update with canaries', () => {
     const made = plan.changes
       .flatMap(({ actions }) => actions)
       .flatMap((action) => (action.action === 'create' && action.kind === 'task' ? [action.object] : []));
-    // Before the update has begun its start goes alone.
+    // The run that starts the update makes no other change.
     for (const task of made) expect([task.specVersion, task.spec.container.image]).toEqual([1, 'app:1']);
     expect(made.length).toBe(status === undefined ? 0 : 2);
   });
 
-  it('needs no second promotion for a node that comes back after its end', () => {
+  it('needs no second promotion for outdated tasks that are found after it has completed', () => {
     const status = { state: 'completed' as const, completedAtMs: NOW - 1 };
     const [action] = planFor({ nodes, service: service(canary, status), tasks: allOld }).changes[0]?.actions ?? [];
     expect(action).toMatchObject({ object: { updateStatus: { state: 'updating', promoted: true } } });
   });
 });
 
-describe('an update that gets no further', () => {
+describe('a stalled update', () => {
   const deadline = { progressDeadlineMs: 30_000 };
   const ended = { desiredState: 'shutdown', status: { state: 'shutdown' } } as const;
   const stuck = { m: old(1, ended), n: pending(1, 40_000), b: old(2), c: old(3) };
@@ -157,12 +157,12 @@ describe('an update that gets no further', () => {
       want: ['service: paused app:2'],
     },
     {
-      name: 'goes back, when that is its failure action',
+      name: 'rolls back, when that is its failure action',
       given: { service: service({ ...deadline, failureAction: 'rollback' }, {}), tasks: stuck },
       want: ['service: rollback-started app:1'],
     },
     {
-      name: 'passes the slot over, when its failure action is to continue',
+      name: 'skips the slot, when its failure action is to continue',
       given: { service: service({ ...deadline, failureAction: 'continue' }, {}), tasks: stuck },
       want: ['b: shutdown', 'slot 2: create ready'],
     },
@@ -172,7 +172,7 @@ describe('an update that gets no further', () => {
       want: [],
     },
     {
-      name: 'has the whole time again after each step',
+      name: 'restarts its deadline after each step',
       given: {
         service: service(deadline, {}),
         tasks: { x: fresh(1, 20_000), n: pending(2, 20_000), m: old(2, { desiredState: 'shutdown' }), c: old(3) },
@@ -180,12 +180,12 @@ describe('an update that gets no further', () => {
       want: [],
     },
     {
-      name: 'has the whole time again when it is resumed',
+      name: 'restarts its deadline when it is resumed',
       given: { service: service(deadline, { resumedAtMs: NOW - 29_999 }), tasks: stuck },
       want: [],
     },
     {
-      name: 'has besides it the time that the old task may take to stop',
+      name: 'extends its deadline by the stop grace period of the old task',
       given: {
         service: service(deadline, {}),
         tasks: {
@@ -199,12 +199,12 @@ describe('an update that gets no further', () => {
       want: ['slot 2: create running', 'slot 3: create running'],
     },
     {
-      name: 'is not over while an image still arrives',
+      name: 'does not fail while an image pull makes progress',
       given: { service: service(deadline, {}), tasks: { ...stuck, n: pulling(1, 29_999) } },
       want: [],
     },
     {
-      name: 'is over when an image has stopped to arrive',
+      name: 'fails when an image pull makes no progress',
       given: { service: service(deadline, {}), tasks: { ...stuck, n: pulling(1, 30_001) } },
       want: ['service: paused app:2'],
     },
@@ -223,13 +223,13 @@ describe('an update that gets no further', () => {
     },
   ]);
 
-  it('says what held it up', () => {
+  it('names the task that blocks it', () => {
     expect(messageOf({ service: service(deadline, {}), tasks: stuck })).toMatch(
       /^update paused after no progress for 30s: task n0+ is pending \(no suitable node\)$/,
     );
   });
 
-  it('blames no other service for what holds up a task of its own', () => {
+  it('blames a dependency only when none of its own tasks is stuck', () => {
     const spec = { dependsOn: { services: [{ service: 'gone', condition: 'healthy' }] } };
     const given = { service: service(deadline, {}, spec), tasks: stuck };
     expect(messageOf(given)).toMatch(/^update paused after no progress for 30s: task n0+ is pending/);
@@ -237,18 +237,18 @@ describe('an update that gets no further', () => {
     expect(messageOf(waiting)).toMatch(/30s: dependency: waiting for service gone, which does not exist$/);
   });
 
-  it('is looked at again when the deadline is over', () => {
+  it('is requeued for its progress deadline', () => {
     const tasks = { n: pending(1, 100), b: old(2), c: old(3) };
     const given = { nodes, service: service(deadline, { startedAtMs: NOW - 1_000 }), tasks };
     expect(planFor(given).requeueAtMs).toBe(NOW + 29_000);
   });
 });
 
-describe('an update of tasks that bind ports on their nodes', () => {
+describe('an update of tasks that bind host ports', () => {
   const spec = { endpoint: { ports: HOST_PORT } };
   const bound = { a: old(1, { ports: HOST_PORT }), b: old(2, { ports: HOST_PORT }), c: old(3, { ports: HOST_PORT }) };
 
-  it('goes stop-first though it was to go start-first, and says so', () => {
+  it('uses stop-first instead of start-first, and says so in its message', () => {
     const update = { order: 'start-first' as const };
     const given = { nodes, service: service(update, {}, spec), tasks: bound };
     expect(summarise(planFor(given))).toEqual(['a: shutdown', 'slot 1: create ready']);
@@ -257,14 +257,14 @@ describe('an update of tasks that bind ports on their nodes', () => {
     );
   });
 
-  it('goes stop-first also for the last tasks that bind them', () => {
+  it('also uses stop-first when only the old tasks bind them', () => {
     const given = { nodes, service: service({ order: 'start-first' }, {}), tasks: bound };
     expect(summarise(planFor(given))).toEqual(['a: shutdown', 'slot 1: create ready']);
   });
 });
 
 describe('an update that was paused', () => {
-  it('forgives failures from before it was resumed, and none after', () => {
+  it('ignores failures from before it was resumed, but not later ones', () => {
     const tasks = { f: failed(1, 5_000), n: fresh(1, 10), b: old(2), c: old(3) };
     const resumed = (agoMs: number) => service({}, { resumedAtMs: NOW - agoMs });
     expect(summarise(planFor({ nodes, service: resumed(4_000), tasks }))).toEqual([

@@ -4,7 +4,7 @@ import { hasHostPorts, resolveUpdateConfig } from '@skep/objects';
 import { ChangeDraft } from './plan.ts';
 import { rollbackTarget, withRollback } from './service-versions.ts';
 
-/** What an update says of itself while it goes on and nothing holds it up. */
+/** The status message of an update that is in progress and not blocked. */
 export function inProgressMessage(service: Service): string {
   const isForced = resolveUpdateConfig(service.spec.update).order === 'start-first' && hasHostPorts(service.spec);
   return isForced
@@ -12,7 +12,7 @@ export function inProgressMessage(service: Service): string {
     : 'update in progress';
 }
 
-/** The draft that starts an update. One that follows a completed one of the same spec needs no new promotion. */
+/** The draft that starts an update. After a completed update of the same spec, it needs no second promotion. */
 export function startUpdate(service: Service, now: number, message: string, isPrepulling: boolean): ChangeDraft {
   const promoted = service.updateStatus === undefined ? {} : { promoted: true };
   const stage = isPrepulling ? { prepulling: true, message: 'update in progress, pulling the new image' } : { message };
@@ -25,14 +25,14 @@ export function endPrepull(service: Service, now: number): ChangeDraft {
   return withStatus(service, { ...status, prepulledAtMs: now, message: inProgressMessage(service) });
 }
 
-/** The draft that says what an update under way has come to. */
+/** The draft that sets an update's state and message. */
 export function moveUpdate(service: Service, now: number, state: UpdateState, message: string): ChangeDraft {
   const ended = state === 'completed' || state === 'rollback-completed';
   const before = service.updateStatus ?? { state, startedAtMs: now, message };
   return withStatus(service, { ...before, state, message, ...(ended ? { completedAtMs: now } : {}) });
 }
 
-/** The draft of what a failed update comes to by its failure action. `cause` goes on a sentence: "due to …". */
+/** The draft that pauses or rolls back a failed update. `cause` continues a sentence, as in "due to …". */
 export function failUpdate(service: Service, now: number, rollsBack: boolean, cause: string): ChangeDraft {
   if (service.updateStatus?.state === 'rollback-started') {
     return moveUpdate(service, now, 'rollback-paused', `rollback paused ${cause}`);

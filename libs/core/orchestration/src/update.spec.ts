@@ -4,7 +4,7 @@ import { aService } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { type Given, type GivenTask, NOW, planFor, summarise } from '../testing/plan-summary.ts';
 
-/** What makes version 1 of the present version. */
+/** The difference that turns the current version into version 1. */
 const OLD_IMAGE = [{ path: ['task', 'container', 'image'], value: '"app:1"' }];
 const OLD = aService({ spec: { task: { container: { image: 'app:1' } } } }).spec;
 const nodes = { n1: {}, n2: {}, n3: {} };
@@ -34,7 +34,7 @@ function service(
   } as const satisfies NonNullable<Given['service']>;
 }
 
-/** In the middle of an update in the order start-first, with one replica for each node at the most. */
+/** A service in a start-first update, with at most one replica per node. */
 function limited(kind: 'replicated' | 'global'): NonNullable<Given['service']> {
   const { spec, ...rest } = service('updating', { order: 'start-first' });
   const placement = { ...emptyPlacement(), maxReplicasPerNode: 1 };
@@ -46,7 +46,7 @@ const old = (slot: number, overrides: GivenTask = {}): GivenTask => {
   return { slot, on: `n${slot}`, specVersion: 1, spec: { container: { image: 'app:1' } }, ...overrides };
 };
 
-/** A task of the new spec that has been running for so long. */
+/** A task of the new spec that has been running for `forMs`. */
 const fresh = (slot: number, forMs: number, overrides: GivenTask = {}): GivenTask => {
   const status = { state: 'running', timestampMs: NOW - forMs } as const;
   const spec = { container: { image: 'app:2' } };
@@ -137,7 +137,7 @@ describe('an update', () => {
       want: ['c: delete', 'slot 3: create running'],
     },
     {
-      name: 'fills a slot whose old task rests, since its policy wants no restart',
+      name: 'fills a slot whose old task ended and is not restarted',
       given: {
         service: service('updating', {}, undefined, { condition: 'none', maxAttempts: 0, windowMs: 0 }),
         nodes,
@@ -155,7 +155,7 @@ describe('an update', () => {
       want: ['a: shutdown', 'slot 1: create ready in 5000'],
     },
     {
-      name: 'watches the last new task before it is complete',
+      name: 'monitors the last new task before it is complete',
       given: {
         service: service('updating'),
         nodes,
@@ -178,7 +178,7 @@ describe('an update', () => {
       want: ['service: paused app:2'],
     },
     {
-      name: 'puts up with failures up to the ratio',
+      name: 'tolerates failures up to the ratio',
       given: {
         service: service('updating', { maxFailureRatio: 0.4 }),
         nodes,
@@ -223,7 +223,7 @@ describe('an update', () => {
       want: ['b: shutdown', 'slot 2: create ready'],
     },
     {
-      name: 'that is paused touches no old task, and replaces one that fails by its like',
+      name: 'that is paused touches no old task, and replaces one that fails with the old spec',
       given: {
         service: service('paused'),
         nodes,
@@ -236,21 +236,21 @@ describe('an update', () => {
     expect(summarise(planFor(given))).toEqual(want);
   });
 
-  it('that is paused makes a replacement from the spec of its predecessor', () => {
+  it('that is paused creates a replacement with the spec of its predecessor', () => {
     const broken = old(3, { status: { state: 'failed', timestampMs: NOW } });
     const plan = planFor({ service: service('paused'), nodes, tasks: { a: old(1), b: old(2), c: broken } });
     const made = plan.changes.flatMap(({ actions }) => actions).find((action) => action.action === 'create');
     expect(made).toMatchObject({ object: { specVersion: 1, spec: { container: { image: 'app:1' } } } });
   });
 
-  it('tells when the delay is over and when the monitor time is', () => {
+  it('is requeued for the end of its delay and of its monitor period', () => {
     const waits = { n: fresh(1, 10), b: old(2), c: old(3) };
     expect(planFor({ service: service('updating', { delayMs: 30 }), nodes, tasks: waits }).requeueAtMs).toBe(NOW + 20);
     const watched = { x: fresh(1, 9_000), y: fresh(2, 8_000), z: fresh(3, 1_000) };
     expect(planFor({ service: service('updating'), nodes, tasks: watched }).requeueAtMs).toBe(NOW + 4_000);
   });
 
-  it('that rolls back takes a new version, of both kinds, and keeps the failed one', () => {
+  it('that rolls back gets a new service version and spec version, and keeps the failed one in the history', () => {
     const tasks = { f: failed(1), b: old(2), c: old(3) };
     const plan = planFor({ service: service('updating', { failureAction: 'rollback' }), nodes, tasks });
     const [action] = plan.changes[0]?.actions ?? [];
@@ -258,7 +258,7 @@ describe('an update', () => {
     expect(action).toMatchObject({ kind: 'service', object: { specVersion: 3, history } });
   });
 
-  it('replaces tasks when a host-mode port changes, and leaves them when a published one does', () => {
+  it('replaces tasks when a host-mode port changes, but not when an ingress port does', () => {
     const port = (publishMode: 'host' | 'ingress') => [{ name: '', targetPort: 80, publishedPort: 8080, publishMode }];
     const given = (publishMode: 'host' | 'ingress'): Given => {
       const spec = { ...service(undefined).spec, task: OLD.task, endpoint: { ports: port(publishMode) } };

@@ -9,10 +9,10 @@ import { isRunning, isUnassigned, type ServiceContext } from './task-condition.t
 import { failUpdate, inProgressMessage, moveUpdate, startUpdate } from './update-status.ts';
 
 /**
- * One step of a rolling update. All it knows comes from the store (see Rollout), so it goes on where it was after any
- * change of leader. It fails when too many of its tasks do, or when nothing moves for the progress deadline.
+ * One step of a rolling update. All its state is in the store (see Rollout), so it resumes after a leader change. It
+ * fails when too many of its tasks fail, or when it misses the progress deadline.
  *
- *      (places out of date)                    all changed, watched for `monitor`
+ *      (slots out of date)                     all changed, watched for `monitor`
  *   ──► updating ──────────────────────────────────────────────────► completed
  *         │  ▲  canaries changed, watched ──► canary ──(promote)──► updating
  *         │  └─(resume)─ paused ◄── failed: pause, or an operator
@@ -21,11 +21,11 @@ import { failUpdate, inProgressMessage, moveUpdate, startUpdate } from './update
  *                                      failed, or ─┘  └─(resume)─ rollback-paused
  *                                      an operator
  *
- * An update that changes the image begins by waiting for nodes to pull it (see stepPrepull).
- * A paused one waits for its user: to resume it, to abort it, or to give the service another spec.
+ * An update that changes the image first waits for nodes to pull it (see stepPrepull). A paused update waits for the
+ * user to resume it, abort it, or change the spec.
  *
- * Returns the draft of a change of the service itself. It goes alone: whatever else rests on the service would conflict
- * with it, and is due in the next run. Otherwise places are stepped in their own drafts.
+ * Returns a draft if the service itself changes. Other changes that depend on the service would conflict with it, so
+ * they wait for the next run. Otherwise the update adds to the slots' own drafts.
  */
 export function stepUpdate(
   context: ServiceContext,
@@ -34,7 +34,7 @@ export function stepUpdate(
 ): ChangeDraft | undefined {
   const { service, now } = context;
   if (context.isPaused) return undefined;
-  const filled = conditions.filter(({ place }) => place.purpose === 'fill');
+  const filled = conditions.filter(({ slot }) => slot.purpose === 'fill');
   const rollout = new Rollout(context, filled, plan);
   const status = service.updateStatus;
   const state = status?.state;
@@ -50,7 +50,7 @@ export function stepUpdate(
   const stall = rollout.stall();
   if (stall !== undefined) return failUpdate(service, now, config.failureAction === 'rollback', stall);
   if (rollout.room > 0) {
-    // A roll-back does not wait for other services: it goes to where the service has been before.
+    // A rollback does not wait for dependencies, because it returns to a spec that has run before.
     const hold = (isRollback ? undefined : context.dependencyHold) ?? rollout.volumeHold;
     const wasHeld = hasHoldCode('dependency', status.message) || hasHoldCode('volume', status.message);
     if (hold === undefined ? wasHeld : status.message !== hold) {
@@ -60,7 +60,7 @@ export function stepUpdate(
     replaceSome(context, rollout);
     return undefined;
   }
-  if (!rollout.isWatchedToTheEnd()) return undefined;
+  if (!rollout.hasMonitorPeriodEnded()) return undefined;
   if (rollout.isCanary && rollout.filled.length > 0) {
     return moveUpdate(service, now, 'canary', 'canary tasks are running; the update is waiting for promotion');
   }
@@ -78,13 +78,13 @@ function replaceSome(context: ServiceContext, rollout: Rollout): void {
   const free = config.parallelism === 0 ? room : Math.min(room, config.parallelism - rollout.unsettledCount());
   const overlapRoom = config.order === 'start-first' ? new OverlapRoom(context) : undefined;
   for (const condition of inUpdateOrder(context, due).slice(0, Math.max(0, free))) {
-    // A place that is busy with something else takes its turn in the next run.
+    // A slot that already has a change in this run is handled in the next.
     if (!condition.draft.isEmpty) continue;
-    replace(context, condition, overlapRoom?.isBeside(condition) === true);
+    replace(context, condition, overlapRoom?.canOverlap(condition) === true);
   }
 }
 
-/** Places that do not run come first: to replace them costs nothing. Then those whose task has to leave its node. */
+/** Slots without a running task come first, since replacing them costs nothing. Then those whose task must move. */
 function inUpdateOrder(context: ServiceContext, due: readonly SlotCondition[]): SlotCondition[] {
   const turnOf = ({ outdated }: SlotCondition): number => {
     if (!outdated.some(isRunning)) return 0;
@@ -93,21 +93,21 @@ function inUpdateOrder(context: ServiceContext, due: readonly SlotCondition[]): 
   return [0, 1, 2].flatMap((turn) => due.filter((condition) => turnOf(condition) === turn));
 }
 
-/** `mayOverlap`: the new task may run before the old one stops. */
-function replace(context: ServiceContext, { place, outdated, draft }: SlotCondition, mayOverlap: boolean): void {
+/** Replaces a slot's outdated tasks. With `mayOverlap`, the new task may start before the old one stops. */
+function replace(context: ServiceContext, { slot, outdated, draft }: SlotCondition, mayOverlap: boolean): void {
   const { service } = context;
   const overlaps = mayOverlap && outdated.some(isRunning);
   for (const task of outdated) {
     if (overlaps && isRunning(task)) continue;
     draft.stop(task, 'the service was updated');
   }
-  const [youngest] = place.tasks;
+  const [newest] = slot.tasks;
   const isBlocked =
-    (!overlaps && outdated.some((task) => !isUnassigned(task))) || place.tasks.some((task) => context.isStopping(task));
+    (!overlaps && outdated.some((task) => !isUnassigned(task))) || slot.tasks.some((task) => context.isStopping(task));
   const task = makeTask(context, {
-    place,
+    slot,
     desiredState: isBlocked ? 'ready' : 'running',
-    ...(youngest === undefined ? {} : { replaces: youngest }),
+    ...(newest === undefined ? {} : { replaces: newest }),
   });
-  draft.restsOnService(service).create(task, 'the service was updated');
+  draft.requireService(service).create(task, 'the service was updated');
 }

@@ -4,18 +4,18 @@ import { Store, type StoreAction } from '@skep/store';
 import { computeService } from '../src/compute-service.ts';
 import type { ServicePlan } from '../src/plan.ts';
 
-/** The time of all situations. */
+/** The time of every test case. */
 export const NOW = 1_000_000;
 
 const SERVICE_ID = anId('web');
 
-/** Objects of a situation; what is left out takes the builders' values. Ids are short names. */
+/** The objects of a test case. Omitted fields take the builders' defaults. IDs are short names. */
 export interface Given {
   readonly service?: DeepPartial<Service>;
   readonly cluster?: DeepPartial<Cluster>;
   /** By name. */
   readonly nodes?: Readonly<Record<string, DeepPartial<Node>>>;
-  /** The nodes became what they are after the tasks were made, at this time by the clock of that leader. */
+  /** If set, the nodes are updated after the tasks are created, with this timestamp. */
   readonly nodesChangedAtMs?: number;
   /** By name. */
   readonly volumes?: Readonly<Record<string, DeepPartial<Volume>>>;
@@ -91,9 +91,9 @@ function describeAction(action: StoreAction): string {
   if (action.action === 'update') {
     return `${shortName(task.id)}: ${task.status.state === 'orphaned' ? 'orphaned' : task.desiredState}`;
   }
-  const place = task.slot === 0 ? shortName(task.nodeId) : `slot ${task.slot}`;
+  const label = task.slot === 0 ? shortName(task.nodeId) : `slot ${task.slot}`;
   const delay = task.startNotBeforeMs === undefined ? '' : ` in ${task.startNotBeforeMs - NOW}`;
-  return `${place}: create ${task.desiredState}${delay}`;
+  return `${label}: create ${task.desiredState}${delay}`;
 }
 
 function shortName(id: string): string {

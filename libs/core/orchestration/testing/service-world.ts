@@ -19,7 +19,7 @@ import { steerUpdate } from '../src/steering.ts';
 /** An image whose containers fail as soon as they start. */
 export const BROKEN_IMAGE = 'broken:1';
 
-/** Runs of the orchestrator at one instant before it must have come to rest. */
+/** The number of orchestrator runs within which it must converge at one instant. */
 const SETTLE_RUNS_MAX = 30;
 
 interface FakeContainer {
@@ -29,20 +29,20 @@ interface FakeContainer {
   readonly slot: number;
 }
 
-/** What may happen in the world apart from what the orchestrator does. */
+/** The probabilities of random events. */
 export interface Hazards {
-  /** Chances for each task and tick. */
+  /** The chance per task and tick that its container crashes. */
   readonly crash: number;
-  /** Chance for each change of a plan to be lost on its way. */
+  /** The chance that a change of a plan is lost before it is committed. */
   readonly lostChange: number;
-  /** Chance for each running task and tick to end well. */
+  /** The chance per running task and tick that it completes. */
   readonly finish?: number;
 }
 
 /**
- * A store, the orchestrator, and crude stand-ins for allocator, scheduler, dispatcher and workers, all driven by one
- * seed. Workers obey late, crash and vanish. Checks after each tick that states only rise and that no place has more
- * copies than it may.
+ * A store, the orchestrator, and simple fakes of the allocator, scheduler, dispatcher and workers, all driven by one
+ * seed. Workers act late, crash containers and become unreachable. It asserts that the orchestrator converges, and that
+ * each plan writes an object at most once.
  */
 export class ServiceWorld {
   readonly store = new Store();
@@ -50,7 +50,7 @@ export class ServiceWorld {
   hazards: Hazards = { crash: 0, lostChange: 0 };
   /** Containers that really run, by task. */
   readonly containers = new Map<string, FakeContainer>();
-  /** Nodes that are cut off: their containers run on, and nobody hears of it. */
+  /** Partitioned nodes. Their containers keep running, but they report nothing. */
   readonly silent = new Set<string>();
   /** Tasks whose container ran when its node was cut off. */
   readonly wereCutOff = new Set<string>();
@@ -87,20 +87,20 @@ export class ServiceWorld {
     return service.id;
   }
 
-  /** As the control API does it: a changed task spec raises the version, and the former update is forgotten. */
+  /** Updates the spec as the control API does: a changed task spec raises the version and ends the previous update. */
   updateService(id: string, change: (spec: ServiceSpec) => ServiceSpec): void {
     const before = this.service(id);
     const spec = change(before.spec);
     this.apply([{ action: 'update', kind: 'service', object: withSpec(before, spec, { now: this.now }) }]);
   }
 
-  /** As an operator does it; nothing happens when the update is in no state for it. */
+  /** Pauses, resumes, aborts or promotes the update. Does nothing if its state does not allow that. */
   steer(id: string, steering: UpdateSteering): void {
     const verdict = steerUpdate(this.service(id), steering, this.now);
     if (verdict.kind === 'steered') this.apply([{ action: 'update', kind: 'service', object: verdict.service }]);
   }
 
-  /** To the former version at this position, the youngest first; nothing happens when there is none. */
+  /** Rolls back to the previous version at this position, newest first. Does nothing if there is none. */
   rollBack(id: string, position: number): void {
     const service = this.service(id);
     const target = formerVersions(service)[position];
@@ -134,7 +134,7 @@ export class ServiceWorld {
     return this.tasks(serviceId).filter((task) => task.status.state === 'running' && task.desiredState === 'running');
   }
 
-  /** One round: the cluster's controllers until they rest, then workers, then half a second passes. */
+  /** One round: runs the controllers until they converge, then the workers, then advances the clock by 500 ms. */
   tick(): void {
     this.orchestrate();
     this.allocateAndSchedule();

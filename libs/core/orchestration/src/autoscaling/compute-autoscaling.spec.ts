@@ -15,7 +15,7 @@ import {
   PERIOD_MS,
 } from '../../testing/autoscaled-service.ts';
 
-describe('one look at an autoscaled service', () => {
+describe('one evaluation of an autoscaled service', () => {
   const cases: readonly (Given & {
     readonly title: string;
     readonly want: readonly [string, number];
@@ -36,7 +36,7 @@ describe('one look at an autoscaled service', () => {
       says: 'CPU is at 55% with a target of 50%: 3 replicas are needed',
     },
     {
-      title: 'does something just outside of it',
+      title: 'scales just outside the tolerance',
       service: autoscaled(3),
       replicas: all(3, 55.1),
       want: ['scaled-up', 4],
@@ -71,42 +71,42 @@ describe('one look at an autoscaled service', () => {
       says: 'CPU is at 1% with a target of 50%: 1 replica is needed, the minimum is 2',
     },
     {
-      title: 'waits for the cooldown before it takes any away',
+      title: 'waits for the cooldown before it scales down',
       service: autoscaled(4),
       replicas: all(4, 10),
       want: ['cooling-down', 4],
       says: 'CPU is at 10% with a target of 50%: 1 replica is needed, waiting for the cooldown of 5m',
     },
     {
-      title: 'takes away at once without a cooldown',
+      title: 'scales down at once without a cooldown',
       service: autoscaled(4, config(DOWN_AT_ONCE)),
       replicas: all(4, 10),
       want: ['scaled-down', 1],
       says: 'CPU is at 10% with a target of 50%: 1 replica is needed',
     },
     {
-      title: 'takes nothing away while one replica was not measured',
+      title: 'does not scale down while one replica was not measured',
       service: autoscaled(4, config(DOWN_AT_ONCE)),
       replicas: [...all(3, 10), {}],
       want: ['unmeasured', 4],
       says: 'CPU is at 10% with a target of 50%, but 1 of 4 running replicas were not measured',
     },
     {
-      title: 'counts one that was not measured as idle when it adds',
+      title: 'counts one that was not measured as idle when it scales up',
       service: autoscaled(4),
       replicas: [...all(3, 100), {}],
       want: ['scaled-up', 6],
       says: 'CPU is at 100% with a target of 50%: 6 replicas are needed',
     },
     {
-      title: 'counts those on their way as idle, and so does not add for them twice',
+      title: 'counts starting replicas as idle, so that it does not scale up twice for one load',
       service: autoscaled(6),
       replicas: [...all(3, 100), { state: 'starting' }, { state: 'starting' }, { ageMs: 1_000 }],
       want: ['steady', 6],
       says: 'CPU is at 100% with a target of 50%: 6 replicas are needed',
     },
     {
-      title: 'leaves those on their way out when it takes away',
+      title: 'ignores starting replicas when it scales down',
       service: autoscaled(4, config(DOWN_AT_ONCE)),
       replicas: [...all(3, 25), { state: 'starting' }],
       want: ['scaled-down', 2],
@@ -120,14 +120,14 @@ describe('one look at an autoscaled service', () => {
       says: 'CPU is unknown because no replica has run long enough',
     },
     {
-      title: 'does nothing when no measure comes any more',
+      title: 'does nothing when samples stop arriving',
       service: autoscaled(2),
       replicas: [{}, {}],
       want: ['unmeasured', 2],
       says: 'CPU is unknown because none of 2 running replicas was measured',
     },
     {
-      title: 'goes by the target that needs most',
+      title: 'follows the target that needs the most replicas',
       service: autoscaled(2, config({ memoryPercent: 50 })),
       replicas: [
         { cpu: 10, memory: 90 },
@@ -137,7 +137,7 @@ describe('one look at an autoscaled service', () => {
       says: 'CPU is at 10% with a target of 50%, memory is at 90% with a target of 50%: 4 replicas are needed',
     },
     {
-      title: 'divides what a query gives by what a replica should carry',
+      title: 'divides the query value by the target per replica',
       service: autoscaled(2, { maxReplicas: 10, query: { query: 'q', targetPerReplica: 100 } }),
       replicas: [],
       query: { kind: 'value', value: 450 },
@@ -145,7 +145,7 @@ describe('one look at an autoscaled service', () => {
       says: 'the query value is 450 with a target of 100 per replica: 5 replicas are needed',
     },
     {
-      title: 'takes nothing away while a query has no answer, whatever the others say',
+      title: 'does not scale down while a query fails, whatever the other targets need',
       service: autoscaled(4, config({ ...DOWN_AT_ONCE, query: { query: 'q', targetPerReplica: 100 } })),
       replicas: all(4, 10),
       query: { kind: 'failed', reason: 'it returned no series' },
@@ -153,7 +153,7 @@ describe('one look at an autoscaled service', () => {
       says: 'CPU is at 10% with a target of 50%, the query value is unknown because it returned no series',
     },
     {
-      title: 'adds by the target that is known while a query has no answer',
+      title: 'scales up by a known target while a query fails',
       service: autoscaled(2, config({ query: { query: 'q', targetPerReplica: 100 } })),
       replicas: all(2, 100),
       query: { kind: 'failed', reason: 'p:9090 did not answer within 5 s' },
@@ -184,11 +184,11 @@ describe('one look at an autoscaled service', () => {
     });
   }
 
-  it('says nothing of a service that is not autoscaled', () => {
+  it('decides nothing for a service that is not autoscaled', () => {
     expect(evaluate({ service: aService(), replicas: [] })).toEqual({ changes: [] });
   });
 
-  it('changes the number of replicas alone: no version, no task out of date, an update goes on', () => {
+  it('changes only the replica count, without creating a version or ending an update', () => {
     const before: Service = { ...autoscaled(2), updateStatus: { state: 'paused', startedAtMs: 1, message: 'm' } };
     const changed = after(before, evaluate({ service: before, replicas: all(2, 100) }));
     expect(changed).toEqual({
@@ -208,7 +208,7 @@ describe('one look at an autoscaled service', () => {
     });
   });
 
-  it('writes an outcome once, and its figures again only after minutes', () => {
+  it('rewrites an unchanged outcome only when its figures differ and five minutes have passed', () => {
     const service = autoscaled(2);
     const first = evaluate({ service, replicas: all(2, 50) });
     const noted = after(service, first);
@@ -219,8 +219,8 @@ describe('one look at an autoscaled service', () => {
   });
 });
 
-describe('what is remembered between looks', () => {
-  /** Looks every period; the loads are in percent of all reservations together, spread evenly. */
+describe('the history of recommendations', () => {
+  /** Evaluates once per period. Each load is a total, in percent of one replica's reservation, shared evenly. */
   function run(service: Service, loads: readonly number[], from: { readonly memory?: AutoscaleMemory } = {}): number[] {
     let { memory } = from;
     let current = service;
@@ -236,23 +236,23 @@ describe('what is remembered between looks', () => {
     });
   }
 
-  it('takes away to the highest number of the cooldown, once that has passed', () => {
+  it('scales down only to the highest recommendation within the cooldown', () => {
     const service = autoscaled(4, config({ scaleDownCooldownMs: 30_000 }));
     expect(run(service, [200, 100, 150, 50, 50, 50, 50, 50])).toEqual([4, 4, 4, 3, 3, 1, 1, 1]);
   });
 
-  it('waits a whole cooldown anew under a new leader', () => {
+  it('restarts the cooldown under a new leader', () => {
     const service = autoscaled(4, config({ scaleDownCooldownMs: 30_000 }));
     expect(run(service, [50, 50, 50])).toEqual([4, 4, 4]);
     expect(run(service, [50, 50, 50, 50])).toEqual([4, 4, 4, 1]);
   });
 
-  it('adds only when all of its cooldown asked for more', () => {
+  it('scales up only when every recommendation within the cooldown is higher', () => {
     const service = autoscaled(2, config({ scaleUpCooldownMs: 20_000 }));
     expect(run(service, [200, 200, 100, 200, 300, 200])).toEqual([2, 2, 2, 2, 4, 4]);
   });
 
-  it('keeps to the rate over several looks, and over a change of the leader', () => {
+  it('applies the scale-up rate limit across evaluations and leader changes', () => {
     const service = autoscaled(2, config({ maxReplicas: 100 }));
     expect(run(service, [5_000, 5_000, 5_000, 5_000])).toEqual([6, 6, 12, 12]);
     const lastChange = { fromReplicas: 2, toReplicas: 6, atMs: NOW - 5_000, reason: 'r' };
@@ -265,7 +265,7 @@ describe('what is remembered between looks', () => {
     expect(run(taken, [5_000, 5_000])).toEqual([6, 12]);
   });
 
-  it("lets a user's number stand for a cooldown", () => {
+  it('keeps a manual scale-up for one cooldown', () => {
     const service = autoscaled(2, config({ scaleDownCooldownMs: 20_000 }));
     const { memory } = evaluate({ service, replicas: all(2, 50) });
     const scaled = autoscaled(8, config({ scaleDownCooldownMs: 20_000 }));
@@ -273,14 +273,14 @@ describe('what is remembered between looks', () => {
     expect(run(scaled, [100, 100, 100], at)).toEqual([8, 8, 2]);
   });
 
-  it("lets a user's smaller number stand for a cooldown too", () => {
+  it('keeps a manual scale-down for one cooldown', () => {
     const settings = config({ scaleUpCooldownMs: 20_000 });
     const { memory } = evaluate({ service: autoscaled(8, settings), replicas: all(8, 50) });
     const at = memory === undefined ? {} : { memory };
     expect(run(autoscaled(4, settings), [400, 400, 400], at)).toEqual([4, 4, 8]);
   });
 
-  it('never leaves its bounds, never falls without measures, never passes the rate, whatever comes', () => {
+  it('respects the bounds and the rate limit, and never scales down with a missing sample', () => {
     const step = fc.record({
       cpu: fc.option(fc.integer({ min: 0, max: 1_000 })),
       elapsedMs: fc.integer({ min: 1_000, max: 60_000 }),
@@ -343,7 +343,7 @@ describe('what is remembered between looks', () => {
     );
   });
 
-  it('comes to rest under a steady load, with its target met or a bound reached', () => {
+  it('converges under a steady load, with its target met or the maximum reached', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 10 }), fc.integer({ min: 0, max: 800 }), (count, load) => {
         const service = autoscaled(count, config({ scaleDownCooldownMs: 30_000 }));

@@ -16,10 +16,10 @@ import {
 import { type QueryAnswer, type Verdict, verdictsOf } from './measure.ts';
 import { groupReplicas, replicasOf, type UsageSample } from './replica-usage.ts';
 
-/** What is known of the load of one service. */
+/** The load measurements of one service. */
 export interface AutoscaleSamples {
   readonly usageOf: (taskId: string) => UsageSample | undefined;
-  /** Absent: the service has no query, or it was not answered yet. */
+  /** Absent if the service has no query, or the query has no result yet. */
   readonly query?: QueryAnswer;
 }
 
@@ -27,27 +27,27 @@ export interface AutoscaleSamples {
 export interface AutoscaleDecision {
   readonly outcome: AutoscaleOutcome;
   readonly replicas: number;
-  /** For people, without a full stop. */
+  /** A human-readable explanation, without a final full stop. */
   readonly reason: string;
 }
 
-/** What is to be done for one autoscaled service. */
+/** The result of one evaluation of an autoscaled service. */
 export interface AutoscalePlan {
   readonly changes: readonly Change[];
   /** Absent when the service is not autoscaled. */
   readonly decision?: AutoscaleDecision;
-  /** For the next look at it. */
+  /** The state to pass to the next evaluation. */
   readonly memory?: AutoscaleMemory;
 }
 
-/** An outcome that changes nothing is written at most this often: a service is written whole. */
+/** The minimum interval between writes of an outcome that does not scale. Each write stores the whole service. */
 const OUTCOME_PERIOD_MS = 10_000;
-/** Figures of an outcome that stays are written anew this often. */
+/** The minimum interval between writes when only the figures in the reason have changed. */
 const FIGURES_PERIOD_MS = 5 * 60 * 1000;
 
 /**
- * One look at an autoscaled service, to be taken once in its period. Changes nothing of the spec but the number of
- * replicas, which makes no version and ends no update.
+ * Evaluates an autoscaled service. Call it once per period. It changes only the replica count in the spec, which
+ * creates no service version and does not end an update.
  */
 export function computeAutoscaling(
   service: Service,
@@ -58,12 +58,12 @@ export function computeAutoscaling(
   const config = resolveAutoscale(service.spec.autoscale);
   if (config === undefined || service.spec.mode.kind !== 'replicated') return { changes: [] };
   const current = replicasOf(service);
-  const known = withoutFutureTimes(recall(service, current, at), at.nowMs);
+  const known = withoutFutureTimes(memoryFor(service, current, at), at.nowMs);
   const groups = groupReplicas(tasks, samples.usageOf, { nowMs: at.nowMs, periodMs: config.periodMs });
   const verdicts = verdictsOf(config, groups, samples.query, current);
-  const wished = wishOf(verdicts, current);
-  const memory = withRecommendation(known, { atMs: at.nowMs, replicas: wished.replicas }, config);
-  const decision = decide(config, current, wished, memory);
+  const recommended = recommend(verdicts, current);
+  const memory = withRecommendation(known, { atMs: at.nowMs, replicas: recommended.replicas }, config);
+  const decision = decide(config, current, recommended, memory);
   const after = withDecision(service, decision, at.nowMs);
   return {
     changes: after === undefined ? [] : [changeOf(service, after)],
@@ -72,8 +72,11 @@ export function computeAutoscaling(
   };
 }
 
-/** Another's change of the number counts as a wish: it is not taken back before a cooldown is over. */
-function recall(
+/**
+ * Returns the memory for this evaluation. A replica count set by someone else is recorded as a recommendation, so that
+ * it is not reverted before a cooldown has passed.
+ */
+function memoryFor(
   service: Service,
   current: number,
   { nowMs, memory }: { readonly nowMs: number; readonly memory: AutoscaleMemory | undefined },
@@ -81,29 +84,29 @@ function recall(
   if (memory !== undefined && memory.replicas === current) return memory;
   const fresh = freshMemory(current, nowMs);
   if (memory !== undefined) {
-    const wish = { atMs: nowMs, replicas: current };
+    const recommendation = { atMs: nowMs, replicas: current };
     return {
       ...memory,
       replicas: current,
-      highest: [...memory.highest.filter(({ replicas }) => replicas > current), wish],
-      lowest: [...memory.lowest.filter(({ replicas }) => replicas < current), wish],
+      highest: [...memory.highest.filter(({ replicas }) => replicas > current), recommendation],
+      lowest: [...memory.lowest.filter(({ replicas }) => replicas < current), recommendation],
     };
   }
-  // What another leader has added lately still counts for the rate.
+  // A recent scale-up by the previous leader still counts towards the rate limit.
   const last = service.autoscaleStatus?.lastChange;
   if (last === undefined || last.atMs <= nowMs - RATE_WINDOW_MS || last.toReplicas <= last.fromReplicas) return fresh;
   return { ...fresh, additions: [{ atMs: last.atMs, added: last.toReplicas - last.fromReplicas }] };
 }
 
-interface Wished {
+interface Recommended {
   readonly replicas: number;
-  /** A target that might have asked for more is unknown. */
+  /** The count is held because a metric that might need more replicas is unknown. */
   readonly isHeld: boolean;
   readonly text: string;
 }
 
-/** The largest number that a target asks for; never fewer than there are while one of them is unknown. */
-function wishOf(verdicts: readonly Verdict[], current: number): Wished {
+/** The largest count that any target needs. While a metric is unknown, it is never below the current count. */
+function recommend(verdicts: readonly Verdict[], current: number): Recommended {
   const known = verdicts.flatMap((verdict) => (verdict.kind === 'measured' ? [verdict.replicas] : []));
   const largest = known.length === 0 ? undefined : Math.max(...known);
   const isUnknown = known.length < verdicts.length;
@@ -115,7 +118,7 @@ function wishOf(verdicts: readonly Verdict[], current: number): Wished {
 function decide(
   config: ResolvedAutoscale,
   current: number,
-  wished: Wished,
+  recommended: Recommended,
   memory: AutoscaleMemory,
 ): AutoscaleDecision {
   const { minReplicas: min, maxReplicas: max } = config;
@@ -131,43 +134,43 @@ function decide(
   const settled = settledReplicas(memory, current);
   const allowed = replicasWithinRate(memory, current);
   const replicas = Math.min(max, Math.max(min, Math.min(settled, allowed)));
-  const { text } = wished;
-  if (replicas === current) return stay(config, current, wished, { isLimited: settled > allowed });
-  const needs = `${text}: ${countText(wished.replicas)} needed`;
+  const { text } = recommended;
+  if (replicas === current) return stay(config, current, recommended, { isLimited: settled > allowed });
+  const needs = `${text}: ${countText(recommended.replicas)} needed`;
   if (replicas < current) return { outcome: 'scaled-down', replicas, reason: needs };
   const limit = replicas === allowed && replicas < Math.min(settled, max) ? `, rate-limited to ${allowed}` : '';
   return { outcome: 'scaled-up', replicas, reason: `${needs}${limit}` };
 }
 
-/** Why nothing changes. */
+/** The decision to keep the current count, with its reason. */
 function stay(
   config: ResolvedAutoscale,
   current: number,
-  { replicas: wanted, isHeld, text }: Wished,
+  { replicas: wanted, isHeld, text }: Recommended,
   { isLimited }: { readonly isLimited: boolean },
 ): AutoscaleDecision {
-  const said = (outcome: AutoscaleOutcome, reason: string): AutoscaleDecision => {
+  const decision = (outcome: AutoscaleOutcome, reason: string): AutoscaleDecision => {
     return { outcome, replicas: current, reason };
   };
-  if (isHeld) return said('unmeasured', text);
-  if (wanted === current) return said('steady', `${text}: ${countText(current)} needed`);
+  if (isHeld) return decision('unmeasured', text);
+  if (wanted === current) return decision('steady', `${text}: ${countText(current)} needed`);
   const needs = `${text}: ${countText(wanted)} needed`;
   if (wanted > current && current === config.maxReplicas) {
-    return said('at-maximum', `${needs}, the maximum is ${current}`);
+    return decision('at-maximum', `${needs}, the maximum is ${current}`);
   }
   if (wanted < current && current === config.minReplicas) {
-    return said('at-minimum', `${needs}, the minimum is ${current}`);
+    return decision('at-minimum', `${needs}, the minimum is ${current}`);
   }
-  if (isLimited) return said('cooling-down', `${needs}, but the scale-up limit for the last 15s was reached`);
+  if (isLimited) return decision('cooling-down', `${needs}, but the scale-up limit for the last 15s was reached`);
   const cooldownMs = wanted > current ? config.scaleUpCooldownMs : config.scaleDownCooldownMs;
-  return said('cooling-down', `${needs}, waiting for the cooldown of ${durationText(cooldownMs)}`);
+  return decision('cooling-down', `${needs}, waiting for the cooldown of ${durationText(cooldownMs)}`);
 }
 
 function countText(replicas: number): string {
   return replicas === 1 ? '1 replica is' : `${replicas} replicas are`;
 }
 
-/** The service with the decision; undefined when there is nothing worth writing. */
+/** The service with the decision applied. Undefined if nothing needs to be written. */
 function withDecision(service: Service, decision: AutoscaleDecision, nowMs: number): Service | undefined {
   const { outcome, replicas, reason } = decision;
   const from = replicasOf(service);

@@ -5,24 +5,24 @@ export interface Recommendation {
 }
 
 /**
- * What a leader remembers of one autoscaled service between two evaluations. Lost with the leader: the next one takes
- * the number of replicas it finds for a recommendation of that moment, and so waits for a whole cooldown of its own.
+ * What the leader remembers about an autoscaled service between evaluations. It is not replicated. A new leader treats
+ * the current replica count as a fresh recommendation, and so waits for a full cooldown.
  */
 export interface AutoscaleMemory {
-  /** The number that the last look left behind. */
+  /** The replica count after the last evaluation. */
   readonly replicas: number;
   /**
-   * For the largest recommendation in a window: falling, for one that a later recommendation equals or exceeds never
-   * matters again.
+   * A monotonic queue for the largest recommendation in the scale-down cooldown. It is in descending order, because a
+   * recommendation no longer matters once a later one equals or exceeds it.
    */
   readonly highest: readonly Recommendation[];
-  /** For the smallest recommendation in a window: rising. */
+  /** The same for the smallest recommendation in the scale-up cooldown, in ascending order. */
   readonly lowest: readonly Recommendation[];
-  /** Additions of the last RATE_WINDOW_MS. */
+  /** The scale-ups within the last RATE_WINDOW_MS. */
   readonly additions: readonly { readonly atMs: number; readonly added: number }[];
 }
 
-/** Kubernetes: at most double or four more every 15 seconds, whichever is more. */
+/** As in Kubernetes, every 15 seconds the count may double or grow by four, whichever is more. */
 export const RATE_WINDOW_MS = 15_000;
 const RATE_FACTOR = 2;
 const RATE_PODS = 4;
@@ -32,10 +32,10 @@ export interface Cooldowns {
   readonly scaleDownCooldownMs: number;
 }
 
-/** The memory of somebody who sees the service for the first time. */
+/** The initial memory for a service that this leader has not evaluated yet. */
 export function freshMemory(replicas: number, nowMs: number): AutoscaleMemory {
-  const wish = { atMs: nowMs, replicas };
-  return { replicas, highest: [wish], lowest: [wish], additions: [] };
+  const recommendation = { atMs: nowMs, replicas };
+  return { replicas, highest: [recommendation], lowest: [recommendation], additions: [] };
 }
 
 /** After the clock was set back, cooldowns start again from the present instead of lasting until the old time. */
@@ -48,22 +48,28 @@ export function withoutFutureTimes(memory: AutoscaleMemory, nowMs: number): Auto
 /** Adds a recommendation to the history and drops the expired ones. */
 export function withRecommendation(
   memory: AutoscaleMemory,
-  wish: Recommendation,
+  recommendation: Recommendation,
   cooldowns: Cooldowns,
 ): AutoscaleMemory {
-  const isAbove = ({ replicas }: Recommendation): boolean => replicas > wish.replicas;
-  const isBelow = ({ replicas }: Recommendation): boolean => replicas < wish.replicas;
+  const isAbove = ({ replicas }: Recommendation): boolean => replicas > recommendation.replicas;
+  const isBelow = ({ replicas }: Recommendation): boolean => replicas < recommendation.replicas;
   return {
     ...memory,
-    highest: [...since(memory.highest, wish.atMs - cooldowns.scaleDownCooldownMs).filter(isAbove), wish],
-    lowest: [...since(memory.lowest, wish.atMs - cooldowns.scaleUpCooldownMs).filter(isBelow), wish],
-    additions: since(memory.additions, wish.atMs - RATE_WINDOW_MS),
+    highest: [
+      ...since(memory.highest, recommendation.atMs - cooldowns.scaleDownCooldownMs).filter(isAbove),
+      recommendation,
+    ],
+    lowest: [
+      ...since(memory.lowest, recommendation.atMs - cooldowns.scaleUpCooldownMs).filter(isBelow),
+      recommendation,
+    ],
+    additions: since(memory.additions, recommendation.atMs - RATE_WINDOW_MS),
   };
 }
 
 /**
- * The number that all recommendations within their cooldown agree on: no more than the least, no fewer than the most of
- * them.
+ * The stabilised count. It rises only to the lowest recommendation in the scale-up cooldown, and falls only to the
+ * highest in the scale-down cooldown.
  */
 export function settledReplicas(memory: AutoscaleMemory, current: number): number {
   const least = memory.lowest[0]?.replicas ?? current;
@@ -72,14 +78,14 @@ export function settledReplicas(memory: AutoscaleMemory, current: number): numbe
   return Math.min(current, most);
 }
 
-/** As many as there may be now, given how many have been added lately. */
+/** The highest count that the rate limit allows, given the recent scale-ups. */
 export function replicasWithinRate(memory: AutoscaleMemory, current: number): number {
   const added = memory.additions.reduce((sum, addition) => sum + addition.added, 0);
   const before = Math.max(0, current - added);
   return Math.max(current, before * RATE_FACTOR, before + RATE_PODS);
 }
 
-/** The memory after the number was changed, by whomever. */
+/** Records a new replica count. An increase counts towards the rate limit. */
 export function withReplicas(memory: AutoscaleMemory, replicas: number, nowMs: number): AutoscaleMemory {
   const added = replicas - memory.replicas;
   const additions = added > 0 ? [...memory.additions, { atMs: nowMs, added }] : memory.additions;

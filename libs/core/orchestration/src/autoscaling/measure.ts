@@ -2,23 +2,23 @@ import type { AutoscaleQuery, Task } from '@skep/contracts';
 import { autoscaleBase, type ResolvedAutoscale } from '@skep/objects';
 import type { ReplicaGroups, UsageSample } from './replica-usage.ts';
 
-/** What a query came to. */
+/** The result of a metrics query. */
 export type QueryAnswer =
   | { readonly kind: 'value'; readonly value: number }
-  /** Why there is no number, to follow the word "because". */
+  /** `reason` completes a sentence after the word "because". */
   | { readonly kind: 'failed'; readonly reason: string };
 
-/** What one target says of the number of replicas. */
+/** The replica count that one autoscaling target needs. */
 export type Verdict =
-  /** `text`: what was measured, and what was aimed at. */
+  /** `text` describes the measured value and the target. */
   | { readonly kind: 'measured'; readonly replicas: number; readonly text: string }
   | { readonly kind: 'unmeasured'; readonly text: string };
 
-/** Shares are quotients: of two that are the same on paper, one may come out larger by this. */
+/** The tolerance for floating-point error when ratios are compared or rounded up. */
 const ROUNDING = 1e-9;
 
-/** How far from the target a measure may be without asking for anything. */
-interface Aim {
+/** The current replica count, and how far a metric may be from its target without causing a change. */
+interface Tolerance {
   readonly current: number;
   readonly tolerancePercent: number;
 }
@@ -34,20 +34,21 @@ export function verdictsOf(
   answer: QueryAnswer | undefined,
   current: number,
 ): readonly Verdict[] {
-  const aim = { current, tolerancePercent: config.tolerancePercent };
+  const tolerance = { current, tolerancePercent: config.tolerancePercent };
   const verdicts: Verdict[] = [];
-  if (config.cpuPercent !== undefined) verdicts.push(verdictOnUse(groups, 'nanoCpus', config.cpuPercent, aim));
-  if (config.memoryPercent !== undefined) verdicts.push(verdictOnUse(groups, 'memoryBytes', config.memoryPercent, aim));
-  if (config.query !== undefined) verdicts.push(verdictOnQuery(config.query, answer, aim));
+  if (config.cpuPercent !== undefined) verdicts.push(verdictOnUse(groups, 'nanoCpus', config.cpuPercent, tolerance));
+  if (config.memoryPercent !== undefined)
+    verdicts.push(verdictOnUse(groups, 'memoryBytes', config.memoryPercent, tolerance));
+  if (config.query !== undefined) verdicts.push(verdictOnQuery(config.query, answer, tolerance));
   return verdicts;
 }
 
 /**
- * As the Kubernetes autoscaler decides (replica_calculator.go): replicas that are not ready yet are left out, and count
- * as idle when more would be added, as do those that were not measured. Stricter than there, where these count as busy
- * otherwise: while one is not measured nothing is taken away.
+ * Follows the Kubernetes autoscaler (replica_calculator.go). Unready replicas are ignored, except that they and
+ * unmeasured replicas count as idle when scaling up. Scaling down is stricter here: Kubernetes counts unmeasured
+ * replicas as busy, while this does not scale down at all until every running replica is measured.
  */
-function verdictOnUse(groups: ReplicaGroups, amount: Amount, targetPercent: number, aim: Aim): Verdict {
+function verdictOnUse(groups: ReplicaGroups, amount: Amount, targetPercent: number, tolerance: Tolerance): Verdict {
   const name = NAMES[amount];
   const measured = groups.measured.filter(({ task }) => baseOf(task, amount) > 0);
   const unmeasured = groups.missing.length + groups.measured.length - measured.length;
@@ -60,20 +61,21 @@ function verdictOnUse(groups: ReplicaGroups, amount: Amount, targetPercent: numb
   const text = `${name} is at ${percentText(share)} with a target of ${targetPercent}%`;
   const ratio = (share * 100) / targetPercent;
   const idle = ratio > 1 ? unmeasured + groups.unready.length : 0;
-  if (ratio < 1 && unmeasured > 0 && !isWithinTolerance(ratio, aim)) {
+  if (ratio < 1 && unmeasured > 0 && !isWithinTolerance(ratio, tolerance)) {
     return { kind: 'unmeasured', text: `${text}, but ${unmeasured} of ${all} running replicas were not measured` };
   }
   const count = measured.length + idle;
   const cautious = (ratio * measured.length) / count;
   const isTurned = ratio > 1 && cautious < 1;
-  if (isTurned || isWithinTolerance(cautious, aim)) return { kind: 'measured', replicas: aim.current, text };
+  if (isTurned || isWithinTolerance(cautious, tolerance))
+    return { kind: 'measured', replicas: tolerance.current, text };
   const replicas = ceiling(cautious * count);
-  // With replicas that are only just coming, more load than wanted must not come out as fewer of them.
-  const isContrary = cautious > 1 ? replicas < aim.current : replicas > aim.current;
-  return { kind: 'measured', replicas: isContrary ? aim.current : replicas, text };
+  // While replicas are still starting, the result must not point the other way, such as fewer replicas under overload.
+  const isContrary = cautious > 1 ? replicas < tolerance.current : replicas > tolerance.current;
+  return { kind: 'measured', replicas: isContrary ? tolerance.current : replicas, text };
 }
 
-function verdictOnQuery(query: AutoscaleQuery, answer: QueryAnswer | undefined, aim: Aim): Verdict {
+function verdictOnQuery(query: AutoscaleQuery, answer: QueryAnswer | undefined, tolerance: Tolerance): Verdict {
   if (answer === undefined) {
     return { kind: 'unmeasured', text: 'the query value is unknown because there is no result yet' };
   }
@@ -82,11 +84,11 @@ function verdictOnQuery(query: AutoscaleQuery, answer: QueryAnswer | undefined, 
   const { targetPerReplica } = query;
   const text =
     `the query value is ${numberText(answer.value)} with a target of ` + `${numberText(targetPerReplica)} per replica`;
-  const isSteady = isWithinTolerance(answer.value / (targetPerReplica * aim.current), aim);
-  return { kind: 'measured', replicas: isSteady ? aim.current : ceiling(answer.value / targetPerReplica), text };
+  const isSteady = isWithinTolerance(answer.value / (targetPerReplica * tolerance.current), tolerance);
+  return { kind: 'measured', replicas: isSteady ? tolerance.current : ceiling(answer.value / targetPerReplica), text };
 }
 
-function isWithinTolerance(ratio: number, { tolerancePercent }: Aim): boolean {
+function isWithinTolerance(ratio: number, { tolerancePercent }: Tolerance): boolean {
   return Math.abs(ratio - 1) <= tolerancePercent / 100 + ROUNDING;
 }
 
@@ -100,7 +102,7 @@ function shareOf(measured: readonly { task: Task; usage: UsageSample }[], amount
   return base === 0 ? undefined : used / base;
 }
 
-/** Of its own spec: in the midst of an update replicas differ. */
+/** The amount that counts as 100%. It comes from the task's own spec, because replicas differ during an update. */
 function baseOf(task: Task, amount: Amount): number {
   return autoscaleBase(task.spec.resources, amount);
 }
@@ -113,7 +115,7 @@ function percentText(share: number): string {
   return `${Math.round(share * 100)}%`;
 }
 
-/** At most three digits behind the point, and none that say nothing. */
+/** At most three decimals, without trailing zeros. */
 function numberText(value: number): string {
   return String(Number(value.toFixed(3)));
 }

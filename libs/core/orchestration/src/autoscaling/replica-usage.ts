@@ -3,26 +3,26 @@ import { compareTaskStates, isTerminal } from '@skep/objects';
 
 /** What one task's container uses, as its worker measured it. */
 export interface UsageSample {
-  /** Billionths of a core, on average since the measure before. */
+  /** The average since the previous sample, in billionths of a core. */
   readonly nanoCpus: number;
   readonly memoryBytes: number;
   /** When the leader received the sample, by its clock. */
   readonly receivedAtMs: number;
 }
 
-/** The tasks that stand for a service's replicas, one for each slot. */
+/** A service's replicas, one task per slot, grouped by whether they have a recent sample. */
 export interface ReplicaGroups {
   readonly measured: readonly { readonly task: Task; readonly usage: UsageSample }[];
-  /** Not running yet, or for so short a time that nothing can have been heard of it. */
+  /** Not running yet, or started too recently to have a sample. */
   readonly unready: readonly Task[];
-  /** Should have been measured, and were not. */
+  /** Should have a recent sample, but have none. */
   readonly missing: readonly Task[];
 }
 
-/** Periods without a measure until it counts as missing: one may be late, and one lost. */
+/** After this many periods without a sample, it counts as missing. This allows for one late and one lost sample. */
 const FRESH_PERIODS = 3;
 
-/** Which replicas of a service have been measured lately. Ended tasks, and those that are to stop, are not counted. */
+/** Groups a service's replicas by whether they have a recent sample. Ended and stopping tasks are ignored. */
 export function groupReplicas(
   tasks: readonly Task[],
   usageOf: (taskId: string) => UsageSample | undefined,
@@ -42,7 +42,7 @@ export function groupReplicas(
   return { measured, unready, missing };
 }
 
-/** While a slot changes its task, the one that runs. */
+/** Chooses one task per slot. While a task is being replaced, the running one is preferred. */
 function onePerSlot(tasks: readonly Task[]): readonly Task[] {
   const slots = new Map<number, Task>();
   for (const task of tasks) {

@@ -81,12 +81,12 @@ describe('a job that is to be removed after its end', () => {
     return { service: job({ status: statusOf(over), removeAfterMs }), nodes, tasks };
   };
 
-  it('goes once that time is over, and is looked at again then', () => {
+  it('is removed when the retention period ends, and is requeued for that time', () => {
     expect(summarise(planFor(given(60_000)))).toEqual(['web: delete']);
     expect(planFor(given(60_001))).toMatchObject({ changes: [], requeueAtMs: NOW + 1 });
   });
 
-  it('stays while it runs, however long', () => {
+  it('is never removed while it runs', () => {
     const running = { service: job({ status: statusOf(run(1)), removeAfterMs: 0 }), nodes };
     expect(summarise(planFor(running))).toEqual(['slot 1: create running', 'slot 2: create running']);
   });
@@ -101,7 +101,7 @@ describe('a job without a schedule', () => {
       want: ['slot 1: create running', 'slot 2: create running'],
     },
     {
-      name: 'starts all of them when nothing is said about that',
+      name: 'starts all of them when no concurrency limit is set',
       given: {
         service: job({ status: statusOf(run(1)), mode: { kind: 'replicated-job', totalCompletions: 3 } }),
         nodes,
@@ -109,7 +109,7 @@ describe('a job without a schedule', () => {
       want: ['slot 1: create running', 'slot 2: create running', 'slot 3: create running'],
     },
     {
-      name: 'starts the next task when one has completed, and lets that one rest',
+      name: 'starts the next task when one has completed, and marks that one complete',
       given: { service: job({ status: statusOf(run(1)) }), nodes, tasks: { a: ended(1, 'complete'), b: task(2) } },
       want: ['a: complete', 'slot 3: create running'],
     },
@@ -144,7 +144,7 @@ describe('a job without a schedule', () => {
       want: ['a: shutdown'],
     },
     {
-      name: 'starts a task anew whose node is down',
+      name: 'replaces a task whose node is down',
       given: {
         service: job({ status: statusOf(run(1)) }),
         nodes: { ...nodes, n1: { status: { state: 'down' } } },
@@ -175,7 +175,7 @@ describe('a job without a schedule', () => {
       want: ['b: shutdown', 'slot 3: create running'],
     },
     {
-      name: 'has failed when nothing is left but what has no more attempts',
+      name: 'has failed when all remaining slots have used up their attempts',
       given: {
         service: job({ status: statusOf(run(1)), maxAttempts: 1 }),
         nodes,
@@ -198,7 +198,7 @@ describe('a job without a schedule', () => {
       want: ['c: complete'],
     },
     {
-      name: 'goes on with its run when more is to be completed',
+      name: 'reopens its run when the completions are raised',
       given: {
         service: job({
           status: statusOf(run(1, { state: 'succeeded' })),
@@ -210,7 +210,7 @@ describe('a job without a schedule', () => {
       want: ['runs: 1 running'],
     },
     {
-      name: 'counts what had completed before it was made smaller, when it is larger again',
+      name: 'counts earlier completions when it is scaled down and up again',
       given: {
         service: job({ status: statusOf(run(1, { state: 'succeeded', completedTasks: 1, desiredTasks: 1 })) }),
         nodes,
@@ -219,7 +219,7 @@ describe('a job without a schedule', () => {
       want: ['runs: 1 succeeded'],
     },
     {
-      name: 'forgets slots beyond its completions',
+      name: 'removes slots beyond its completions',
       given: {
         service: job({ status: statusOf(run(1)), mode: { kind: 'replicated-job', totalCompletions: 1 } }),
         nodes,
@@ -228,7 +228,7 @@ describe('a job without a schedule', () => {
       want: ['b: delete', 'c: remove'],
     },
     {
-      name: 'begins another run in place of the one under way when its task spec changes',
+      name: 'replaces the active run when its task spec changes',
       given: { service: job({ status: statusOf(run(1)), specVersion: 2 }), nodes, tasks: { a: task(1) } },
       want: ['runs: 2 running'],
     },
@@ -238,7 +238,7 @@ describe('a job without a schedule', () => {
       want: ['a: remove', 'b: delete'],
     },
     {
-      name: 'keeps a task whose order came too late as completed',
+      name: 'counts a task that completed after it was told to stop',
       given: {
         service: job({ status: statusOf(run(1)), mode: { kind: 'replicated-job', totalCompletions: 2 } }),
         nodes,
@@ -251,7 +251,7 @@ describe('a job without a schedule', () => {
       want: ['b: shutdown'],
     },
     {
-      name: 'keeps no more failed attempts of a slot than the cluster wants',
+      name: 'keeps no more failed attempts of a slot than the history limit',
       given: {
         cluster: { spec: { taskHistoryLimit: 1 } },
         service: job({ status: statusOf(run(1)), mode: { kind: 'replicated-job' } }),
@@ -289,7 +289,7 @@ describe('a global job', () => {
       want: ['runs: 1 succeeded'],
     },
     {
-      name: 'goes on when a node joins later',
+      name: 'reopens its run when a node joins later',
       given: {
         service: job({ mode, status: statusOf(run(1, { state: 'succeeded' })) }),
         nodes,
@@ -379,7 +379,7 @@ describe('runs of a job with a schedule', () => {
       want: ['runs: 3 failed, 4 succeeded, 5 succeeded'],
     },
     {
-      name: 'take their tasks with them when they are forgotten',
+      name: 'take their tasks with them when they are pruned',
       given: {
         service: job({ schedule, status: settledAt(statusOf(run(2, { state: 'succeeded' }))) }),
         nodes,

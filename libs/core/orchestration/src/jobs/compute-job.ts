@@ -19,29 +19,30 @@ import { mayRun, type RunSummary, summariseRun } from './run-summary.ts';
 import { stepRun } from './step-run.ts';
 
 /**
- * A job with a schedule is looked at again at least this often, so that a clock that is set does no more harm than
- * this, and no timer has to be set for years.
+ * The longest requeue delay for a scheduled job. It bounds the effect of a clock change, and avoids timers that are set
+ * for years.
  */
-const LOOK_AGAIN_MS = 60_000;
+const REQUEUE_MS_MAX = 60_000;
 
 /**
- * What is to be done for a job: which runs begin and end, and which tasks those under way need.
+ * Computes which runs of a job start and end, and which tasks the active runs need.
  *
  * ```
- *   (due, asked for, spec changed) ──► running ──► succeeded   every desired task has completed
- *                                         ├──────► failed      the rest has no more attempts
- *                                         └──────► replaced    a newer run takes its place
+ *   (due, requested, spec changed) ──► running ──► succeeded   every desired task has completed
+ *                                         ├──────► failed      the rest have no more attempts
+ *                                         └──────► replaced    a newer run replaces it
  * ```
  *
- * A change of the runs goes alone, and their tasks follow in the next reconciliation: no task is ever made for a run
- * that is not in the store. A task carries its run's number; one whose run is no longer kept is stopped and forgotten.
+ * A change to the runs is committed on its own, and their tasks follow in the next reconciliation, so no task is ever
+ * created for a run that is not in the store. Each task carries its run's number. Tasks of runs that are no longer
+ * retained are stopped and deleted.
  */
 export function computeJob(context: ServiceContext): ServicePlan {
   const plan = new PlanBuilder();
   const { service } = context;
   const before = service.jobStatus ?? NO_RUNS;
-  const surveys = surveysOf(context, before);
-  const status = stepStatus(context, surveys, plan);
+  const summaries = summariseRuns(context, before);
+  const status = stepStatus(context, summaries, plan);
   if (!deepEqual(status, service.jobStatus)) {
     plan.add(new ChangeDraft().updateService(service, { ...service, jobStatus: status }, describeStep(before, status)));
     return plan.build();
@@ -53,15 +54,15 @@ export function computeJob(context: ServiceContext): ServicePlan {
   }
   if (removeAtMs !== undefined) plan.requeueAt(removeAtMs);
   const isHeldUp = waitsForFormerRuns(context, status);
-  for (const survey of surveys) {
-    const mayStart = !isHeldUp && !isHeldBack(context, survey);
-    if (isActive(survey.run)) stepRun(context, survey, { mayStart }, plan);
+  for (const summary of summaries) {
+    const mayStart = !isHeldUp && !isHeldBack(context, summary);
+    if (isActive(summary.run)) stepRun(context, summary, { mayStart }, plan);
   }
   retireRuns(context, status, plan);
   return plan.build();
 }
 
-/** When the service is to go by itself; undefined while it runs, or when it is to stay. */
+/** When the finished job is to be removed automatically. Undefined while it runs, or if it is to be kept. */
 function removalTime({ service }: ServiceContext, status: JobStatus): number | undefined {
   const { removeAfterMs, schedule } = service.spec;
   if (removeAfterMs === undefined || schedule !== undefined || activeRuns(status).length > 0) return undefined;
@@ -69,19 +70,19 @@ function removalTime({ service }: ServiceContext, status: JobStatus): number | u
   return endedAtMs === undefined ? undefined : endedAtMs + removeAfterMs;
 }
 
-/** Runs under way, and the latest one, which may go on after its end. */
-function surveysOf(context: ServiceContext, status: JobStatus): readonly RunSummary[] {
+/** Summarises the active runs and the latest run, which may be reopened after it has ended. */
+function summariseRuns(context: ServiceContext, status: JobStatus): readonly RunSummary[] {
   const latest = latestRun(status);
   return status.runs
     .filter((run) => isActive(run) || (run === latest && run.state !== 'replaced'))
     .map((run) => summariseRun(context, run));
 }
 
-/** The runs as they should be by now: ended, reopened, started, and no more of them than are kept. */
-function stepStatus(context: ServiceContext, surveys: readonly RunSummary[], plan: PlanBuilder): JobStatus {
+/** The job's next status: runs are ended, reopened or started as needed, and old ones are pruned. */
+function stepStatus(context: ServiceContext, summaries: readonly RunSummary[], plan: PlanBuilder): JobStatus {
   const { service, now } = context;
   let status = service.jobStatus ?? NO_RUNS;
-  for (const survey of surveys) status = settleRun(context, status, survey);
+  for (const summary of summaries) status = settleRun(context, status, summary);
   const { schedule } = service.spec;
   if (schedule === undefined) {
     status = withoutSchedule(status);
@@ -93,44 +94,44 @@ function stepStatus(context: ServiceContext, surveys: readonly RunSummary[], pla
     const own = service.jobStatus === undefined ? service : { ...service, jobStatus: status };
     const step = stepSchedule(own, schedule, now);
     status = step.status;
-    if (!schedule.suspend) plan.requeueAt(Math.min(step.nextAtMs ?? Number.POSITIVE_INFINITY, now + LOOK_AGAIN_MS));
+    if (!schedule.suspend) plan.requeueAt(Math.min(step.nextAtMs ?? Number.POSITIVE_INFINITY, now + REQUEUE_MS_MAX));
   }
   return pruneRuns(status, service);
 }
 
-function settleRun(context: ServiceContext, status: JobStatus, survey: RunSummary): JobStatus {
-  const { run } = survey;
+function settleRun(context: ServiceContext, status: JobStatus, summary: RunSummary): JobStatus {
+  const { run } = summary;
   if (isActive(run)) {
-    if (survey.isOver) return endRun(status, run.iteration, endOf(survey), context.now);
-    return holdRun(status, run.iteration, isHeldBack(context, survey) ? (context.dependencyHold ?? '') : '');
+    if (summary.isOver) return endRun(status, run.iteration, endOf(summary), context.now);
+    return holdRun(status, run.iteration, isHeldBack(context, summary) ? (context.dependencyHold ?? '') : '');
   }
-  // With a schedule, what comes later is for the next run.
+  // A scheduled job never reopens a run. New nodes or completions wait for the next one.
   const goesOn = context.service.spec.schedule === undefined && run.specVersion === context.service.specVersion;
   if (!goesOn) return status;
-  if (!survey.isOver) return reopenRun(status, run.iteration);
-  // Made smaller while it ran, and larger again: what it lacks then may have been done before.
-  const isLarger = survey.desiredTasks > run.desiredTasks;
-  return isLarger ? endRun(status, run.iteration, endOf(survey), run.endedAtMs ?? context.now) : status;
+  if (!summary.isOver) return reopenRun(status, run.iteration);
+  // The job was scaled down during the run and up again later, so the added slots may have completed already.
+  const isLarger = summary.desiredTasks > run.desiredTasks;
+  return isLarger ? endRun(status, run.iteration, endOf(summary), run.endedAtMs ?? context.now) : status;
 }
 
-/** A run begins when the services that its own depends on are as far as they must be; once begun, it goes on. */
-function isHeldBack(context: ServiceContext, { slots: places }: RunSummary): boolean {
-  return context.dependencyHold !== undefined && places.every(({ place }) => place.tasks.length === 0);
+/** Whether a run must wait for its service's dependencies. Once it has any task, it no longer waits. */
+function isHeldBack(context: ServiceContext, { slots }: RunSummary): boolean {
+  return context.dependencyHold !== undefined && slots.every(({ slot }) => slot.tasks.length === 0);
 }
 
 function endOf({ completedTasks, desiredTasks, failed }: RunSummary): RunEnd {
   const counts = { completedTasks, desiredTasks };
   if (failed === undefined) return { state: 'succeeded', message: 'all tasks completed', ...counts };
-  const place = failed.slot === 0 ? `on node ${failed.nodeId}` : `in slot ${failed.slot}`;
+  const location = failed.slot === 0 ? `on node ${failed.nodeId}` : `in slot ${failed.slot}`;
   const cause = failed.status.error === '' ? failed.status.state : failed.status.error;
-  return { state: 'failed', message: `task ${failed.id} ${place}: ${cause}`, ...counts };
+  return { state: 'failed', message: `task ${failed.id} ${location}: ${cause}`, ...counts };
 }
 
 function withoutSchedule(status: JobStatus): JobStatus {
   return status.schedule === undefined ? status : { iteration: status.iteration, runs: status.runs };
 }
 
-/** Runs that may not overlap wait until nothing of those before them runs any more. */
+/** Whether the only active run must wait because tasks of earlier runs may still be running. */
 function waitsForFormerRuns(context: ServiceContext, status: JobStatus): boolean {
   const active = activeRuns(status);
   if (active.length !== 1) return false;
@@ -139,7 +140,7 @@ function waitsForFormerRuns(context: ServiceContext, status: JobStatus): boolean
     .some((task) => task.jobIteration !== active[0]?.iteration && mayRun(context, task));
 }
 
-/** Tasks of ended runs are stopped, those of runs that are no longer kept forgotten too. */
+/** Stops the tasks of ended runs. Tasks of runs that are no longer retained are also deleted. */
 function retireRuns(context: ServiceContext, status: JobStatus, plan: PlanBuilder): void {
   const runs = new Map<number | undefined, JobRun>(status.runs.map((run) => [run.iteration, run]));
   for (const task of context.view.tasksOfService(context.service.id)) {
@@ -147,7 +148,7 @@ function retireRuns(context: ServiceContext, status: JobStatus, plan: PlanBuilde
     const draft = new ChangeDraft();
     if (run === undefined) forget(context, task, draft);
     else if (!isActive(run)) settle(context, task, draft);
-    if (!draft.isEmpty) plan.add(draft.restsOnService(context.service));
+    if (!draft.isEmpty) plan.add(draft.requireService(context.service));
   }
 }
 

@@ -20,8 +20,8 @@ function aJob(schedule: Partial<JobSchedule> = {}, jobStatus?: JobStatus, create
   });
 }
 
-/** Goes through looks of the orchestrator at these times; a run ends as soon as it is asked to. */
-class Chronicle {
+/** Runs a job's schedule at given times, and records the scheduled times of the runs that start. */
+class ScheduledJob {
   service: Service;
   readonly started: number[] = [];
 
@@ -29,7 +29,7 @@ class Chronicle {
     this.service = service;
   }
 
-  look(nowMs: number): number | undefined {
+  evaluate(nowMs: number): number | undefined {
     const { schedule } = this.service.spec;
     if (schedule === undefined) throw new Error('the job has a schedule');
     const before = this.service.jobStatus?.iteration ?? 0;
@@ -59,127 +59,127 @@ class Chronicle {
   }
 }
 
-describe('the runs that a schedule begins', () => {
-  it('come at their times, and not before the first of them', () => {
-    const chronicle = new Chronicle(aJob());
-    expect(chronicle.look(NOON + 10)).toBe(NOON + MINUTE_MS);
-    expect(chronicle.started).toEqual([]);
-    expect(chronicle.look(NOON + MINUTE_MS)).toBe(NOON + 2 * MINUTE_MS);
-    expect(chronicle.look(NOON + MINUTE_MS + 5)).toBe(NOON + 2 * MINUTE_MS);
-    expect(chronicle.started).toEqual([NOON + MINUTE_MS]);
+describe('scheduled runs', () => {
+  it('start at their scheduled times, and not before', () => {
+    const job = new ScheduledJob(aJob());
+    expect(job.evaluate(NOON + 10)).toBe(NOON + MINUTE_MS);
+    expect(job.started).toEqual([]);
+    expect(job.evaluate(NOON + MINUTE_MS)).toBe(NOON + 2 * MINUTE_MS);
+    expect(job.evaluate(NOON + MINUTE_MS + 5)).toBe(NOON + 2 * MINUTE_MS);
+    expect(job.started).toEqual([NOON + MINUTE_MS]);
   });
 
-  it('include the first one of a job that was made just before it, though the leader came late', () => {
-    const chronicle = new Chronicle(aJob({}, undefined, NOON - 1));
-    chronicle.look(NOON + 3_000);
-    expect(chronicle.started).toEqual([NOON]);
+  it('include a time just after the job was created, even if the leader evaluates it late', () => {
+    const job = new ScheduledJob(aJob({}, undefined, NOON - 1));
+    job.evaluate(NOON + 3_000);
+    expect(job.started).toEqual([NOON]);
   });
 
-  it('are made up for once, for the latest time that was missed', () => {
-    const chronicle = new Chronicle(aJob());
-    chronicle.look(NOON);
-    chronicle.look(NOON + 30 * MINUTE_MS + 7);
-    chronicle.endAll(NOON + 30 * MINUTE_MS + 9);
-    expect(chronicle.look(NOON + 30 * MINUTE_MS + 11)).toBe(NOON + 31 * MINUTE_MS);
-    expect(chronicle.started).toEqual([NOON + 30 * MINUTE_MS]);
+  it('catch up only on the latest missed time', () => {
+    const job = new ScheduledJob(aJob());
+    job.evaluate(NOON);
+    job.evaluate(NOON + 30 * MINUTE_MS + 7);
+    job.endAll(NOON + 30 * MINUTE_MS + 9);
+    expect(job.evaluate(NOON + 30 * MINUTE_MS + 11)).toBe(NOON + 31 * MINUTE_MS);
+    expect(job.started).toEqual([NOON + 30 * MINUTE_MS]);
   });
 
-  it('are passed over when even the latest was missed for longer than the window', () => {
-    const chronicle = new Chronicle(aJob({ cron: '0 12 * * *', missedRunWindowMs: 10 * MINUTE_MS }));
-    chronicle.look(NOON);
+  it('are skipped when even the latest time is older than the missed run window', () => {
+    const job = new ScheduledJob(aJob({ cron: '0 12 * * *', missedRunWindowMs: 10 * MINUTE_MS }));
+    job.evaluate(NOON);
     const day = NOON + 24 * 60 * MINUTE_MS;
-    chronicle.look(day + 11 * MINUTE_MS);
-    expect(chronicle.started).toEqual([]);
-    expect(chronicle.service.jobStatus?.schedule).toMatchObject({ settledUntilMs: day, skippedAtMs: day });
+    job.evaluate(day + 11 * MINUTE_MS);
+    expect(job.started).toEqual([]);
+    expect(job.service.jobStatus?.schedule).toMatchObject({ settledUntilMs: day, skippedAtMs: day });
   });
 
-  it('are not missed by the moment that a change of leaders takes, whatever the window', () => {
-    const chronicle = new Chronicle(aJob({ missedRunWindowMs: 0 }));
-    chronicle.look(NOON);
-    chronicle.look(NOON + MINUTE_MS + LATENESS_MS);
-    expect(chronicle.started).toEqual([NOON + MINUTE_MS]);
+  it('tolerate the delay of a leader change, even with a window of 0', () => {
+    const job = new ScheduledJob(aJob({ missedRunWindowMs: 0 }));
+    job.evaluate(NOON);
+    job.evaluate(NOON + MINUTE_MS + LATENESS_MS);
+    expect(job.started).toEqual([NOON + MINUTE_MS]);
   });
 
-  it('are not begun again by a leader whose clock is behind', () => {
-    const chronicle = new Chronicle(aJob());
-    chronicle.look(NOON);
-    chronicle.look(NOON + MINUTE_MS + 1);
-    chronicle.endAll(NOON + MINUTE_MS + 2);
-    expect(chronicle.look(NOON + MINUTE_MS - 2_000)).toBe(NOON + 2 * MINUTE_MS);
-    chronicle.look(NOON + MINUTE_MS + 1);
-    expect(chronicle.started).toEqual([NOON + MINUTE_MS]);
+  it('are not repeated by a leader whose clock is behind', () => {
+    const job = new ScheduledJob(aJob());
+    job.evaluate(NOON);
+    job.evaluate(NOON + MINUTE_MS + 1);
+    job.endAll(NOON + MINUTE_MS + 2);
+    expect(job.evaluate(NOON + MINUTE_MS - 2_000)).toBe(NOON + 2 * MINUTE_MS);
+    job.evaluate(NOON + MINUTE_MS + 1);
+    expect(job.started).toEqual([NOON + MINUTE_MS]);
   });
 
-  it('wait until the clock is past what it has once shown', () => {
-    const chronicle = new Chronicle(aJob());
-    chronicle.look(NOON);
-    chronicle.look(NOON + 60 * MINUTE_MS);
-    chronicle.endAll(NOON + 60 * MINUTE_MS);
-    for (let minute = 1; minute <= 61; minute += 1) chronicle.look(NOON + minute * MINUTE_MS);
-    expect(chronicle.started).toEqual([NOON + 60 * MINUTE_MS, NOON + 61 * MINUTE_MS]);
+  it('resume only after the clock passes the latest time already evaluated', () => {
+    const job = new ScheduledJob(aJob());
+    job.evaluate(NOON);
+    job.evaluate(NOON + 60 * MINUTE_MS);
+    job.endAll(NOON + 60 * MINUTE_MS);
+    for (let minute = 1; minute <= 61; minute += 1) job.evaluate(NOON + minute * MINUTE_MS);
+    expect(job.started).toEqual([NOON + 60 * MINUTE_MS, NOON + 61 * MINUTE_MS]);
   });
 
-  it('leave out what passes while the schedule is suspended, and are none meanwhile', () => {
-    const chronicle = new Chronicle(aJob());
-    chronicle.look(NOON);
-    chronicle.change({ suspend: true });
-    expect(chronicle.look(NOON + 1_000)).toBeUndefined();
-    chronicle.look(NOON + 5 * MINUTE_MS);
-    expect(nextRunAtMs(chronicle.service, NOON + 5 * MINUTE_MS)).toBeUndefined();
-    chronicle.change({ suspend: false });
-    chronicle.look(NOON + 5 * MINUTE_MS + 1_000);
-    expect(chronicle.started).toEqual([]);
-    expect(nextRunAtMs(chronicle.service, NOON + 5 * MINUTE_MS + 1_000)).toBe(NOON + 6 * MINUTE_MS);
+  it('do not start while the schedule is suspended, and do not catch up afterwards', () => {
+    const job = new ScheduledJob(aJob());
+    job.evaluate(NOON);
+    job.change({ suspend: true });
+    expect(job.evaluate(NOON + 1_000)).toBeUndefined();
+    job.evaluate(NOON + 5 * MINUTE_MS);
+    expect(nextRunAtMs(job.service, NOON + 5 * MINUTE_MS)).toBeUndefined();
+    job.change({ suspend: false });
+    job.evaluate(NOON + 5 * MINUTE_MS + 1_000);
+    expect(job.started).toEqual([]);
+    expect(nextRunAtMs(job.service, NOON + 5 * MINUTE_MS + 1_000)).toBe(NOON + 6 * MINUTE_MS);
   });
 
-  it('count from now on when the schedule is changed', () => {
-    const chronicle = new Chronicle(aJob({ cron: '0 0 1 1 *' }));
-    chronicle.look(NOON);
-    chronicle.change({ cron: '* * * * *' });
-    chronicle.look(NOON + 90_000);
-    expect(chronicle.started).toEqual([]);
-    chronicle.look(NOON + 2 * MINUTE_MS);
-    expect(chronicle.started).toEqual([NOON + 2 * MINUTE_MS]);
+  it('do not catch up on times before a change of the schedule', () => {
+    const job = new ScheduledJob(aJob({ cron: '0 0 1 1 *' }));
+    job.evaluate(NOON);
+    job.change({ cron: '* * * * *' });
+    job.evaluate(NOON + 90_000);
+    expect(job.started).toEqual([]);
+    job.evaluate(NOON + 2 * MINUTE_MS);
+    expect(job.started).toEqual([NOON + 2 * MINUTE_MS]);
   });
 
   it.each([
     ['forbid', ['1 running'], [1]],
     ['allow', ['1 running', '2 running', '3 running'], [1, 2, 3]],
     ['replace', ['2 replaced', '3 running'], [1, 2, 3]],
-  ] as const)('meet one under way by %s', (concurrency, states, minutes) => {
-    const chronicle = new Chronicle(aJob({ concurrency }));
-    chronicle.look(NOON);
-    for (const minute of [1, 2, 3]) chronicle.look(NOON + minute * MINUTE_MS);
-    expect(chronicle.states).toEqual(states);
-    expect(chronicle.started).toEqual(minutes.map((minute) => NOON + minute * MINUTE_MS));
+  ] as const)('follow the concurrency policy %s when a run is active', (concurrency, states, minutes) => {
+    const job = new ScheduledJob(aJob({ concurrency }));
+    job.evaluate(NOON);
+    for (const minute of [1, 2, 3]) job.evaluate(NOON + minute * MINUTE_MS);
+    expect(job.states).toEqual(states);
+    expect(job.started).toEqual(minutes.map((minute) => NOON + minute * MINUTE_MS));
   });
 
-  it('are none while the leader does not know the time zone that another manager knew', () => {
-    const chronicle = new Chronicle(aJob({ timeZone: 'Mars/Base' }));
-    expect(chronicle.look(NOON + MINUTE_MS)).toBeUndefined();
-    expect(chronicle.started).toEqual([]);
-    expect(chronicle.service.jobStatus?.schedule?.skipReason).toContain('time zone');
-    expect(nextRunAtMs(chronicle.service, NOON)).toBeUndefined();
+  it("do not start while the leader does not know the schedule's time zone", () => {
+    const job = new ScheduledJob(aJob({ timeZone: 'Mars/Base' }));
+    expect(job.evaluate(NOON + MINUTE_MS)).toBeUndefined();
+    expect(job.started).toEqual([]);
+    expect(job.service.jobStatus?.schedule?.skipReason).toContain('time zone');
+    expect(nextRunAtMs(job.service, NOON)).toBeUndefined();
   });
 
-  it('say which time was passed over, and for which run', () => {
-    const chronicle = new Chronicle(aJob({ concurrency: 'forbid' }));
-    for (const minute of [0, 1, 2]) chronicle.look(NOON + minute * MINUTE_MS);
-    expect(chronicle.service.jobStatus?.schedule).toMatchObject({
+  it('record a skipped time, and the active run that caused it', () => {
+    const job = new ScheduledJob(aJob({ concurrency: 'forbid' }));
+    for (const minute of [0, 1, 2]) job.evaluate(NOON + minute * MINUTE_MS);
+    expect(job.service.jobStatus?.schedule).toMatchObject({
       skippedAtMs: NOON + 2 * MINUTE_MS,
       skipReason: 'run 1 is in progress',
     });
   });
 
-  it('are no more at once than the limit', () => {
-    const chronicle = new Chronicle(aJob({ concurrency: 'allow' }));
-    for (let minute = 0; minute < 2 * RUNS_AT_ONCE_MAX; minute += 1) chronicle.look(NOON + minute * MINUTE_MS);
-    expect(chronicle.states).toHaveLength(RUNS_AT_ONCE_MAX);
+  it('never exceed the limit of concurrent runs', () => {
+    const job = new ScheduledJob(aJob({ concurrency: 'allow' }));
+    for (let minute = 0; minute < 2 * RUNS_AT_ONCE_MAX; minute += 1) job.evaluate(NOON + minute * MINUTE_MS);
+    expect(job.states).toHaveLength(RUNS_AT_ONCE_MAX);
   });
 
-  it('come at most once for each scheduled time, in order, whatever clocks and leaders do', () => {
-    const aLook = fc.record({
-      // Leaders' clocks differ, jump, and are looked at seldom.
+  it('start at most once per scheduled time and in order, despite clock jumps and lost proposals', () => {
+    const anEvaluation = fc.record({
+      // Leaders' clocks differ and jump, and evaluations may be far apart.
       stepMs: fc.oneof(
         fc.integer({ min: 0, max: 20_000 }),
         fc.integer({ min: -300_000, max: 300_000 }),
@@ -190,31 +190,31 @@ describe('the runs that a schedule begins', () => {
     });
     const concurrency = fc.constantFrom('allow' as const, 'forbid' as const, 'replace' as const);
     fc.assert(
-      fc.property(concurrency, fc.array(aLook, { maxLength: 80 }), (policy, looks) => {
-        const chronicle = new Chronicle(aJob({ cron: '*/3 * * * *', concurrency: policy }));
+      fc.property(concurrency, fc.array(anEvaluation, { maxLength: 80 }), (policy, evaluations) => {
+        const job = new ScheduledJob(aJob({ cron: '*/3 * * * *', concurrency: policy }));
         let nowMs = NOON;
-        for (const { stepMs, ends, isLost } of looks) {
+        for (const { stepMs, ends, isLost } of evaluations) {
           nowMs += stepMs;
-          const before = chronicle.service;
-          const started = chronicle.started.length;
-          chronicle.look(nowMs);
+          const before = job.service;
+          const started = job.started.length;
+          job.evaluate(nowMs);
           if (isLost) {
-            // The proposal did not get through: nothing of it has happened, and the next leader starts from the store.
-            chronicle.service = before;
-            chronicle.started.length = started;
-          } else if (ends) chronicle.endAll(nowMs);
+            // The proposal was lost, so it has no effect, and the next leader starts from the store.
+            job.service = before;
+            job.started.length = started;
+          } else if (ends) job.endAll(nowMs);
         }
-        const times = chronicle.started;
+        const times = job.started;
         expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
         for (const time of times) expect(time % (3 * MINUTE_MS)).toBe(0);
-        // None is lost: once there is a leader with a steady clock, the next time has its run.
-        chronicle.endAll(nowMs);
-        chronicle.look(nowMs);
-        chronicle.endAll(nowMs);
-        const next = nextRunAtMs(chronicle.service, nowMs);
+        // Liveness: once a leader has a steady clock, the next scheduled time gets its run.
+        job.endAll(nowMs);
+        job.evaluate(nowMs);
+        job.endAll(nowMs);
+        const next = nextRunAtMs(job.service, nowMs);
         if (next === undefined) throw new Error('there is always another time');
-        chronicle.look(next + 3);
-        expect(chronicle.started.at(-1)).toBe(next);
+        job.evaluate(next + 3);
+        expect(job.started.at(-1)).toBe(next);
       }),
       { numRuns: 300 },
     );
@@ -224,16 +224,16 @@ describe('the runs that a schedule begins', () => {
 describe('a schedule that is ahead of the clock', () => {
   const HOUR_MS = 60 * MINUTE_MS;
 
-  /** The times that run, in minutes after noon, when the leader repairs the schedule and looks at these times. */
+  /** Repairs and evaluates the schedule at these times. Returns the times that ran, in minutes after noon. */
   function runsAt(cron: string, ...times: number[]): number[] {
-    const chronicle = new Chronicle(aJob({ cron }));
-    chronicle.look(NOON);
+    const job = new ScheduledJob(aJob({ cron }));
+    job.evaluate(NOON);
     for (const nowMs of times.map((ms) => NOON + ms)) {
-      chronicle.service = { ...chronicle.service, jobStatus: repairJobSchedule(chronicle.service.jobStatus, nowMs) };
-      chronicle.look(nowMs);
-      chronicle.endAll(nowMs);
+      job.service = { ...job.service, jobStatus: repairJobSchedule(job.service.jobStatus, nowMs) };
+      job.evaluate(nowMs);
+      job.endAll(nowMs);
     }
-    return chronicle.started.map((atMs) => (atMs - NOON) / MINUTE_MS);
+    return job.started.map((atMs) => (atMs - NOON) / MINUTE_MS);
   }
 
   it('continues from the present after the clock was hours ahead', () => {

@@ -2,31 +2,31 @@ import type { JobSchedule, JobScheduleStatus, JobStatus, Service } from '@skep/c
 import { parseJobSchedule, resolveJobSchedule, type ScheduleTimes } from '@skep/objects';
 import { NO_RUNS, startRun } from './job-status.ts';
 
-/**
- * A scheduled time that is met within this span counts as met in time whatever the window for missed ones, since a
- * change of leaders takes about as long.
- */
+/** The minimum missed run window. It covers the delay that a leader change causes. */
 export const LATENESS_MS = 5_000;
 
-/** Shorter than the leader waits before it moves a schedule back, so that a time that ran before is later than this. */
+/**
+ * After a clock repair, a time that is later than this may have run already, so it is skipped. This must be shorter
+ * than the leader's wait before it rewinds a schedule.
+ */
 const REWOUND_LATENESS_MS = 30_000;
 
 const UNREADABLE = 'the leader does not recognise its cron expression or time zone';
 const MAY_HAVE_RUN = 'it was late, and may have run before the clock was set back';
 
-/** What the schedule wants done now, and when it is to be asked again. */
+/** The job's status after evaluating its schedule, and when to evaluate it again. */
 export interface ScheduleStep {
   readonly status: JobStatus;
-  /** Absent when no time is to come, or the schedule is suspended. */
+  /** Absent if the schedule has no future time or is suspended. */
   readonly nextAtMs?: number;
 }
 
 /**
- * Starts the run that is due, if one is. All scheduled times up to now are settled in the same change of the service
- * that starts the run: so none is run twice, whoever leads and wherever its clock stands, and the next leader finds
- * those that were not settled. Of several that were missed only the latest is made up for.
+ * Starts the run that is due, if any. The change that starts it also records all scheduled times up to now as
+ * evaluated. No time therefore runs twice, whichever manager leads and whatever its clock says, and a new leader finds
+ * the times that are left. If several times were missed, only the latest runs.
  *
- * Counting begins when the service was made, or when this schedule was first seen: times before that are not missed.
+ * Times before the service was created, or before this schedule was first seen, do not count as missed.
  */
 export function stepSchedule(service: Service, schedule: JobSchedule, now: number): ScheduleStep {
   const status = service.jobStatus ?? NO_RUNS;
@@ -42,7 +42,7 @@ export function stepSchedule(service: Service, schedule: JobSchedule, now: numbe
   }
   const done = { ...settled, settledUntilMs: dueAtMs };
   const windowMs = Math.max(LATENESS_MS, resolveJobSchedule(schedule).missedRunWindowMs);
-  // The clock that the schedule was moved back for may have been the wrong one.
+  // The schedule may have been rewound for a clock that was itself wrong, in which case this time ran already.
   const mayHaveRun = dueAtMs <= (settled.rewoundFromMs ?? 0) && now - dueAtMs > REWOUND_LATENESS_MS;
   if (mayHaveRun || now - dueAtMs > windowMs) {
     const skipReason = mayHaveRun ? MAY_HAVE_RUN : 'it was later than the missed run window allows';
@@ -56,7 +56,7 @@ export function stepSchedule(service: Service, schedule: JobSchedule, now: numbe
   return { status: withSchedule(started.status, done), ...next };
 }
 
-/** When the job runs next by its schedule; undefined when it has none, it is suspended, or no time is to come. */
+/** The job's next scheduled time. Undefined if it has no schedule, is suspended, or has no future time. */
 export function nextRunAtMs(service: Service, now: number): number | undefined {
   const { schedule } = service.spec;
   if (schedule === undefined || schedule.suspend) return undefined;
@@ -68,7 +68,8 @@ function settledStatus(service: Service, schedule: JobSchedule, now: number): Jo
   const text = describe(schedule);
   const before = service.jobStatus?.schedule;
   if (before?.schedule === text) return before;
-  // A new job's first time must not be lost while there is no leader; of a change it is not known when it was made.
+  // A new job counts from its creation, so that its first time is not lost while there is no leader. A changed schedule
+  // counts from now, because the time of the change is unknown.
   const settledUntilMs = service.jobStatus === undefined ? Math.min(now, service.meta.createdAtMs) : now;
   return { schedule: text, settledUntilMs, skipReason: '' };
 }
@@ -81,7 +82,7 @@ function withSchedule(status: JobStatus, schedule: JobScheduleStatus): JobStatus
   return status.schedule === schedule ? status : { ...status, schedule };
 }
 
-/** Undefined when this program can't read what another manager could: its time zones may be older. */
+/** Undefined if this manager cannot parse a schedule that another accepted. Its time zone data may be older. */
 function timesOf(schedule: JobSchedule): ScheduleTimes | undefined {
   const parsed = parseJobSchedule(schedule);
   return parsed.kind === 'times' ? parsed.times : undefined;

@@ -4,7 +4,7 @@ import { ServiceContext } from '../task-condition.ts';
 import { isActive, latestRun, NO_RUNS } from './job-status.ts';
 import { summariseRun } from './run-summary.ts';
 
-/** How far a job's latest run has come; nothing of nothing before the first. */
+/** The progress of a job's latest run, or 0 of 0 before the first run. */
 export function jobProgress(
   view: StoreView,
   service: Service,
@@ -13,7 +13,7 @@ export function jobProgress(
   const run = latestRun(service.jobStatus ?? NO_RUNS);
   if (run === undefined) return { completedTasks: 0, desiredTasks: 0 };
   if (!isActive(run)) return { completedTasks: run.completedTasks, desiredTasks: run.desiredTasks };
-  // A survey makes no tasks, so it needs no ids.
+  // Summarising creates no tasks, so it needs no ID generator.
   const { completedTasks, desiredTasks } = summariseRun(new ServiceContext(view, service, now, () => ''), run);
   return { completedTasks, desiredTasks };
 }

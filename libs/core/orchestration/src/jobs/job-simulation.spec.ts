@@ -70,7 +70,7 @@ function setState(world: ServiceWorld, node: number, state: 'down' | 'ready'): v
   }));
 }
 
-/** Most tasks of one run that may run now; a size that was lowered binds what starts, not what runs already. */
+/** Tracks the concurrency limit under which each task started. A lowered limit does not stop running tasks. */
 class Limits {
   private readonly startedUnder = new Map<string, number>();
 
@@ -95,21 +95,21 @@ function checkSafety(world: ServiceWorld, serviceId: string, limits: Limits): vo
   expect(numbers).toEqual([...new Set(numbers)].toSorted((a, b) => a - b));
   const times = (status?.runs ?? []).flatMap((run) => run.scheduledAtMs ?? []);
   expect(new Set(times).size).toBe(times.length);
-  // What really runs, but for containers that went on while their node was cut off: nobody could stop those.
+  // The containers that really run, except those on partitioned nodes, which could not be stopped.
   const busy = tasks.filter((task) => world.containers.has(task.id) && !world.wereCutOff.has(task.id));
   for (const iteration of new Set(busy.map((task) => task.jobIteration))) {
     const own = busy.filter((task) => task.jobIteration === iteration);
     expect(own.length).toBeLessThanOrEqual(limits.of(own));
-    // No place of a run has two at a time.
-    const places = own.map((task) => `${task.slot} ${task.slot === 0 ? task.nodeId : ''}`);
-    expect(new Set(places).size).toBe(places.length);
+    // No slot of a run has two containers at a time.
+    const slotKeys = own.map((task) => `${task.slot} ${task.slot === 0 ? task.nodeId : ''}`);
+    expect(new Set(slotKeys).size).toBe(slotKeys.length);
   }
   const concurrency = world.service(serviceId).spec.schedule?.concurrency;
   if (concurrency !== 'allow') expect(new Set(busy.map((task) => task.jobIteration)).size).toBeLessThanOrEqual(1);
 }
 
-describe('a job over a long and troubled time', () => {
-  it('never runs more than it may, and completes once the faults stop', { timeout: 60_000 }, () => {
+describe('a job under random faults', () => {
+  it('never exceeds its concurrency limits, and completes once the faults stop', { timeout: 60_000 }, () => {
     fc.assert(
       fc.property(aSetting, (setting) => {
         const world = new ServiceWorld(setting.seed, NODES);
@@ -165,14 +165,14 @@ function checkCompleted(world: ServiceWorld, serviceId: string): void {
   // Every task that is kept belongs to a run that is kept.
   expect(tasks.filter((task) => !runs.some((run) => run.iteration === task.jobIteration))).toEqual([]);
   if (latest === undefined || spec.schedule !== undefined) return;
-  const places = new Set(
+  const slotKeys = new Set(
     tasks
       .filter((task) => task.status.state === 'complete' && task.jobIteration === latest.iteration)
       .map((task) => (task.slot === 0 ? task.nodeId : String(task.slot))),
   );
   const wanted = spec.mode.kind === 'global-job' ? NODES : 5;
   expect(latest.state).toBe('succeeded');
-  // What had completed when the job was made smaller stays as it is.
+  // Tasks that completed before the job was scaled down still count.
   expect(latest.completedTasks).toBeGreaterThanOrEqual(wanted);
-  expect(places.size).toBeGreaterThanOrEqual(wanted);
+  expect(slotKeys.size).toBeGreaterThanOrEqual(wanted);
 }

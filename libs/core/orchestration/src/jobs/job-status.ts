@@ -1,13 +1,10 @@
 import type { JobRun, JobRunCause, JobRunState, JobStatus, Service } from '@skep/contracts';
 import { resolveJobSchedule } from '@skep/objects';
 
-/**
- * Runs of one job at once where its schedule allows several. A job that falls so far behind does not catch up by being
- * started once more.
- */
+/** The limit of concurrent runs under the policy `allow`. More runs would not help a job that is this far behind. */
 export const RUNS_AT_ONCE_MAX = 10;
 
-/** A job of which nothing has run. */
+/** The status of a job that has never run. */
 export const NO_RUNS: JobStatus = { iteration: 0, runs: [] };
 
 /** Why a run is started, and for which time of the schedule. */
@@ -15,7 +12,7 @@ export type RunCause =
   | { readonly kind: Exclude<JobRunCause, 'schedule'> }
   | { readonly kind: 'schedule'; readonly scheduledAtMs: number };
 
-/** The status with one more run, or why there can be none now. */
+/** The status with a new run, or why no run can start now. */
 export type StartedRun =
   | { readonly kind: 'started'; readonly status: JobStatus }
   | { readonly kind: 'refused'; readonly reason: string };
@@ -34,8 +31,8 @@ export function latestRun(status: JobStatus): JobRun | undefined {
 }
 
 /**
- * Starts a run of the service's present spec. One under way is met as the schedule says; without a schedule a changed
- * spec replaces it, and a request waits for its end.
+ * Starts a run of the service's current spec. If a run is active, the schedule's concurrency policy applies. Without a
+ * schedule, a spec change replaces the active run, and a manual request is refused.
  */
 export function startRun(service: Service, cause: RunCause, now: number): StartedRun {
   const status = service.jobStatus ?? NO_RUNS;
@@ -86,12 +83,12 @@ export function endRun(status: JobStatus, iteration: number, end: RunEnd, now: n
   return changeRun(status, iteration, (run) => ({ ...run, ...end, endedAtMs: now }));
 }
 
-/** Says what a run that has not begun waits for; the empty text when it waits for nothing any more. */
+/** Records what a run is waiting for before it can start tasks. An empty message clears it. */
 export function holdRun(status: JobStatus, iteration: number, message: string): JobStatus {
   return changeRun(status, iteration, (run) => (run.message === message ? run : { ...run, message }));
 }
 
-/** A run that had ended goes on: a node has come that it has not been on, or more is to be completed. */
+/** Reactivates an ended run, because a new node became eligible or the number of completions was raised. */
 export function reopenRun(status: JobStatus, iteration: number): JobStatus {
   return changeRun(status, iteration, (run) => ({
     iteration: run.iteration,
@@ -110,7 +107,10 @@ function changeRun(status: JobStatus, iteration: number, change: (run: JobRun) =
   return { ...status, runs: status.runs.map((run) => (run.iteration === iteration ? change(run) : run)) };
 }
 
-/** Forgets the oldest ended runs beyond the schedule's history. The latest one stays; without a schedule it alone. */
+/**
+ * Drops the oldest ended runs beyond the schedule's history limits, which are 0 without a schedule. The latest run is
+ * always kept.
+ */
 export function pruneRuns(status: JobStatus, service: Service): JobStatus {
   const { schedule } = service.spec;
   const left = schedule === undefined ? { succeeded: 0, failed: 0 } : { ...resolveJobSchedule(schedule).history };

@@ -3,7 +3,7 @@ import { resolveReplicatedJob } from '@skep/objects';
 import { purposeOf } from '../global.ts';
 import type { Slot } from '../slot.ts';
 import { computeRestart, type RestartVerdict } from '../restart.ts';
-import { compareByProgress, compareByYouth, endedByItself, type ServiceContext } from '../task-condition.ts';
+import { compareByProgress, compareNewestFirst, endedByItself, type ServiceContext } from '../task-condition.ts';
 
 /**
  * The state of one slot of a job run.
@@ -21,9 +21,9 @@ export type SlotState =
 
 /** One slot of a job run: a number, or a node for a global job. */
 export interface RunSlot {
-  readonly place: Slot;
-  readonly standing: SlotState;
-  /** The task that is to run on; absent unless the place is busy with it. */
+  readonly slot: Slot;
+  readonly state: SlotState;
+  /** The slot's live task, if it has one that should keep running. */
   readonly live: Task | undefined;
 }
 
@@ -34,13 +34,13 @@ export interface RunSummary {
   readonly slots: readonly RunSlot[];
   readonly completedTasks: number;
   readonly desiredTasks: number;
-  /** Tasks that run, are on their way, or were told to stop and may still run. */
+  /** The number of tasks that are starting, running, or told to stop but possibly still running. */
   readonly busyTasks: number;
-  /** Tasks that may be busy at the same time. */
+  /** The limit on `busyTasks`. */
   readonly maxConcurrent: number;
-  /** Whether nothing of it runs or is to be started any more. */
+  /** Whether no task of the run is running or still to be started. */
   readonly isOver: boolean;
-  /** The first place that has failed for good. */
+  /** The last task of the first slot that has failed permanently. */
   readonly failed: Task | undefined;
 }
 
@@ -49,17 +49,17 @@ export function summariseRun(context: ServiceContext, run: JobRun): RunSummary {
   const tasks = context.view
     .tasksOfService(context.service.id)
     .filter((task) => task.jobIteration === run.iteration)
-    .sort(compareByYouth);
+    .sort(compareNewestFirst);
   const job = resolveReplicatedJob(context.service.spec.mode);
-  const places = (job === undefined ? nodePlaces(context, tasks) : slotPlaces(tasks, job.totalCompletions)).map(
-    (place) => standingOf(context, place),
+  const slots = (job === undefined ? nodeSlots(context, tasks) : numberedSlots(tasks, job.totalCompletions)).map(
+    (slot) => classifySlot(context, slot),
   );
-  const count = (kind: SlotState['kind']): number => places.filter(({ standing }) => standing.kind === kind).length;
-  const failed = places.flatMap(({ standing }) => (standing.kind === 'failed' ? [standing.task] : []));
+  const count = (kind: SlotState['kind']): number => slots.filter(({ state }) => state.kind === kind).length;
+  const failed = slots.flatMap(({ state }) => (state.kind === 'failed' ? [state.task] : []));
   const busyTasks = tasks.filter((task) => mayRun(context, task)).length;
   return {
     run,
-    slots: places,
+    slots,
     completedTasks: count('completed'),
     desiredTasks: count('completed') + count('busy') + count('open') + failed.length,
     busyTasks,
@@ -69,33 +69,33 @@ export function summariseRun(context: ServiceContext, run: JobRun): RunSummary {
   };
 }
 
-function slotPlaces(tasks: readonly Task[], count: number): Slot[] {
+function numberedSlots(tasks: readonly Task[], count: number): Slot[] {
   const bySlot = groupBy(tasks, (task) => task.slot);
-  const places: Slot[] = [];
-  for (let slot = 1; slot <= count; slot += 1) {
-    const own = bySlot.get(slot) ?? [];
-    bySlot.delete(slot);
-    places.push({ slot, nodeId: '', tasks: own, purpose: 'fill', reason: '', updatable: false });
+  const slots: Slot[] = [];
+  for (let number = 1; number <= count; number += 1) {
+    const own = bySlot.get(number) ?? [];
+    bySlot.delete(number);
+    slots.push({ number, nodeId: '', tasks: own, purpose: 'fill', reason: '', updatable: false });
   }
-  for (const [slot, own] of bySlot) {
+  for (const [number, own] of bySlot) {
     const reason = 'the job was scaled down';
-    places.push({ slot, nodeId: '', tasks: own, purpose: 'forget', reason, updatable: false });
+    slots.push({ number, nodeId: '', tasks: own, purpose: 'forget', reason, updatable: false });
   }
-  return places;
+  return slots;
 }
 
-function nodePlaces(context: ServiceContext, tasks: readonly Task[]): Slot[] {
+function nodeSlots(context: ServiceContext, tasks: readonly Task[]): Slot[] {
   const byNode = groupBy(tasks, (task) => task.nodeId);
-  const places = context.view.list('node').map((node): Slot => {
+  const slots = context.view.list('node').map((node): Slot => {
     const own = byNode.get(node.id) ?? [];
     byNode.delete(node.id);
-    return { slot: 0, nodeId: node.id, tasks: own, ...purposeOf(context, node) };
+    return { number: 0, nodeId: node.id, tasks: own, ...purposeOf(context, node) };
   });
   for (const [nodeId, own] of byNode) {
     const reason = 'its node was removed';
-    places.push({ slot: 0, nodeId, tasks: own, purpose: 'forget', reason, updatable: false });
+    slots.push({ number: 0, nodeId, tasks: own, purpose: 'forget', reason, updatable: false });
   }
-  return places;
+  return slots;
 }
 
 function groupBy<K>(tasks: readonly Task[], keyOf: (task: Task) => K): Map<K, Task[]> {
@@ -109,31 +109,30 @@ function groupBy<K>(tasks: readonly Task[], keyOf: (task: Task) => K): Map<K, Ta
   return groups;
 }
 
-function standingOf(context: ServiceContext, place: Slot): RunSlot {
-  const known = place.tasks.filter((task) => task.desiredState !== 'remove');
-  if (place.purpose === 'forget') return { place, standing: { kind: 'surplus' }, live: undefined };
+function classifySlot(context: ServiceContext, slot: Slot): RunSlot {
+  const known = slot.tasks.filter((task) => task.desiredState !== 'remove');
+  if (slot.purpose === 'forget') return { slot, state: { kind: 'surplus' }, live: undefined };
   if (known.some((task) => task.status.state === 'complete')) {
-    return { place, standing: { kind: 'completed' }, live: undefined };
+    return { slot, state: { kind: 'completed' }, live: undefined };
   }
   const [live] = known.filter((task) => context.isLive(task)).sort(compareByProgress);
-  if (place.purpose !== 'stop' && live !== undefined) return { place, standing: { kind: 'busy' }, live };
-  // Asked of all of them: one that is to be forgotten takes as long to stop as any other.
-  if (place.tasks.some((task) => mayRun(context, task))) {
-    return { place, standing: { kind: 'busy' }, live: undefined };
+  if (slot.purpose !== 'stop' && live !== undefined) return { slot, state: { kind: 'busy' }, live };
+  // Check all tasks, including those marked for removal, which take just as long to stop.
+  if (slot.tasks.some((task) => mayRun(context, task))) {
+    return { slot, state: { kind: 'busy' }, live: undefined };
   }
-  if (place.purpose === 'stop') return { place, standing: { kind: 'idle' }, live: undefined };
-  const [youngest] = known;
-  if (youngest === undefined && place.purpose === 'keep') return { place, standing: { kind: 'idle' }, live: undefined };
-  const verdict = computeRestart(context, known, youngest?.specVersion ?? context.service.specVersion);
-  if (verdict.kind === 'rest' && youngest !== undefined && endedByItself(youngest)) {
-    return { place, standing: { kind: 'failed', task: youngest }, live: undefined };
+  if (slot.purpose === 'stop') return { slot, state: { kind: 'idle' }, live: undefined };
+  const [newest] = known;
+  if (newest === undefined && slot.purpose === 'keep') return { slot, state: { kind: 'idle' }, live: undefined };
+  const verdict = computeRestart(context, known, newest?.specVersion ?? context.service.specVersion);
+  if (verdict.kind === 'rest' && newest !== undefined && endedByItself(newest)) {
+    return { slot, state: { kind: 'failed', task: newest }, live: undefined };
   }
-  if (place.purpose === 'keep' || verdict.kind === 'rest')
-    return { place, standing: { kind: 'idle' }, live: undefined };
-  return { place, standing: { kind: 'open', verdict }, live: undefined };
+  if (slot.purpose === 'keep' || verdict.kind === 'rest') return { slot, state: { kind: 'idle' }, live: undefined };
+  return { slot, state: { kind: 'open', verdict }, live: undefined };
 }
 
-/** Whether a container of the task runs or may come to, desired or not, on a reachable node. */
+/** Whether the task has or may get a running container: it is live, or is still stopping on a reachable node. */
 export function mayRun(context: ServiceContext, task: Task): boolean {
   return context.isLive(task) || context.isStopping(task);
 }

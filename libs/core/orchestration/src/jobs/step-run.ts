@@ -7,50 +7,50 @@ import { isOrderedToStop, isUnassigned, type ServiceContext } from '../task-cond
 import type { SlotState, RunSlot, RunSummary } from './run-summary.ts';
 
 /**
- * What the tasks of a run under way need: ended ones are settled, those that may not stay are stopped, and open places
- * get a task, in their order, as far as the number of tasks at a time allows.
+ * Reconciles the tasks of an active run. It retires ended tasks, stops evicted ones, and creates tasks for open slots
+ * in order, up to the concurrency limit.
  *
- * A task is never prepared ahead: it would hold a node's resources while the restart delay runs, and a place is open
+ * Tasks are never prepared in advance. They would hold a node's resources during the restart delay, and a slot is open
  * only once nothing runs in it.
  */
 export function stepRun(
   context: ServiceContext,
-  survey: RunSummary,
+  summary: RunSummary,
   options: { readonly mayStart: boolean },
   plan: PlanBuilder,
 ): void {
-  for (const place of survey.slots) tend(context, place, plan);
-  startOpen(context, survey, options.mayStart ? survey.maxConcurrent - survey.busyTasks : 0, plan);
+  for (const runSlot of summary.slots) reconcileTasks(context, runSlot, plan);
+  startOpen(context, summary, options.mayStart ? summary.maxConcurrent - summary.busyTasks : 0, plan);
 }
 
-function tend(context: ServiceContext, { place, standing, live }: RunSlot, plan: PlanBuilder): void {
+function reconcileTasks(context: ServiceContext, { slot, state, live }: RunSlot, plan: PlanBuilder): void {
   const history: Task[] = [];
-  for (const task of place.tasks) {
+  for (const task of slot.tasks) {
     const draft = new ChangeDraft();
-    if (standing.kind === 'surplus') dismiss(context, task, place.reason, draft);
+    if (state.kind === 'surplus') dismiss(context, task, slot.reason, draft);
     else if (task.desiredState === 'remove' || isUnassigned(task)) tendUnstarted(context, task, live, draft);
     else if (isTerminal(task.status.state)) {
       if (isOrderedToStop(task)) history.push(task);
       else if (task.status.state === 'complete') draft.complete(task, 'it has completed');
-      else retire(task, standing, draft);
+      else retire(task, state, draft);
     } else if (!isOrderedToStop(task) && task !== live) {
-      const eviction = place.purpose === 'stop' ? place.reason : context.evictionReason(task);
-      draft.restsOnNode(task.nodeId, context.nodeOf(task)).stop(task, eviction ?? 'another task occupies its slot');
+      const eviction = slot.purpose === 'stop' ? slot.reason : context.evictionReason(task);
+      draft.requireNode(task.nodeId, context.nodeOf(task)).stop(task, eviction ?? 'another task occupies its slot');
     }
-    // The service may have been told to do otherwise meanwhile.
-    if (!draft.isEmpty) plan.add(draft.restsOnService(context.service));
+    // The precondition rejects the draft if the service has changed in the meantime.
+    if (!draft.isEmpty) plan.add(draft.requireService(context.service));
   }
   reapAttempts(context, history, plan);
 }
 
-/** An ended task says why its successor is yet to come, if that waits longer than the restart delay. */
-function retire(task: Task, standing: SlotState, draft: ChangeDraft): void {
-  const hold = standing.kind === 'open' ? standing.verdict.holdReason : undefined;
+/** Retires an ended task. If its replacement waits longer than the restart delay, the task records why. */
+function retire(task: Task, state: SlotState, draft: ChangeDraft): void {
+  const hold = state.kind === 'open' ? state.verdict.holdReason : undefined;
   if (hold === undefined) draft.stop(task, `it is ${task.status.state}`);
   else draft.stopWithHold(task, `it is ${task.status.state}`, hold);
 }
 
-/** A task that nobody has, or that is to be forgotten. */
+/** Deletes a task that is unassigned or marked for removal, once it cannot be running. */
 function tendUnstarted(context: ServiceContext, task: Task, live: Task | undefined, draft: ChangeDraft): void {
   if (task === live) return;
   const isGone = isTerminal(task.status.state) || isUnassigned(task) || context.hasLostNode(task);
@@ -62,9 +62,7 @@ function dismiss(context: ServiceContext, task: Task, reason: string, draft: Cha
   else if (task.desiredState !== 'remove') draft.forget(task, reason);
 }
 
-/**
- * Of the attempts of a place that did not complete, as many are kept as the cluster's history and its restarts want.
- */
+/** Deletes a slot's unsuccessful attempts beyond what the history limit and the restart policy need. */
 function reapAttempts(context: ServiceContext, history: readonly Task[], plan: PlanBuilder): void {
   const limit = context.view.cluster()?.spec.taskHistoryLimit ?? DEFAULT_TASK_HISTORY_LIMIT;
   const kept = Math.max(1, limit, restartHistoryNeeded(context));
@@ -74,28 +72,28 @@ function reapAttempts(context: ServiceContext, history: readonly Task[], plan: P
   }
 }
 
-function startOpen(context: ServiceContext, survey: RunSummary, free: number, plan: PlanBuilder): void {
+function startOpen(context: ServiceContext, summary: RunSummary, free: number, plan: PlanBuilder): void {
   let draft = new ChangeDraft();
   let started = 0;
-  const spec = specOf(context, survey);
-  for (const { place, standing } of survey.slots) {
-    if (standing.kind !== 'open') continue;
-    const { verdict } = standing;
+  const spec = specOf(context, summary);
+  for (const { slot, state } of summary.slots) {
+    if (state.kind !== 'open') continue;
+    const { verdict } = state;
     if (verdict.notBeforeMs > context.now) {
       plan.requeueAt(verdict.notBeforeMs);
       continue;
     }
     if (started >= free) continue;
-    const [youngest] = place.tasks;
-    const options: NewTaskOptions = { place, desiredState: 'running', spec, restarts: verdict.restarts };
-    const task = makeTask(context, youngest === undefined ? options : { ...options, replaces: youngest });
-    draft.restsOnService(context.service);
-    // One that counts as lost with its node must still be lost when the new one is made.
-    for (const lost of place.tasks.filter((other) => context.hasLostNode(other) && !isTerminal(other.status.state))) {
-      draft.restsOnNode(lost.nodeId, context.nodeOf(lost));
+    const [newest] = slot.tasks;
+    const options: NewTaskOptions = { slot, desiredState: 'running', spec, restarts: verdict.restarts };
+    const task = makeTask(context, newest === undefined ? options : { ...options, replaces: newest });
+    draft.requireService(context.service);
+    // A task that was presumed lost with its node must still be lost when its replacement is committed.
+    for (const lost of slot.tasks.filter((other) => context.hasLostNode(other) && !isTerminal(other.status.state))) {
+      draft.requireNode(lost.nodeId, context.nodeOf(lost));
     }
-    if (place.nodeId !== '') draft.restsOnNode(place.nodeId, context.view.get('node', place.nodeId));
-    draft.create({ ...task, jobIteration: survey.run.iteration }, verdict.reason);
+    if (slot.nodeId !== '') draft.requireNode(slot.nodeId, context.view.get('node', slot.nodeId));
+    draft.create({ ...task, jobIteration: summary.run.iteration }, verdict.reason);
     started += 1;
     if (draft.actionCount < NEW_TASKS_PER_CHANGE_MAX) continue;
     plan.add(draft);
@@ -104,10 +102,10 @@ function startOpen(context: ServiceContext, survey: RunSummary, free: number, pl
   plan.add(draft);
 }
 
-/** All tasks of a run are made from one spec, though the service may have been given another since it began. */
-function specOf(context: ServiceContext, { slots: places }: RunSummary): NonNullable<NewTaskOptions['spec']> {
+/** All tasks of a run use the same spec, even if the service's spec has changed since the run started. */
+function specOf(context: ServiceContext, { slots }: RunSummary): NonNullable<NewTaskOptions['spec']> {
   const { service } = context;
-  const [task] = places.flatMap(({ place }) => place.tasks);
+  const [task] = slots.flatMap(({ slot }) => slot.tasks);
   return task === undefined
     ? { task: service.spec.task, version: service.specVersion }
     : { task: task.spec, version: task.specVersion };

@@ -11,7 +11,7 @@ const NOW = Date.parse('2026-05-01T12:00:00Z');
 const WRONG = NOW + 8 * 3_600_000;
 const SCHEDULE = { cron: '0 * * * *', timeZone: 'UTC' };
 
-/** One object of each kind, in which every time that something waits for is `atMs`. */
+/** One object of each kind, with every timestamp that drives a timer set to `atMs`. */
 function objectsAt(atMs, featureLevel = 9) {
   const status = { schedule: SCHEDULE, sinceMs: atMs, handledUntilMs: atMs };
   const backups = { prunedAtMs: atMs, state: { status } };
@@ -44,7 +44,7 @@ function storeOf(...batches) {
 
 const repairsOf = (store) => atOnce(computeTimeRepairs(store, NOW));
 
-it('leaves no time in the future that something waits for, and then has nothing to do', () => {
+it('repairs every future timestamp that drives a timer, in one pass', () => {
   const store = storeOf([NOW, objectsAt(WRONG)]);
   const changes = repairsOf(store);
   expect(changes).toHaveLength(6);
@@ -65,7 +65,7 @@ it('keeps a restart delay that the policy asks for', () => {
   expect(repairsOf(storeOf(CLUSTER, [NOW, [['task', task]]]))).toEqual([]);
 });
 
-it('writes a report on a pull again, because the progress deadline counts from its last write', () => {
+it('rewrites a task with a pull report, because the progress deadline counts from its last write', () => {
   const task = aTask({ status: { prepull: { orderedAtMs: NOW } } });
   const store = storeOf(CLUSTER, [WRONG, [['task', task]]]);
   store.apply(3, { ...repairsOf(store)[0], atMs: NOW });

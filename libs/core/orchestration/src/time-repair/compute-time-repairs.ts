@@ -16,8 +16,8 @@ import { isInFuture } from './future-times.ts';
 import { repairCluster, repairContainer, repairNode, repairPin, repairService, repairTask } from './object-times.ts';
 
 /**
- * The changes that move back every stored time that something waits for, if a wrong clock has put it in the future.
- * Each wait then starts again from `now`. A new stored time that is waited for needs a line in object-times.ts.
+ * Repairs the stored timestamps that drive timers, if a wrong clock has put them in the future. Each wait then restarts
+ * from `now`. Add any new timestamp of this kind to object-times.ts.
  */
 export function* computeTimeRepairs(view: StoreView, now: number): Steps<readonly Change[]> {
   if (featureLevelOf(view.cluster()) < LEVEL_OF_TIME_REPAIR) return [];
@@ -41,8 +41,9 @@ export function* computeTimeRepairs(view: StoreView, now: number): Steps<readonl
 }
 
 /**
- * A creation time cannot be changed. An ended task from the future would pass for the youngest of its slot, and the
- * restarts of its successors would be neither delayed nor counted. A job's completed task is the record of its work.
+ * Whether to delete an ended task that is dated in the future. Its creation time cannot be changed, so it would look
+ * like the newest of its slot, and its successors' restarts would be neither delayed nor counted. A job's completed
+ * task is kept, because it is the record of its work.
  */
 function hidesSuccessor(view: StoreView, task: Task, now: number): boolean {
   if (!isInFuture(task.meta.createdAtMs, now) || !isTerminal(task.status.state) || !isOrderedToStop(task)) return false;

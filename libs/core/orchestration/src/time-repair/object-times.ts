@@ -63,7 +63,7 @@ export function repairContainer(record: StandaloneContainer, now: number): Stand
   return isInFuture(record.leasedUntilMs, latestMs) ? { ...record, leasedUntilMs: latestMs } : record;
 }
 
-/** A copy counts as changed, and writing it corrects `updatedAtMs`. */
+/** Returns a copy, which the caller treats as a change. Writing it corrects `updatedAtMs`. */
 function rewrittenIfInFuture<T extends { readonly meta: Meta }>(object: T, now: number): T {
   return isInFuture(object.meta.updatedAtMs, now) ? { ...object } : object;
 }

@@ -3,7 +3,7 @@ import { isInFuture, withPastTimes } from './future-times.ts';
 
 /** After a step back of up to this, a schedule waits for the clock. After a larger one, it follows the clock. */
 const SMALL_STEP_MS = 5 * 60_000;
-/** Times that were passed over before the repair are made up for, as far back as a repair can take. */
+/** Times skipped shortly before a repair still run. This covers the time that a repair can take. */
 const CATCH_UP_MS = 90_000;
 
 /** Lets a job's schedule continue from the present. */
@@ -18,7 +18,7 @@ export function repairJobSchedule(status: JobStatus, now: number): JobStatus {
     return { ...status, schedule: rewound };
   }
   if (ranAtMs >= settledUntilMs) return status;
-  // The times that were skipped as too late have yet to come.
+  // The times that the wrong clock skipped as too late are really still in the future.
   const untilMs = Math.max(ranAtMs, now - CATCH_UP_MS);
   return { ...status, schedule: { schedule: schedule.schedule, settledUntilMs: untilMs, skipReason: '' } };
 }

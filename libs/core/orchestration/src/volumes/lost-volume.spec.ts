@@ -7,7 +7,7 @@ import { servicesLosingVolume } from './lost-volume.ts';
 
 const NOW = 2_000_000;
 
-/** A service with one running task that has the volume "data"; `availability` undefined: the volume is gone. */
+/** A service with one running task that uses the volume "data". Without `availability`, the volume is gone. */
 function storeWith(availability: VolumeAvailability | undefined): Store {
   const store = new Store();
   const volumes = { items: [{ target: '/data', volumeId: anId('data'), readOnly: false }] };
@@ -48,7 +48,7 @@ describe('a task whose volume', () => {
   });
 });
 
-it('finds the services that a drained or removed volume concerns, once', () => {
+it('finds the services that lose a volume only on the event that drains or removes it', () => {
   const store = storeWith('drain');
   const object = aVolume({ id: anId('data'), spec: { availability: 'drain' } });
   const active = aVolume({ id: anId('data') });

@@ -27,10 +27,15 @@ describe('a pin whose volume is not on its engine', () => {
   it.each([
     ['is marked while a service mounts it', PIN, [SERVICE], { ...PIN, missing: true }],
     ['stays marked after the service has gone', { ...PIN, missing: true }, [], 'unchanged'],
-    ['goes if no service mounts it', PIN, [], 'remove'],
-    ['is released if a stale copy could pass for it', PIN, [STALE_COPY], expect.objectContaining({ nodeId: '' })],
-    ['goes if the volume was never created', { ...PIN, created: undefined }, [SERVICE], 'remove'],
-    ['stays if its options lead to the data', { ...PIN, definition: NFS }, [SERVICE], 'unchanged'],
+    ['is removed if no service mounts it', PIN, [], 'remove'],
+    [
+      'is released if a stale copy could be mistaken for the volume',
+      PIN,
+      [STALE_COPY],
+      expect.objectContaining({ nodeId: '' }),
+    ],
+    ['is removed if the volume was never created', { ...PIN, created: undefined }, [SERVICE], 'remove'],
+    ['stays if the volume can be recreated from its options', { ...PIN, definition: NFS }, [SERVICE], 'unchanged'],
     ['stays during an operation', { ...PIN, operation: { kind: 'restore' } }, [], 'unchanged'],
   ])('%s', (_title, pin, others, expected) => {
     expect(outcome(reconcilePins(storeWith(pin, others), [pin], new Map(), 1e6))).toEqual(expected);
@@ -40,12 +45,12 @@ describe('a pin whose volume is not on its engine', () => {
 describe('a pin whose volume is on its engine', () => {
   const present = new Map([['data', NFS]]);
 
-  it('learns its options, and is no longer missing', () => {
+  it("records the volume's options, and is no longer marked missing", () => {
     const pin = { ...PIN, missing: true };
     expect(outcome(reconcilePins(storeWith(pin, []), [pin], present, 1e6))).toEqual({ ...PIN, definition: NFS });
   });
 
-  it('gets no new fields while a manager could not keep them', () => {
+  it('gets no new fields below the required feature level', () => {
     expect(reconcilePins(storeWith(PIN, [], LEVEL_OF_TASK_PINS - 1), [PIN], present, 1e6)).toEqual([]);
   });
 });
@@ -53,7 +58,7 @@ describe('a pin whose volume is on its engine', () => {
 describe('a pin of a removed node', () => {
   it.each([
     ['stays', PIN, 'unchanged'],
-    ['goes if nothing has used its volume', { ...PIN, unused: true }, 'remove'],
+    ['is removed if nothing has used its volume', { ...PIN, unused: true }, 'remove'],
   ])('%s', (_title, pin, expected) => {
     expect(outcome(forgetPins(storeWith(pin, []), anId('a')))).toBe(expected);
   });

@@ -46,7 +46,7 @@ function noteAbsent(view: StoreView, pin: VolumePin): Change[] {
   return hasDriverSettings(pin.definition) ? [] : [pinWrite({ ...pin, missing: true })];
 }
 
-/** The pin stays, released, while other nodes have stale copies that must not pass for the volume. */
+/** Removes the pin, or only releases it if other nodes have stale copies that could be mistaken for the volume. */
 function forget(view: StoreView, pin: VolumePin): Change {
   const hasStaleCopies =
     pin.hostname !== undefined &&
@@ -62,7 +62,7 @@ export function unpin(view: StoreView, pins: readonly VolumePin[]): Change[] {
   return pins.filter(({ id, operation }) => !used.has(id) && operation === undefined).map(pinRemoval);
 }
 
-/** A node that has left the cluster keeps its pins, so that nothing starts empty. Only unused ones go. */
+/** Removes the unused pins of a node that has left. The others stay, so that no task starts with an empty volume. */
 export function forgetPins(view: StoreView, nodeId: string): Change[] {
   const isKept = ({ id, unused, definition, operation }: VolumePin): boolean =>
     !unused || operation !== undefined || hasDriverSettings(definition) || servicesMounting(view, id).length > 0;
@@ -73,8 +73,8 @@ export function forgetPins(view: StoreView, nodeId: string): Change[] {
 }
 
 /**
- * Those of the pins that were made before anything was known about their users, and that a task now waits for. If such
- * a volume is empty, it can be created on another node instead.
+ * The unused pins that now block a pending task. They were created before their users were known. If such a volume is
+ * empty, it can be created on another node instead.
  */
 export function pinsInTheWay(view: StoreView, pins: readonly VolumePin[]): readonly VolumePin[] {
   const unused = pins.filter((pin) => pin.unused && pin.operation === undefined && !hasDriverSettings(pin.definition));

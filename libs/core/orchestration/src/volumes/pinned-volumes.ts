@@ -4,8 +4,8 @@ import { servicesMounting, tasksMounting, VolumeNeeds } from '@skep/scheduling';
 import type { ChangeEvent, StoreView } from '@skep/store';
 
 /**
- * Why a task must stop using a local volume; undefined if it may go on. A task that merely runs on another node than
- * the pin's, as after an upgrade, is left alone.
+ * Why a task must stop using a local volume, or undefined if it may continue. A task that merely runs on a node other
+ * than the pin's, as after an upgrade, is left alone.
  */
 export function pinnedVolumeReason(view: StoreView, task: Task): string | undefined {
   const { nodeId, spec, status } = task;
@@ -23,7 +23,7 @@ export function pinnedVolumeReason(view: StoreView, task: Task): string | undefi
   return undefined;
 }
 
-/** The services whose tasks a change of a pin may stop, or whose update it may let go on. */
+/** The services that a change of a pin may affect, by stopping their tasks or unblocking their update. */
 export function servicesOfPin(view: StoreView, { object: pin }: Extract<ChangeEvent, { kind: 'pin' }>): Set<string> {
   return new Set([
     ...servicesMounting(view, pin.id).map(({ service }) => service.id),

@@ -25,11 +25,11 @@ function summarise(plan: VolumePlan): string {
   if (plan.kind === 'forget') return 'forget';
   if (plan.kind === 'note') {
     const { creating, attachments } = plan.volume;
-    const places = attachments.map(({ nodeId, state }) => `${state} ${nodeId.slice(0, 2)}`);
-    return `note ${[creating ? 'creating' : 'new', ...places].join(', ')}`;
+    const states = attachments.map(({ nodeId, state }) => `${state} ${nodeId.slice(0, 2)}`);
+    return `note ${[creating ? 'creating' : 'new', ...states].join(', ')}`;
   }
-  const steps = plan.steps.map(({ action: deed, nodeId, targetNodeId }) => {
-    return `${deed} ${targetNodeId.slice(0, 2)} by ${nodeId.slice(0, 2)}`.replace('  ', ' ');
+  const steps = plan.steps.map(({ action, nodeId, targetNodeId }) => {
+    return `${action} ${targetNodeId.slice(0, 2)} by ${nodeId.slice(0, 2)}`.replace('  ', ' ');
   });
   return [...steps, ...(plan.problem === '' ? [] : [`(${plan.problem})`])].join(', ') || 'nothing';
 }
@@ -44,10 +44,10 @@ interface Case {
 
 const fresh = { pluginVolume: undefined, creating: false } as const;
 
-describe('what is done about a volume', () => {
+describe('the plan for a volume', () => {
   it.each<Case>([
-    { name: 'that is new: what may begin is noted first', volume: fresh, want: 'note creating' },
-    { name: 'that is being made', volume: { pluginVolume: undefined }, want: 'create by w1' },
+    { name: 'that is new: the intent to create it is stored first', volume: fresh, want: 'note creating' },
+    { name: 'that is being created', volume: { pluginVolume: undefined }, want: 'create by w1' },
     {
       name: 'whose plugin no node has',
       volume: fresh,
@@ -57,7 +57,7 @@ describe('what is done about a volume', () => {
     { name: 'that nobody needs', want: 'nothing' },
     { name: 'that a node needs', needed: ['w2'], want: 'note creating, attaching w2' },
     {
-      name: 'on its way to a node',
+      name: 'that is attaching',
       volume: { attachments: [at('w2', 'attaching')] },
       needed: ['w2'],
       want: 'attach w2 by w1',
@@ -80,7 +80,7 @@ describe('what is done about a volume', () => {
       volume: { attachments: [at('w1', 'attached')] },
       want: 'note creating, unmounting w1',
     },
-    { name: 'that was let go', volume: { attachments: [at('w2', 'detaching')] }, want: 'detach w2 by w1' },
+    { name: 'that is detaching', volume: { attachments: [at('w2', 'detaching')] }, want: 'detach w2 by w1' },
     {
       name: 'on a node that is down: it may still write',
       volume: { attachments: [at('w2', 'unmounting')] },
@@ -92,9 +92,9 @@ describe('what is done about a volume', () => {
       volume: { attachments: [at('w9', 'attached')] },
       want: 'note creating, detaching w9',
     },
-    { name: 'to be removed, before it was made', volume: { ...fresh, removing: true }, want: 'forget' },
+    { name: 'to be removed, before it was created', volume: { ...fresh, removing: true }, want: 'forget' },
     {
-      name: 'to be removed, that may have been made: only the plugin can tell',
+      name: 'to be removed, that may have been created: only the plugin can tell',
       volume: { pluginVolume: undefined, removing: true },
       want: 'create by w1',
     },
@@ -110,7 +110,7 @@ describe('what is done about a volume', () => {
   });
 });
 
-/** A plugin that does all it is told, or says that it failed after it did it. */
+/** A plugin that performs every step. If `isNoted` is false, it reports a failure, so the volume is unchanged. */
 function carryOut(volume: Volume, step: VolumeStep, isNoted: boolean): Volume | undefined {
   const made = { handle: 'h', capacityBytes: 0, context: {}, accessibleTopologies: [] };
   return isNoted ? withStepDone(volume, step, { pluginVolume: made, attachmentContext: {} }) : volume;

@@ -3,31 +3,30 @@ import type { Node, Volume, VolumeAttachment, VolumeDeed, VolumeOrderResult } fr
 import { deepEqual } from '@skep/objects';
 import { pluginOn } from '@skep/scheduling';
 
-/** What is around a volume, as far as it matters to what is done about it. */
+/** The cluster state that a volume's plan depends on. */
 export interface VolumeSurroundings {
   /** All nodes, in order of their ids. */
   readonly nodes: readonly Node[];
-  /** Ids of those with a task that has the volume. */
+  /** The IDs of the nodes with a task that uses the volume. */
   readonly neededOn: ReadonlySet<string>;
 }
 
-/** A call that the plugin is to get, through a node. */
+/** A call to the volume's plugin, made through a node. */
 export interface VolumeStep {
   readonly action: VolumeDeed;
-  /** The node that is asked. */
+  /** The node that makes the call. */
   readonly nodeId: string;
-  /** To attach, detach and unmount: the node that the volume comes to or leaves. Else empty. */
+  /** For attach, detach and unmount, the node that gains or loses the volume. Otherwise empty. */
   readonly targetNodeId: string;
-  /** To attach and detach: what the plugin calls that node. Else empty. */
+  /** For attach and detach, the plugin's ID for that node. Otherwise empty. */
   readonly pluginNodeId: string;
 }
 
 /**
- * What is to be done about a volume now.
- * - note: to be written before anything else is done, lest a new leader forgets what a plugin may have begun.
- * - forget: nothing is left of it but its object.
- * - work: these calls, in any order, one after the other. `problem` says what is in the way of others; empty when
- *   nothing is.
+ * The next action for a volume.
+ * - note: store this intent before any plugin call, so that a new leader knows what may have been started.
+ * - forget: remove the volume from the store. Nothing else of it exists.
+ * - work: make these calls one at a time, in any order. `problem` says what blocks further calls, or is empty.
  */
 export type VolumePlan =
   | { readonly kind: 'note'; readonly volume: Volume }
@@ -35,12 +34,12 @@ export type VolumePlan =
   | { readonly kind: 'work'; readonly steps: readonly VolumeStep[]; readonly problem: string };
 
 /**
- * Brings a volume to the nodes that need it and away from all others, from the store alone:
+ * Attaches a volume to the nodes that need it and detaches it from all others, using only stored state:
  *
  *      made ──► attaching ──► attached ──► unmounting ──► detaching ──► deleted, if it is being removed
  *
- * A volume for one node at a time is attached to the next one only when the last has let go of it. A node that is down
- * can't let go, and may still write: it keeps the volume until it is back, or removed from the cluster.
+ * A single-node volume is attached to the next node only after it is detached from the previous one. A down node cannot
+ * unmount it and may still write, so it keeps the volume until it returns or is removed from the cluster.
  */
 export function computeVolumePlan(volume: Volume, surroundings: VolumeSurroundings): VolumePlan {
   const { removing, creating, pluginVolume } = volume;
@@ -60,9 +59,9 @@ export function computeVolumePlan(volume: Volume, surroundings: VolumeSurroundin
   return computeSteps(volume, controller, surroundings.nodes);
 }
 
-/** The volume after a plugin has done what a step asks; undefined when nothing is left of it. */
+/** The volume after the plugin has completed a step. Undefined if the step deleted it. */
 export function withStepDone(volume: Volume, step: VolumeStep, result: VolumeOrderResult): Volume | undefined {
-  const { action: deed, targetNodeId } = step;
+  const { action, targetNodeId } = step;
   const others = volume.attachments.filter(({ nodeId }) => nodeId !== targetNodeId);
   const own = volume.attachments.find(({ nodeId }) => nodeId === targetNodeId);
   const change = (changes: Partial<VolumeAttachment>): Volume => ({
@@ -70,13 +69,13 @@ export function withStepDone(volume: Volume, step: VolumeStep, result: VolumeOrd
     attachments: own === undefined ? others : inOrder([...others, { ...own, ...changes }]),
     problem: '',
   });
-  switch (deed) {
+  switch (action) {
     case 'create':
       return result.pluginVolume === undefined ? volume : { ...volume, pluginVolume: result.pluginVolume, problem: '' };
     case 'delete':
       return undefined;
     case 'attach':
-      // It may not be needed there any more; then it goes on its way back, from where it is.
+      // If the node stopped needing the volume during the call, keep the current state so that it is detached.
       return change(own?.state === 'attaching' ? { state: 'attached', context: result.attachmentContext } : {});
     case 'unmount':
       return change({ state: 'detaching' });
@@ -117,8 +116,8 @@ function computeSteps(volume: Volume, controller: Node | undefined, nodes: reado
         );
     } else if (controller === undefined) problems.push(missingController(volume));
     else {
-      const deed = state === 'attaching' ? 'attach' : 'detach';
-      steps.push({ action: deed, nodeId: controller.id, targetNodeId: nodeId, pluginNodeId });
+      const action = state === 'attaching' ? 'attach' : 'detach';
+      steps.push({ action, nodeId: controller.id, targetNodeId: nodeId, pluginNodeId });
     }
   }
   return { kind: 'work', steps, problem: problems[0] ?? '' };
