@@ -4,8 +4,8 @@ import { Admission } from './admission.ts';
 const never = new AbortController().signal;
 const turns = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-describe('an admission', () => {
-  it('lets so many in at a time, and the others in their order', async () => {
+describe('Admission', () => {
+  it('runs a limited number of actions at a time, and the others in arrival order', async () => {
     const admission = new Admission(2);
     const began: number[] = [];
     const ends: (() => void)[] = [];
@@ -25,7 +25,7 @@ describe('an admission', () => {
     expect([began, admission.waitingCount]).toEqual([[0, 1, 2, 3, 4], 0]);
   });
 
-  it('forgets who gives up, and passes on the place of who fails', async () => {
+  it('drops a waiter that aborts, and passes on the permit of an action that fails', async () => {
     const admission = new Admission(1);
     const failing = Promise.withResolvers<void>();
     const first = admission.run(() => failing.promise, never);

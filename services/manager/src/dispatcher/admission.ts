@@ -1,6 +1,6 @@
 /**
- * Lets so many at a time do something, the others in the order in which they came. For what thousands want at once and
- * what would crowd out everybody else: a worker that waits costs nothing, a proposal in the log does.
+ * A FIFO semaphore. It limits work that thousands of nodes request at once, and that would otherwise starve everything
+ * else: a waiting worker costs nothing, but a proposal in the Raft log does.
  */
 export class Admission {
   private readonly max: number;
@@ -11,19 +11,19 @@ export class Admission {
     this.max = max;
   }
 
-  /** Those that wait for their turn. */
+  /** The number of callers that are waiting for a permit. */
   get waitingCount(): number {
     return this.waiting.size;
   }
 
-  /** Runs `act` when its turn has come. False, and nothing done, when the signal aborts before that. */
+  /** Runs `act` once a permit is free. Returns false without running it if the signal aborts first. */
   async run(act: () => Promise<void>, signal: AbortSignal): Promise<boolean> {
     if (!(await this.turn(signal))) return false;
     try {
       await act();
       return true;
     } finally {
-      this.passOn();
+      this.release();
     }
   }
 
@@ -47,8 +47,8 @@ export class Admission {
     });
   }
 
-  /** The place goes straight to the next one, so that nobody who comes now overtakes it. */
-  private passOn(): void {
+  /** Hands the permit directly to the next waiter, so that a new caller cannot overtake it. */
+  private release(): void {
     const [next] = this.waiting;
     if (next === undefined) {
       this.admitted -= 1;

@@ -1,4 +1,4 @@
-/** Versions a node may leave unacknowledged before the oldest are no longer kept apart. It only delays what waits. */
+/** How many unacknowledged versions are tracked. Dropping the oldest only delays the applied generation. */
 const UNACKNOWLEDGED_MAX = 64;
 
 /**
@@ -7,17 +7,17 @@ const UNACKNOWLEDGED_MAX = 64;
  * sent is.
  */
 export class AppliedGeneration {
-  /** The versions sent, with the newest generation that each of them still was right for; oldest first. */
+  /** The versions sent, oldest first, each with the newest generation that it still covers. */
   private sent: { readonly version: number; readonly generation: number }[] = [];
   private acknowledgedVersion = 0;
   private newest = -1;
 
-  /** The newest generation that the kernel is known to carry; -1 before the first acknowledgement. */
+  /** The newest generation that the node is known to have applied. -1 before the first acknowledgement. */
   get generation(): number {
     return this.newest;
   }
 
-  /** Whether the kernel carries all that was sent, and something was. */
+  /** Whether at least one version was sent, and the node has acknowledged the last one. */
   get isCurrent(): boolean {
     const last = this.sent.at(-1);
     return last !== undefined && last.version <= this.acknowledgedVersion;
@@ -28,7 +28,7 @@ export class AppliedGeneration {
     if (this.sent.length > UNACKNOWLEDGED_MAX) this.sent.shift();
   }
 
-  /** What was sent last is right for this generation too. */
+  /** Records that the last version sent also covers this generation. */
   noteUnchanged(generation: number): void {
     const last = this.sent.pop();
     if (last === undefined) return;
@@ -41,11 +41,11 @@ export class AppliedGeneration {
     this.collect();
   }
 
-  /** Takes the newest acknowledged version, and forgets those before it. */
+  /** Advances to the newest acknowledged version, and drops the earlier ones. */
   private collect(): void {
-    const carried = this.sent.findLastIndex(({ version }) => version <= this.acknowledgedVersion);
-    if (carried === -1) return;
-    this.sent = this.sent.slice(carried);
+    const applied = this.sent.findLastIndex(({ version }) => version <= this.acknowledgedVersion);
+    if (applied === -1) return;
+    this.sent = this.sent.slice(applied);
     this.newest = Math.max(this.newest, this.sent[0]?.generation ?? -1);
   }
 }

@@ -2,7 +2,7 @@ import { type AssignmentDifference, omitKnownSpecs } from '@skep/assignments';
 import type { AssignmentSet, SessionResponse, Task } from '@skep/contracts';
 import { estimateTaskBytes } from '@skep/store';
 
-/** A quarter of gRPC's message limit: sizes are estimates, and a heartbeat's answer waits behind each message. */
+/** A quarter of gRPC's message limit, because sizes are estimates and heartbeat replies queue behind each message. */
 const ASSIGNMENT_PART_BYTES_MAX = 1024 * 1024;
 
 export type AssignmentMessage = Extract<SessionResponse, { readonly kind: 'assignment-set' | 'assignment-change' }>;
@@ -46,7 +46,7 @@ export function withoutKnownSpecs(message: AssignmentMessage, held: readonly Tas
   return isSet ? { ...message, tasks, specSources } : { ...message, updated: tasks, specSources };
 }
 
-/** There is always one list, if only an empty one. */
+/** Splits tasks into message-sized lists. Always returns at least one list, which may be empty. */
 function splitAssignments(tasks: readonly Task[]): readonly (readonly Task[])[] {
   let part: Task[] = [];
   const parts = [part];

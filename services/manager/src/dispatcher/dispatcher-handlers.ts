@@ -19,7 +19,7 @@ export function createDispatcherHandlers(
         await dispatcher.serve(requests, context, out);
         return;
       }
-      // A leader that is not ready yet names nobody: the worker tries again in a moment.
+      // A leader that is not ready yet sends no address, and the worker retries shortly.
       await out.write({ kind: 'redirect', leaderAddress: role === 'leader' ? '' : leaderAddress });
     },
   };

@@ -7,7 +7,7 @@ import { silentLogger } from '../../testing/silent-logger.ts';
 import { Dispatcher } from './dispatcher.ts';
 
 const NODES = 1_000;
-/** Far below what a log takes at once, so that others get their turn beside the newcomers. */
+/** Far below what the Raft log accepts at once, so that registrations do not starve other proposals. */
 const IN_FLIGHT_MAX = 32;
 
 const nodeIds = Array.from({ length: NODES }, (_, at) => anId(`n${at}x`));
@@ -21,11 +21,11 @@ const random: Random = {
   objectId: () => anId('session'),
 };
 
-/** A node that registers and beats as it is told, until it falls silent. */
+/** A fake node that registers and sends heartbeats at the requested period, until `isSilent` is set. */
 class BeatingNode {
   readonly gone = new AbortController();
   readonly periods: number[] = [];
-  /** How many tasks it was told of with each change. */
+  /** The number of updated tasks in each assignment change that it received. */
   readonly changes: number[] = [];
   isSilent = false;
   private readonly clock: VirtualClock;
@@ -75,7 +75,7 @@ class BeatingNode {
   }
 }
 
-/** A store that knows how many proposals are under way, and takes its time for each. */
+/** A store that counts the proposals in flight, and delays each by `latencyMs`. */
 class BusyStore extends MemoryReplicatedStore {
   inFlight = 0;
   mostInFlight = 0;
@@ -138,7 +138,7 @@ async function aThousandNodes({ latencyMs = 0 } = {}) {
   return { clock, store, dispatcher, nodes, count };
 }
 
-/** All say that their engine was upgraded. */
+/** Makes every node report that its engine was upgraded. */
 function upgrade(nodes: readonly BeatingNode[]): void {
   const before = aNode().description;
   if (before === undefined) throw new Error('a node that was made has a description');
@@ -147,13 +147,13 @@ function upgrade(nodes: readonly BeatingNode[]): void {
 }
 
 describe('a thousand nodes', { timeout: 60_000 }, () => {
-  it('that come at once are all let in, a few at a time', async () => {
+  it('that connect at once are all registered, with a bounded number of proposals in flight', async () => {
     const { store, count } = await aThousandNodes();
     expect(count('ready')).toBe(NODES);
     expect(store.mostInFlight).toBeLessThanOrEqual(IN_FLIGHT_MAX);
   });
 
-  it('that change at once are all noted, a few at a time', async () => {
+  it('that report a change at once are all updated, with a bounded number of proposals in flight', async () => {
     const { clock, store, nodes } = await aThousandNodes();
     store.mostInFlight = 0;
     upgrade(nodes);
@@ -162,11 +162,11 @@ describe('a thousand nodes', { timeout: 60_000 }, () => {
     expect(store.mostInFlight).toBeLessThanOrEqual(IN_FLIGHT_MAX);
   });
 
-  it('that wait for a slow log to let them in are there, until they give up', async () => {
+  it('are not marked down while they wait for a slow log to register them, unless they disconnect', async () => {
     const { clock, nodes, count } = await aThousandNodes({ latencyMs: 400 });
     await clock.advance(5_000);
     nodes.at(-1)?.gone.abort();
-    // Longer than a new leader gives nodes that it does not hear of.
+    // Longer than a new leader's grace period for nodes that it has not heard from.
     await clock.advance(4_000);
     expect(count('ready')).toBeLessThan(NODES - 100);
     expect(count('down')).toBe(0);
@@ -174,7 +174,7 @@ describe('a thousand nodes', { timeout: 60_000 }, () => {
     expect([count('ready'), count('down')]).toEqual([NODES - 1, 1]);
   });
 
-  it('that wait for a slow log to note their change are heard meanwhile', async () => {
+  it('still have their heartbeats processed while their reports wait for a slow log', async () => {
     const { clock, store, nodes, count } = await aThousandNodes();
     store.latencyMs = 500;
     upgrade(nodes);
@@ -183,12 +183,12 @@ describe('a thousand nodes', { timeout: 60_000 }, () => {
     expect([count('ready'), count('down')]).toEqual([NODES - 10, 10]);
   });
 
-  it('beat at times of their own', async () => {
+  it('get jittered heartbeat periods', async () => {
     const { nodes } = await aThousandNodes();
     expect(new Set(nodes.map(({ periods }) => periods[0])).size).toBeGreaterThan(50);
   });
 
-  it('keep their state while they beat, and are down within five seconds of silence, in few transactions', async () => {
+  it('stay ready while they send heartbeats, and are down within five seconds of silence, in few transactions', async () => {
     const { clock, store, nodes, count } = await aThousandNodes();
     await clock.advance(3_000);
     expect(count('ready')).toBe(NODES);
@@ -200,7 +200,7 @@ describe('a thousand nodes', { timeout: 60_000 }, () => {
     expect(store.view.versionIndex - versionBefore).toBeLessThanOrEqual(30);
   });
 
-  it('are down within five seconds of silence also when their connections are closed for it', async () => {
+  it('get no second grace period when their silence causes their connections to close', async () => {
     const { clock, nodes, count } = await aThousandNodes();
     const [silent, crashed] = [nodes.slice(0, 100), nodes.slice(100, 150)];
     for (const node of silent) node.isSilent = true;
@@ -212,7 +212,7 @@ describe('a thousand nodes', { timeout: 60_000 }, () => {
     expect(count('disconnected')).toBe(crashed.length);
   });
 
-  it('whose connections closed while the leader was stalled have time to come back', async () => {
+  it('whose connections closed while the leader was stalled have time to reconnect', async () => {
     const { clock, nodes, count } = await aThousandNodes();
     for (const node of nodes) node.gone.abort();
     clock.stall(10_000);
@@ -220,7 +220,7 @@ describe('a thousand nodes', { timeout: 60_000 }, () => {
     expect(count('disconnected')).toBe(NODES);
   });
 
-  it('have their time anew after a session that began and ended between two looks', async () => {
+  it('get a new grace period after a session that opened and closed between two liveness checks', async () => {
     const { clock, dispatcher, nodes, count } = await aThousandNodes();
     nodes[0]?.gone.abort();
     await clock.advance(3_000);
@@ -236,7 +236,7 @@ describe('a thousand nodes', { timeout: 60_000 }, () => {
     expect(count('down')).toBe(1);
   });
 
-  it('are neither lost nor forgotten when the clock of the leader is set', async () => {
+  it("keep their liveness timing when the leader's wall clock jumps", async () => {
     const { clock, nodes, count } = await aThousandNodes();
     clock.jump(5_000);
     await clock.advance(500);
@@ -256,7 +256,7 @@ describe('a thousand nodes', { timeout: 60_000 }, () => {
     expect(store.view.versionIndex - versionBefore).toBeLessThanOrEqual(10);
   });
 
-  it('that lost their connection have their whole time to come back, though the leader is stalled', async () => {
+  it('that lost their connection get the full grace period despite a stall of the leader', async () => {
     const { clock, nodes, count } = await aThousandNodes();
     for (const node of nodes) node.gone.abort();
     await clock.advance(500);
@@ -267,7 +267,7 @@ describe('a thousand nodes', { timeout: 60_000 }, () => {
     expect(count('down')).toBe(NODES);
   });
 
-  it('are told of the first task at once, and of those that follow together', async () => {
+  it('receive the first task at once, and the following ones in a batch', async () => {
     const { clock, store, nodes } = await aThousandNodes();
     await clock.advance(500);
     for (let round = 0; round < 10; round += 1) {

@@ -13,7 +13,7 @@ import { Dispatcher } from './dispatcher.ts';
 
 const [N1, N2, WEB, TASK] = [anId('n1'), anId('n2'), anId('web'), anId('task')];
 const NETWORK = anId('network');
-/** More than the pause that a replica is given after the last acknowledgement, and less than any bound. */
+/** Longer than the settle time after the last acknowledgement, and shorter than any timeout. */
 const SOON_MS = SETTLE_MAX_MS + 50;
 const random: Random = { bytes: (length) => new Uint8Array(length), nextInt: (low) => low, objectId: () => anId('s') };
 
@@ -22,7 +22,7 @@ afterEach(async () => {
   for (const dispose of disposals.splice(0)) await dispose();
 });
 
-/** A cluster of two nodes, the task's and another, which have acknowledged what they were told. */
+/** A dispatcher with two nodes, of which N1 runs the only task. */
 class World {
   readonly clock = new VirtualClock();
   readonly store = new MemoryReplicatedStore(this.clock);
@@ -48,7 +48,7 @@ class World {
     await this.lead();
   }
 
-  /** A manager becomes the leader, and all nodes come to it. */
+  /** Starts a new leader's dispatcher, and connects all nodes to it. */
   async lead(): Promise<void> {
     const dispatcher = new Dispatcher({ ...this, random, logger: silentLogger() });
     const stop = new AbortController();
@@ -75,7 +75,7 @@ class World {
       takesFiles: nodeId === N1,
     };
     const advertiseAddress = `192.168.0.${nodeId === N1 ? 1 : 2}`;
-    // The other one's worker is of an earlier version.
+    // N2 simulates an older worker.
     end.say({
       kind: 'register',
       description,
@@ -125,15 +125,15 @@ async function aWorld(): Promise<World> {
 describe('secrets', () => {
   const files = { secrets: [{ source: anId('secret'), name: 'password', target: '', uid: 0, gid: 0 }], configs: [] };
   const secret = aSecret();
-  const filesTold = (end: NodeEnd) => end.received.filter(({ kind }) => kind === 'node-files');
+  const filesSent = (end: NodeEnd) => end.received.filter(({ kind }) => kind === 'node-files');
   const aTaskWithSecret = (id: string, nodeId: string) =>
     aTask({ id, nodeId, serviceId: WEB, status: { state: 'assigned' }, spec: { container: { files } } });
 
-  it('reach a node before the task that is to start with them, and leave it once that runs', async () => {
+  it('are sent to a node before the task that needs them, and withdrawn once it runs', async () => {
     const world = await aWorld();
     world.store.seed({ action: 'create', kind: 'secret', object: secret });
     await world.clock.settle();
-    expect(filesTold(world.end(N1))).toEqual([]);
+    expect(filesSent(world.end(N1))).toEqual([]);
     const task = aTaskWithSecret(anId('t1'), N1);
     world.store.seed({ action: 'create', kind: 'task', object: task });
     await world.clock.settle();
@@ -145,12 +145,12 @@ describe('secrets', () => {
     // What the node has kept is not sent again.
     world.connect(N1, { heldFiles: { fileIds: [secret.id] } });
     await world.clock.settle();
-    expect(filesTold(world.end(N1))).toEqual([]);
+    expect(filesSent(world.end(N1))).toEqual([]);
     const running = { ...task, status: { ...task.status, state: 'running' } } as const;
     world.store.seed({ action: 'update', kind: 'task', object: running });
     await world.clock.settle();
-    expect(filesTold(world.end(N1))).toEqual([{ kind: 'node-files', fileIds: [], contents: [] }]);
-    expect(filesTold(world.end(N2))).toEqual([]);
+    expect(filesSent(world.end(N1))).toEqual([{ kind: 'node-files', fileIds: [], contents: [] }]);
+    expect(filesSent(world.end(N2))).toEqual([]);
   });
 
   it('are not sent to a worker of an earlier version', async () => {
@@ -158,7 +158,7 @@ describe('secrets', () => {
     world.store.seed({ action: 'create', kind: 'secret', object: secret });
     world.store.seed({ action: 'create', kind: 'task', object: aTaskWithSecret(anId('t2'), N2) });
     await world.clock.settle();
-    expect(filesTold(world.end(N2))).toEqual([]);
+    expect(filesSent(world.end(N2))).toEqual([]);
   });
 });
 
@@ -190,11 +190,11 @@ describe('the spec of a task', () => {
 });
 
 describe('network states', () => {
-  it('come in full once, then as what has changed; to workers of an earlier version always in full', async () => {
+  it('are sent in full once and then as changes, but always in full to older workers', async () => {
     const world = await aWorld();
     await world.orderStop();
     expect([world.end(N1).backends(), world.end(N2).backends()]).toEqual([[TASK], []]);
-    // The others first: then the task's own node is told.
+    // The task's own node is updated only after the other nodes have acknowledged.
     await world.acknowledge(N2);
     await world.clock.advance(SOON_MS);
     const told = [N1, N2].map((nodeId) => {
@@ -206,8 +206,8 @@ describe('network states', () => {
   });
 });
 
-describe('a node that comes back', () => {
-  it('is sent what it lacks, also by a new leader', async () => {
+describe('a node that reconnects', () => {
+  it('is sent only the assignments that it lacks, even by a new leader', async () => {
     const world = await aWorld();
     world.end(N1).say({ kind: 'heartbeat' });
     await world.clock.settle();
@@ -225,11 +225,11 @@ describe('a node that comes back', () => {
 });
 
 describe('a node that holds a network state of an earlier session', () => {
-  it('is told by a new leader what it lacks, and of changes as before', async () => {
+  it('is sent only the difference by a new leader, and later changes as usual', async () => {
     const world = await aWorld();
     const state = world.end(N1).received.find((one) => one.kind === 'network-state');
     if (state === undefined) throw new Error('no network state');
-    // As it comes out of the stream.
+    // Round-trip the state through the wire encoding, as a worker receives it.
     const held = decode('NetworkState', encode('NetworkState', state)) as NetworkState;
     const heldNetworkState = new NetworkDigests(digestOf).describe(held);
     await world.lead();
@@ -245,10 +245,10 @@ describe('a node that holds a network state of an earlier session', () => {
   });
 });
 
-describe('measures of containers', () => {
+describe('resource usage samples', () => {
   const measured = { taskId: TASK, nanoCpus: 5, memoryBytes: 7 };
 
-  it('are asked for, and kept, only while the service is scaled by them', async () => {
+  it('are requested and kept only while the service is autoscaled', async () => {
     const world = await aWorld();
     const services = (): unknown =>
       world.end(N1).received.findLast((one) => one.kind === 'node-directives')?.measuredServices;
@@ -267,7 +267,7 @@ describe('measures of containers', () => {
     expect(world.usages.samplesOf(WEB).get(TASK)).toMatchObject({ nanoCpus: 5, memoryBytes: 7 });
   });
 
-  it('end the session when there are more than a report may hold', async () => {
+  it('end the session when a report exceeds the limit', async () => {
     const world = await aWorld();
     world.end(N1).say({ kind: 'resource-usage', usages: Array.from({ length: 1_001 }, () => measured) });
     expect(await world.end(N1).ended).toContain('1001 measures; the limit is 1000.');
@@ -282,7 +282,7 @@ describe('a worker', () => {
     expect(await world.end(N1).ended).toContain('10001 task statuses; the limit is 10000.');
   });
 
-  it('that registers again and again waits for its turn, and keeps its node up', async () => {
+  it('that registers repeatedly is rate-limited, and its node stays ready', async () => {
     const world = await aWorld();
     for (let times = 0; times < 3; times += 1) {
       world.connect(N1);
@@ -294,7 +294,7 @@ describe('a worker', () => {
     expect(world.end(N1).received[0]?.kind).toBe('registered');
   });
 
-  it('hears of an order to stop once every node has acknowledged that it sends the replica nothing more', async () => {
+  it('is told to stop a task only after every node has acknowledged removing it as a backend', async () => {
     const world = await aWorld();
     await world.orderStop();
     expect([world.end(N1).backends(), world.end(N2).backends()]).toEqual([[TASK], []]);
@@ -309,7 +309,7 @@ describe('a worker', () => {
     expect(world.end(N1).order(TASK)).toBe('shutdown');
   });
 
-  it('hears of it within the bound when a node acknowledges nothing', async () => {
+  it('is told to stop a task after the drain timeout when no node acknowledges', async () => {
     const world = await aWorld();
     await world.orderStop();
     await world.clock.advance(DRAIN_BOUND_MS - 1);
@@ -318,7 +318,7 @@ describe('a worker', () => {
     expect(world.end(N1).order(TASK)).toBe('shutdown');
   });
 
-  it('hears of it from the next leader only after the same care', async () => {
+  it('is told to stop a task by a new leader only after new acknowledgements', async () => {
     const world = await aWorld();
     await world.orderStop();
     await world.lead();
@@ -349,7 +349,7 @@ describe('a worker', () => {
 });
 
 describe('a leader that was stalled', () => {
-  it('holds no silence against nodes when it was in the midst of its look at them', async () => {
+  it('marks no node down when the stall happens during a liveness check', async () => {
     const world = await aWorld();
     const { clock, store } = world;
     const [monotonicMs, count] = [clock.monotonicMs.bind(clock), store.view.count.bind(store.view)];
@@ -362,10 +362,10 @@ describe('a leader that was stalled', () => {
     expect(store.view.list('node').map(({ status }) => status.state)).toEqual(['ready', 'ready']);
   });
 
-  it('holds nobody silent for the time in which it could not listen', async () => {
+  it('does not count the stall towards the grace period', async () => {
     const world = await aWorld();
     await world.clock.advance(59_000);
-    // Nothing runs for longer than the grace, and what waited in the sockets comes first.
+    // The process stalls for longer than the grace period. Heartbeats buffered in the sockets are then read first.
     world.clock.stall(120_000);
     await world.clock.settle();
     for (const nodeId of [N1, N2]) world.end(nodeId).say({ kind: 'heartbeat' });

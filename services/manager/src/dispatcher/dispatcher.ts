@@ -27,11 +27,11 @@ import { RegistrationPace } from './registration-pace.ts';
 import { StatusCollector } from './status-collector.ts';
 import { WaitingNodes } from './waiting-nodes.ts';
 
-/** Containers that are not tasks, in networks of the cluster, of one node: more than an engine sensibly runs. */
+/** The limit on a node's standalone containers in cluster networks. It is more than an engine can sensibly run. */
 const CONTAINER_ATTACHMENTS_MAX = 1_000;
-/** Measures in one report; the contract's bound. */
+/** The most usage samples in one report; the contract's limit. */
 const USAGES_MAX = 1_000;
-/** Statuses in one batch; the contract's bound. */
+/** The most task statuses in one batch; the contract's limit. */
 const TASK_STATUSES_MAX = 10_000;
 /** The most tasks that a worker may report as retained; the contract's limit. */
 const RETAINED_TASKS_MAX = 10_000;
@@ -41,28 +41,28 @@ const RETAINED_FILES_MAX = 10_000;
 const RETAINED_NETWORKS_MAX = 10_000;
 
 /** A worker that sends more than the contract allows loses its session. */
-function refuseMore(what: string, count: number, max: number): void {
+function checkLimit(what: string, count: number, max: number): void {
   if (count > max) throw new RpcError('invalid-argument', `The message has ${count} ${what}; the limit is ${max}.`);
 }
 
-/** How often silence is looked for; a share of the grace period that nobody notices. */
+/** The interval between liveness checks. It is negligible compared with the grace period. */
 const LIVENESS_PERIOD_MS = 200;
 /**
- * What nodes say of themselves, of a thousand that come or change at once: enough to keep the log busy, few enough to
- * leave it to others as well.
+ * The limit on concurrent proposals for registrations and node reports. When a thousand nodes connect at once, this
+ * keeps the Raft log busy without starving other writers.
  */
 const NODE_CHANGES_IN_FLIGHT_MAX = 32;
-/** A pause of this process that is longer than garbage collection and a turn of the event loop explain. */
+/** A pause of this process counts as a stall from this length, which garbage collection does not explain. */
 const STALL_MS = 300;
-/** What races with other changes of the node object is tried again this often. */
-const NOTE_ATTEMPTS_MAX = 5;
+/** How often a node update is attempted when it conflicts with other writes to the node. */
+const UPDATE_ATTEMPTS_MAX = 5;
 
 export interface DispatcherDependencies {
   readonly store: ReplicatedStore;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Where measures of containers go. */
+  /** Receives the containers' resource usage samples. */
   readonly usages: Pick<UsageBoard, 'note' | 'periodMs' | 'onPeriodChange'>;
 }
 
@@ -72,8 +72,8 @@ interface LiveSession {
 }
 
 /**
- * Tells nodes what to hold and notes what they observe. Exists only while this manager leads: its end ends all
- * sessions, and the nodes find the next leader.
+ * Sends nodes their assignments and stores what they report. It runs only on the leader. When leadership is lost it
+ * closes all sessions, and the nodes connect to the next leader.
  */
 export class Dispatcher implements Runnable {
   readonly name = 'dispatcher';
@@ -86,11 +86,14 @@ export class Dispatcher implements Runnable {
   private readonly admission = new Admission(NODE_CHANGES_IN_FLIGHT_MAX);
   private readonly pace: RegistrationPace;
   private readonly waiting: WaitingNodes;
-  /** Since when nodes are missed that have no session and wait for none. */
+  /** By node ID, since when a node has had no session and no pending registration. */
   private missedSinceMs = new Map<string, number>();
   private running = false;
-  /** Nodes that come meanwhile wait for it: to turn thousands away again and again would only make it longer. */
-  private survey: Promise<void> | undefined;
+  /**
+   * The initial sync of the network model. New sessions wait for it, because rejecting thousands of retrying nodes
+   * would only slow it down.
+   */
+  private initialSync: Promise<void> | undefined;
 
   constructor(dependencies: DispatcherDependencies) {
     this.dependencies = dependencies;
@@ -116,7 +119,7 @@ export class Dispatcher implements Runnable {
     });
   }
 
-  /** Sessions open. */
+  /** The number of open sessions. */
   get sessionCount(): number {
     return this.sessions.size;
   }
@@ -130,11 +133,11 @@ export class Dispatcher implements Runnable {
     });
     try {
       this.exposures.begin();
-      this.survey = timeSliced(this.network.initialSync(), { clock, signal });
-      await this.survey;
+      this.initialSync = timeSliced(this.network.initialSync(), { clock, signal });
+      await this.initialSync;
       this.running = !signal.aborted;
-      const parts = [this.statuses, this.exposures, this.network];
-      await Promise.all([...parts.map((part) => part.run(signal)), this.watchLiveness(signal)]);
+      const loops = [this.statuses, this.exposures, this.network];
+      await Promise.all([...loops.map((loop) => loop.run(signal)), this.watchLiveness(signal)]);
     } finally {
       this.running = false;
       unsubscribe();
@@ -144,8 +147,8 @@ export class Dispatcher implements Runnable {
   }
 
   /**
-   * Asks a node something over its session. Throws unavailable without a session, and when it ends before the answer;
-   * deadline-exceeded when the answer takes longer; resource-exhausted while it has too much to answer.
+   * Sends a request to a node over its session. Throws `unavailable` if there is no session or it ends before the
+   * response, `deadline-exceeded` on a timeout, and `resource-exhausted` if the node has too many pending requests.
    */
   ask(nodeId: string, inquiry: NodeInquiry, deadlineMs: number, signal: AbortSignal): Promise<NodeAnswer> {
     const session = this.sessions.get(nodeId)?.session;
@@ -163,13 +166,13 @@ export class Dispatcher implements Runnable {
     return [...this.sessions.keys()];
   }
 
-  /** Serves one Session stream to its end. */
+  /** Serves one Session stream until it ends. */
   async serve(
     requests: AsyncIterable<SessionRequest>,
     context: CallContext,
     out: { write(response: SessionResponse): Promise<void> },
   ): Promise<void> {
-    await this.survey;
+    await this.initialSync;
     if (context.signal.aborted) return;
     if (!this.running) throw new RpcError('unavailable', 'This manager has only just become the leader. Try again.');
     const nodeId = callerNode(context);
@@ -179,9 +182,9 @@ export class Dispatcher implements Runnable {
       throw new RpcError('invalid-argument', 'The first message of a session must be "register".');
     }
     const { value: register } = first;
-    refuseMore('retained tasks', register.heldAssignments?.tasks.length ?? 0, RETAINED_TASKS_MAX);
-    refuseMore('retained files', register.heldFiles?.fileIds.length ?? 0, RETAINED_FILES_MAX);
-    refuseMore('retained networks', register.heldNetworkState?.networks.length ?? 0, RETAINED_NETWORKS_MAX);
+    checkLimit('retained tasks', register.heldAssignments?.tasks.length ?? 0, RETAINED_TASKS_MAX);
+    checkLimit('retained files', register.heldFiles?.fileIds.length ?? 0, RETAINED_FILES_MAX);
+    checkLimit('retained networks', register.heldNetworkState?.networks.length ?? 0, RETAINED_NETWORKS_MAX);
     const session = await this.waiting.during(nodeId, () => this.admit(nodeId, register, context.signal));
     if (session === undefined) return;
     try {
@@ -206,17 +209,17 @@ export class Dispatcher implements Runnable {
     }
   }
 
-  /** Opens a session when the node's turn has come; undefined when it gives up before. */
+  /** Registers the node, subject to rate limiting, and opens its session. Undefined if it disconnects first. */
   private async admit(nodeId: string, register: Register, signal: AbortSignal): Promise<NodeSession | undefined> {
     const { store, clock } = this.dependencies;
     await this.pace.turn(nodeId, signal);
     const compute = (): Change => registrationOf(store.view, nodeId, register, clock.wallTimeMs());
-    if (!(await this.note(nodeId, compute, signal))) return undefined;
+    if (!(await this.updateNode(nodeId, compute, signal))) return undefined;
     if (!this.running) throw new RpcError('unavailable', 'This manager is no longer the leader. Try again.');
     return this.open(nodeId, register);
   }
 
-  /** What a node is told whose session has ended because it was removed. */
+  /** Throws an error that tells the worker if its session ended because its node was removed. */
   private refuseRemoved(nodeId: string): void {
     if (!this.running || this.dependencies.store.view.get('node', nodeId) !== undefined) return;
     throw new RpcError('permission-denied', removalMessage(nodeId));
@@ -238,7 +241,8 @@ export class Dispatcher implements Runnable {
       takesAssignmentParts: register.takesAssignmentParts === true,
       takesSpecSources: register.takesSpecSources === true,
       retainedFileIds: description.takesFiles === true ? (heldFiles?.fileIds ?? []) : undefined,
-      networkLack: (parts) => (held === undefined ? undefined : this.network.digests.changeFrom(held, parts)),
+      networkChangeFromCache: (selection) =>
+        held === undefined ? undefined : this.network.digests.changeFrom(held, selection),
       usagePeriodMs: () => this.dependencies.usages.periodMs,
       withheldStops: () => this.exposures.withheldStops,
       onApplied: () => this.exposures.wake(),
@@ -254,7 +258,7 @@ export class Dispatcher implements Runnable {
     const { store, clock, logger } = this.dependencies;
     const live = this.sessions.get(session.nodeId);
     if (live?.session !== session) return;
-    // Liveness notes the absence on its next look, a moment from now.
+    // The next liveness check updates the node's state.
     this.sessions.delete(session.nodeId);
     this.missedSinceMs.set(session.nodeId, graceStartMs(store.view, live.lastHeardAtMs, clock.monotonicMs()));
     this.exposures.wake();
@@ -268,7 +272,7 @@ export class Dispatcher implements Runnable {
       const live = this.sessions.get(session.nodeId);
       if (live?.session !== session) return;
       live.lastHeardAtMs = this.dependencies.clock.monotonicMs();
-      // Of thousands of messages a second nearly all are these.
+      // The fast path: nearly all of the thousands of messages per second are heartbeats.
       if (next.value.kind === 'heartbeat') session.answerHeartbeat();
       else this.receive(session, next.value);
     }
@@ -277,7 +281,7 @@ export class Dispatcher implements Runnable {
   private receive(session: NodeSession, request: Exclude<SessionRequest, { readonly kind: 'heartbeat' }>): void {
     switch (request.kind) {
       case 'task-statuses':
-        refuseMore('task statuses', request.updates.length, TASK_STATUSES_MAX);
+        checkLimit('task statuses', request.updates.length, TASK_STATUSES_MAX);
         for (const update of request.updates) this.statuses.report(session.nodeId, update.taskId, update.status);
         return;
       case 'network-acknowledgement':
@@ -287,14 +291,14 @@ export class Dispatcher implements Runnable {
         session.reports.put(request);
         return;
       case 'container-attachments':
-        refuseMore('container attachments', request.attachments.length, CONTAINER_ATTACHMENTS_MAX);
+        checkLimit('container attachments', request.attachments.length, CONTAINER_ATTACHMENTS_MAX);
         session.reports.put(request);
         return;
       case 'node-answer':
         this.questions.answer(session, request);
         return;
       case 'resource-usage':
-        refuseMore('measures', request.usages.length, USAGES_MAX);
+        checkLimit('measures', request.usages.length, USAGES_MAX);
         this.dependencies.usages.note(session.nodeId, request.usages);
         return;
       case 'register':
@@ -304,16 +308,16 @@ export class Dispatcher implements Runnable {
 
   private writeReports({ nodeId, reports, signal }: NodeSession): Promise<void> {
     const { view } = this.dependencies.store;
-    return reports.run((report) => this.note(nodeId, () => reportOf(view, nodeId, report), signal), signal);
+    return reports.run((report) => this.updateNode(nodeId, () => reportOf(view, nodeId, report), signal), signal);
   }
 
   /**
-   * Writes what a node says of itself when its turn has come, unless there is nothing to change. False when the signal
-   * aborts before.
+   * Proposes a node update under the concurrency limit, retrying on conflicts. `compute` returns undefined if nothing
+   * needs to change. Returns false if the signal aborts while waiting.
    */
-  private note(nodeId: string, compute: () => Change | undefined, signal: AbortSignal): Promise<boolean> {
+  private updateNode(nodeId: string, compute: () => Change | undefined, signal: AbortSignal): Promise<boolean> {
     return this.admission.run(async () => {
-      for (let attempt = 0; attempt < NOTE_ATTEMPTS_MAX; attempt += 1) {
+      for (let attempt = 0; attempt < UPDATE_ATTEMPTS_MAX; attempt += 1) {
         const change = compute();
         if (change === undefined) return;
         const outcome = await this.dependencies.store.propose(change, { deadlineMs: PROPOSAL_DEADLINE_MS });
@@ -330,14 +334,14 @@ export class Dispatcher implements Runnable {
     const { store, clock, logger } = this.dependencies;
     while (!signal.aborted) {
       const graceMs = mustExist(store.view.cluster(), 'the cluster object').spec.nodeDownGraceMs;
-      const attendance = {
+      const observations = {
         sessions: this.sessions,
         waiting: this.waiting.nodeIds,
         missedSinceMs: this.missedSinceMs,
         nowMs: clock.monotonicMs(),
         wallTimeMs: clock.wallTimeMs(),
       };
-      const plan = computeLiveness(store.view, attendance, graceMs);
+      const plan = computeLiveness(store.view, observations, graceMs);
       this.missedSinceMs = plan.missedSinceMs;
       for (const nodeId of plan.expired) {
         this.sessions.get(nodeId)?.session.end();
@@ -346,19 +350,19 @@ export class Dispatcher implements Runnable {
       }
       await proposeChanges(store, plan.changes, logger);
       await clock.sleep(LIVENESS_PERIOD_MS, signal);
-      this.excuseSilence(clock.monotonicMs() - attendance.nowMs - LIVENESS_PERIOD_MS);
+      this.discountStall(clock.monotonicMs() - observations.nowMs - LIVENESS_PERIOD_MS);
     }
   }
 
-  /** While this process could not listen nobody was silent: a stall of the leader must not evict the whole cluster. */
-  private excuseSilence(stalledMs: number): void {
+  /** Excludes a stall of this process from the nodes' silence, so that it cannot mark the whole cluster down. */
+  private discountStall(stalledMs: number): void {
     if (stalledMs < STALL_MS) return;
     const { clock, logger } = this.dependencies;
     logger.warn('leader-stalled', { stalledMs: Math.round(stalledMs) });
     const nowMs = clock.monotonicMs();
-    const excuse = (sinceMs: number): number => Math.min(nowMs, sinceMs + stalledMs);
-    for (const live of this.sessions.values()) live.lastHeardAtMs = excuse(live.lastHeardAtMs);
-    this.missedSinceMs = new Map([...this.missedSinceMs].map(([nodeId, sinceMs]) => [nodeId, excuse(sinceMs)]));
+    const discount = (sinceMs: number): number => Math.min(nowMs, sinceMs + stalledMs);
+    for (const live of this.sessions.values()) live.lastHeardAtMs = discount(live.lastHeardAtMs);
+    this.missedSinceMs = new Map([...this.missedSinceMs].map(([nodeId, sinceMs]) => [nodeId, discount(sinceMs)]));
   }
 
   private follow(commit: CommitEvent): void {
@@ -366,7 +370,7 @@ export class Dispatcher implements Runnable {
     this.exposures.note(commit);
     if (commit.events.some((event) => event.kind === 'node')) this.exposures.wake();
     for (const event of commit.events) {
-      // It learns nothing more, and can't come back: its certificate is refused from here on.
+      // A removed node must receive nothing more. It cannot reconnect, because its certificate is now rejected.
       if (event.kind === 'node' && event.action === 'removed') this.sessions.get(event.object.id)?.session.end();
       if (event.kind === 'task') {
         for (const nodeId of nodesOfTaskEvent(event)) this.network.notifySoon(nodeId, 'assignments');
@@ -381,7 +385,7 @@ export class Dispatcher implements Runnable {
     for (const { session } of this.sessions.values()) session.mark(topic);
   }
 
-  /** Nodes whose directives a change of something other than their tasks may have changed. */
+  /** The nodes whose directives may be affected by these events. Task events are handled separately. */
   private nodesToDirect(events: readonly ChangeEvent[]): ReadonlySet<string> {
     const { view } = this.dependencies.store;
     const nodes = new Set<string>();
@@ -399,7 +403,7 @@ export class Dispatcher implements Runnable {
   }
 }
 
-/** Those of before too. */
+/** The volume's attachments both before and after the event. */
 function attachmentsIn(event: Extract<ChangeEvent, { kind: 'volume' }>): readonly VolumeAttachment[] {
   return [...event.object.attachments, ...(event.action === 'updated' ? event.previous.attachments : [])];
 }
@@ -411,14 +415,14 @@ function callerNode(context: CallContext): string {
   return context.caller.nodeId;
 }
 
-/** Nodes whose assignments a change of a task may have changed. */
+/** The nodes whose assignments a task event may affect. */
 function nodesOfTaskEvent(event: Extract<ChangeEvent, { kind: 'task' }>): readonly string[] {
   if (event.action !== 'updated') return event.object.nodeId === '' ? [] : [event.object.nodeId];
   if (!affectsAssignments(event.previous, event.object)) return [];
   return [...new Set([event.object.nodeId, event.previous.nodeId])].filter((nodeId) => nodeId !== '');
 }
 
-/** Whether a manager has come, gone or moved. */
+/** Whether a manager was added or removed, or changed its address. */
 function membershipChanged(event: Extract<ChangeEvent, { kind: 'node' }>): boolean {
   const before = event.action === 'updated' ? event.previous.manager?.address : undefined;
   return before !== event.object.manager?.address;

@@ -11,78 +11,76 @@ import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { ChangeEvent, CommitEvent } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 
+/** The minimum interval between passes. Thousands of nodes acknowledge one by one, and each pass checks them all. */
+const PASS_PERIOD_MS = 5;
+/** The largest fraction of the leader's time that passes may take, even when they are urgent. */
+const PASS_TIME_SHARE = 0.1;
 /**
- * Between two looks for acknowledgements: those of thousands of nodes come one by one, and a look is at all of them.
+ * The interval between passes grows by this much per replica in transition, up to a limit. Thousands of replicas wait
+ * for rounds of network updates that take longer than that, so more frequent passes would find little.
  */
-const LOOK_PERIOD_MS = 5;
-/** Of the leader's time at most, however many replicas are on their way at once; urgent or not. */
-const LOOK_SHARE = 0.1;
-/**
- * Between two looks, for each replica in transition, up to a limit. Thousands of replicas wait for rounds of network
- * updates that take longer than that, so more frequent looks would find little.
- */
-const LOOK_PERIOD_MS_PER_REPLICA = 0.05;
-const CROWDED_LOOK_PERIOD_MS_MAX = 200;
-/** A look at nothing while nobody is on the way; what happens wakes the loop. */
+const PASS_PERIOD_MS_PER_REPLICA = 0.05;
+const CROWDED_PASS_PERIOD_MS_MAX = 200;
+/** The sleep when no step is pending. Events wake the loop earlier. */
 const IDLE_MS = 60_000;
 
 export interface ExposureTrackerOptions {
   readonly store: ReplicatedStore;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** What each node's kernel is known to carry now. */
+  /** The network generation that each node is known to have applied. */
   readonly carriers: () => Carriers;
-  /** Called with what has changed, and with the nodes whose assignments have to be looked at again. */
+  /** Called with the steps taken, and the nodes whose assignments must be recomputed. */
   readonly onChange: (steps: readonly ExposureStep[], nodeIds: ReadonlySet<string>) => void;
 }
 
 /**
- * Sees replicas into and out of the virtual addresses and published ports: who is on the way, what is waited for, and
- * whose stop must still be withheld. The steps are decided in `@skep/assignments`; this keeps them up with commits,
- * acknowledgements and time.
+ * Tracks replicas as they are added to and removed from virtual IPs and published ports, and withholds a task's stop
+ * until nodes no longer send it traffic. `@skep/assignments` decides the steps. This class drives them from commits,
+ * acknowledgements and timers.
  */
 export class ExposureTracker implements Runnable {
   readonly name = 'exposure-tracker';
   private readonly options: ExposureTrackerOptions;
   private woken = new AbortController();
-  /** A task came or was told to stop, which must not wait for the next look. */
+  /** A commit changed a replica's exposure, so the next pass skips the minimum interval. */
   private isUrgent = false;
-  private lookedAtMs = Number.NEGATIVE_INFINITY;
-  private readonly keeper = new ExposureController();
+  private lastPassAtMs = Number.NEGATIVE_INFINITY;
+  private readonly controller = new ExposureController();
 
   constructor(options: ExposureTrackerOptions) {
     this.options = options;
   }
 
   get exposures(): Exposures {
-    return this.keeper;
+    return this.controller;
   }
 
   get withheldStops(): ReadonlySet<string> {
-    return this.keeper.withheldStops;
+    return this.controller.withheldStops;
   }
 
-  /** Starts from the store, as a new leader does. */
+  /** Initialises the state from the store, on a new leader. */
   begin(): void {
     const { store, clock } = this.options;
-    this.tell(this.keeper.begin(store.view, clock.wallTimeMs(), clock.monotonicMs()));
+    this.publish(this.controller.begin(store.view, clock.wallTimeMs(), clock.monotonicMs()));
   }
 
-  /** Takes note of a commit, in the same turn in which it was applied: nobody may see an order to stop before. */
+  /** Handles a commit. Call it synchronously when the commit is applied, before a session can send a stop order. */
   note(commit: CommitEvent): void {
     const { store, clock } = this.options;
     const changes = commit.events.flatMap((event) => (event.kind === 'task' ? [versionsOf(event)] : []));
-    const steps = this.keeper.follow(store.view, changes, clock.monotonicMs());
+    const steps = this.controller.follow(store.view, changes, clock.monotonicMs());
     if (steps.length === 0) return;
-    this.tell(steps);
+    this.publish(steps);
     this.isUrgent = true;
     this.wake();
   }
 
-  /** A node has acknowledged something, has come or has gone. */
+  /** Wakes the loop after a node has acknowledged, connected or disconnected. */
   wake(): void {
-    // Without a reason one would be made each time, with its stack trace.
-    if (this.keeper.byTask.size > 0 && !this.woken.signal.aborted) this.woken.abort('woken');
+    // Pass a reason, because `abort()` would otherwise create an error with a stack trace each time.
+    if (this.controller.byTask.size > 0 && !this.woken.signal.aborted) this.woken.abort('woken');
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -90,36 +88,40 @@ export class ExposureTracker implements Runnable {
     while (!signal.aborted) {
       this.woken = new AbortController();
       this.isUrgent = false;
-      this.lookedAtMs = clock.monotonicMs();
+      this.lastPassAtMs = clock.monotonicMs();
       this.advance();
-      const tookMs = clock.monotonicMs() - this.lookedAtMs;
-      const dueMs = this.keeper.nextStepMs;
+      const tookMs = clock.monotonicMs() - this.lastPassAtMs;
+      const dueMs = this.controller.nextStepMs;
       const waitMs = dueMs === undefined ? IDLE_MS : Math.max(0, dueMs - clock.monotonicMs());
       await clock.sleep(waitMs, AbortSignal.any([signal, this.woken.signal]));
-      // What else comes in this turn is looked at together.
+      // Batch whatever else arrives in this turn of the event loop.
       await nextTurn();
       const crowdedMs = Math.min(
-        Math.floor(this.keeper.byTask.size * LOOK_PERIOD_MS_PER_REPLICA),
-        CROWDED_LOOK_PERIOD_MS_MAX,
+        Math.floor(this.controller.byTask.size * PASS_PERIOD_MS_PER_REPLICA),
+        CROWDED_PASS_PERIOD_MS_MAX,
       );
-      const periodMs = Math.max(this.isUrgent ? 0 : LOOK_PERIOD_MS, crowdedMs, tookMs < 1 ? 0 : tookMs / LOOK_SHARE);
-      const restMs = this.lookedAtMs + periodMs - clock.monotonicMs();
+      const periodMs = Math.max(
+        this.isUrgent ? 0 : PASS_PERIOD_MS,
+        crowdedMs,
+        tookMs < 1 ? 0 : tookMs / PASS_TIME_SHARE,
+      );
+      const restMs = this.lastPassAtMs + periodMs - clock.monotonicMs();
       if (restMs > 0) await clock.sleep(restMs, signal);
     }
   }
 
-  /** Takes all steps that are due; one may make the next one due. */
+  /** Takes all steps that are due, repeating because one step can make the next due. */
   private advance(): void {
     const { carriers, clock, logger } = this.options;
     for (;;) {
-      const { steps, overdue } = this.keeper.advance(carriers(), clock.monotonicMs());
+      const { steps, overdue } = this.controller.advance(carriers(), clock.monotonicMs());
       for (const { taskId, nodeIds } of overdue) logger.warn('network-not-acknowledged', { taskId, nodeIds });
       if (steps.length === 0) return;
-      this.tell(steps);
+      this.publish(steps);
     }
   }
 
-  private tell(steps: readonly ExposureStep[]): void {
+  private publish(steps: readonly ExposureStep[]): void {
     const nodeIds = new Set<string>();
     for (const { taskId, before, after } of steps) {
       if (after === undefined || isWithheld(before) === isWithheld(after)) continue;

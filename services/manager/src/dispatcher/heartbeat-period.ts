@@ -2,16 +2,16 @@ import { mustExist } from '@skep/base';
 import type { Random } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 
-/** Heartbeats are spread by a tenth either way, so that nodes that registered together do not stay together. */
+/** Heartbeat periods vary by 10% either way, so that nodes that registered together do not stay synchronised. */
 const JITTER = 0.1;
-/** Of all nodes together. More would take a leader's time from what it is there for. */
+/** The target limit for all nodes together. More would take too much of the leader's time. */
 const HEARTBEATS_PER_SECOND_MAX = 2_000;
 /**
- * No period is stretched beyond this. A silent node is then down after 6 s by default, which leaves its tasks the time
- * to run elsewhere within 10 s; and the shortest limit for nodes that are cut off, 5 s, is still longer.
+ * The longest stretched period. With it, a silent node is down after 6 s by default, so its tasks can run elsewhere
+ * within 10 s. It is also below the shortest fence timeout, which is 5 s.
  */
 const STRETCHED_PERIOD_MS_MAX = 3_000;
-/** A silence of as many periods is more than jitter and a slow moment explain. */
+/** A heartbeat is overdue after this many periods, which jitter and brief delays do not explain. */
 const OVERDUE_PERIODS = 1.5;
 
 /** Bounds of how long a worker waits for a silent leader. The upper one is the keepalive timeout of its connection. */
@@ -20,7 +20,7 @@ const PATIENCE_MS_MAX = 20_000;
 
 /**
  * How long beyond its heartbeat period a worker waits for a silent leader: about as long as the leader would wait for
- * the worker. One that `hasFencedTasks` has to find a new leader before their limits pass.
+ * the worker. A worker with fenced tasks waits less, as it must find a new leader before their fence timeouts.
  */
 export function patienceMs(view: StoreView, hasFencedTasks: boolean): number {
   if (hasFencedTasks) return PATIENCE_MS_MIN;
@@ -29,8 +29,8 @@ export function patienceMs(view: StoreView, hasFencedTasks: boolean): number {
 }
 
 /**
- * By how much heartbeats are further apart than the cluster's setting says, because it has so many nodes. A node may be
- * silent for as much longer.
+ * How much the heartbeat period is lengthened beyond the cluster's setting because of the number of nodes. The grace
+ * period for a silent node is extended by the same amount.
  */
 export function heartbeatStretchMs(view: StoreView): number {
   const neededMs = Math.ceil((1_000 * view.count('node')) / HEARTBEATS_PER_SECOND_MAX);
@@ -38,8 +38,8 @@ export function heartbeatStretchMs(view: StoreView): number {
 }
 
 /**
- * Until a node's next heartbeat. One that `hasFencedTasks` stops them when it goes without an answer, so it keeps the
- * period that their limits were chosen by.
+ * The time until a node's next heartbeat. The period is not stretched for a node with fenced tasks, because it stops
+ * them when heartbeats go unanswered, and their timeouts were chosen for the configured period.
  */
 export function nextHeartbeatMs(view: StoreView, random: Pick<Random, 'nextInt'>, hasFencedTasks: boolean): number {
   const periodMs = settingMs(view) + (hasFencedTasks ? 0 : heartbeatStretchMs(view));
@@ -48,8 +48,8 @@ export function nextHeartbeatMs(view: StoreView, random: Pick<Random, 'nextInt'>
 }
 
 /**
- * From when the grace period counts for a node whose session closes at `nowMs`. One that had fallen silent does not get
- * it again: its connection is closed for that very silence, by pings that went unanswered.
+ * When the grace period starts for a node whose session closes at `nowMs`. A node that was already silent does not get
+ * a new one, because that same silence closed its connection, through unanswered keepalive pings.
  */
 export function graceStartMs(view: StoreView, lastHeardAtMs: number, nowMs: number): number {
   const silentSinceMs = lastHeardAtMs + heartbeatStretchMs(view);

@@ -19,15 +19,15 @@ import type { ReplicatedStore } from '../replicated-store.ts';
 import type { VersionedSelection, NodeSession, SessionTopic } from './node-session.ts';
 
 /**
- * Between two rounds of news, for each node that was told in the first: about what it costs to tell it, so that a
- * leader with other things to do has time for them. Where a round took longer, as long as that.
+ * The pause between two rounds, per node updated in the first. It is about the cost of updating a node, which leaves
+ * the leader time for other work. If the round took longer, the pause is as long as the round.
  */
 const PAUSE_MS_PER_NODE = 0.1;
-/** When thousands of nodes get thousands of tasks, twice as many rounds would have all of them run later. */
+/** The longest pause. With thousands of nodes and tasks, twice as many rounds would make all tasks start later. */
 const PAUSE_MS_MAX = 1_000;
-/** Nodes that are told before others of the leader's tasks get their turn: some ten milliseconds of work. */
-const TOLD_AT_ONCE = 100;
-/** Has the loop look at the model, which says who has to be told. */
+/** How many nodes are updated before yielding to the event loop. That is roughly 10 ms of work. */
+const NODES_PER_TURN = 100;
+/** A key that wakes the loop to refresh the model, which then marks the affected nodes. */
 const MODEL = 'model';
 
 export interface NetworkUpdatesOptions {
@@ -38,7 +38,7 @@ export interface NetworkUpdatesOptions {
   readonly sessionOf: (nodeId: string) => NodeSession | undefined;
   /** Nodes with a session. */
   readonly connectedNodeIds: () => Iterable<string>;
-  /** The model has caught up: nodes for which it made no difference carry a newer generation. */
+  /** Called after the model is refreshed. Nodes that it did not affect now count as having the newer generation. */
   readonly onRefreshed: () => void;
 }
 
@@ -47,14 +47,14 @@ export interface NetworkUpdatesOptions {
  */
 export class NetworkUpdates implements Runnable {
   readonly name = 'network-news';
-  /** Shared by all sessions: the members of a network are mostly told of the same step. */
+  /** A cache shared by all sessions, because the members of a network mostly receive the same change. */
   readonly differences = new NetworkDifferences();
-  /** What those lack that come back. */
+  /** Computes what a reconnecting node lacks, from the digests of its cached state. */
   readonly digests = new NetworkDigests(digestOf);
   private readonly options: NetworkUpdatesOptions;
   private readonly due = new DirtyKeys();
-  private readonly keeper = new NetworkModelCache();
-  /** Of the exposures, and version of the store, that the model is right for. */
+  private readonly cache = new NetworkModelCache();
+  /** The exposure generation and the store version that the model reflects. */
   private generation = 0;
   private asOfIndex = 0;
 
@@ -62,33 +62,33 @@ export class NetworkUpdates implements Runnable {
     this.options = options;
   }
 
-  /** The newest generation of the exposures that the model is right for. */
+  /** The newest generation of the exposures that the model reflects. */
   get modelGeneration(): number {
     return this.generation;
   }
 
   /** Whether the model lags behind the store. */
   get isStale(): boolean {
-    return this.keeper.isDirty;
+    return this.cache.isDirty;
   }
 
   /** Loads the store, as a new leader does. Must finish before any node is notified or queried. */
   initialSync(): Steps<void> {
-    return this.keeper.initialSync(this.options.store.view, this.options.exposures());
+    return this.cache.initialSync(this.options.store.view, this.options.exposures());
   }
 
-  /** To be called for every event of the store, in order; then `refreshSoon`. */
+  /** Call this for every store event, in order, and then call `refreshSoon`. */
   follow(event: ChangeEvent): void {
-    this.keeper.follow(event, this.options.store.view);
+    this.cache.follow(event, this.options.store.view);
   }
 
   followExposures(steps: readonly ExposureStep[]): void {
-    this.keeper.followExposures(steps, this.options.store.view);
+    this.cache.followExposures(steps, this.options.store.view);
   }
 
-  /** Has those told in the next round for whom the changes that were followed make a difference. */
+  /** Schedules a round that refreshes the model and updates the affected nodes, if anything has changed. */
   refreshSoon(): void {
-    if (this.keeper.isDirty) this.due.mark(MODEL);
+    if (this.cache.isDirty) this.due.mark(MODEL);
   }
 
   /** Notifies the node in the next round, if it has a session. */
@@ -102,19 +102,19 @@ export class NetworkUpdates implements Runnable {
   /** A node's part of the current model. For a node that has received nothing yet, the model is updated first. */
   selectionOf(nodeId: string, isFirst: boolean): VersionedSelection {
     if (isFirst) atOnce(this.refresh());
-    const { model } = this.keeper;
+    const { model } = this.cache;
     return { selection: selectForNode(model, nodeId), generation: this.generation, asOfIndex: this.asOfIndex };
   }
 
   /**
-   * Every node that may pass connections on. Of one without a session nothing is known, but while it is not down it may
-   * be on its way back, or have lost no more than its worker process.
+   * The applied generation of every node that may forward connections. A node without a session counts as -1 unless it
+   * is down, because it may be reconnecting, or may have lost only its worker process.
    */
   carriers(): Carriers {
-    // Else the next round does it, once for all that has changed by then.
-    if (!this.keeper.isDirty) atOnce(this.refresh());
+    // If the model is dirty, the next round refreshes it once for all changes. Otherwise this only advances versions.
+    if (!this.cache.isDirty) atOnce(this.refresh());
     const { view } = this.options.store;
-    const carriedBy = ({ id, status }: Node): number | undefined => {
+    const appliedBy = ({ id, status }: Node): number | undefined => {
       const session = this.options.sessionOf(id);
       if (session !== undefined) return session.appliedGeneration;
       return status.state !== 'down' && status.address !== '' ? -1 : undefined;
@@ -122,11 +122,11 @@ export class NetworkUpdates implements Runnable {
     return {
       get: (nodeId) => {
         const node = view.get('node', nodeId);
-        return node === undefined ? undefined : carriedBy(node);
+        return node === undefined ? undefined : appliedBy(node);
       },
       *[Symbol.iterator](): MapIterator<[string, number]> {
         for (const node of view.list('node')) {
-          const generation = carriedBy(node);
+          const generation = appliedBy(node);
           if (generation !== undefined) yield [node.id, generation];
         }
         return undefined;
@@ -135,9 +135,9 @@ export class NetworkUpdates implements Runnable {
   }
 
   /**
-   * Has nodes told: the first change at once, those that follow together, the later the more nodes there are to tell.
-   * Else a rollout in a large network would send each step of each task to all members, and a large service a hundred
-   * tasks one by one to each node.
+   * Sends updates in rounds. The first change goes out at once and later ones are batched, with pauses that grow with
+   * the number of nodes. Otherwise a rollout would send every step of every task to all members of a large network, and
+   * a large service would send a hundred tasks one by one to each node.
    */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, sessionOf } = this.options;
@@ -146,14 +146,14 @@ export class NetworkUpdates implements Runnable {
       const startedAtMs = clock.monotonicMs();
       await timeSliced(this.refresh(), { clock, signal });
       const nodeIds = this.due.take();
-      // For what has changed between the steps.
+      // The store may have changed between the time slices of the refresh.
       this.refreshSoon();
-      let told = 0;
+      let sentCount = 0;
       for (const nodeId of nodeIds) {
         sessionOf(nodeId)?.sendDue();
-        told += 1;
-        // Sessions write what their streams take in the turn in which they are told to.
-        if (told % TOLD_AT_ONCE === 0 || told === nodeIds.size) await nextTurn();
+        sentCount += 1;
+        // Yield, because sessions do the work of writing in the turn in which they are woken.
+        if (sentCount % NODES_PER_TURN === 0 || sentCount === nodeIds.size) await nextTurn();
         if (signal.aborted) return;
       }
       const tookMs = clock.monotonicMs() - startedAtMs;
@@ -162,17 +162,17 @@ export class NetworkUpdates implements Runnable {
     }
   }
 
-  /** Brings the network model up to the store, and notes the nodes for which that may make a difference. */
+  /** Updates the network model from the store, and marks the nodes that may be affected. */
   private *refresh(): Steps<void> {
     const { store, exposures, connectedNodeIds, onRefreshed } = this.options;
     const { generation } = exposures();
     const { versionIndex } = store.view;
-    if (this.keeper.isDirty) {
-      const { everyone, nodeIds } = yield* this.keeper.updateInSteps(store.view, exposures());
+    if (this.cache.isDirty) {
+      const { everyone, nodeIds } = yield* this.cache.updateInSteps(store.view, exposures());
       for (const nodeId of everyone ? connectedNodeIds() : nodeIds) this.notifySoon(nodeId, 'network');
       onRefreshed();
     }
-    // One for a node that registers may have overtaken this.
+    // A synchronous refresh for a registering node may have overtaken this one.
     this.generation = Math.max(this.generation, generation);
     this.asOfIndex = Math.max(this.asOfIndex, versionIndex);
   }

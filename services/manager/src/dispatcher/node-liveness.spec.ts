@@ -2,11 +2,11 @@ import type { NodeState, PlannedStop } from '@skep/contracts';
 import { Store } from '@skep/store';
 import { aCluster, aNode } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
-import { type Attendance, computeLiveness, computeTakeover, type LivenessPlan } from './node-liveness.ts';
+import { type LivenessObservations, computeLiveness, computeTakeover, type LivenessPlan } from './node-liveness.ts';
 
 const NOW_MS = 1_000_000;
 const GRACE_MS = 4_000;
-/** What is stored is of another clock, and no measure of how long a node is away. */
+/** Stored times use the wall clock, which must not be used to measure a node's absence. */
 const WALL_TIME_MS = 1_700_000_000_000;
 
 function storeWith(state: NodeState, address = '10.0.0.1', plannedStop?: PlannedStop): Store {
@@ -21,9 +21,9 @@ function storeWith(state: NodeState, address = '10.0.0.1', plannedStop?: Planned
   return store;
 }
 
-function look(store: Store, attendance: Partial<Attendance>): LivenessPlan {
+function check(store: Store, observations: Partial<LivenessObservations>): LivenessPlan {
   const nobody = { sessions: new Map(), waiting: new Set<string>(), missedSinceMs: new Map() };
-  return computeLiveness(store, { ...nobody, nowMs: NOW_MS, wallTimeMs: WALL_TIME_MS, ...attendance }, GRACE_MS);
+  return computeLiveness(store, { ...nobody, nowMs: NOW_MS, wallTimeMs: WALL_TIME_MS, ...observations }, GRACE_MS);
 }
 
 function stateAfter({ changes }: LivenessPlan): NodeState | undefined {
@@ -36,7 +36,7 @@ const missed = (forMs: number) => ({ missedSinceMs: new Map([['n1', NOW_MS - for
 const waiting = { waiting: new Set(['n1']) };
 
 describe('a node', () => {
-  it.each<{ name: string; state: NodeState; seen: Partial<Attendance>; next: NodeState | undefined }>([
+  it.each<{ name: string; state: NodeState; seen: Partial<LivenessObservations>; next: NodeState | undefined }>([
     { name: 'with a live session stays ready', state: 'ready', seen: heard(GRACE_MS - 1), next: undefined },
     { name: 'silent for the grace period is down', state: 'ready', seen: heard(GRACE_MS), next: 'down' },
     { name: 'whose stream closed is disconnected at once', state: 'ready', seen: {}, next: 'disconnected' },
@@ -49,46 +49,46 @@ describe('a node', () => {
       next: undefined,
     },
     { name: 'not heard of by a new leader is down', state: 'unknown', seen: missed(2 * GRACE_MS), next: 'down' },
-    { name: 'has its whole time with each leader', state: 'unknown', seen: {}, next: undefined },
+    { name: 'gets a full grace period from each leader', state: 'unknown', seen: {}, next: undefined },
     { name: 'that is down stays down', state: 'down', seen: missed(10 * GRACE_MS), next: undefined },
     {
-      name: 'that waits for a session is there',
+      name: 'with a pending registration is not marked down',
       state: 'unknown',
       seen: { ...missed(2 * GRACE_MS), ...waiting },
       next: undefined,
     },
     {
-      name: 'that waits for a new session is not held to its old one',
+      name: 'with a pending registration is not expired for its old session',
       state: 'ready',
       seen: { ...heard(GRACE_MS), ...waiting },
       next: undefined,
     },
   ])('$name', ({ state, seen, next }) => {
-    expect(stateAfter(look(storeWith(state), seen))).toBe(next);
+    expect(stateAfter(check(storeWith(state), seen))).toBe(next);
   });
 
-  it('among thousands may be silent for as much longer as its heartbeats are apart', () => {
+  it('in a large cluster gets a grace period extended by the heartbeat stretch', () => {
     const store = storeWith('ready');
     const idle = aNode({ status: { state: 'down' } });
     const actions = Array.from({ length: 3_999 }, (_, at) => {
       return { action: 'create', kind: 'node', object: { ...idle, id: `other${at}` } } as const;
     });
     store.apply(3, { preconditions: [], actions, atMs: 1 });
-    expect(stateAfter(look(store, heard(GRACE_MS + 999)))).toBeUndefined();
-    expect(stateAfter(look(store, heard(GRACE_MS + 1_000)))).toBe('down');
+    expect(stateAfter(check(store, heard(GRACE_MS + 999)))).toBeUndefined();
+    expect(stateAfter(check(store, heard(GRACE_MS + 1_000)))).toBe('down');
   });
 
-  it('that never had a worker is not held to any time', () => {
-    expect(stateAfter(look(storeWith('unknown', ''), missed(10 * GRACE_MS)))).toBeUndefined();
+  it('that never had a worker is never marked down', () => {
+    expect(stateAfter(check(storeWith('unknown', ''), missed(10 * GRACE_MS)))).toBeUndefined();
   });
 
-  it.each<{ name: string; state: NodeState; seen: Partial<Attendance>; sinceMs: number | undefined }>([
+  it.each<{ name: string; state: NodeState; seen: Partial<LivenessObservations>; sinceMs: number | undefined }>([
     { name: 'since it was first missed', state: 'disconnected', seen: missed(1_000), sinceMs: NOW_MS - 1_000 },
-    { name: 'anew after it has given up waiting', state: 'unknown', seen: {}, sinceMs: NOW_MS },
+    { name: 'from now after it has given up waiting', state: 'unknown', seen: {}, sinceMs: NOW_MS },
     { name: 'since its session ended', state: 'ready', seen: missed(1_000), sinceMs: NOW_MS - 1_000 },
     { name: 'not at all while it waits', state: 'unknown', seen: { ...missed(1_000), ...waiting }, sinceMs: undefined },
-  ])('is missed $name', ({ state, seen, sinceMs }) => {
-    expect(look(storeWith(state), seen).missedSinceMs.get('n1')).toBe(sinceMs);
+  ])('counts as absent $name', ({ state, seen, sinceMs }) => {
+    expect(check(storeWith(state), seen).missedSinceMs.get('n1')).toBe(sinceMs);
   });
 });
 
@@ -98,7 +98,7 @@ describe('a new leader', () => {
     ['disconnected', 1],
     ['unknown', 1],
     ['down', 0],
-  ])('looks at a node that was %s', (state, changes) => {
+  ])('resets a node that was %s to unknown, unless it is down', (state, changes) => {
     expect(computeTakeover(storeWith(state), WALL_TIME_MS)).toHaveLength(changes);
   });
 
@@ -116,6 +116,6 @@ describe('a node that has announced a stop', () => {
     ['worker', 'ready', 0, 'disconnected'],
     ['machine', 'disconnected', GRACE_MS, 'down'],
   ] as const)('of its %s, %s for %i ms, becomes %s', (stop, state, forMs, next) => {
-    expect(stateAfter(look(storeWith(state, '10.0.0.1', stop), missed(forMs)))).toBe(next);
+    expect(stateAfter(check(storeWith(state, '10.0.0.1', stop), missed(forMs)))).toBe(next);
   });
 });

@@ -3,14 +3,14 @@ import type { Change, StoreView } from '@skep/store';
 import { heartbeatStretchMs } from './heartbeat-period.ts';
 
 /**
- * What this leader has seen of nodes itself. It is compared by monotonic time, so that nobody is lost because a clock
- * is set; wall time is only for what is stored.
+ * What this leader has observed of the nodes. Durations use monotonic time, so that a clock change cannot mark a node
+ * down. Wall time is used only for stored timestamps.
  */
-export interface Attendance {
+export interface LivenessObservations {
   readonly sessions: ReadonlyMap<string, { readonly lastHeardAtMs: number }>;
-  /** Nodes that are there without a session, for they wait for one. */
+  /** Nodes that are alive but have no session yet, because their registration is pending. */
   readonly waiting: ReadonlySet<string>;
-  /** Since when each of the others is missed, as of the last look or the end of its session. */
+  /** Since when each of the other nodes has been absent, as recorded by the last check or at the end of its session. */
   readonly missedSinceMs: ReadonlyMap<string, number>;
   readonly nowMs: number;
   readonly wallTimeMs: number;
@@ -24,9 +24,9 @@ const PLANNED_STOP_GRACE_MS = 120_000;
 
 export interface LivenessPlan {
   readonly changes: readonly Change[];
-  /** Nodes whose session is to be closed: silent for longer than the grace period. */
+  /** Nodes whose session must be closed because they were silent for the grace period. */
   readonly expired: readonly string[];
-  /** For the next look. */
+  /** The value to pass to the next check. */
   readonly missedSinceMs: Map<string, number>;
 }
 
@@ -40,8 +40,8 @@ export interface LivenessPlan {
  *
  * After a planned stop of the worker, a node without a session has at least PLANNED_STOP_GRACE_MS.
  */
-export function computeLiveness(view: StoreView, attendance: Attendance, graceMs: number): LivenessPlan {
-  const { sessions, waiting, nowMs, wallTimeMs } = attendance;
+export function computeLiveness(view: StoreView, observations: LivenessObservations, graceMs: number): LivenessPlan {
+  const { sessions, waiting, nowMs, wallTimeMs } = observations;
   const changes: Change[] = [];
   const expired: string[] = [];
   const missedSinceMs = new Map<string, number>();
@@ -55,7 +55,7 @@ export function computeLiveness(view: StoreView, attendance: Attendance, graceMs
       changes.push(changeState(node, 'down', 'no heartbeat', wallTimeMs));
       continue;
     }
-    const sinceMs = attendance.missedSinceMs.get(node.id) ?? nowMs;
+    const sinceMs = observations.missedSinceMs.get(node.id) ?? nowMs;
     missedSinceMs.set(node.id, sinceMs);
     const next = stateWithoutSession(node, graceMs, nowMs - sinceMs);
     if (next !== undefined) changes.push(changeState(node, next.state, next.message, wallTimeMs));
@@ -90,8 +90,8 @@ function stateWithoutSession(
 }
 
 /**
- * What a new leader does first: it has no sessions yet, and holds that against nobody. A node that the leader before it
- * had not heard of yet is given its time again: it may have been looking for that one all along.
+ * A new leader's first changes: it has no sessions yet, so it marks nodes `unknown` instead of treating them as absent.
+ * A node that was already `unknown` gets a new grace period, as it may have been looking for the previous leader.
  */
 export function computeTakeover(view: StoreView, nowMs: number): readonly Change[] {
   return view

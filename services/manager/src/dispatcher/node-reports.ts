@@ -1,27 +1,27 @@
 import type { SessionRequest } from '@skep/contracts';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 
-/** What a node says of itself, which belongs into its object. */
+/** A node's report about itself, which is stored in its node object. */
 export type NodeReport = Extract<SessionRequest, { readonly kind: 'description-changed' | 'container-attachments' }>;
 
 /**
- * What a node has said of itself and is yet to be written, the newest of each kind. It waits here and not in the
- * stream, where the node's heartbeats would wait behind it.
+ * A node's reports that are not written yet, only the newest of each kind. They are buffered here so that they do not
+ * block the heartbeats behind them in the stream.
  */
 export class NodeReports {
   private readonly newest = new Map<NodeReport['kind'], NodeReport>();
-  private readonly news = new DirtyKeys();
+  private readonly dirty = new DirtyKeys();
 
   put(report: NodeReport): void {
     this.newest.set(report.kind, report);
-    this.news.mark(report.kind);
+    this.dirty.mark(report.kind);
   }
 
-  /** Has one after the other written until the signal aborts. Rejects when `write` does. */
+  /** Writes the reports one at a time until the signal aborts. Rejects if `write` does. */
   async run(write: (report: NodeReport) => Promise<unknown>, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await this.news.wait(undefined, signal);
-      this.news.take();
+      await this.dirty.wait(undefined, signal);
+      this.dirty.take();
       for (const [kind, report] of this.newest) {
         this.newest.delete(kind);
         await write(report);

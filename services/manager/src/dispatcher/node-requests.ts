@@ -2,7 +2,7 @@ import type { NodeAnswer, NodeInquiry } from '@skep/contracts';
 import { type Clock, type Random, RpcError } from '@skep/ports';
 import type { NodeSession } from './node-session.ts';
 
-/** Questions under way at one node. An operator asks one or two; more are somebody's mistake. */
+/** The limit on pending requests per node. An operator needs one or two, so more indicate a mistake. */
 const QUESTIONS_MAX = 16;
 
 interface OpenQuestion {
@@ -16,12 +16,12 @@ export class NodeRequests {
   private readonly random: Random;
   private readonly open = new Map<string, OpenQuestion>();
 
-  constructor(parts: { readonly clock: Clock; readonly random: Random }) {
-    this.clock = parts.clock;
-    this.random = parts.random;
+  constructor(dependencies: { readonly clock: Clock; readonly random: Random }) {
+    this.clock = dependencies.clock;
+    this.random = dependencies.random;
   }
 
-  /** Rejects with an RpcError when there is no answer: the session ends, the time is over, the caller went away. */
+  /** Rejects with an RpcError if the session ends, the deadline passes or the caller cancels before the response. */
   async ask(session: NodeSession, inquiry: NodeInquiry, deadlineMs: number, signal: AbortSignal): Promise<NodeAnswer> {
     const { nodeId } = session;
     if ([...this.open.values()].filter((question) => question.session === session).length >= QUESTIONS_MAX) {
@@ -47,12 +47,12 @@ export class NodeRequests {
     } finally {
       this.open.delete(questionId);
       over.abort();
-      // Lost the race: nobody waits for it any more.
+      // The timeout rejects after losing the race too, which must not become an unhandled rejection.
       silence.catch(() => undefined);
     }
   }
 
-  /** Takes a node's answer. One that nobody waits for any more, or that another node was asked for, is dropped. */
+  /** Handles a node's response. It is dropped if the request is no longer pending or was sent to another session. */
   answer(session: NodeSession, answer: NodeAnswer): void {
     const question = this.open.get(answer.questionId);
     if (question?.session === session) question.answered.resolve(answer);

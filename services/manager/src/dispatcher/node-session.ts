@@ -23,11 +23,11 @@ import { AppliedGeneration } from './applied-generation.ts';
 import { nextHeartbeatMs, patienceMs } from './heartbeat-period.ts';
 import { NodeReports } from './node-reports.ts';
 
-/** What may have to be told to the node. */
+/** The kinds of message that can be pending for a node. */
 export type SessionTopic = 'assignments' | 'directives' | 'network' | 'heartbeat' | 'managers' | 'questions';
 
-/** The state that a worker registers with, of assignments and of networks; those of the session follow on it. */
-const HELD_BEFORE = 0;
+/** The version of the assignments and network state that a worker registers with. A session counts up from it. */
+const INITIAL_VERSION = 0;
 
 export interface NodeSessionOptions {
   readonly sessionId: string;
@@ -37,7 +37,7 @@ export interface NodeSessionOptions {
   readonly networkSelection: (nodeId: string, isFirst: boolean) => VersionedSelection;
   /** Makes the session send its assignments in the next round. */
   readonly sendAssignmentsSoon: () => void;
-  /** The generation of the shared model. It changes nothing for a session that was not marked for it. */
+  /** The generation of the shared model. A session that is not marked for a network update is unaffected by it. */
   readonly networkGeneration: () => number;
   /** The assignments that the node reports from an earlier session. */
   readonly retainedAssignments: HeldAssignments | undefined;
@@ -47,9 +47,9 @@ export interface NodeSessionOptions {
   readonly takesSpecSources: boolean;
   /** Secrets and configs whose contents the node has; undefined for a worker that does not support them. */
   readonly retainedFileIds: readonly string[] | undefined;
-  /** What the node lacks of its network state; undefined when it has to be told in full. */
-  readonly networkLack: (parts: NetworkSelection) => UnversionedNetworkChange | undefined;
-  /** Tasks whose order to stop the node must not hear of yet. */
+  /** The change from the node's cached network state to `selection`. Undefined if it needs the full state. */
+  readonly networkChangeFromCache: (selection: NetworkSelection) => UnversionedNetworkChange | undefined;
+  /** The IDs of the tasks whose stop order must not be sent to the node yet. */
   readonly withheldStops: () => ReadonlySet<string>;
   /** How often the node should report the usage of its tasks. */
   readonly usagePeriodMs: () => number;
@@ -64,39 +64,39 @@ export interface NodeSessionOptions {
 /** A node's part of the network model, with its version. */
 export interface VersionedSelection {
   readonly selection: NetworkSelection;
-  /** Of the exposures. */
+  /** The generation of the exposures that the selection reflects. */
   readonly generation: number;
-  /** Version of the store. */
+  /** The store version that the selection reflects. */
   readonly asOfIndex: number;
 }
 
 /**
- * One registration of a node: what it has been told so far, and what it must be told next. There is no queue: topics
- * are marked, and each message is made from the store when the stream can take it, so a slow node is sent fewer, larger
- * differences and never falls behind without end.
+ * One registration of a node: what it has been sent, and what it must be sent next. There is no queue. Topics are
+ * marked dirty, and each message is built from the store when the stream can take it. A slow node therefore gets fewer,
+ * larger changes, and its backlog is bounded.
  */
 export class NodeSession {
   readonly sessionId: string;
   readonly nodeId: string;
-  /** What the node says of itself, until it is written. */
+  /** The node's reports that are not written to the store yet. */
   readonly reports = new NodeReports();
   private readonly options: NodeSessionOptions;
   private readonly topics = new DirtyKeys();
-  /** Topics that it is to be told of in the next round. */
+  /** The topics to send in the next round. */
   private readonly nextRound = new Set<SessionTopic>();
   private readonly ended = new AbortController();
   private sent: { readonly tasks: readonly Task[]; readonly results: number } | undefined;
   private sentDirectives: NodeDirectives | undefined;
   private heldFileIds: ReadonlySet<string>;
-  private sentNetwork: { readonly parts: NetworkSelection; readonly version: number } | undefined;
-  /** Version of the store that the node's networks are of. */
+  private sentNetwork: { readonly selection: NetworkSelection; readonly version: number } | undefined;
+  /** The store version that the network state sent to the node reflects. */
   private networksAsOfIndex = 0;
-  /** The model may have changed for the node since it was last looked at. */
+  /** Whether the node's part of the model may have changed since it was last checked. */
   private isNetworkDue = true;
-  private readonly carried = new AppliedGeneration();
+  private readonly applied = new AppliedGeneration();
   private readonly questions: NodeQuestion[] = [];
   private heartbeatsOwed = 0;
-  /** Taken to be so until its assignments have been looked at. */
+  /** Assumed true until the node's assignments have been computed. */
   private hasFencedTasks = true;
 
   constructor(options: NodeSessionOptions) {
@@ -115,33 +115,33 @@ export class NodeSession {
 
   /** The newest generation of the network model that the node is known to have applied; -1 for none. */
   get appliedGeneration(): number {
-    if (this.isNetworkDue || !this.carried.isCurrent) return this.carried.generation;
+    if (this.isNetworkDue || !this.applied.isCurrent) return this.applied.generation;
     return this.options.networkGeneration();
   }
 
   /** Whether the node has applied everything that the network model has for it. */
   get isNetworkApplied(): boolean {
-    return !this.isNetworkDue && this.carried.isCurrent;
+    return !this.isNetworkDue && this.applied.isCurrent;
   }
 
-  /** The node's kernel carries this version of its network state. */
+  /** Records that the node has applied this version of its network state. */
   acknowledgeNetwork(version: number): void {
-    this.carried.noteAcknowledged(version);
+    this.applied.noteAcknowledged(version);
     this.options.onApplied();
   }
 
-  /** Has the node asked as soon as the stream takes it. */
+  /** Queues a request, which is sent as soon as the stream can take it. */
   ask(question: NodeQuestion): void {
     this.questions.push(question);
     this.mark('questions');
   }
 
-  /** Until the node's next heartbeat, with jitter. */
+  /** The time until the node's next heartbeat, with jitter. */
   nextHeartbeatMs(): number {
     return nextHeartbeatMs(this.options.view, this.options.random, this.hasFencedTasks);
   }
 
-  /** Each is answered, in order: by that the node knows when it was last heard. */
+  /** Every heartbeat gets its own reply, in order, so that the node can tell which one the leader last received. */
   answerHeartbeat(): void {
     this.heartbeatsOwed += 1;
     this.mark('heartbeat');
@@ -151,9 +151,9 @@ export class NodeSession {
     this.topics.mark(topic);
   }
 
-  /** Leaves the topic to the next round. */
+  /** Defers the topic to the next round. */
   noteDue(topic: SessionTopic): void {
-    // Until it has been told, its kernel does not carry the newest generation.
+    // Until the update is sent, the node does not count as having the newest generation.
     if (topic === 'network') this.isNetworkDue = true;
     this.nextRound.add(topic);
   }
@@ -190,9 +190,9 @@ export class NodeSession {
       if (due.has('questions')) {
         for (const question of this.questions.splice(0)) await write({ kind: 'node-question', ...question });
       }
-      // Networks first: a task may only start on a node that knows its networks.
+      // Send networks first, because a task can start only on a node that knows its networks.
       if (due.has('network') || due.has('assignments')) await this.writeNetwork(write);
-      // What a task needs comes before the task.
+      // Directives and files also precede the tasks that need them.
       if (due.has('directives') || due.has('assignments')) await this.writeDirectives(write);
       if (due.has('assignments')) {
         await this.writeFiles(write);
@@ -203,26 +203,26 @@ export class NodeSession {
 
   private async writeNetwork(write: (response: SessionResponse) => Promise<void>): Promise<void> {
     const isFirst = this.sentNetwork === undefined;
-    const { selection: parts, generation, asOfIndex } = this.options.networkSelection(this.nodeId, isFirst);
+    const { selection, generation, asOfIndex } = this.options.networkSelection(this.nodeId, isFirst);
     this.isNetworkDue = false;
     this.networksAsOfIndex = asOfIndex;
-    if (this.sentNetwork !== undefined && isSameSelection(this.sentNetwork.parts, parts)) {
-      // The newer lists, which the next look compares by identity.
-      this.sentNetwork = { parts, version: this.sentNetwork.version };
-      this.carried.noteUnchanged(generation);
+    if (this.sentNetwork !== undefined && isSameSelection(this.sentNetwork.selection, selection)) {
+      // Keep the newer lists, because the next check compares them by identity.
+      this.sentNetwork = { selection, version: this.sentNetwork.version };
+      this.applied.noteUnchanged(generation);
       this.options.onApplied();
       return;
     }
     const previous = this.sentNetwork;
     const version = (previous?.version ?? 0) + 1;
-    this.sentNetwork = { parts, version };
-    this.carried.noteSent(version, generation);
+    this.sentNetwork = { selection, version };
+    this.applied.noteSent(version, generation);
     const change =
       previous === undefined
-        ? this.options.networkLack(parts)
-        : this.options.networkDifferences?.between(previous.parts, parts);
-    if (change === undefined) await write({ kind: 'network-state', ...toNetworkState(parts), version });
-    else await write({ kind: 'network-change', ...change, appliesTo: previous?.version ?? HELD_BEFORE, version });
+        ? this.options.networkChangeFromCache(selection)
+        : this.options.networkDifferences?.between(previous.selection, selection);
+    if (change === undefined) await write({ kind: 'network-state', ...toNetworkState(selection), version });
+    else await write({ kind: 'network-change', ...change, appliesTo: previous?.version ?? INITIAL_VERSION, version });
   }
 
   private async writeDirectives(write: (response: SessionResponse) => Promise<void>): Promise<void> {
@@ -253,7 +253,7 @@ export class NodeSession {
     // Tasks that the worker holds before and after these messages.
     let kept: readonly Task[] = [];
     if (previous !== undefined) {
-      tasks = this.withNetworksTold(previous.tasks, all);
+      tasks = this.withKnownNetworks(previous.tasks, all);
       const asOfIndex = tasks.length < all.length ? this.networksAsOfIndex : view.versionIndex;
       const difference = diffAssignments(previous.tasks, tasks);
       if (isEmptyDifference(difference)) return;
@@ -261,9 +261,9 @@ export class NodeSession {
       const removed = new Set(difference.removedTaskIds);
       kept = previous.tasks.filter(({ id }) => !removed.has(id));
     } else if (held !== undefined) {
-      messages = changeMessages(diffRetainedAssignments(held, all), HELD_BEFORE, view.versionIndex);
+      messages = changeMessages(diffRetainedAssignments(held, all), INITIAL_VERSION, view.versionIndex);
     } else {
-      const set = { tasks: all, resultsIn: HELD_BEFORE + 1, asOfIndex: view.versionIndex };
+      const set = { tasks: all, resultsIn: INITIAL_VERSION + 1, asOfIndex: view.versionIndex };
       messages = this.options.takesAssignmentParts ? setMessages(set) : [{ kind: 'assignment-set', ...set }];
     }
     this.sent = { tasks, results: mustExist(messages.at(-1), 'the last message').resultsIn };
@@ -272,13 +272,13 @@ export class NodeSession {
     }
   }
 
-  /** Leaves to the next round what has come since the node was told of its networks: it may not know them yet. */
-  private withNetworksTold(previous: readonly Task[], next: readonly Task[]): readonly Task[] {
+  /** Defers new tasks that are newer than the node's network state, because it may not know their networks yet. */
+  private withKnownNetworks(previous: readonly Task[], next: readonly Task[]): readonly Task[] {
     const isOld = ({ meta }: Task): boolean => meta.versionIndex <= this.networksAsOfIndex;
     if (next.every(isOld)) return next;
     const known = new Set(previous.map(({ id }) => id));
-    const told = next.filter((task) => known.has(task.id) || isOld(task));
-    if (told.length < next.length) this.options.sendAssignmentsSoon();
-    return told;
+    const sendable = next.filter((task) => known.has(task.id) || isOld(task));
+    if (sendable.length < next.length) this.options.sendAssignmentsSoon();
+    return sendable;
   }
 }

@@ -4,8 +4,8 @@ import { RegistrationPace } from './registration-pace.ts';
 
 const never = new AbortController().signal;
 
-describe('the pace of registrations', () => {
-  it('lets a node in three times at once, then every two seconds, and others meanwhile', async () => {
+describe('the rate limit on registrations', () => {
+  it('allows a burst of three and then one every two seconds, for each node separately', async () => {
     const clock = new VirtualClock();
     const pace = new RegistrationPace(clock);
     let count = 0;
@@ -27,7 +27,7 @@ describe('the pace of registrations', () => {
     expect(counts).toEqual([3, 4, 5, 6]);
   });
 
-  it('takes no turn from who gives up', async () => {
+  it('does not charge an attempt that is aborted', async () => {
     const clock = new VirtualClock();
     const pace = new RegistrationPace(clock);
     for (let at = 0; at < 3; at += 1) await pace.turn('crashing', never);

@@ -1,44 +1,44 @@
 import type { Clock } from '@skep/ports';
 
-/** Registrations of a node that are let in one after the other. */
+/** The burst size: how many registrations of one node are admitted without delay. */
 const AT_ONCE_MAX = 3;
 /**
- * Each one beyond them waits for its own share of this. Swarm lets in three in 8 s and refuses the others; here a node
- * is taken for down after 4 s, and one whose worker keeps crashing still runs its containers.
+ * After the burst, one registration is admitted per period. Swarm admits three in 8 s and rejects the rest. Here they
+ * wait instead, because a node is marked down after 4 s, and a crash-looping worker's containers still run.
  */
 const PERIOD_MS = 2_000;
 
-/** Slows a worker that registers again and again: each time costs an entry of the log and a whole network state. */
+/** A per-node token bucket for registrations. Each one costs a Raft log entry and a full network state. */
 export class RegistrationPace {
   private readonly clock: Clock;
-  /** When each node may register as often as one that has not for long; the oldest first, and none that is past. */
-  private readonly restedAtMs = new Map<string, number>();
+  /** By node ID, when its bucket is full again. Ordered by last registration, and pruned from the front. */
+  private readonly refilledAtMs = new Map<string, number>();
 
   constructor(clock: Clock) {
     this.clock = clock;
   }
 
-  /** Resolves when the node may register, or the signal aborts. Who gives up has not used its turn. */
+  /** Resolves when the node may register, or when the signal aborts. An aborted wait uses no token. */
   async turn(nodeId: string, signal: AbortSignal): Promise<void> {
     for (;;) {
       const nowMs = this.clock.monotonicMs();
-      const restedAtMs = Math.max(nowMs, this.restedAtMs.get(nodeId) ?? 0);
-      const waitMs = restedAtMs - nowMs - (AT_ONCE_MAX - 1) * PERIOD_MS;
+      const refilledAtMs = Math.max(nowMs, this.refilledAtMs.get(nodeId) ?? 0);
+      const waitMs = refilledAtMs - nowMs - (AT_ONCE_MAX - 1) * PERIOD_MS;
       if (signal.aborted) return;
       if (waitMs <= 0) {
-        this.forgetRested(nowMs);
-        this.restedAtMs.delete(nodeId);
-        this.restedAtMs.set(nodeId, restedAtMs + PERIOD_MS);
+        this.pruneRefilled(nowMs);
+        this.refilledAtMs.delete(nodeId);
+        this.refilledAtMs.set(nodeId, refilledAtMs + PERIOD_MS);
         return;
       }
       await this.clock.sleep(waitMs, signal);
     }
   }
 
-  private forgetRested(nowMs: number): void {
-    for (const [nodeId, restedAtMs] of this.restedAtMs) {
-      if (restedAtMs > nowMs) return;
-      this.restedAtMs.delete(nodeId);
+  private pruneRefilled(nowMs: number): void {
+    for (const [nodeId, refilledAtMs] of this.refilledAtMs) {
+      if (refilledAtMs > nowMs) return;
+      this.refilledAtMs.delete(nodeId);
     }
   }
 }

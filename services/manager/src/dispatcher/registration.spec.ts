@@ -45,7 +45,7 @@ describe('a node that registers', () => {
     expect(register({ ...described(), ...reserved }).actions).toHaveLength(1);
   });
 
-  it('has the addresses that it registers with, and no others', () => {
+  it('has its stored addresses replaced by those that it registers with', () => {
     const register = { description: described(), advertiseAddress: '10.0.0.2' };
     const [action] = registrationOf(aStore(), 'n1', register, NOW_MS).actions;
     const status = { state: 'ready', message: '', address: '10.0.0.2', sinceAtMs: NOW_MS };
@@ -54,7 +54,7 @@ describe('a node that registers', () => {
   });
 });
 
-describe('a node that says how it is now', () => {
+describe("a node's report", () => {
   const attachment = (networkId: string) => ({
     networkId,
     containerId: 'c',
@@ -63,7 +63,7 @@ describe('a node that says how it is now', () => {
     aliases: [],
   });
 
-  it('keeps its addresses, and since when it is ready', () => {
+  it("keeps the node's addresses and the time at which it became ready", () => {
     const report: NodeReport = { kind: 'description-changed', description: described('the engine is away') };
     const status = { ...READY, message: 'the engine is away' };
     expect(reportOf(aStore(), 'n1', report)?.actions).toMatchObject([
@@ -71,7 +71,7 @@ describe('a node that says how it is now', () => {
     ]);
   });
 
-  it('has its containers noted in networks that they may join', () => {
+  it('records container attachments only for attachable networks', () => {
     const attachments = [attachment(attachable.id), attachment(closed.id)];
     expect(reportOf(aStore(), 'n1', { kind: 'container-attachments', attachments })?.actions).toMatchObject([
       { object: { containerAttachments: [attachment(attachable.id)] } },
@@ -79,9 +79,9 @@ describe('a node that says how it is now', () => {
   });
 
   it.each<{ name: string; nodeId: string; report: NodeReport }>([
-    { name: 'known', nodeId: 'n1', report: { kind: 'description-changed', description: described() } },
+    { name: 'already stored', nodeId: 'n1', report: { kind: 'description-changed', description: described() } },
     { name: 'of a node that was removed', nodeId: 'n2', report: { kind: 'container-attachments', attachments: [] } },
-  ])('changes nothing by what is $name', ({ nodeId, report }) => {
+  ])('changes nothing if it is $name', ({ nodeId, report }) => {
     expect(reportOf(aStore(), nodeId, report)).toBeUndefined();
   });
 });

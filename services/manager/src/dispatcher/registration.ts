@@ -4,7 +4,7 @@ import { RpcError } from '@skep/ports';
 import type { Change, StoreView } from '@skep/store';
 import type { NodeReport } from './node-reports.ts';
 
-/** Writes a node as ready. Throws for one that was removed, or that would use other addresses than the rest. */
+/** The change that marks a node ready. Throws if it was removed, or uses a different reserved range. */
 export function registrationOf(view: StoreView, nodeId: string, register: Register, nowMs: number): Change {
   const node = view.get('node', nodeId);
   if (node === undefined) {
@@ -35,7 +35,7 @@ export function registrationOf(view: StoreView, nodeId: string, register: Regist
   };
 }
 
-/** Notes what a node says of itself. Its state and addresses stay as they are; undefined when nothing is new. */
+/** The change that stores a node's report, keeping its state and addresses. Undefined if nothing is new. */
 export function reportOf(view: StoreView, nodeId: string, report: NodeReport): Change | undefined {
   const node = view.get('node', nodeId);
   if (node === undefined) return undefined;
@@ -51,7 +51,7 @@ function describe(node: Node, { description }: DescriptionChanged): Node {
   return { ...node, description, status: { ...node.status, message: description.engine.problem ?? '' } };
 }
 
-/** Containers in networks that they may not join are left out. */
+/** Drops attachments to networks that are not attachable. */
 function attach(view: StoreView, node: Node, { attachments }: ContainerAttachmentReport): Node {
   const containerAttachments = attachments.filter(
     ({ networkId }) => view.get('network', networkId)?.spec.attachable === true,

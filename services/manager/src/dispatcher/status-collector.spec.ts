@@ -20,7 +20,7 @@ function written(from: TaskState, reported: TaskStatus, nodeId = 'n1'): TaskStat
 }
 
 describe('a reported status', () => {
-  it('that only reports a pull in advance is written, and does not make the state newer', () => {
+  it('that only reports a pre-pull is written without changing appliedAtMs', () => {
     const store = new Store();
     const task = aTask({ id: 't1', nodeId: 'n1', status: { ...status('running'), appliedAtMs: 40 } });
     store.apply(1, { preconditions: [], actions: [{ action: 'create', kind: 'task', object: task }], atMs: 1 });
@@ -30,11 +30,11 @@ describe('a reported status', () => {
     expect(change?.actions).toMatchObject([{ object: { status: { prepull, appliedAtMs: 40 } } }]);
   });
 
-  it('is written with the time at which the leader took note', () => {
+  it("is stamped with the leader's time", () => {
     expect(written('assigned', status('starting'))).toEqual({ ...status('starting'), appliedAtMs: NOW_MS });
   });
 
-  it('says since when the task has run, by the leader’s clock, also once it has ended', () => {
+  it("records by the leader's clock since when the task has run, and keeps that after it ends", () => {
     expect(written('starting', { ...status('running'), runningSinceMs: 7 })?.runningSinceMs).toBe(NOW_MS);
     const store = new Store();
     const task = aTask({ id: 't1', nodeId: 'n1', status: { ...status('running'), runningSinceMs: 40 } });
@@ -53,7 +53,7 @@ describe('a reported status', () => {
     expect(written(from, reported, nodeId)).toBeUndefined();
   });
 
-  it('may say something new about the same state', () => {
+  it('may change the message without changing the state', () => {
     expect(written('preparing', status('preparing', 'pulling image'))?.message).toBe('pulling image');
   });
 
@@ -67,8 +67,8 @@ describe('a reported status', () => {
   });
 });
 
-describe('a collector of statuses', () => {
-  it('keeps nothing that is said of tasks which the node does not have', async () => {
+describe('the status collector', () => {
+  it('drops reports about tasks that are not on the reporting node', async () => {
     const clock = new VirtualClock();
     const store = new MemoryReplicatedStore(clock);
     const collector = new StatusCollector({ store, clock, logger: silentLogger() });
@@ -93,7 +93,7 @@ describe('a collector of statuses', () => {
   it.each<{ name: string; isOvertaken: boolean }>([
     { name: 'before it is written', isOvertaken: false },
     { name: 'while another change comes before it', isOvertaken: true },
-  ])('keeps the last word on a task when an older report comes again $name', async ({ isOvertaken }) => {
+  ])("keeps a task's final status when an older report is repeated $name", async ({ isOvertaken }) => {
     const clock = new VirtualClock();
     const store = new MemoryReplicatedStore(clock);
     const task = aTask({ id: 't1', nodeId: 'n1', status: status('assigned') });

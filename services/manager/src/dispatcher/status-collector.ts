@@ -6,11 +6,9 @@ import { ALL_KEYS, DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 
-/**
- * Statuses that arrive within this time share a transaction. Short: a healthy replica waits for it to enter its VIP.
- */
+/** Statuses that arrive within this time share a transaction. It is short, as it delays a replica joining its VIP. */
 const COLLECT_MS = 10;
-/** Statuses looked at in one turn of the event loop, the oldest first: some tens of milliseconds. */
+/** The most statuses written per batch, oldest first. That blocks the event loop for tens of milliseconds. */
 const WRITTEN_AT_ONCE = 3_200;
 
 interface ReportedStatus {
@@ -37,8 +35,8 @@ export class StatusCollector implements Runnable {
   }
 
   /**
-   * Takes a status from a node's session. Only of its own tasks: any other id would be kept until the next write. What
-   * else the node may not say is dropped when it is written, against the newest state.
+   * Buffers a status from a node's session. Reports about tasks that are not on the node are dropped here, so that they
+   * cannot fill the buffer. Other invalid reports are dropped at write time, against the latest state.
    */
   report(nodeId: string, taskId: string, status: TaskStatus): void {
     if (this.store.view.get('task', taskId)?.nodeId !== nodeId || !agentMayWrite(status.state)) return;
@@ -69,7 +67,7 @@ export class StatusCollector implements Runnable {
       this.logger,
     );
     if (applied) return;
-    // Somebody else changed a task in between: try again on what it is now, unless its node has said something newer.
+    // A task was changed concurrently. Retry the batch, except where a node has since reported something newer.
     for (const [taskId, reported] of batch) {
       const since = this.reported.get(taskId);
       this.reported.set(taskId, since === undefined ? reported : newestOf(reported, since));
@@ -79,8 +77,8 @@ export class StatusCollector implements Runnable {
 }
 
 /**
- * The later of two reports, unless it would take the task back: one that is out of date must not cost the newer one,
- * which may be the last that its node says of the task.
+ * The later of two reports, unless its state would go backwards. A stale report must not replace a newer one, which may
+ * be the last that the node sends for the task.
  */
 function newestOf(earlier: ReportedStatus | undefined, later: ReportedStatus): ReportedStatus {
   if (earlier === undefined || earlier.status.state === later.status.state) return later;
@@ -88,8 +86,8 @@ function newestOf(earlier: ReportedStatus | undefined, later: ReportedStatus): R
 }
 
 /**
- * The reported statuses that may be written: of the node's own tasks, in a state an agent may report, and not behind
- * what is known. The state may stay the same when what is said of it changed.
+ * The changes for the valid reports: those about the node's own tasks, with a state that a worker may report and that
+ * does not go backwards. A report with the same state is written if its details have changed.
  */
 export function computeStatusChanges(
   view: StoreView,
@@ -99,7 +97,7 @@ export function computeStatusChanges(
   const changes: Change[] = [];
   for (const [taskId, { nodeId, status }] of batch) {
     const task = view.get('task', taskId);
-    if (task === undefined || task.nodeId !== nodeId || !isNews(task, status)) continue;
+    if (task === undefined || task.nodeId !== nodeId || !changesStatus(task, status)) continue;
     changes.push({
       preconditions: [{ kind: 'task', id: task.id, versionIndex: task.meta.versionIndex }],
       actions: [{ action: 'update', kind: 'task', object: { ...task, status: withLeaderTimes(task, status, nowMs) } }],
@@ -108,22 +106,22 @@ export function computeStatusChanges(
   return changes;
 }
 
-/** When the leader took note, and since when the task has run: a worker's clock may be wrong. */
+/** Sets `appliedAtMs` and `runningSinceMs` by the leader's clock, because a worker's clock may be wrong. */
 function withLeaderTimes(task: Task, status: TaskStatus, nowMs: number): TaskStatus {
   const { runningSinceMs: _, ...reported } = status;
   const runningSinceMs = task.status.runningSinceMs ?? (status.state === 'running' ? nowMs : undefined);
-  const appliedAtMs = isOwnNews(task.status, status) ? nowMs : (task.status.appliedAtMs ?? nowMs);
+  const appliedAtMs = changesOwnStatus(task.status, status) ? nowMs : (task.status.appliedAtMs ?? nowMs);
   return { ...reported, appliedAtMs, ...(runningSinceMs === undefined ? {} : { runningSinceMs }) };
 }
 
-function isNews(task: Task, status: TaskStatus): boolean {
+function changesStatus(task: Task, status: TaskStatus): boolean {
   if (!agentMayWrite(status.state)) return false;
   if (task.status.state !== status.state) return canAdvance(task.status.state, status.state);
-  return isOwnNews(task.status, status) || !deepEqual(task.status.prepull, status.prepull);
+  return changesOwnStatus(task.status, status) || !deepEqual(task.status.prepull, status.prepull);
 }
 
 /** Whether a report says something new about the task itself, and not just about a pull for its replacement. */
-function isOwnNews({ state, message, error, pulledBytes }: TaskStatus, status: TaskStatus): boolean {
+function changesOwnStatus({ state, message, error, pulledBytes }: TaskStatus, status: TaskStatus): boolean {
   return (
     state !== status.state || message !== status.message || error !== status.error || pulledBytes !== status.pulledBytes
   );

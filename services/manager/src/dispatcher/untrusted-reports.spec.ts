@@ -49,7 +49,7 @@ const report = fc.oneof(
   fc.record({ kind: fc.constant('task-statuses'), status }),
 );
 
-/** A leader with one node and a service; `failures` gets what ends one of its loops. */
+/** Starts a leader with one node and one service. `failures` collects the errors that end its loops. */
 function startLeader(signal: AbortSignal) {
   const clock = new VirtualClock();
   const store = new MemoryReplicatedStore(clock);
@@ -66,10 +66,10 @@ function startLeader(signal: AbortSignal) {
     nextInt: (low) => low,
     objectId: () => anId(`t${++ids}x`),
   };
-  const parts = { store, clock, random, logger: silentLogger() };
-  const dispatcher = new Dispatcher({ ...parts, usages: new UsageBoard(parts) });
+  const dependencies = { store, clock, random, logger: silentLogger() };
+  const dispatcher = new Dispatcher({ ...dependencies, usages: new UsageBoard(dependencies) });
   const failures: unknown[] = [];
-  const loops = [dispatcher, ...createControllers(parts)];
+  const loops = [dispatcher, ...createControllers(dependencies)];
   const ended = Promise.all(loops.map((loop) => loop.run(signal).catch((error: unknown) => failures.push(error))));
   return { clock, store, dispatcher, failures, ended };
 }

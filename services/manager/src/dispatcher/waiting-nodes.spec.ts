@@ -2,8 +2,8 @@ import { VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { WaitingNodes } from './waiting-nodes.ts';
 
-describe('a node at the door', () => {
-  it('counts as there until it is let in or fails, by its newest attempt', async () => {
+describe('a node with a pending registration', () => {
+  it('counts as waiting until its newest attempt succeeds or fails', async () => {
     const waiting = new WaitingNodes(new VirtualClock());
     const [first, second] = [Promise.withResolvers<string>(), Promise.withResolvers<string>()];
     const attempts = [first, second].map(({ promise }) => waiting.during('n1', () => promise));
@@ -16,7 +16,7 @@ describe('a node at the door', () => {
     expect([...waiting.nodeIds]).toEqual([]);
   });
 
-  it('does not count for longer than any worker waits', async () => {
+  it('stops counting as waiting after ten seconds', async () => {
     const clock = new VirtualClock();
     const waiting = new WaitingNodes(clock);
     const stuck = Promise.withResolvers<void>();

@@ -1,25 +1,25 @@
 import type { Clock } from '@skep/ports';
 
-/** Twice what a worker waits for an answer before it gives up and comes again: a longer wait is no sign of life. */
+/** Twice the time after which a worker gives up and reconnects. An older attempt does not show that it is alive. */
 const WAIT_MS_MAX = 10_000;
 
-/** Nodes at the leader's door. They are there, though they have no session until their registration is written. */
+/** The nodes whose registration is pending. They count as alive, although they have no session yet. */
 export class WaitingNodes {
   private readonly clock: Pick<Clock, 'monotonicMs'>;
-  /** The newest attempt of each: the one before it may yet have to find out that its stream is dead. */
+  /** Each node's newest attempt. An earlier one may still be pending because it has not noticed its dead stream. */
   private readonly attempts = new Map<string, { readonly sinceMs: number }>();
 
   constructor(clock: Pick<Clock, 'monotonicMs'>) {
     this.clock = clock;
   }
 
-  /** Without those that have waited for too long. */
+  /** The IDs of the waiting nodes, except those that have waited too long. */
   get nodeIds(): ReadonlySet<string> {
     const oldestMs = this.clock.monotonicMs() - WAIT_MS_MAX;
     return new Set([...this.attempts].filter(([, { sinceMs }]) => sinceMs > oldestMs).map(([nodeId]) => nodeId));
   }
 
-  /** The node waits for as long as `act` takes. */
+  /** Counts the node as waiting while `act` runs. */
   async during<T>(nodeId: string, act: () => Promise<T>): Promise<T> {
     const attempt = { sinceMs: this.clock.monotonicMs() };
     this.attempts.set(nodeId, attempt);
