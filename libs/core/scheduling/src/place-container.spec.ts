@@ -21,7 +21,8 @@ const NODES: StoredObject[] = [
 function place(demands: Partial<ContainerDemands>, ...objects: StoredObject[]) {
   const lists = { constraints: [], requirements: [], networkIds: [], platforms: [], volumeDrivers: [] };
   const all = { ...lists, nanoCpus: 0, memoryBytes: 0, logDriver: '', preferredNodeIds: [], ...demands };
-  const placement = placeContainer(Store.of(1, [...NODES, ...objects]), all);
+  const store = Store.of(1, [...NODES, ...objects]);
+  const placement = placeContainer(store, all, PlacementIndex.fromView(store));
   return placement.kind === 'placed' ? placement.nodeId : placement.problem;
 }
 

@@ -5,7 +5,7 @@ import { parseContainerConstraint } from './container-constraint.ts';
 import { explainRefusal } from './explanation.ts';
 import { type Filter, filterContextOf, filtersFor, passesAll } from './filters.ts';
 import type { Candidate } from './node-usage.ts';
-import { PlacementIndex } from './placement-index.ts';
+import type { PlacementIndex } from './placement-index.ts';
 import { preferencesOf } from './preferences.ts';
 import { compareRanks, type Rank } from './ranking.ts';
 
@@ -27,8 +27,8 @@ export type ContainerPlacement =
   | { readonly kind: 'placed'; readonly nodeId: string }
   | { readonly kind: 'invalid' | 'refused'; readonly problem: string };
 
-/** Picks a node with the filters and strategy that tasks get. It preempts nothing. Linear in the number of tasks. */
-export function placeContainer(view: StoreView, demands: ContainerDemands): ContainerPlacement {
+/** Picks a node with the filters and strategy that tasks get. It preempts nothing. */
+export function placeContainer(view: StoreView, demands: ContainerDemands, index: PlacementIndex): ContainerPlacement {
   const own = demands.requirements.map(({ nodeIds, reason }) => {
     const allowed = new Set(nodeIds);
     return filterOf(`must ${reason}`, ({ node }) => allowed.has(node.id));
@@ -39,7 +39,6 @@ export function placeContainer(view: StoreView, demands: ContainerDemands): Cont
     const filter = filterOf(`must satisfy ${constraint.text}`, ({ node }) => constraint.holds(node));
     (constraint.isSoft ? soft : own).push(filter);
   }
-  const index = PlacementIndex.fromView(view);
   const task = asTask(demands);
   const { ofNode, ofRoom } = filtersFor(task, filterContextOf(index, task, view));
   const filters = [...ofNode, ...own, ...ofRoom];

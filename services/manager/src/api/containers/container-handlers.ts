@@ -8,6 +8,7 @@ import type { Change, StoreView } from '@skep/store';
 import type { EngineObserver, InspectedContainer } from '../../pool/engine-observer.ts';
 import { joinChanges } from '../../reconcile/propose-changes.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { CurrentIndex } from '../base/current-index.ts';
 import { objectIn, StoreAccess, type WritePlan } from '../base/store-access.ts';
 import { HeldByContainer, planLease, planPlacement, recordOf, refuseOldCluster } from './container-plans.ts';
 import { unusedPin } from './container-volumes.ts';
@@ -30,11 +31,13 @@ type Dependencies = ControlDependencies & ContainerDependencies;
 export function createContainerHandlers(dependencies: Dependencies): RpcHandlers<ContainersMethods> {
   const { clock, random } = dependencies;
   const records = new ContainerRecords(dependencies);
+  const placements = new CurrentIndex(dependencies);
   return {
-    placeContainer: (request, context) => {
+    placeContainer: async (request, context) => {
+      await placements.prepare();
       const [id, offset] = [random.objectId(), random.nextInt(0, 65_536)];
       return records.reserve(context, (view) =>
-        planPlacement(view, request, { id, offset, nowMs: clock.wallTimeMs() }),
+        planPlacement(view, request, { id, offset, nowMs: clock.wallTimeMs(), index: placements.at(view) }),
       );
     },
 

@@ -10,7 +10,7 @@ import type {
 import { EMPTY_META, hostnameIn } from '@skep/objects';
 import { containerUpdateOf, holderOfName } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
-import { placeContainer } from '@skep/scheduling';
+import { placeContainer, type PlacementIndex } from '@skep/scheduling';
 import { type Change, featureLevelOf, LEVEL_OF_CONTAINERS, type StoreView } from '@skep/store';
 import { joinChanges } from '../../reconcile/propose-changes.ts';
 import { resolveNetwork } from '../base/references.ts';
@@ -20,7 +20,6 @@ import { pinForContainer, planVolumeUse, volumeRequirement } from './container-v
 /** Callers renew a lease well within this time. After a manager's crash, a name stays taken for at most this long. */
 const LEASE_MS = 30_000;
 const COMPOSE_PROJECT_LABEL = 'com.docker.compose.project';
-const NO_META = EMPTY_META;
 
 /** A name or port belongs to another container's record, which may be out of date. */
 export class HeldByContainer extends RpcError {
@@ -36,7 +35,7 @@ export class HeldByContainer extends RpcError {
 export function planPlacement(
   view: StoreView,
   request: PlaceContainerRequest,
-  { id, nowMs, offset }: { readonly id: string; readonly nowMs: number; readonly offset: number },
+  { id, nowMs, offset, index }: Readonly<{ id: string; nowMs: number; offset: number; index: PlacementIndex }>,
 ): WritePlan<PlaceContainerResponse> {
   refuseOldCluster(view);
   const { name, spec, networkIds, addresses } = request;
@@ -57,12 +56,12 @@ export function planPlacement(
     ...addresses.flatMap((address) => addressRequirement(view, address) ?? []),
   ];
   const preferredNodeIds = preferredNodes(view, request);
-  const placement = placeContainer(view, { ...request, ...spec, requirements, preferredNodeIds });
+  const placement = placeContainer(view, { ...request, ...spec, requirements, preferredNodeIds }, index);
   if (placement.kind !== 'placed') throw refusal(placement.kind === 'invalid', placement.problem);
   const { nodeId } = placement;
   const object: StandaloneContainer = {
     id,
-    meta: NO_META,
+    meta: EMPTY_META,
     nodeId,
     containerId: '',
     name,

@@ -11,7 +11,6 @@ import { RpcError } from '@skep/ports';
 import { firstPinAt, lastUserOf, pinAt, pinWrite, placeOfPin, servicesMounting } from '@skep/scheduling';
 import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 
-const NO_META = EMPTY_META;
 const NODES_NAMED_MAX = 3;
 
 /** Where a new container finds a volume's data. Undefined for a volume that does not exist yet, or may move. */
@@ -77,7 +76,7 @@ export function planVolumeUse(view: StoreView, { nodeId, spec }: StandaloneConta
 export function pinForContainer(view: StoreView, name: string, { nodeId, spec }: StandaloneContainer): Change {
   const pin = view.get('pin', name);
   if (featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) {
-    return pinWrite({ id: name, meta: pin?.meta ?? NO_META, nodeId, unused: false });
+    return pinWrite({ id: name, meta: pin?.meta ?? EMPTY_META, nodeId, unused: false });
   }
   const facts = { created: pin?.created === true && pin.nodeId === nodeId, stack: spec.labels[STACK_LABEL] };
   return pinWrite((pin?.hostname === undefined ? firstPinAt : pinAt)(view, name, nodeId, facts));
@@ -88,7 +87,7 @@ export function unusedPin(view: StoreView, pin: Pick<VolumePin, 'id' | 'nodeId' 
   const { id, nodeId, definition } = pin;
   const plain =
     view.get('pin', id) === undefined
-      ? { id, meta: NO_META, nodeId, unused: true }
+      ? { id, meta: EMPTY_META, nodeId, unused: true }
       : { ...pinAt(view, id, nodeId, { created: false }), unused: true };
   if (definition === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) return plain;
   const stack = definition.labels[STACK_LABEL];

@@ -1,6 +1,7 @@
 import type { Principal } from '@skep/access';
 import type { MoveVolumeRequest, MoveVolumeResponse } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
+import type { PlacementIndex } from '@skep/scheduling';
 import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 import { computeMove } from '../../volume-data/moves/compute-move.ts';
 import { startOperation } from '../../volume-data/operations/operation-records.ts';
@@ -13,13 +14,14 @@ interface MoveFacts {
   readonly id: string;
   readonly nowMs: number;
   readonly selfNodeId: string;
+  readonly index: PlacementIndex;
 }
 
 /** The change that starts a move. Throws RpcError if the volume cannot move. */
 export function planMove(
   view: StoreView,
   { name, node }: MoveVolumeRequest,
-  { principal, id, nowMs, selfNodeId }: MoveFacts,
+  { principal, id, nowMs, selfNodeId, index }: MoveFacts,
 ): WritePlan<MoveVolumeResponse> {
   if (featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) {
     throw new RpcError(
@@ -28,7 +30,7 @@ export function planMove(
     );
   }
   const pin = resolvePin(view, principal, name);
-  const decision = computeMove(view, pin, node === '' ? undefined : resolveNode(view, node, selfNodeId));
+  const decision = computeMove(view, pin, node === '' ? undefined : resolveNode(view, node, selfNodeId), index);
   if (decision.kind === 'refused') throw new RpcError('failed-precondition', decision.problem);
   const { pins, targetNodeId } = decision;
   const { operation, change } = startOperation(pins, { id, kind: 'move', nowMs, targetNodeId });

@@ -3,6 +3,7 @@ import { deepEqual } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { isCancellable, operationsOf, pinsOf, writePins } from '../../volume-data/operations/operation-records.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { CurrentIndex } from '../base/current-index.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { planMove } from './move-plan.ts';
@@ -15,11 +16,13 @@ export function volumeOperationHandlers(
   dependencies: ControlDependencies & VolumeDataDependencies,
 ): RpcHandlers<VolumeOperationsMethods> {
   const { store, clock, random, selfNodeId, guard, volumeProgress } = dependencies;
+  const placements = new CurrentIndex(dependencies);
   return {
-    moveVolume: (request, context) => {
+    moveVolume: async (request, context) => {
+      await placements.prepare();
       const facts = { id: random.objectId(), nowMs: clock.wallTimeMs(), selfNodeId };
       return access.write(context, (view) =>
-        planMove(view, request, { ...facts, principal: guard.principalOf(context) }),
+        planMove(view, request, { ...facts, principal: guard.principalOf(context), index: placements.at(view) }),
       );
     },
 

@@ -1,6 +1,6 @@
 import type { Node, VolumePin } from '@skep/contracts';
 import { hostnameOf, isJob, isOnNodeDisk } from '@skep/objects';
-import { placeContainer, placeOfPin, volumesBoundTogether } from '@skep/scheduling';
+import { placeContainer, type PlacementIndex, placeOfPin, volumesBoundTogether } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { followersOf, sourceRefusal, standaloneRefusal, targetRefusal } from './move-refusals.ts';
 
@@ -9,7 +9,12 @@ export type MoveDecision =
   | { readonly kind: 'refused'; readonly problem: string };
 
 /** Which volumes move with a pinned one, and where to. Without `wanted`, the placement strategy chooses. */
-export function computeMove(view: StoreView, pin: VolumePin, wanted: Node | undefined): MoveDecision {
+export function computeMove(
+  view: StoreView,
+  pin: VolumePin,
+  wanted: Node | undefined,
+  index: PlacementIndex,
+): MoveDecision {
   const refuse = (problem: string): MoveDecision => ({ kind: 'refused', problem });
   const pins = volumesBoundTogether(view, pin.id)
     .flatMap((name) => view.get('pin', name) ?? [])
@@ -25,7 +30,7 @@ export function computeMove(view: StoreView, pin: VolumePin, wanted: Node | unde
   if (refusal !== undefined) return refuse(refusal);
   const others = view.list('node').filter(({ id }) => id !== pin.nodeId);
   const suitable = wanted ? [wanted] : others.filter((node) => targetRefusal(view, volumes, node) === undefined);
-  const placement = placeFollowers(view, volumes, {
+  const placement = placeFollowers(view, index, volumes, {
     nodeIds: suitable.map(({ id }) => id),
     reason: wanted ? 'be the one that was named' : "be another node, and meet the services' constraints",
   });
@@ -38,13 +43,14 @@ export function computeMove(view: StoreView, pin: VolumePin, wanted: Node | unde
 /** Places one task of each service together, as if they were a single container. */
 function placeFollowers(
   view: StoreView,
+  index: PlacementIndex,
   volumes: readonly string[],
   requirement: { readonly nodeIds: readonly string[]; readonly reason: string },
 ): ReturnType<typeof placeContainer> {
   const tasks = followersOf(view, volumes).flatMap(({ spec }) => (isJob(spec.mode) ? [] : [spec.task]));
   const reserved = (key: 'nanoCpus' | 'memoryBytes'): number =>
     tasks.reduce((sum, { resources }) => sum + (resources?.reservations?.[key] ?? 0), 0);
-  return placeContainer(view, {
+  const demands = {
     nanoCpus: reserved('nanoCpus'),
     memoryBytes: reserved('memoryBytes'),
     constraints: [],
@@ -54,5 +60,6 @@ function placeFollowers(
     logDriver: '',
     volumeDrivers: [],
     preferredNodeIds: [],
-  });
+  };
+  return placeContainer(view, demands, index);
 }
