@@ -1,10 +1,9 @@
 import type { EndpointNames, Node, Service, ServiceNaming, Task } from '@skep/contracts';
 import {
-  expandTemplate,
   fullTaskName,
+  maybeExpandTemplate,
   resolvePort,
   STACK_LABEL,
-  TemplateError,
   taskName,
   templateContextOf,
 } from '@skep/objects';
@@ -44,11 +43,5 @@ function hostnameOf(task: Task, node: Node | undefined): string {
   const { hostname } = task.spec.container;
   if (hostname === '') return '';
   const description = node?.description ?? { hostname: '', platform: { os: '', architecture: '' } };
-  try {
-    return expandTemplate(hostname, templateContextOf(task, fullTaskName(task), description));
-  } catch (error) {
-    // The worker rejects the task with the same error.
-    if (error instanceof TemplateError) return '';
-    throw error;
-  }
+  return maybeExpandTemplate(hostname, templateContextOf(task, fullTaskName(task), description)) ?? '';
 }

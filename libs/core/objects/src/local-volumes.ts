@@ -3,7 +3,7 @@ import type { Mount, Node, Service, ServiceSpec, Task, TaskSpec, VolumeOptions }
 import { resolveReplicas, resolveReplicatedJob } from './defaults.ts';
 import { STACK_LABEL } from './stack.ts';
 import { fullTaskName } from './task-names.ts';
-import { expandTemplate, isTemplate, type TemplateContext, TemplateError, templateContextOf } from './template.ts';
+import { isTemplate, maybeExpandTemplate, templateContextOf } from './template.ts';
 
 /** A mount's volume label that chooses pinning explicitly: "true" or "false". As a label, Docker's tools can set it. */
 export const VOLUME_PIN_LABEL = 'com.skep.pin';
@@ -92,7 +92,10 @@ export function localVolumesOf(task: Task, node?: Node): readonly LocalVolumeUse
   return task.spec.container.mounts.flatMap((mount) => {
     if (!isLocalVolume(mount) || (node === undefined && volumeScopeOf(mount) === 'other')) return [];
     const name = isTemplate(mount.source)
-      ? expand(mount.source, templateContextOf(task, fullTaskName(task), node?.description ?? UNKNOWN_NODE))
+      ? maybeExpandTemplate(
+          mount.source,
+          templateContextOf(task, fullTaskName(task), node?.description ?? UNKNOWN_NODE),
+        )
       : mount.source;
     return name === undefined ? [] : [{ name, mount }];
   });
@@ -102,29 +105,24 @@ export function localVolumesOf(task: Task, node?: Node): readonly LocalVolumeUse
 export function volumeNameOf({ id, spec }: Service, mount: Mount, slot: number | string): string | undefined {
   if (!isLocalVolume(mount) || volumeScopeOf(mount) === 'other') return undefined;
   const { name, labels } = spec.annotations;
-  return expand(mount.source, {
+  return maybeExpandTemplate(mount.source, {
     service: { id, name, label: (key) => (Object.hasOwn(labels, key) ? labels[key] : undefined) },
     node: { id: '', hostname: '', os: '', architecture: '' },
     task: { id: '', name: '', slot: String(slot) },
   });
 }
 
+/** The text before the slot number in the volume names of a mount. */
+export function slotPrefixOf(service: Service, mount: Mount): string {
+  return volumeNameOf(service, mount, '\0')?.split('\0')[0] ?? '';
+}
+
 /** Whether the mount gives the volume to any slot that the service has or could have. */
 export function mountsVolume(service: Service, mount: Mount, name: string): boolean {
   if (volumeScopeOf(mount) !== 'slot') return volumeNameOf(service, mount, 1) === name;
-  const prefix = volumeNameOf(service, mount, '\0')?.split('\0')[0] ?? '';
+  const prefix = slotPrefixOf(service, mount);
   const digits = name.startsWith(prefix) ? (/^\d{1,9}/.exec(name.slice(prefix.length))?.[0] ?? '') : '';
   return [...digits].some((_, at) => volumeNameOf(service, mount, digits.slice(0, at + 1)) === name);
-}
-
-/** Undefined for a template that asks for a missing label. The worker rejects such a task. */
-function expand(source: string, context: TemplateContext): string | undefined {
-  try {
-    return expandTemplate(source, context);
-  } catch (error) {
-    if (error instanceof TemplateError) return undefined;
-    throw error;
-  }
 }
 
 /** What a user can do about a volume whose node takes no tasks, by what is still possible on that node. */

@@ -27,7 +27,7 @@ export interface TemplateVocabulary {
 export type ParsedTemplate = { readonly parts: readonly TemplatePart[] } | { readonly problem: string };
 
 const LABELS = '.Service.Labels';
-/** Choices within choices, and parentheses within parentheses. */
+/** Choices within choices; and the parentheses and pipes around one value. */
 const DEPTH_MAX = 50;
 
 /** One placeholder, from its braces on. A text in it may hold braces. Dashes take away the blanks beside it. */
@@ -217,7 +217,13 @@ class ExpressionParser {
   /** What stands before a pipe is the last value of the function behind it. */
   private pipeline(): TemplateExpression {
     let value = this.command([]);
-    while (this.takeMark('|')) value = this.command([value]);
+    const { depth } = this;
+    while (this.takeMark('|')) {
+      this.depth += 1;
+      if (this.depth > DEPTH_MAX) throw this.meaningless();
+      value = this.command([value]);
+    }
+    this.depth = depth;
     return value;
   }
 

@@ -41,6 +41,22 @@ describe('expandTemplate', () => {
     expect(act).toThrow(new TemplateError('A template refers to the label "none", which service web does not have.'));
   });
 
+  it('refuses joins that double the text at each level', () => {
+    const text = `{{${'join ('.repeat(40)}"x"${') "a" "b" "c"'.repeat(40)}}}`;
+    expect(() => expandTemplate(text, context)).toThrow('separator of over 256 characters');
+  });
+
+  it('refuses to repeat a large label beyond the limit', () => {
+    const large = { ...context, service: { ...context.service, label: () => 'x'.repeat(1024) } };
+    expect(expandTemplate('{{.Service.Labels.a}}'.repeat(128), large)).toHaveLength(128 * 1024);
+    expect(() => expandTemplate('{{.Service.Labels.a}}'.repeat(129), large)).toThrow('over 131072 characters');
+  });
+
+  it('takes a pipeline that would overflow the stack for a problem', () => {
+    expect(findTemplateProblem(`{{.Task.ID${' | not'.repeat(50)}}}`)).toBeUndefined();
+    expect(findTemplateProblem(`{{.Task.ID${' | not'.repeat(10_000)}}}`)).toBeDefined();
+  });
+
   it('tells secrets and configs of variables and of each other', () => {
     const files = new Map([['password', 'hunter2']]);
     const read = (target: string) => files.get(target);

@@ -51,6 +51,11 @@ const FIELDS: ReadonlyMap<string, (context: TemplateContext) => string> = new Ma
   ['.Task.Slot', ({ task }) => task.slot],
 ]);
 
+/** The result of a `join` as the separator of another would double the text at each level. */
+const SEPARATOR_LENGTH_MAX = 256;
+/** Of one expanded template. Linux allows no more than the first for an environment variable. */
+const EXPANDED_LENGTH_MAX = { spec: 128 * 1024, file: 16 * 1024 * 1024 } as const;
+
 type Value = string | boolean;
 
 interface TemplateFunction {
@@ -62,7 +67,10 @@ interface TemplateFunction {
 
 /** Docker Swarm's `join`, whose first value stands between the others, and what Go has for conditions. */
 const FUNCTIONS: ReadonlyMap<string, TemplateFunction> = new Map<string, TemplateFunction>([
-  ['join', { least: 1, most: Infinity, apply: ([separator, ...values]) => values.join(String(separator)) }],
+  [
+    'join',
+    { least: 1, most: Infinity, apply: ([separator, ...values], context) => join(values, String(separator), context) },
+  ],
   ['eq', { least: 2, most: Infinity, apply: ([first, ...others]) => others.some((other) => other === first) }],
   ['ne', { least: 2, most: 2, apply: ([first, second]) => first !== second }],
   ['not', { least: 1, most: 1, apply: ([value = '']) => !holds(value) }],
@@ -119,12 +127,22 @@ export function findTemplateProblem(text: string, place: TemplateScope = 'spec')
 
 /**
  * The text with its placeholders filled in. One in which a placeholder means nothing stays as it is: validation has
- * refused it. Throws TemplateError when it asks for what is not there.
+ * refused it. Throws TemplateError when it asks for what is not there, or exceeds a limit.
  */
 export function expandTemplate(text: string, context: TemplateContext): string {
   if (!isTemplate(text)) return text;
-  const parsed = parseTemplate(text, VOCABULARIES[context.container === undefined ? 'spec' : 'file']);
+  const parsed = parseTemplate(text, VOCABULARIES[scopeOf(context)]);
   return 'problem' in parsed ? text : fillIn(parsed.parts, context);
+}
+
+/** As expandTemplate, but undefined where that throws. The worker rejects the task with that error. */
+export function maybeExpandTemplate(text: string, context: TemplateContext): string | undefined {
+  try {
+    return expandTemplate(text, context);
+  } catch (error) {
+    if (error instanceof TemplateError) return undefined;
+    throw error;
+  }
 }
 
 /** Whether the container's templates may ask for labels of the service; what its files hold is not known here. */
@@ -139,20 +157,35 @@ export function mayAskForLabels({ hostname, env, mounts, files }: ContainerSpec)
 }
 
 function fillIn(parts: readonly TemplatePart[], context: TemplateContext): string {
-  return parts
-    .map((part) => {
-      switch (part.kind) {
-        case 'text':
-          return part.text;
-        case 'value':
-          return String(evaluate(part.value, context));
-        case 'choice':
-          return fillIn(holds(evaluate(part.condition, context)) ? part.then : part.otherwise, context);
-        default:
-          return assertNever(part, 'part of a template');
-      }
-    })
-    .join('');
+  const texts = parts.map((part) => {
+    switch (part.kind) {
+      case 'text':
+        return part.text;
+      case 'value':
+        return String(evaluate(part.value, context));
+      case 'choice':
+        return fillIn(holds(evaluate(part.condition, context)) ? part.then : part.otherwise, context);
+      default:
+        return assertNever(part, 'part of a template');
+    }
+  });
+  return join(texts, '', context);
+}
+
+function join(values: readonly Value[], separator: string, context: TemplateContext): string {
+  if (separator.length > SEPARATOR_LENGTH_MAX) {
+    throw new TemplateError(
+      `A template joins with a separator of over ${SEPARATOR_LENGTH_MAX} characters. Shorten it.`,
+    );
+  }
+  const lengthMax = EXPANDED_LENGTH_MAX[scopeOf(context)];
+  const length = values.reduce((sum: number, value) => sum + String(value).length + separator.length, 0);
+  if (length > lengthMax) throw new TemplateError(`A template expands to over ${lengthMax} characters. Shorten it.`);
+  return values.join(separator);
+}
+
+function scopeOf({ container }: TemplateContext): TemplateScope {
+  return container === undefined ? 'spec' : 'file';
 }
 
 function evaluate(expression: TemplateExpression, context: TemplateContext): Value {

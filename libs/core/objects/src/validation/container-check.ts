@@ -5,7 +5,7 @@ import { checkMounts } from './mount-check.ts';
 import { isIpAddress } from '../ip/network-address.ts';
 import { checkPrivileges } from './security-check.ts';
 import type { ProblemList } from './spec-problem.ts';
-import { expandTemplate, findTemplateProblem, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_EXPECTED } from '../template.ts';
+import { findTemplateProblem, maybeExpandTemplate, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_EXPECTED } from '../template.ts';
 import { API_SOCKET_LABEL } from '../api-socket.ts';
 import { checkLabels, isHostname } from './text-check.ts';
 
@@ -52,7 +52,7 @@ function checkHostname(list: ProblemList, hostname: string): void {
   const problem = findTemplateProblem(hostname);
   if (problem !== undefined) list.add(`${PATH}.hostname`, problem, TEMPLATE_EXPECTED);
   else {
-    const sample = expandTemplate(hostname, SAMPLE_TEMPLATE_CONTEXT);
+    const sample = maybeExpandTemplate(hostname, SAMPLE_TEMPLATE_CONTEXT) ?? hostname;
     list.check(isHostname(sample), `${PATH}.hostname`, hostname, 'a DNS name');
   }
 }

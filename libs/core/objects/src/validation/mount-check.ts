@@ -1,7 +1,7 @@
 import type { Mount, VolumeOptions } from '@skep/contracts';
 import { VOLUME_PIN_LABEL, volumeScopeOf } from '../local-volumes.ts';
 import type { ProblemList } from './spec-problem.ts';
-import { expandTemplate, findTemplateProblem, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_EXPECTED } from '../template.ts';
+import { findTemplateProblem, maybeExpandTemplate, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_EXPECTED } from '../template.ts';
 import { checkLabels, checkName } from './text-check.ts';
 import { groupOfMount } from './volume-spec-check.ts';
 
@@ -34,7 +34,7 @@ export function checkMounts(list: ProblemList, path: string, mounts: readonly Mo
 function sampleOf(list: ProblemList, path: string, text: string): string {
   const problem = findTemplateProblem(text);
   if (problem !== undefined) list.add(path, problem, TEMPLATE_EXPECTED);
-  return problem === undefined ? expandTemplate(text, SAMPLE_TEMPLATE_CONTEXT) : text;
+  return maybeExpandTemplate(text, SAMPLE_TEMPLATE_CONTEXT) ?? text;
 }
 
 function checkSource(list: ProblemList, path: string, mount: Mount): void {
