@@ -3,7 +3,7 @@ import type { Answer, Call, ExchangeRequest, ExchangeResponse } from '@skep/cont
 import { type Authorise, type CallContext, type Caller, RpcError } from '@skep/ports';
 import { takeUpTo } from './bounded-batch.ts';
 import { resolveForwardedCaller } from './caller.ts';
-import { decode, encode } from './codec.ts';
+import { decodeRequest, encode } from './codec.ts';
 import type { Method } from './contract.ts';
 import { CALLS_RUNNING_MAX, EXCHANGE_BYTES_MAX, MESSAGE_SIZE_BYTES_MAX } from './limits.ts';
 import { MessageReader, MessageWriter } from './message-stream.ts';
@@ -65,7 +65,7 @@ class CallExchange {
     this.environment = environment;
     ({ caller: this.caller, isRetired: this.isRetired } = directCaller(stream, environment));
     this.remoteAddress = remoteAddressOf(stream, environment);
-    const convert = (bytes: Buffer) => decode('ExchangeRequest', bytes);
+    const convert = (bytes: Buffer) => decodeRequest('ExchangeRequest', bytes);
     this.requests = new MessageReader<ExchangeRequest>(stream, convert, () => undefined);
     this.output = new MessageWriter(stream, (message) => encode('ExchangeResponse', message));
   }
@@ -151,7 +151,7 @@ class CallExchange {
       }
       const response = encode(
         method.shape.response,
-        await handler(decode(method.shape.request, call.request), context),
+        await handler(decodeRequest(method.shape.request, call.request), context),
       );
       if (response.length <= MESSAGE_SIZE_BYTES_MAX / 2) return { id: call.id, response };
       const size = `The response to ${method.name} has ${response.length} bytes`;

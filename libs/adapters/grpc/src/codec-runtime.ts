@@ -1,5 +1,6 @@
 import { RpcError } from '@skep/ports';
-import type { PbfReader, PbfWriter } from 'pbf';
+import { PbfReader, type PbfWriter } from 'pbf';
+import { REQUEST_ENTRIES_MAX } from './limits.ts';
 
 /** Below this many characters a loop is faster than the call into Buffer. */
 const SHORT_TEXT_BYTES = 16;
@@ -9,6 +10,11 @@ const QUOTED_LENGTH_MAX = 60;
 export interface EnumTables {
   readonly numbers: ReadonlyMap<unknown, number>;
   readonly members: ReadonlyMap<number, string>;
+}
+
+export class CountingReader extends PbfReader {
+  /** Map entries and listed messages that may still be read. */
+  entriesLeft = 2 ** 30 - 1;
 }
 
 /** What the compiled codecs call: the parts that are the same for all fields, and every refusal. */
@@ -84,6 +90,12 @@ export const codecRuntime = {
   integer(value: number, where: string, low: number, high: number): number {
     if (value >= low && value <= high) return value;
     throw codecRuntime.notInteger(value, where, low, high);
+  },
+
+  countEntry(reader: CountingReader, where: string): void {
+    reader.entriesLeft -= 1;
+    if (reader.entriesLeft >= 0) return;
+    throw invalid(`${where}: the request has over ${REQUEST_ENTRIES_MAX} labels, options and list entries. Send fewer`);
   },
 
   setEntry(map: Record<string, unknown>, key: string, value: unknown): void {

@@ -218,9 +218,11 @@ function entryWriter(field: FieldPlan, i: number): string {
 
 function readCases(message: string, field: FieldPlan, i: number): string {
   const name = JSON.stringify(message);
-  if (field.holder === 'map') return `case ${tagOf(field)}: { ${readEntry(message, field, i)} break; }`;
+  const count =
+    field.holder === 'map' || field.form === 'message' ? `runtime.countEntry(r, ${JSON.stringify(field.where)});` : '';
+  if (field.holder === 'map') return `case ${tagOf(field)}: { ${count} ${readEntry(message, field, i)} break; }`;
   if (field.holder === 'one') return `case ${tagOf(field)}: f${i} = ${readOne(message, field, i, 'end')}; break;`;
-  const unpacked = `case ${tagOf(field)}: (f${i} ??= []).push(${readOne(message, field, i, 'end')}); break;`;
+  const unpacked = `case ${tagOf(field)}: ${count} (f${i} ??= []).push(${readOne(message, field, i, 'end')}); break;`;
   if (!isPackable(field)) return unpacked;
   const each = `while (r.pos < stop) f${i}.push(${readOne(message, field, i, 'stop')});`;
   const stop = `const stop = runtime.endOf(r, end, ${name});`;

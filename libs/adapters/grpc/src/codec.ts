@@ -2,9 +2,10 @@ import { createHash } from 'node:crypto';
 import { assert, mustExist } from '@skep/base';
 import { descriptor, enums, type FieldShape, messages } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
-import { PbfReader, PbfWriter } from 'pbf';
-import { codecRuntime, type EnumTables } from './codec-runtime.ts';
+import { type PbfReader, PbfWriter } from 'pbf';
+import { codecRuntime, CountingReader, type EnumTables } from './codec-runtime.ts';
 import { type FieldPlan, generateFields, generateUnion, scalarTypes } from './codec-source.ts';
+import { REQUEST_ENTRIES_MAX } from './limits.ts';
 import { SharedRuns } from './shared-runs.ts';
 
 /**
@@ -61,15 +62,21 @@ export function digestOf(messageName: string, value: unknown): Uint8Array {
  * they are no such message, something that the contract promises is missing, an enum member is unknown here, or an
  * integer is not safe.
  */
-export function decode(messageName: string, bytes: Uint8Array): unknown {
+export function decode(messageName: string, bytes: Uint8Array, entriesMax?: number): unknown {
   const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const reader = new PbfReader(buffer);
+  const reader = new CountingReader(buffer);
+  if (entriesMax !== undefined) reader.entriesLeft = entriesMax;
   try {
     return codecOf(messageName).read(reader, buffer.length);
   } catch (error) {
     // Numbers that go on behind the end are the library's to find, with errors of its own.
     throw error instanceof RpcError ? error : codecRuntime.malformed(reader, messageName);
   }
+}
+
+/** As `decode`, and also refuses a message with more than REQUEST_ENTRIES_MAX entries. */
+export function decodeRequest(messageName: string, bytes: Uint8Array): unknown {
+  return decode(messageName, bytes, REQUEST_ENTRIES_MAX);
 }
 
 /**

@@ -2,6 +2,12 @@
 export const MESSAGE_SIZE_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
+ * Map entries and listed messages in one request. They take a few bytes each, but decoding them holds the event loop.
+ * No stored object has as many, so each can be sent back in an update.
+ */
+export const REQUEST_ENTRIES_MAX = 150_000;
+
+/**
  * A peer whose machine vanished closes nothing; only an unanswered ping shows it. The timeout is long enough for a
  * stalled machine to keep its streams. Sessions notice a silent peer sooner, by their heartbeats. A killed process is
  * noticed at once, by the kernel closing its connections.

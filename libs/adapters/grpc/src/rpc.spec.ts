@@ -1,10 +1,10 @@
 import type { CaMethods, ControlMethods } from '@skep/contracts';
 import { type CallContext, type Caller, RpcError } from '@skep/ports';
-import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, assert, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createPki } from '../testing/pki.ts';
 import { allowAll, askCaller, DEADLINE, RpcFixture, echoCaller } from '../testing/rpc-fixture.ts';
 import { NodeCredentials } from './credentials.ts';
-import { CALLS_RUNNING_MAX } from './limits.ts';
+import { CALLS_RUNNING_MAX, REQUEST_ENTRIES_MAX } from './limits.ts';
 
 const pki = await createPki();
 const foreignPki = await createPki();
@@ -38,6 +38,22 @@ describe.each([
     rest.resolve();
     expect(await answers).toHaveLength(CALLS_RUNNING_MAX + 500);
     expect(most).toBe(CALLS_RUNNING_MAX);
+  });
+
+  it('are refused before the handler when they have too many entries', async () => {
+    const { address } = await fixture.startServer((server) =>
+      server.addService<Pick<ControlMethods, 'listServices'>>(
+        'Control',
+        { listServices: async () => assert.fail() },
+        allowAll,
+      ),
+    );
+    const labels = Object.fromEntries(Array.from({ length: REQUEST_ENTRIES_MAX + 1 }, (_, at) => [`a${at}`, '']));
+    const control = (await fixture.connectAsManager(address)).client<ControlMethods>('Control');
+    await expect(control.listServices({ labels }, DEADLINE)).rejects.toMatchObject({
+      code: 'invalid-argument',
+      message: expect.stringContaining('ListServicesRequest.labels: the request has over 150000'),
+    });
   });
 
   it('deliver the start and the end of an error that quotes a long request', async () => {

@@ -11,7 +11,7 @@ import {
 } from '@grpc/grpc-js';
 import { type Authorise, type CallContext, type Caller, type Logger, RpcError, type StreamOutput } from '@skep/ports';
 import { parseSubject, resolveCaller, userOfCertificate } from './caller.ts';
-import { decode, encode } from './codec.ts';
+import { decode, decodeRequest, encode } from './codec.ts';
 import type { Method } from './contract.ts';
 import { ERROR_LENGTH_MAX } from './limits.ts';
 import { MessageReader, MessageWriter } from './message-stream.ts';
@@ -82,7 +82,8 @@ export function toGrpcHandler(
   const call = handler as AnyHandler;
   const { request: requestName, response: responseName } = method.shape;
   const toResponse = (value: unknown) => encode(responseName, value);
-  const toRequest = (bytes: Buffer) => decode(requestName, bytes);
+  // Only nodes stream messages with long lists.
+  const toRequest = (bytes: Buffer) => (method.shape.requestStream ? decode : decodeRequest)(requestName, bytes);
 
   const answerOne = (grpcCall: AnyCall, isStream: boolean, input: Input, reply: sendUnaryData<Buffer>) => {
     void serve(grpcCall, isStream, async (context) => toResponse(await call(input(context), context))).then(

@@ -11,7 +11,7 @@ export type ContainerConstraint =
     }
   | { readonly kind: 'problem'; readonly problem: string };
 
-const CLASSIC = /^([\w.\-/]+)\s*(==|!=)(~?)\s*(.+)$/;
+const CLASSIC = /^([\w.\-/]+)\s*(==|!=)(~?)\s*(.+)$/s;
 
 /**
  * Reads a constraint in the syntax of services, or of classic Swarm. There the key is `node` (host name or ID) or the

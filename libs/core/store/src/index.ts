@@ -55,6 +55,6 @@ export type {
   StoreView,
   Transaction,
 } from './types.ts';
-export { selectWatch, type WatchSelection } from './watch-selection.ts';
+export { labelFilterOf, type WatchSelection, watchFilterOf } from './watch-selection.ts';
 export { isWrittenAlike } from './written-alike.ts';
 export { timeOfCommit } from './commit-time.ts';

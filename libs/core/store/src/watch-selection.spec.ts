@@ -1,14 +1,14 @@
 import { aNode, aService, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import type { ChangeEvent, CommitEvent } from './types.ts';
-import { selectWatch, type WatchSelection } from './watch-selection.ts';
+import { watchFilterOf, type WatchSelection } from './watch-selection.ts';
 
 function selected(commit: CommitEvent, selection: Partial<WatchSelection>): readonly string[] {
   const whole = { kinds: [], ids: [], serviceId: '', nodeId: '', names: [], labels: {}, ...selection };
-  return selectWatch(commit, whole).map((event) => event.object.id);
+  return commit.events.filter(watchFilterOf(whole)).map((event) => event.object.id);
 }
 
-describe('selectWatch', () => {
+describe('watchFilterOf', () => {
   const labels = { tier: 'front' };
   const commit: CommitEvent = {
     versionIndex: 2,

@@ -1,5 +1,5 @@
 import { labelsOf, nameOf } from './object-facts.ts';
-import type { ChangeEvent, CommitEvent, ObjectKind, StoredObject } from './types.ts';
+import type { ChangeEvent, ObjectKind, StoredObject } from './types.ts';
 
 /** Which changes a watcher wants; each part narrows, and an empty one narrows nothing. */
 export interface WatchSelection {
@@ -16,29 +16,24 @@ export interface WatchSelection {
 }
 
 /**
- * The events of a commit that a watcher wants, in order. An update that takes an object out of the selection is one of
- * them: without it, a watcher would keep what is no longer there.
+ * Returns a test for the events that a watcher wants. An update that takes an object out of the selection is one of
+ * them: without it, a watcher would keep what is no longer there. The test's cost does not grow with the selection.
  */
-export function selectWatch(commit: CommitEvent, selection: WatchSelection): readonly ChangeEvent[] {
-  return commit.events.filter((event) => isSelected(event, selection) || wasSelected(event, selection));
-}
-
-function wasSelected(event: ChangeEvent, selection: WatchSelection): boolean {
-  if (event.action !== 'updated') return false;
-  return isSelected({ kind: event.kind, object: event.previous } as StoredObject, selection);
-}
-
-function isSelected(stored: StoredObject, selection: WatchSelection): boolean {
-  const { kinds, ids, serviceId, nodeId, names, labels } = selection;
-  if (kinds.length > 0 && !kinds.includes(stored.kind)) return false;
-  if (ids.length > 0 && !ids.includes(stored.object.id)) return false;
-  if (serviceId !== '' && !isOfService(stored, serviceId)) return false;
-  if (nodeId !== '' && !isOnNode(stored, nodeId)) return false;
-  if (names.length > 0) {
-    const name = nameOf(stored).toLowerCase();
-    if (!names.some((wanted) => wanted.toLowerCase() === name)) return false;
-  }
-  return hasLabels(stored, labels);
+export function watchFilterOf(selection: WatchSelection): (event: ChangeEvent) => boolean {
+  const { serviceId, nodeId } = selection;
+  const [kinds, ids] = [new Set(selection.kinds), new Set(selection.ids)];
+  const names = new Set(selection.names.map((name) => name.toLowerCase()));
+  const hasLabels = labelFilterOf(selection.labels);
+  const isSelected = (stored: StoredObject): boolean =>
+    (kinds.size === 0 || kinds.has(stored.kind)) &&
+    (ids.size === 0 || ids.has(stored.object.id)) &&
+    (serviceId === '' || isOfService(stored, serviceId)) &&
+    (nodeId === '' || isOnNode(stored, nodeId)) &&
+    (names.size === 0 || names.has(nameOf(stored).toLowerCase())) &&
+    hasLabels(stored);
+  return (event) =>
+    isSelected(event) ||
+    (event.action === 'updated' && isSelected({ kind: event.kind, object: event.previous } as StoredObject));
 }
 
 function isOfService({ kind, object }: StoredObject, serviceId: string): boolean {
@@ -51,9 +46,9 @@ function isOnNode({ kind, object }: StoredObject, nodeId: string): boolean {
   return kind === 'task' && object.nodeId === nodeId;
 }
 
-function hasLabels(stored: StoredObject, wanted: Readonly<Record<string, string>>): boolean {
+/** Returns a test for objects that have all of these labels. */
+export function labelFilterOf(wanted: Readonly<Record<string, string>>): (stored: StoredObject) => boolean {
   const entries = Object.entries(wanted);
-  if (entries.length === 0) return true;
-  const labels = labelsOf(stored);
-  return entries.every(([name, value]) => Object.hasOwn(labels, name) && labels[name] === value);
+  return (stored) =>
+    entries.every(([name, value]) => Object.hasOwn(labelsOf(stored), name) && labelsOf(stored)[name] === value);
 }

@@ -1,6 +1,6 @@
 import type { WatchRequest } from '@skep/contracts';
 import { type ArchiveEntry, type ArchivePosition, comparePositions } from '@skep/ports';
-import { type ChangeEvent, type CommitEvent, selectWatch, type StoreView } from '@skep/store';
+import { type ChangeEvent, type CommitEvent, type StoreView, watchFilterOf } from '@skep/store';
 import { estimateTime, EVENTS, isGapMarker, parseJson } from './entry-codecs.ts';
 import type { HistoryReader } from './history-reader.ts';
 
@@ -33,12 +33,14 @@ const KINDS: readonly unknown[] = ['cluster', 'node', 'service', 'task', 'networ
 export class PastEvents {
   private readonly reader: HistoryReader;
   private readonly request: WatchRequest;
+  private readonly isWanted: (event: ChangeEvent) => boolean;
   private readonly floor: number;
   private readonly recent: PastEvent[] = [];
 
   constructor(view: StoreView, reader: HistoryReader, request: WatchRequest) {
     this.reader = reader;
     this.request = request;
+    this.isWanted = watchFilterOf(request);
     this.floor = view.changes.floor;
     let atMs = 0;
     for (const commit of view.changes.after(this.floor, Number.MAX_SAFE_INTEGER) ?? []) {
@@ -89,9 +91,9 @@ export class PastEvents {
     if (commit !== undefined) yield commit;
   }
 
-  private select({ position, load }: PastEvent): ChangeEvent | undefined {
+  private select({ load }: PastEvent): ChangeEvent | undefined {
     const event = load();
-    return event && selectWatch({ versionIndex: position[0], events: [event] }, this.request)[0];
+    return event !== undefined && this.isWanted(event) ? event : undefined;
   }
 
   private async *newestFirst(): AsyncGenerator<readonly PastEvent[]> {

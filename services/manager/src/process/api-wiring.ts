@@ -20,6 +20,7 @@ import { AccessGuard } from '../api/access.ts';
 import { toRpcError } from '../api/base/errors.ts';
 import { StoreAccess } from '../api/base/store-access.ts';
 import { createOperatorApi, type OperatorApi } from '../api/operator-api.ts';
+import { withRequestLimits } from '../api/request-limits.ts';
 import { AuditLog } from '../audit/audit-log.ts';
 import { withAuditedJoins } from '../audit/audited-joins.ts';
 import { createCaHandlers } from '../ca/ca-handlers.ts';
@@ -107,7 +108,7 @@ export class ApiWiring {
       dial: (target, signal) => tunnels.dial(target, signal),
     });
     this.ports = createTlsPorts(options, store);
-    this.api = createOperatorApi({
+    const api = createOperatorApi({
       openDashboardPort: () => this.ports.dashboard.open(),
       replaceSession: (request, signal) => this.api.Dashboard.replaceSession(request, ownCall(signal)),
       guard: this.guard,
@@ -139,6 +140,7 @@ export class ApiWiring {
         captureState: () => store.captureState(),
       },
     });
+    this.api = withRequestLimits(api, store);
     const ca = createCaHandlers({
       store,
       signer,

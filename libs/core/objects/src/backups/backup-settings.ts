@@ -11,6 +11,7 @@ export const NO_BACKUP_REPOSITORY =
 
 /** What is wrong with a repository's address. It is never quoted, because it may hold a password. */
 export function findRepositoryProblem(repository: string): string | undefined {
+  if (repository.length > REPOSITORY_LENGTH_MAX) return `Expected at most ${REPOSITORY_LENGTH_MAX} characters.`;
   const [, backend = '', rest = ''] = /^(\w+):(.*)$/s.exec(repository) ?? [];
   if (/^(\w+:\/\/|\/\/)?[^/@]*:(?!\/\/)[^@]*@/.test(rest)) {
     return (
@@ -20,7 +21,7 @@ export function findRepositoryProblem(repository: string): string | undefined {
   }
   const directory = repositoryDirectoryOf(repository);
   const isKnown = directory === undefined ? BACKENDS.includes(backend) && rest !== '' : /^\/[^:]*[^:/]/.test(directory);
-  if (isKnown && repository.length <= REPOSITORY_LENGTH_MAX && !/\p{Cc}|\s$/u.test(repository)) return undefined;
+  if (isKnown && !/\p{Cc}|\s$/u.test(repository)) return undefined;
   return (
     `Expected an absolute path, or a restic repository that starts with one of ${BACKENDS.join(':, ')}:, ` +
     'such as s3:https://HOST/BUCKET.'

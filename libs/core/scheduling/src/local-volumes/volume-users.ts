@@ -2,12 +2,13 @@ import { compareText } from '@skep/base';
 import type { Mount, Service, Task } from '@skep/contracts';
 import {
   compareTaskStates,
-  isTerminal,
-  runsOneTask,
   isLocalVolume,
+  isTerminal,
   localVolumesOf,
   mountsVolume,
   pinningOf,
+  runsOneTask,
+  slotPrefixOf,
   volumeNameOf,
   volumeScopeOf,
 } from '@skep/objects';
@@ -20,7 +21,8 @@ export interface ServiceMount {
 
 interface MountIndex {
   readonly byName: ReadonlyMap<string, readonly ServiceMount[]>;
-  readonly perSlot: readonly ServiceMount[];
+  /** With the text before the slot number, so that most are ruled out without expanding their template. */
+  readonly perSlot: readonly (ServiceMount & { readonly prefix: string })[];
 }
 
 /** A cache keyed by the store's service list, which stays the same array until a service changes. */
@@ -29,7 +31,10 @@ const INDEXES = new WeakMap<readonly Service[], MountIndex>();
 /** The mounts of the services' current specs that name a volume. */
 export function servicesMounting(view: StoreView, name: string): readonly ServiceMount[] {
   const { byName, perSlot } = indexOf(view.list('service'));
-  return [...(byName.get(name) ?? []), ...perSlot.filter(({ service, mount }) => mountsVolume(service, mount, name))];
+  const ofSlots = perSlot.filter(
+    ({ service, mount, prefix }) => name.startsWith(prefix) && mountsVolume(service, mount, name),
+  );
+  return [...(byName.get(name) ?? []), ...ofSlots];
 }
 
 /** The tasks on a node that mount a volume, including tasks that have ended. */
@@ -73,7 +78,9 @@ function indexOf(services: readonly Service[]): MountIndex {
   const fixed = mounts.filter(({ mount }) => volumeScopeOf(mount) === 'service');
   const index = {
     byName: Map.groupBy(fixed, ({ service, mount }) => volumeNameOf(service, mount, 1) ?? ''),
-    perSlot: mounts.filter(({ mount }) => volumeScopeOf(mount) === 'slot'),
+    perSlot: mounts
+      .filter(({ mount }) => volumeScopeOf(mount) === 'slot')
+      .map((use) => ({ ...use, prefix: slotPrefixOf(use.service, use.mount) })),
   };
   INDEXES.set(services, index);
   return index;

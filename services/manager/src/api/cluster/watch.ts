@@ -1,6 +1,6 @@
 import type { ControlMethods, WatchEvent, WatchRequest, WatchResponse } from '@skep/contracts';
 import { type CallContext, RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
-import { type ChangeEvent, type CommitEvent, estimateTaskBytes, selectWatch, sharedBytesOf } from '@skep/store';
+import { type ChangeEvent, type CommitEvent, estimateTaskBytes, sharedBytesOf, watchFilterOf } from '@skep/store';
 import { estimateTime } from '../../history/entry-codecs.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
 import { PastEvents } from '../../history/past-events.ts';
@@ -51,6 +51,7 @@ export function watchHandlers(
 class Watcher {
   private readonly store: ReplicatedStore;
   private readonly request: WatchRequest;
+  private readonly isWanted: (event: ChangeEvent) => boolean;
   private readonly unsubscribe: () => void;
   /** Everything up to here has been looked at. */
   private position: number;
@@ -61,6 +62,7 @@ class Watcher {
   constructor(store: ReplicatedStore, request: WatchRequest) {
     this.store = store;
     this.request = request;
+    this.isWanted = watchFilterOf(request);
     const { versionIndex, changes } = store.view;
     const sinceVersion = request.sinceVersion ?? versionIndex;
     if (sinceVersion > versionIndex) {
@@ -129,7 +131,7 @@ class Watcher {
   }
 
   private async pass(commit: CommitEvent, out: StreamOutput<WatchResponse>): Promise<void> {
-    const events = this.present(selectWatch(commit, this.request));
+    const events = this.present(commit.events.filter(this.isWanted));
     this.position = commit.versionIndex;
     if (events.length > 0) await this.tellAll(out, events, { atMs: estimateTime(commit, 0) });
   }

@@ -17,7 +17,7 @@ import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
 import { dependenciesOf } from './service-dependencies.ts';
-import { refuseOversizedService } from './service-size.ts';
+import { refuseOversizedService, refuseOversizedTask } from './service-size.ts';
 
 /**
  * The spec as it is stored: checked, with defaults written out, and with networks, secrets and configs by their ids.
@@ -30,6 +30,7 @@ export function prepareSpec(view: StoreView, given: ServiceSpec, serviceId: stri
   const stored = view.get('service', serviceId)?.spec;
   // Before the rest, for where a file is to be may follow from its name.
   const named = withoutUnmountedPolicies(withKnownFiles(view, given), stored);
+  refuseOversizedTask(named, stored);
   refuseProblems(newProblemsOf(named, stored));
   const spec = normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId));
   refuseTakenPorts(view, spec, serviceId);
@@ -167,26 +168,25 @@ function defaultNetworkId(view: StoreView): string {
 function refuseTakenPorts(view: StoreView, spec: ServiceSpec, serviceId: string): void {
   const wanted = publishedPorts(spec.endpoint?.ports ?? []);
   if (wanted.length === 0) return;
+  const keyOf = ({ publishedPort, protocol }: Pick<ResolvedPort, 'publishedPort'> & { protocol?: string }): string =>
+    `${publishedPort}/${protocol}`;
+  const byKey = Map.groupBy(wanted, keyOf);
   for (const { name, state, spec: held } of view.list('container')) {
     if (state !== 'running') continue;
-    const clash = held.ports.find(({ protocol, publishedPort }) =>
-      wanted.some((port) => port.protocol === protocol && port.publishedPort === publishedPort),
-    );
+    const clash = held.ports.find((port) => byKey.has(keyOf(port)));
     if (clash === undefined) continue;
     throw new RpcError(
       'failed-precondition',
-      `Port ${clash.publishedPort}/${clash.protocol} is already published by container "${name}". Choose another port.`,
+      `Port ${keyOf(clash)} is already published by container "${name}". Choose another port.`,
     );
   }
   for (const other of view.list('service')) {
     if (other.id === serviceId) continue;
-    const taken = takenPorts(other);
-    const clash = wanted.find((port) => taken.some((held) => clashes(port, held)));
+    const clash = takenPorts(other).find((held) => byKey.get(keyOf(held))?.some((port) => clashes(port, held)));
     if (clash === undefined) continue;
     throw new RpcError(
       'failed-precondition',
-      `Port ${clash.publishedPort}/${clash.protocol} is already published by service ` +
-        `"${other.spec.annotations.name}". ` +
+      `Port ${keyOf(clash)} is already published by service "${other.spec.annotations.name}". ` +
         'Choose another port.',
     );
   }
@@ -202,6 +202,5 @@ function publishedPorts(ports: readonly PortConfig[]): readonly ResolvedPort[] {
 }
 
 function clashes(a: ResolvedPort, b: ResolvedPort): boolean {
-  const isMeshed = a.publishMode === 'ingress' || b.publishMode === 'ingress';
-  return isMeshed && a.publishedPort === b.publishedPort && a.protocol === b.protocol;
+  return a.publishMode === 'ingress' || b.publishMode === 'ingress';
 }

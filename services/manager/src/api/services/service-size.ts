@@ -21,22 +21,16 @@ const SMALL_SERVICE_BYTES = MIB;
  */
 export function refuseOversizedService(view: StoreView, spec: ServiceSpec, serviceId: string): void {
   const before = view.get('service', serviceId)?.spec;
+  refuseOversizedTask(spec, before);
   const each = definitionBytes(spec);
-  if (each > TASK_DEFINITION_BYTES_MAX && (before === undefined || each > definitionBytes(before))) {
-    throw new RpcError(
-      'invalid-argument',
-      `task: the task definition takes ${formatBytes(each, Math.ceil)}; the limit is ${formatBytes(TASK_DEFINITION_BYTES_MAX, Math.ceil)}. ` +
-        'Move large values into a config or a secret.',
-    );
-  }
   const count = taskCount(view, spec);
   const total = each * count;
   if (total <= SMALL_SERVICE_BYTES || (before !== undefined && total <= serviceBytes(view, before))) return;
   if (total > SERVICE_BYTES_MAX) {
     throw new RpcError(
       'invalid-argument',
-      `task: ${count} tasks of ${formatBytes(each, Math.ceil)} each take ${formatBytes(total, Math.ceil)}; the limit for one service is ` +
-        `${formatBytes(SERVICE_BYTES_MAX, Math.ceil)}. Run at most ${Math.floor(SERVICE_BYTES_MAX / each)} tasks, or move large ` +
+      `task: ${count} tasks of ${sizeOf(each)} each take ${sizeOf(total)}; the limit for one service is ` +
+        `${sizeOf(SERVICE_BYTES_MAX)}. Run at most ${Math.floor(SERVICE_BYTES_MAX / each)} tasks, or move large ` +
         'values into a config or a secret.',
     );
   }
@@ -45,10 +39,22 @@ export function refuseOversizedService(view: StoreView, spec: ServiceSpec, servi
   if (others + total <= CLUSTER_BYTES_MAX) return;
   throw new RpcError(
     'failed-precondition',
-    `task: this service's tasks take ${formatBytes(total, Math.ceil)} and those of the other services ${formatBytes(others, Math.ceil)}; ` +
-      `the limit for the cluster is ${formatBytes(CLUSTER_BYTES_MAX, Math.ceil)}. Scale services down, or move large values into ` +
+    `task: this service's tasks take ${sizeOf(total)} and those of the other services ${sizeOf(others)}; ` +
+      `the limit for the cluster is ${sizeOf(CLUSTER_BYTES_MAX)}. Scale services down, or move large values into ` +
       'configs or secrets.',
   );
+}
+
+/** The part of refuseOversizedService that needs no valid spec, so that an oversized one is not validated. */
+export function refuseOversizedTask(spec: ServiceSpec, before: ServiceSpec | undefined): void {
+  const each = definitionBytes(spec);
+  if (each > TASK_DEFINITION_BYTES_MAX && (before === undefined || each > definitionBytes(before))) {
+    throw new RpcError(
+      'invalid-argument',
+      `task: the task definition takes ${sizeOf(each)}; the limit is ${sizeOf(TASK_DEFINITION_BYTES_MAX)}. ` +
+        'Move large values into a config or a secret.',
+    );
+  }
 }
 
 function serviceBytes(view: StoreView, spec: ServiceSpec): number {
@@ -73,4 +79,9 @@ function taskCount(view: StoreView, { mode, autoscale }: ServiceSpec): number {
     default:
       return assertNever(mode, 'service mode');
   }
+}
+
+/** Rounded up, so that a size above a limit never reads as the limit. */
+function sizeOf(bytes: number): string {
+  return formatBytes(bytes, Math.ceil);
 }

@@ -9,7 +9,7 @@ import {
 } from '@skep/objects';
 import { isRolledOut, withSpec } from '@skep/orchestration';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_FORMER_CREDENTIALS, type StoreView } from '@skep/store';
+import { featureLevelOf, labelFilterOf, LEVEL_OF_FORMER_CREDENTIALS, type StoreView } from '@skep/store';
 import { filesPresent } from '../files/container-files.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { versionMismatch } from '../base/errors.ts';
@@ -49,7 +49,8 @@ export function serviceHandlers(
       const { view } = page;
       const wanted = request.references.map((reference) => [resolveService(view, reference)]);
       const candidates = wanted.length === 0 ? view.list('service') : mergeById(wanted);
-      const { items, nextPageToken } = page.cut(candidates, (service) => hasLabels(service, request.labels));
+      const hasLabels = labelFilterOf(request.labels);
+      const { items, nextPageToken } = page.cut(candidates, (object) => hasLabels({ kind: 'service', object }));
       const nowMs = clock.wallTimeMs();
       const statuses =
         request.withoutStatuses === true ? [] : items.map((service) => serviceStatus(view, service, nowMs));
@@ -217,9 +218,4 @@ function removeService(
       result: () => ({ serviceId: id }),
     };
   });
-}
-
-function hasLabels(service: Service, labels: Readonly<Record<string, string>>): boolean {
-  const own = service.spec.annotations.labels;
-  return Object.entries(labels).every(([name, value]) => Object.hasOwn(own, name) && own[name] === value);
 }

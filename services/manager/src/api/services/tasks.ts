@@ -32,7 +32,7 @@ function selectTasks(
   request: ListTasksRequest,
   selfNodeId: string,
 ): { readonly candidates: readonly Task[]; readonly accepts: (task: Task) => boolean } {
-  const serviceIds = request.services.map((reference) => resolveService(view, reference).id);
+  const serviceIds = [...new Set(request.services.map((reference) => resolveService(view, reference).id))];
   const nodeIds = new Set(request.nodes.map((reference) => resolveNode(view, reference, selfNodeId).id));
   const states = new Set(request.desiredStates);
   const accepts = (task: Task) =>
