@@ -5,13 +5,18 @@ import { describe, expect, it } from 'vitest';
 import {
   AUDIT_FAILURES_MAX,
   AUDIT_SUCCESSES_MAX,
+  checkEngineBody,
   computeChangeDenial,
+  containerEntryDenial,
   computeExpiredRecords,
   computeVisible,
   FAILURE_BURST_MAX,
   FAILURE_PERIOD_MS,
   FailureLimiter,
+  hideOtherNames,
+  redactEngineAnswer,
   validateUserSpec,
+  visiblePin,
 } from './index.ts';
 
 const admin = { name: 'root', role: 'admin', stacks: [] };
@@ -43,16 +48,13 @@ function storeWith(...services) {
   ]);
 }
 
-function denialOf(principal, after, before) {
+function denialOf(principal, after, before, facts) {
   const action = { action: before ? 'update' : 'create', kind: 'service', object: after };
-  return computeChangeDenial(storeWith(...(before ? [before] : [])), principal, {
-    preconditions: [],
-    actions: [action],
-  });
+  return computeChangeDenial(storeWith(...(before ? [before] : [])), principal, { actions: [action] }, facts);
 }
 
 const volume = (source, driverOptions = {}, driver = '') => ({
-  mounts: [{ type: 'volume', source, target: '/data', volume: { driver, driverOptions } }],
+  mounts: [{ type: 'volume', source, target: '/data', volume: { driver, driverOptions, labels: {} } }],
 });
 const secrets = (source) => ({ files: { secrets: [{ source }], configs: [] } });
 const security = { noNewPrivileges: false, labelOptions: [] };
@@ -103,6 +105,18 @@ describe('what amounts to root on a node', () => {
     expect(denialOf(ci, scaled, before)).toBeUndefined();
     expect(denialOf(ci, service('shop', { privileged: true, image: 'mine' }), before)).toContain('amounts to root');
   });
+
+  it('lets an operator change such a service into one without root', () => {
+    expect(denialOf(operator, service('shop'), service('shop', { privileged: true }))).toBeUndefined();
+  });
+
+  it('lets an operator scale a service whose volume an engine has as a bind, but not create one', () => {
+    const facts = { volumes: [{ Name: 'v', Driver: 'local', Options: { o: 'bind' } }], ownPorts: [] };
+    const before = service('shop', volume('v'));
+    const scaled = { ...before, spec: { ...before.spec, mode: { kind: 'replicated', replicas: 9 } } };
+    expect(denialOf(operator, scaled, before, facts)).toBeUndefined();
+    expect(denialOf(operator, before, undefined, facts)).toContain('expose its node');
+  });
 });
 
 describe('a user with stacks', () => {
@@ -111,7 +125,11 @@ describe('a user with stacks', () => {
     ['a service without a stack', service(undefined), `needs the label ${STACK_LABEL}=shop`],
     ["another stack's secret", service('shop', secrets('blog_key')), 'secret "blog_key" belongs to another stack'],
     ['a secret without a stack', service('shop', secrets('loose')), 'secret "loose" belongs to no stack'],
-    ["another stack's network", service('shop', {}, { networks: [{ target: 'blog_net' }] }), 'network "blog_net"'],
+    [
+      "another stack's network",
+      service('shop', {}, { networks: [{ target: 'blog_net', aliases: [] }] }),
+      'network "blog_net"',
+    ],
     ["another stack's volume", service('shop', volume('blog_data')), 'volume "blog_data"'],
     ['the volume of a stack with a longer name', service('shop', volume('shop_eu_data')), 'volume "shop_eu_data"'],
   ])('cannot use %s', (_what, after, denial) => {
@@ -123,7 +141,7 @@ describe('a user with stacks', () => {
     const own = service(
       'shop',
       { ...secrets('shop_key'), ...volume('shop_data') },
-      { networks: [{ target: 'shared' }] },
+      { networks: [{ target: 'shared', aliases: [] }] },
     );
     expect(denialOf(ci, own)).toBeUndefined();
     const granted = service('shop', secrets('blog_key'));
@@ -203,5 +221,210 @@ describe("the archive's password", () => {
     expect(denial(operator, 'service', restarted, [mounting])).toBeUndefined();
     const changed = service('shop', { ...secrets('loose'), image: 'other' });
     expect(denial(operator, 'service', changed, [mounting])).toContain("archive's secret");
+  });
+});
+
+const logging = (name, options) => [
+  {},
+  { logDriver: { name, options } },
+  { LogConfig: { Type: name, Config: options } },
+];
+const driver = (Options) => [
+  volume('v', Options),
+  {},
+  { Mounts: [{ Type: 'volume', Source: 'v', VolumeOptions: { DriverConfig: { Options } } }] },
+];
+
+describe('a service and a container with the same setting', () => {
+  it.each([
+    ['root', { privileged: true }, {}, { Privileged: true }],
+    ['root', { capabilityAdd: ['NET_ADMIN'] }, {}, { CapAdd: ['NET_ADMIN'] }],
+    ['root', { devices: { ...devices, cgroupRules: ['a'] } }, {}, { DeviceCgroupRules: ['a'] }],
+    ['root', { devices: { ...devices, requests: [{ count: 1 }] } }, {}, { DeviceRequests: [{ Count: 1 }] }],
+    ['root', { security: { ...security, labelOptions: ['disable'] } }, {}, { SecurityOpt: ['label=disable'] }],
+    ['root', {}, { networks: [{ target: 'host', aliases: [] }] }, { NetworkMode: 'host' }],
+    ['root', { mounts: [{ type: 'bind', source: '/' }] }, {}, { Binds: ['/:/host'] }],
+    ['root', ...driver({ o: 'bind' })],
+    ['admin', ...logging('syslog', { 'syslog-address': 'unix:///run/x' })],
+    ['admin', ...logging('fluentd', {})],
+    ['admin', ...logging('', { 'syslog-address': 'unix:///run/x' })],
+    ['open', ...logging('', { 'max-size': '1m' })],
+    ['open', ...logging('journald', { tag: 'x' })],
+    ['open', ...driver({ type: 'nfs' })],
+    ['open', { security: { ...security, noNewPrivileges: true } }, {}, { SecurityOpt: ['no-new-privileges'] }],
+    ['open', { capabilityDrop: ['ALL'], sysctls: { a: 'b' } }, {}, { CapDrop: ['ALL'], Sysctls: { a: 'b' } }],
+  ])('are both %s: %j %j', (level, container, task, HostConfig) => {
+    const before = service('shop', container, task);
+    const inspected = { Name: '/c', Config: { Labels: {} }, HostConfig };
+    expect({
+      createsService: denialOf(operator, before) === undefined,
+      createsContainer: checkEngineBody('container', { HostConfig }).refused.length === 0,
+      changesService: denialOf(operator, service('shop', { ...container, image: 'new' }, task), before) === undefined,
+      entersContainer: containerEntryDenial(storeWith(), operator, inspected, []) === undefined,
+    }).toEqual({
+      createsService: level === 'open',
+      createsContainer: level === 'open',
+      changesService: level !== 'root',
+      entersContainer: level !== 'root',
+    });
+  });
+
+  it("cannot point an admin's log driver elsewhere", () => {
+    const at = (address) => service('shop', {}, logging('syslog', { 'syslog-address': address })[1]);
+    expect(denialOf(operator, at('unix:///run/x'), at('udp://logs'))).toContain('the log driver syslog');
+  });
+});
+
+describe('a port of Skep', () => {
+  const publishing = (publishedPort, protocol, image = 'a') => {
+    const { spec, ...rest } = service('shop', { image });
+    return { ...rest, spec: { ...spec, endpoint: { ports: [{ targetPort: 80, publishedPort, protocol }] } } };
+  };
+  const facts = { volumes: [], ownPorts: [8443] };
+
+  it.each([[2376], [2377], [2378], [9323], [9324], [8443], [7789, 'udp'], [7791, 'udp']])(
+    'such as %d can be published only by an admin',
+    (port, protocol) => {
+      expect(denialOf(operator, publishing(port, protocol), undefined, facts)).toContain(`Port ${port}/`);
+      expect(denialOf(admin, publishing(port, protocol), undefined, facts)).toBeUndefined();
+      expect(denialOf(operator, publishing(port, protocol, 'b'), publishing(port, protocol), facts)).toBeUndefined();
+    },
+  );
+
+  it('leaves the other protocol free', () => {
+    expect(denialOf(operator, publishing(2378, 'udp'))).toBeUndefined();
+  });
+});
+
+describe("a volume's owner", () => {
+  const labelled = (Name, stack) => ({ volumes: [{ Name, Labels: { [STACK_LABEL]: stack } }], ownPorts: [] });
+  const withLabels = (source, labels) => {
+    const { spec, ...rest } = service('shop', volume(source));
+    const all = { ...spec.annotations.labels, ...labels };
+    return { ...rest, spec: { ...spec, annotations: { ...spec.annotations, labels: all } } };
+  };
+
+  it('is the stack in its label, also when that stack is gone, and whatever its name', () => {
+    const mounting = (name, stack) => denialOf(ci, service('shop', volume(name)), undefined, labelled(name, stack));
+    expect(mounting('shop_us_data', 'shop_us')).toContain('belongs to another stack');
+    expect(mounting('legacy', 'shop')).toBeUndefined();
+    expect(mounting('shop_eu_old', 'shop')).toBeUndefined();
+  });
+
+  it('is the stack in its pin while its node is away', () => {
+    const pin = { id: 'shop_us_data', meta: {}, stack: 'shop_us' };
+    const store = Store.of(1, [{ kind: 'pin', object: pin }]);
+    const actions = [{ action: 'create', kind: 'service', object: service('shop', volume(pin.id)) }];
+    expect(computeChangeDenial(store, ci, { actions })).toContain('belongs to another stack');
+    expect(visiblePin(store, ci, pin)).toBeUndefined();
+  });
+
+  it.each([
+    'shop_{{.Service.Labels.region}}_data',
+    'shop_{{.Node.Hostname}}',
+    'shop_e{{if eq .Task.Slot "2"}}u_data{{end}}',
+    'shop_u{{.Task.Slot}}',
+    '{{.Task.Name}}',
+  ])('is not bypassed by the template %s', (source) => {
+    const denial = denialOf(ci, withLabels(source, { region: 'eu' }), undefined, labelled('shop_u1', 'gone'));
+    expect(denial).toMatch(/not in a stack of ci|could be that of another stack/);
+  });
+
+  it.each(['shop_data_{{.Task.Slot}}', '{{.Service.Name}}_{{.Node.ID}}', 'shop_{{.Service.Labels.region}}_data'])(
+    'allows the template %s',
+    (source) => expect(denialOf(ci, withLabels(source, { region: 'us' }))).toBeUndefined(),
+  );
+
+  it('is checked again when a label changes what a template expands to', () => {
+    const inRegion = (region) => withLabels('shop_{{.Service.Labels.region}}_data', { region });
+    expect(denialOf(ci, inRegion('eu'), inRegion('us'))).toContain('volume "shop_eu_data"');
+  });
+
+  it('cannot be set to another stack', () => {
+    const [mount] = volume('shop_data').mounts;
+    const mounts = [{ ...mount, volume: { ...mount.volume, labels: { [STACK_LABEL]: 'blog' } } }];
+    expect(denialOf(ci, service('shop', { mounts }))).toContain('belongs to another stack');
+  });
+});
+
+describe("another stack's names", () => {
+  const named = (name, task) => {
+    const { spec, ...rest } = service('shop', {}, task);
+    return { ...rest, spec: { ...spec, annotations: annotations(name, 'shop') } };
+  };
+
+  it.each(['blog_db', 'Blog_db', 'shop_eu_db'])('such as %s cannot be taken', (name) => {
+    expect(denialOf(ci, named(name))).toContain(`The name "${name}" belongs to another stack`);
+    expect(denialOf(ci, named('web', { networks: [{ target: 'shared', aliases: [name] }] }))).toContain(name);
+    const actions = [{ action: 'create', kind: 'secret', object: secret(name, 'shop') }];
+    expect(computeChangeDenial(storeWith(), ci, { actions })).toContain(name);
+    expect(denialOf(operator, named(name))).toBeUndefined();
+  });
+
+  it('leave names without a known stack free', () => {
+    expect(denialOf(ci, named('my_db'))).toBeUndefined();
+  });
+
+  it('are missing from nodes, networks and messages', () => {
+    const store = storeWith();
+    const description = { volumes: { names: ['blog_data', 'shop_data'] } };
+    const node = aNode({ description, containerAttachments: [{ containerId: 'c', name: 'blog_tool' }] });
+    const { object } = computeVisible(store, ci, { kind: 'node', object: node });
+    expect([object.description.volumes.names, object.containerAttachments]).toEqual([['shop_data'], []]);
+    const seesNetwork = (view) =>
+      computeVisible(view, ci, { kind: 'network', object: view.get('network', 'blog_net') });
+    expect(seesNetwork(store)).toBeUndefined();
+    expect(seesNetwork(storeWith(service('shop', {}, { networks: [{ target: 'blog_net' }] })))).toBeDefined();
+    expect(hideOtherNames(store, ci, 'Taken by service "shop_eu_web", not by volume shop_data.')).toBe(
+      'Taken by service <of another stack>, not by volume shop_data.',
+    );
+  });
+});
+
+describe('a value that a viewer may not see', () => {
+  const options = { o: 'username=alice,pass=a1,password=hunter2' };
+  const hiding = service(
+    'shop',
+    { env: ['URL=postgres://app:s3cret@db/x', 'DEBUG=1', 'KEY=prefix{{.Task.Slot}}'], ...volume('v', options) },
+    { logDriver: { name: 'local', options: { 'max-size': 'MARK' } } },
+  );
+  const shown = (principal, error, store = storeWith(hiding)) => {
+    const object = { ...aTask(), serviceId: hiding.id, spec: hiding.spec.task, status: { error } };
+    return computeVisible(store, principal, { kind: 'task', object }).object.status.error;
+  };
+
+  it.each([
+    ['bad options username=alice,pass=a1,password=****', 'bad options <redacted>,<redacted>,password=****'],
+    ["invalid size: 'MARK'", "invalid size: '<redacted>'"],
+    ['password s3cret was refused for prefix7', 'password <redacted> was refused for <redacted>7'],
+    [
+      'failed to mount a:b, data: key=of-an-existing-volume: no such device',
+      'failed to mount a:b, data: <redacted>: no such device',
+    ],
+    ['exit code 1', 'exit code 1'],
+  ])("is hidden in the task's error %j", (error, expected) => {
+    expect(shown(viewer, error)).toBe(expected);
+    expect(shown(operator, error)).toBe(error);
+  });
+
+  it("is hidden in a service's update status, a pin's last error and a container's error", () => {
+    const object = { ...hiding, updateStatus: { message: 'paused: hunter2' } };
+    const store = storeWith(object);
+    const pin = { id: 'v', backup: { error: 'dump: s3cret' } };
+    const container = { Config: { Env: ['A=hunter2'] }, State: { Error: 'bad hunter2' } };
+    const answers = [
+      computeVisible(store, viewer, { kind: 'service', object }),
+      visiblePin(store, viewer, pin),
+      redactEngineAnswer('container', container),
+    ];
+    expect(JSON.stringify(answers)).not.toMatch(/hunter2|s3cret/);
+    expect(JSON.stringify(answers).match(/(paused:|dump:|bad) <redacted>/g)).toHaveLength(3);
+  });
+
+  it("is hidden from operators too if it is in the cluster's settings", () => {
+    const { spec, ...cluster } = aCluster();
+    const defaultLogDriver = { name: 'splunk', options: { 'splunk-token': 'TOKEN' } };
+    const store = Store.of(1, [{ kind: 'cluster', object: { ...cluster, spec: { ...spec, defaultLogDriver } } }]);
+    expect([operator, admin].map((one) => shown(one, 'bad TOKEN', store))).toEqual(['bad <redacted>', 'bad TOKEN']);
   });
 });

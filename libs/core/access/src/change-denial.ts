@@ -1,18 +1,53 @@
-import type { Mount, Service, ServiceSpec, Volume } from '@skep/contracts';
-import { asksForApiSocket, deepEqual, isArchiveFile, isBackupSecret, STACK_LABEL } from '@skep/objects';
+import { compareText } from '@skep/base';
+import type { Service, ServiceSpec, Volume } from '@skep/contracts';
+import {
+  asksForApiSocket,
+  deepEqual,
+  isArchiveFile,
+  isBackupSecret,
+  isLocalVolume,
+  resolvePort,
+  STACK_LABEL,
+} from '@skep/objects';
 import { type Change, nameOf, type StoreAction, type StoredObject, type StoreView } from '@skep/store';
-import { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
+import { findIn } from './fields/field-rules.ts';
+import { SERVICE_FIELDS } from './fields/spec-fields.ts';
+import { hasRole, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
+import { reservedPortDenial } from './reserved-ports.ts';
 import { inheritedRootAccessOf, rootAccessOf } from './root-access.ts';
+import { nameDenial } from './stack-names.ts';
+import { type EngineVolume, volumeNameDenial, volumeNamesDenial, volumeNamesOf } from './volume-ownership.ts';
 
+/** The kinds that an operator may write. Every other kind needs an admin. */
 const OPERATOR_KINDS: readonly string[] = ['service', 'network', 'secret', 'config', 'volume', 'pin'];
+
+/** What a decision needs that is not in the store. */
+export interface NodeFacts {
+  /** The volumes of the engines that answered. */
+  readonly volumes: readonly EngineVolume[];
+  /** The TCP ports in this manager's settings. */
+  readonly ownPorts: readonly number[];
+}
+
+interface Question extends NodeFacts {
+  readonly view: StoreView;
+  readonly principal: Principal;
+}
+
+const NO_FACTS: NodeFacts = { volumes: [], ownPorts: [] };
 
 /**
  * Why the caller may not make a change; undefined when it may. The objects that would result are judged, so the answer
  * is the same for a create, an update and a rollback, whichever API they came through.
  */
-export function computeChangeDenial(view: StoreView, principal: Principal, change: Change): string | undefined {
+export function computeChangeDenial(
+  view: StoreView,
+  principal: Principal,
+  change: Change,
+  facts: NodeFacts = NO_FACTS,
+): string | undefined {
   if (hasRole(principal, 'admin')) return undefined;
-  return firstOf(change.actions, (action) => actionDenial(view, principal, action));
+  return firstOf(change.actions, (action) => actionDenial({ view, principal, ...facts }, action));
 }
 
 /** Why a stored object is out of the caller's reach; undefined when it is not. */
@@ -20,151 +55,155 @@ export function objectDenial(view: StoreView, principal: Principal, stored: Stor
   return scopeDenial(principal, stackOf(view, stored), `${stored.kind} "${nameOf(stored)}"`);
 }
 
-/** A node's volumes have no owner in the store, so they belong to the stack with the longest matching prefix. */
-export function volumeNameDenial(view: StoreView, principal: Principal, name: string): string | undefined {
-  if (principal.stacks.length === 0) return undefined;
-  const deployed = view.list('service').flatMap(({ spec }) => spec.annotations.labels[STACK_LABEL] ?? []);
-  const [owner] = [...principal.stacks, ...deployed]
-    .filter((stack) => name.startsWith(`${stack}_`))
-    .toSorted((a, b) => b.length - a.length);
-  if (isInScope(principal, owner)) return undefined;
-  const prefixes = principal.stacks.map((stack) => `"${stack}_"`).join(' or ');
-  return `The volume "${name}" is not in a stack of ${principal.name}. Use a name that starts with ${prefixes}.`;
+/** Why the caller may not run a dump or restore command in a task of the service. The rules are those of exec. */
+export function serviceCommandDenial(view: StoreView, principal: Principal, service: Service): string | undefined {
+  if (hasRole(principal, 'admin')) return undefined;
+  return (
+    objectDenial(view, principal, { kind: 'service', object: service }) ??
+    privilegeDenial({ view, principal, ...NO_FACTS }, service, 'Ask an admin.')
+  );
 }
 
-function actionDenial(view: StoreView, principal: Principal, action: StoreAction): string | undefined {
+function actionDenial(question: Question, action: StoreAction): string | undefined {
+  const { view, principal } = question;
   const { kind } = action;
   const before = view.get(kind, action.action === 'remove' ? action.id : action.object.id);
   const versions = [before, action.action === 'remove' ? undefined : action.object].filter((one) => one !== undefined);
   const denial =
     roleDenial(principal, OPERATOR_KINDS.includes(kind) ? 'operator' : 'admin', `Changing a ${kind}`) ??
     firstOf(versions, (object) => objectDenial(view, principal, { kind, object } as StoredObject));
-  if (denial !== undefined || action.action === 'remove') return denial;
-  if (action.kind === 'volume') {
-    const secrets = Object.values(action.object.spec.secrets?.items ?? {});
-    return clusterSecretDenial(view, principal, secrets) ?? volumeDenial(view, principal, action.object);
-  }
-  if (action.kind !== 'service') return undefined;
-  const previous = (before as Service | undefined)?.spec;
-  return (
-    privilegeDenial(view, principal, action.object.spec, previous) ??
-    referenceDenial(view, principal, action.object, previous)
-  );
+  if (denial !== undefined || action.action === 'remove' || action.kind === 'pin') return denial;
+  const isNamedAnew = before === undefined || nameOf({ kind, object: before } as StoredObject) !== nameOf(action);
+  const taken = isNamedAnew ? nameDenial(view, principal, nameOf(action)) : undefined;
+  if (taken !== undefined) return taken;
+  if (action.kind === 'volume') return clusterVolumeDenial(question, action.object);
+  return action.kind === 'service' ? serviceDenial(question, action.object, before as Service | undefined) : undefined;
 }
 
-/** Scaling or restarting what an admin has deployed runs nothing new. */
-function privilegeDenial(
-  view: StoreView,
-  principal: Principal,
-  spec: ServiceSpec,
-  previous: ServiceSpec | undefined,
-): string | undefined {
-  const secrets = (spec.task.container.files?.secrets ?? []).map(({ source }) => source);
-  const denial = rootDenial(view, principal, spec) ?? clusterSecretDenial(view, principal, secrets);
-  if (denial === undefined || previous === undefined) return denial;
+function serviceDenial(question: Question, service: Service, before: Service | undefined): string | undefined {
+  // Scaling or restarting what an admin has deployed runs nothing new.
+  if (before !== undefined && runsTheSame(service.spec, before.spec)) return undefined;
+  // What the service already has was granted by whoever added it.
+  const granted = new Set(before === undefined ? [] : grantsOf(question, before).map(({ key }) => key));
+  const added = grantsOf(question, service).filter(({ key }) => !granted.has(key));
+  return privilegeDenial(question, service, 'Remove it, or ask an admin.') ?? firstOf(added, ({ denial }) => denial());
+}
+
+function runsTheSame(spec: ServiceSpec, previous: ServiceSpec): boolean {
   const { mode, task } = previous;
-  const isSame = deepEqual({ ...spec, mode, task: { ...spec.task, forceUpdate: task.forceUpdate } }, previous);
-  return isSame ? undefined : denial;
+  return deepEqual({ ...spec, mode, task: { ...spec.task, forceUpdate: task.forceUpdate } }, previous);
+}
+
+/** Why running code in the service would give the caller more than its role does. */
+function privilegeDenial(question: Question, service: Service, remedy: string): string | undefined {
+  const { view, principal, volumes } = question;
+  const { task, annotations } = service.spec;
+  const subject = `The service "${annotations.name}" has`;
+  const own = rootAccessOf(task);
+  const access = own.length > 0 ? own : inheritedRootAccessOf(view, service, volumes);
+  if (access.length > 0) {
+    const need = `That needs the admin role, and ${principal.name} is an operator.`;
+    return `${subject} ${access.join(' and ')}, which amounts to root on a node. ${need} ${remedy}`;
+  }
+  if (principal.stacks.length > 0 && asksForApiSocket(task.container)) {
+    return `${subject} an API socket, which shows every stack, and ${principal.name} is limited to stacks. ${remedy}`;
+  }
+  return firstOf(task.container.files?.secrets ?? [], ({ source }) => clusterSecretDenial(question, source));
 }
 
 /** With these, one could read and change the audit records, and every stack's logs or backups. */
-function clusterSecretDenial(view: StoreView, principal: Principal, references: readonly string[]): string | undefined {
-  return firstOf(references, (reference) => {
-    const secret = view.get('secret', reference) ?? view.byName('secret', reference);
-    if (secret === undefined) return undefined;
-    const { name } = secret.spec.annotations;
-    if (isBackupSecret(view.cluster(), secret.id))
-      return roleDenial(principal, 'admin', `Using the backup secret "${name}"`);
-    if (!isArchiveFile(view.cluster(), secret.id)) return undefined;
-    return roleDenial(principal, 'admin', `Using the archive's secret "${name}"`);
-  });
+function clusterSecretDenial({ view, principal }: Question, reference: string): string | undefined {
+  const secret = view.get('secret', reference) ?? view.byName('secret', reference);
+  if (secret === undefined) return undefined;
+  const { name } = secret.spec.annotations;
+  if (isBackupSecret(view.cluster(), secret.id))
+    return roleDenial(principal, 'admin', `Using the backup secret "${name}"`);
+  if (!isArchiveFile(view.cluster(), secret.id)) return undefined;
+  return roleDenial(principal, 'admin', `Using the archive's secret "${name}"`);
 }
 
-/** Why the caller may not run a dump or restore command in a task of the service. The rules are those of exec. */
-export function serviceCommandDenial(view: StoreView, principal: Principal, service: Service): string | undefined {
-  if (hasRole(principal, 'admin')) return undefined;
-  return (
-    objectDenial(view, principal, { kind: 'service', object: service }) ??
-    privilegeDenial(view, principal, service.spec, undefined)
-  );
-}
-
-function rootDenial(view: StoreView, principal: Principal, spec: ServiceSpec): string | undefined {
-  const own = rootAccessOf(spec.task);
-  const access = own.length > 0 ? own : inheritedRootAccessOf(view, spec.task);
-  const seesOtherStacks = principal.stacks.length > 0 && asksForApiSocket(spec.task.container);
-  if (access.length === 0 && !seesOtherStacks) return undefined;
-  if (access.length === 0) {
-    const problem = `The service "${spec.annotations.name}" has an API socket, which shows every stack`;
-    return `${problem}, and ${principal.name} is limited to stacks. Remove it, or ask an admin.`;
-  }
-  return (
-    `The service "${spec.annotations.name}" has ${access.join(' and ')}, which amounts to root on a node. ` +
-    `That needs the admin role, and ${principal.name} is an operator. Remove it, or ask an admin.`
-  );
-}
-
-/** References that the service already has were granted by whoever added them. */
-function referenceDenial(
-  view: StoreView,
-  principal: Principal,
-  { spec }: Service,
-  previous: ServiceSpec | undefined,
-): string | undefined {
-  if (principal.stacks.length === 0) return undefined;
-  const granted = new Set(
-    previous === undefined ? [] : referencesOf(previous).map(({ kind, key }) => `${kind} ${key}`),
-  );
-  const added = referencesOf(spec).filter(({ kind, key }) => !granted.has(`${kind} ${key}`));
-  return firstOf(added, ({ kind, key }) => {
-    if (kind === 'local-volume') return volumeNameDenial(view, principal, key);
-    if (kind === 'volume') return clusterVolumeDenial(view, principal, key);
-    const object = view.get(kind, key);
-    if (object === undefined) return undefined;
-    const stored = { kind, object } as StoredObject;
-    // A network outside any stack is shared: the default one, or that of a reverse proxy.
-    return kind === 'network' && stackOf(view, stored) === undefined
-      ? undefined
-      : objectDenial(view, principal, stored);
-  });
-}
-
-interface Reference {
-  readonly kind: 'network' | 'secret' | 'config' | 'volume' | 'local-volume';
-  /** An ID; for volumes, the mount's source. */
+/** Something in a spec that its author needs the right to. Grants with equal keys give the same access. */
+interface Grant {
   readonly key: string;
+  readonly denial: () => string | undefined;
 }
 
-function referencesOf({ task: { networks, container } }: ServiceSpec): readonly Reference[] {
+function grantsOf(question: Question, service: Service): readonly Grant[] {
+  const { view, principal, ownPorts } = question;
+  const { spec } = service;
+  const settings = findIn({ fields: SERVICE_FIELDS }, 'admin', spec).map((phrase) => ({
+    // The options of a log driver say what it reaches.
+    key: `${phrase} ${JSON.stringify(Object.entries(spec.task.logDriver?.options ?? {}).sort(([a], [b]) => compareText(a, b)))}`,
+    denial: () => roleDenial(principal, 'admin', `Giving the service "${spec.annotations.name}" ${phrase}`),
+  }));
+  const ports = (spec.endpoint?.ports ?? []).map(resolvePort).map((port) => ({
+    key: `port ${port.publishedPort}/${port.protocol} ${port.publishMode} ${port.hostAddress}`,
+    denial: () => reservedPortDenial(view, principal, [port], ownPorts),
+  }));
+  return [...settings, ...ports, ...(principal.stacks.length === 0 ? [] : stackGrantsOf(question, service))];
+}
+
+/** The objects and names that a service uses, which must not be those of another stack. */
+function stackGrantsOf({ view, principal, volumes }: Question, service: Service): readonly Grant[] {
+  const { networks, container } = service.spec.task;
+  const grant = (key: string, denial: Grant['denial']): Grant => ({ key, denial });
+  const reference = (kind: 'network' | 'secret' | 'config', id: string): Grant =>
+    grant(`${kind} ${id}`, () => {
+      const object = view.get(kind, id);
+      const stored = object && ({ kind, object } as StoredObject);
+      // A network outside any stack is shared: the default one, or that of a reverse proxy.
+      if (stored === undefined || (kind === 'network' && stackOf(view, stored) === undefined)) return undefined;
+      return objectDenial(view, principal, stored);
+    });
+  const mounts = container.mounts.flatMap((mount): readonly Grant[] => {
+    const { type, source, volume } = mount;
+    if (type === 'cluster') return [grant(`cluster ${source}`, () => clusterMountDenial(view, principal, source))];
+    const owner = volume?.labels[STACK_LABEL];
+    const label = grant(`owner ${owner} ${source}`, () => scopeDenial(principal, owner, `volume at ${mount.target}`));
+    if (!isLocalVolume(mount)) return owner === undefined ? [] : [label];
+    const names = volumeNamesOf(service, mount);
+    const labels = source.includes('.Labels') ? JSON.stringify(service.spec.annotations.labels) : '';
+    const key = names.isExact ? `volume ${names.start}` : `volumes ${source} ${labels}`;
+    const named = grant(key, () => volumeNamesDenial(view, principal, names, volumes));
+    return owner === undefined ? [named] : [named, label];
+  });
   return [
-    ...networks.map(({ target }) => ({ kind: 'network', key: target }) as const),
-    ...(container.files?.secrets ?? []).map(({ source }) => ({ kind: 'secret', key: source }) as const),
-    ...(container.files?.configs ?? []).map(({ source }) => ({ kind: 'config', key: source }) as const),
-    ...container.mounts.flatMap(volumeReferenceOf),
+    ...networks.flatMap(({ target, aliases }) => [
+      reference('network', target),
+      ...aliases.map((alias) => grant(`alias ${target} ${alias}`, () => nameDenial(view, principal, alias))),
+    ]),
+    ...(container.files?.secrets ?? []).map(({ source }) => reference('secret', source)),
+    ...(container.files?.configs ?? []).map(({ source }) => reference('config', source)),
+    ...mounts,
   ];
 }
 
-function volumeReferenceOf({ type, source }: Mount): readonly Reference[] {
-  if (type === 'cluster') return [{ kind: 'volume', key: source }];
-  return type === 'volume' && source !== '' ? [{ kind: 'local-volume', key: source }] : [];
-}
-
 /** A mount finds its cluster volume when a task is placed, so one that does not exist yet is judged by its name. */
-function clusterVolumeDenial(view: StoreView, principal: Principal, source: string): string | undefined {
+function clusterMountDenial(view: StoreView, principal: Principal, source: string): string | undefined {
   const object = view.get('volume', source) ?? view.byName('volume', source);
   if (object !== undefined) return objectDenial(view, principal, { kind: 'volume', object });
-  return volumeNameDenial(view, principal, source.replace(/^group:/, ''));
+  return groupDenial(view, principal, source.replace(/^group:/, ''));
 }
 
-function volumeDenial(view: StoreView, principal: Principal, { id, spec }: Volume): string | undefined {
+function groupDenial(view: StoreView, principal: Principal, group: string): string | undefined {
+  const members = view.list('volume').filter(({ spec }) => spec.group === group);
+  const copies = members.map(({ spec }) => ({ Name: group, Labels: spec.annotations.labels }));
+  return volumeNameDenial(view, principal, group, copies);
+}
+
+function clusterVolumeDenial(question: Question, { id, spec }: Volume): string | undefined {
+  const { view, principal } = question;
   const previous = view.get('volume', id)?.spec;
+  const secrets = Object.values(spec.secrets?.items ?? {});
   const isGroupNew = spec.group !== '' && spec.group !== previous?.group;
-  const groupDenial = isGroupNew ? volumeNameDenial(view, principal, spec.group) : undefined;
-  if (groupDenial !== undefined || deepEqual(spec.secrets, previous?.secrets)) return groupDenial;
-  return firstOf(Object.values(spec.secrets?.items ?? {}), (reference) => {
-    const object = view.get('secret', reference) ?? view.byName('secret', reference);
-    return object && objectDenial(view, principal, { kind: 'secret', object });
-  });
+  return (
+    firstOf(secrets, (reference) => clusterSecretDenial(question, reference)) ??
+    (isGroupNew ? groupDenial(view, principal, spec.group) : undefined) ??
+    firstOf(deepEqual(spec.secrets, previous?.secrets) ? [] : secrets, (reference) => {
+      const object = view.get('secret', reference) ?? view.byName('secret', reference);
+      return object && objectDenial(view, principal, { kind: 'secret', object });
+    })
+  );
 }
 
 function firstOf<T>(items: readonly T[], denialOf: (item: T) => string | undefined): string | undefined {

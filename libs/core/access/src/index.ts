@@ -1,23 +1,30 @@
 export { AUDIT_FAILURES_MAX, AUDIT_SUCCESSES_MAX, computeExpiredRecords } from './audit-retention.ts';
-export { computeChangeDenial, objectDenial, serviceCommandDenial, volumeNameDenial } from './change-denial.ts';
-export { FAILURE_BURST_MAX, FAILURE_PERIOD_MS, FailureLimiter } from './failure-limiter.ts';
-export { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
-export { REDACTED, redactEnvironment, redactOptions } from './redaction.ts';
-export { rootAccessOf, volumeOptionsReachNode } from './root-access.ts';
-export { validateUserSpec } from './user-check.ts';
-export { computeVisible } from './visibility.ts';
+export { computeChangeDenial, type NodeFacts, objectDenial, serviceCommandDenial } from './change-denial.ts';
+export { checkEngineBody, type EngineBodyKind } from './docker/docker-fields.ts';
 export {
   containerEntryDenial,
   containerScopeDenial,
   type EngineContainer,
-  type EngineVolume,
   networkJoinDenial,
-  rootAccessDenial,
   stackOfContainer,
   volumeMountDenial,
-  volumeReachesNode,
-  volumeScopeDenial,
 } from './docker/engine-objects.ts';
 export { type EngineAnswerKind, redactEngineAnswer } from './docker/engine-redaction.ts';
 export { imageNameDenial, protectedImageNames } from './docker/image-names.ts';
-export { checkEngineBody, type EngineBodyKind } from './docker/request-allowlist.ts';
+export { FAILURE_BURST_MAX, FAILURE_PERIOD_MS, FailureLimiter } from './failure-limiter.ts';
+export { volumeOptionsReachNode } from './fields/setting-checks.ts';
+export { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
+export { REDACTED, redactOptions } from './redacted-values.ts';
+export { reservedPortDenial } from './reserved-ports.ts';
+export { rootAccessDenial, volumeReachesNode } from './root-access.ts';
+export { hideOtherNames, nameDenial } from './stack-names.ts';
+export { validateUserSpec } from './user-check.ts';
+export {
+  computeVisible,
+  seesContainerId,
+  visiblePin,
+  visibleServiceTexts,
+  visibleTexts,
+  visibleVolumeTexts,
+} from './visibility.ts';
+export { type EngineVolume, volumeNameDenial, volumeScopeDenial } from './volume-ownership.ts';

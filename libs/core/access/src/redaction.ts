@@ -1,48 +1,54 @@
-import type { Cluster, LogDriver, Service, ServiceSpec, TaskSpec, Volume } from '@skep/contracts';
-import { differenceOf, formerVersions } from '@skep/objects';
+// Objects as a viewer sees them: without hidden values, in their specs and in the messages that may quote them.
+import type { Cluster, Service, ServiceSpec, Task, TaskSpec, Volume, VolumePin } from '@skep/contracts';
+import { differenceOf, formerVersions, mountsVolume } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { cached } from './cached.ts';
+import { type AnyRow, redactIn } from './fields/field-rules.ts';
+import { SERVICE_FIELDS, TASK_FIELDS } from './fields/spec-fields.ts';
+import { REDACTED, redactOptions, redactorOf, redactTexts } from './redacted-values.ts';
 
-/** What stands in for a value that the caller may not see. */
-export const REDACTED = '<redacted>';
+type Redactor = (text: string) => string;
 
-/** `NAME=value` entries with their names only. */
-export function redactEnvironment(entries: readonly string[]): readonly string[] {
-  return entries.map((entry) => (entry.includes('=') ? `${entry.slice(0, entry.indexOf('='))}=${REDACTED}` : entry));
-}
+/** Objects are immutable, and the tasks of a service share their spec. */
+const TASK_SPECS = new WeakMap<TaskSpec, { readonly spec: TaskSpec; readonly redact: Redactor }>();
+const SERVICES = new WeakMap<Service, { readonly service: Service; readonly redact: Redactor }>();
+const CLUSTERS = new WeakMap<Cluster, Redactor>();
 
-/** Options of log and volume drivers hold tokens and passwords. */
-export function redactOptions(options: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-  return Object.fromEntries(Object.keys(options).map((name) => [name, REDACTED]));
-}
-
-export function redactTaskSpec(task: TaskSpec): TaskSpec {
-  const { container, logDriver } = task;
-  const mounts = container.mounts.map(({ volume, ...mount }) =>
-    volume === undefined
-      ? mount
-      : { ...mount, volume: { ...volume, driverOptions: redactOptions(volume.driverOptions) } },
-  );
-  return {
-    ...task,
-    container: { ...container, env: redactEnvironment(container.env), mounts },
-    ...(logDriver === undefined ? {} : { logDriver: redactLogDriver(logDriver) }),
-  };
+export function redactTask(task: Task): Task {
+  const { spec, redact } = cached(TASK_SPECS, task.spec, () => {
+    const hidden: unknown[] = [];
+    return {
+      spec: redactIn({ fields: TASK_FIELDS }, task.spec, (one) => hidden.push(one)),
+      redact: redactorOf(hidden),
+    };
+  });
+  return { ...redactTexts(task, redact), spec };
 }
 
 /** Also in its former versions, which are stored as differences and are therefore computed again. */
-export function redactServiceValues(service: Service): Service {
-  const spec = redactServiceSpec(service.spec);
-  if (service.history === undefined) return { ...service, spec };
-  let newer = spec;
-  const former = formerVersions(service).map(({ spec: formerSpec, ...version }) => {
-    const redacted = redactServiceSpec(formerSpec);
-    const changes = differenceOf(newer, redacted);
-    newer = redacted;
-    return { ...version, changes };
+export function redactService(original: Service): { readonly service: Service; readonly redact: Redactor } {
+  return cached(SERVICES, original, () => {
+    const hidden: unknown[] = [];
+    const row: AnyRow = { fields: SERVICE_FIELDS };
+    const redactSpec = (spec: ServiceSpec): ServiceSpec => redactIn(row, spec, (one) => hidden.push(one));
+    const spec = redactSpec(original.spec);
+    let newer = spec;
+    const former = formerVersions(original).map(({ spec: formerSpec, ...version }) => {
+      const redacted = redactSpec(formerSpec);
+      const changes = differenceOf(newer, redacted);
+      newer = redacted;
+      return { ...version, changes };
+    });
+    const redact = redactorOf(hidden);
+    const history = original.history && { ...original.history, former };
+    return { service: { ...redactTexts(original, redact), spec, ...(history && { history }) }, redact };
   });
-  return { ...service, spec, history: { ...service.history, former } };
 }
 
-export function redactVolume({ spec, pluginVolume, attachments, ...volume }: Volume): Volume {
+export function redactVolume(original: Volume): Volume {
+  const hidden = [original.spec.driverOptions, original.pluginVolume?.context];
+  const redact = redactorOf([...hidden, ...original.attachments.map(({ context }) => context)]);
+  const { spec, pluginVolume, attachments, ...volume } = redactTexts(original, redact);
   return {
     ...volume,
     spec: { ...spec, driverOptions: redactOptions(spec.driverOptions) },
@@ -51,31 +57,42 @@ export function redactVolume({ spec, pluginVolume, attachments, ...volume }: Vol
   };
 }
 
-/** The settings that can hold credentials of other systems. */
+export function redactPin(view: StoreView, original: VolumePin): VolumePin {
+  const { definition, ...pin } = redactTexts(original, volumeRedactor(view, original.id));
+  if (definition === undefined) return pin;
+  return { ...pin, definition: { ...definition, driverOptions: redactOptions(definition.driverOptions) } };
+}
+
+/** A failed move or backup may quote the volume's options, or the dump command and environment of its services. */
+export function volumeRedactor(view: StoreView, name: string): Redactor {
+  let all: readonly Redactor[] | undefined;
+  return (text) => {
+    all ??= [
+      redactorOf([view.get('pin', name)?.definition?.driverOptions]),
+      ...view
+        .list('service')
+        .filter((service) => service.spec.task.container.mounts.some((mount) => mountsVolume(service, mount, name)))
+        .map((service) => redactService(service).redact),
+    ];
+    return all.reduce((rest, redact) => redact(rest), text);
+  };
+}
+
+/** The settings that can hold credentials of other systems. Only admins see them. */
 export function redactClusterSettings(cluster: Cluster): Cluster {
-  const { defaultLogDriver, prometheusUrl } = cluster.spec;
+  const { defaultLogDriver: driver, prometheusUrl } = cluster.spec;
   const spec = {
     ...cluster.spec,
-    ...(defaultLogDriver && { defaultLogDriver: redactLogDriver(defaultLogDriver) }),
+    ...(driver && { defaultLogDriver: { ...driver, options: redactOptions(driver.options) } }),
     ...(prometheusUrl && { prometheusUrl: prometheusUrl.replace(/\/\/[^/]*@/, `//${REDACTED}@`) }),
   };
   return { ...cluster, spec };
 }
 
-function redactServiceSpec(spec: ServiceSpec): ServiceSpec {
-  const items = spec.backups?.items.map((policy) => ({
-    ...policy,
-    dumpCommand: redactCommand(policy.dumpCommand),
-    restoreCommand: redactCommand(policy.restoreCommand),
-  }));
-  return { ...spec, task: redactTaskSpec(spec.task), ...(items && { backups: { items } }) };
-}
-
-/** Database clients take passwords as arguments. */
-function redactCommand(command: readonly string[]): readonly string[] {
-  return command.length === 0 ? command : [REDACTED];
-}
-
-function redactLogDriver(driver: LogDriver): LogDriver {
-  return { ...driver, options: redactOptions(driver.options) };
+/** Removes those settings from messages, such as a task's error from the default log driver. Undefined for none. */
+export function clusterRedactor(cluster: Cluster | undefined): Redactor | undefined {
+  const credentials = /\/\/([^/]*@)/.exec(cluster?.spec.prometheusUrl ?? '')?.[1];
+  const options = cluster?.spec.defaultLogDriver?.options;
+  if (cluster === undefined || (credentials ?? options) === undefined) return undefined;
+  return cached(CLUSTERS, cluster, () => redactorOf([credentials, options]));
 }

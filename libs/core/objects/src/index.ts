@@ -214,6 +214,7 @@ export {
 } from './task-state.ts';
 export {
   expandTemplate,
+  fixedStartOf,
   findTemplateProblem,
   isTemplate,
   mayAskForLabels,

@@ -145,6 +145,27 @@ export function maybeExpandTemplate(text: string, context: TemplateContext): str
   }
 }
 
+/** The start that a template has for every task of a service, on every node. `isExact` if nothing can follow it. */
+export function fixedStartOf(
+  text: string,
+  service: TemplateContext['service'],
+): { readonly start: string; readonly isExact: boolean } {
+  const parsed = isTemplate(text) ? parseTemplate(text, VOCABULARIES.spec) : undefined;
+  if (parsed === undefined || 'problem' in parsed) return { start: text, isExact: true };
+  const unknown = (): never => {
+    throw new TemplateError('The value depends on the task or its node.');
+  };
+  const context = Object.defineProperties({ service }, { node: { get: unknown }, task: { get: unknown } });
+  let start = '';
+  try {
+    for (const part of parsed.parts) start = fillIn([{ kind: 'text', text: start }, part], context as TemplateContext);
+    return { start, isExact: true };
+  } catch (error) {
+    if (error instanceof TemplateError) return { start, isExact: false };
+    throw error;
+  }
+}
+
 /** Whether the container's templates may ask for labels of the service; what its files hold is not known here. */
 export function mayAskForLabels({ hostname, env, mounts, files }: ContainerSpec): boolean {
   const texts = mounts.flatMap(({ source, target, volume }) => [

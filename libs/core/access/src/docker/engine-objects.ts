@@ -1,20 +1,12 @@
 import type { Network, Task } from '@skep/contracts';
 import { asksForApiSocket, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { volumeNameDenial } from '../change-denial.ts';
 import { hasRole, type Principal, scopeDenial, stackOf } from '../principal.ts';
-import { rootAccessOf, volumeOptionsReachNode } from '../root-access.ts';
-import { isRestriction } from './request-allowlist.ts';
+import { rootAccessDenial, rootAccessOf, volumeReachesNode } from '../root-access.ts';
+import { type EngineVolume, volumeScopeDenial } from '../volume-ownership.ts';
+import { rootAccessOfHostConfig } from './docker-fields.ts';
 
 type TextMap = Readonly<Record<string, string>>;
-
-/** A volume as an engine describes it. */
-export interface EngineVolume {
-  readonly Name: string;
-  readonly Driver: string;
-  readonly Labels: TextMap | null;
-  readonly Options: TextMap | null;
-}
 
 /** The parts of an engine's container inspection that decide who may use the container. */
 export interface EngineContainer {
@@ -22,27 +14,6 @@ export interface EngineContainer {
   readonly Config: { readonly Labels: TextMap | null };
   readonly HostConfig: Readonly<Record<string, unknown>>;
   readonly Mounts?: readonly { readonly Type: string; readonly Name?: string; readonly Source: string }[] | null;
-}
-
-/** Host settings that amount to root whenever they are not empty. */
-const ROOT_SETTINGS: TextMap = {
-  Privileged: 'privileged mode',
-  CapAdd: 'added capabilities',
-  Capabilities: 'added capabilities',
-  Devices: 'devices',
-  DeviceRequests: 'devices',
-  DeviceCgroupRules: 'devices',
-  VolumesFrom: "another container's volumes",
-  CgroupParent: 'a cgroup parent',
-  Annotations: 'runtime annotations',
-};
-const NAMESPACE_SETTINGS = ['NetworkMode', 'PidMode', 'IpcMode', 'UTSMode', 'UsernsMode', 'Cgroup'];
-const DEFAULT_RUNTIMES: readonly unknown[] = [undefined, '', 'runc', 'io.containerd.runc.v2'];
-
-/** The denial of something that amounts to root. `subject` is a clause such as `The request sets X`. */
-export function rootAccessDenial({ name }: Principal, subject: string): string {
-  const remedy = `That needs the admin role, which ${name} lacks. Ask an admin.`;
-  return `${subject}, which can amount to root on a node. ${remedy}`;
 }
 
 /** The stack of a container. A task's container belongs to that of its service. */
@@ -80,21 +51,6 @@ export function containerEntryDenial(
   return `${subject} an API socket, which shows every stack, and ${principal.name} is limited to stacks. Ask an admin.`;
 }
 
-export function volumeReachesNode({ Driver, Options }: EngineVolume): boolean {
-  return volumeOptionsReachNode(Driver, Options ?? {});
-}
-
-/** Why a node's volume is out of the caller's reach. One without a stack label is judged by its name. */
-export function volumeScopeDenial(
-  view: StoreView,
-  principal: Principal,
-  { Name, Labels }: Pick<EngineVolume, 'Name' | 'Labels'>,
-): string | undefined {
-  const stack = Labels?.[STACK_LABEL];
-  if (stack === undefined) return volumeNameDenial(view, principal, Name);
-  return scopeDenial(principal, stack, `volume "${Name}"`);
-}
-
 /** Why the caller may not mount an existing volume; undefined when it may. */
 export function volumeMountDenial(view: StoreView, principal: Principal, volume: EngineVolume): string | undefined {
   if (hasRole(principal, 'admin')) return undefined;
@@ -122,18 +78,7 @@ function taskOf(view: StoreView, name: string, labels: TextMap | null): Task | u
   return id !== undefined && name.endsWith(`.${id}`) ? view.get('task', id) : undefined;
 }
 
-function rootAccessOfContainer({ HostConfig: config, Mounts }: EngineContainer): readonly string[] {
-  const isSet = (value: unknown): boolean => value === true || Object.keys(value ?? '').length > 0;
-  const texts = (key: string): readonly string[] => [config[key]].flat().filter((one) => typeof one === 'string');
-  const unmasks = (key: string, path: string): boolean => Array.isArray(config[key]) && !texts(key).includes(path);
-  const sharesNamespace = NAMESPACE_SETTINGS.flatMap(texts).some((mode) => /^(host$|container:)/.test(mode));
-  const found: readonly (readonly [boolean, string])[] = [
-    ...Object.entries(ROOT_SETTINGS).map(([key, phrase]) => [isSet(config[key]), phrase] as const),
-    [sharesNamespace, 'a namespace of the host or of another container'],
-    [!texts('SecurityOpt').every(isRestriction), 'security options'],
-    [unmasks('MaskedPaths', '/proc/kcore') || unmasks('ReadonlyPaths', '/proc/sys'), 'unmasked system paths'],
-    [!DEFAULT_RUNTIMES.includes(config['Runtime']), 'a runtime other than runc'],
-    ...(Mounts ?? []).map(({ Type, Source }) => [Type === 'bind', `the bind mount of ${Source}`] as const),
-  ];
-  return found.flatMap(([isPresent, phrase]) => (isPresent ? [phrase] : []));
+function rootAccessOfContainer({ HostConfig, Mounts }: EngineContainer): readonly string[] {
+  const binds = (Mounts ?? []).flatMap(({ Type, Source }) => (Type === 'bind' ? [`the bind mount of ${Source}`] : []));
+  return [...rootAccessOfHostConfig(HostConfig), ...binds];
 }

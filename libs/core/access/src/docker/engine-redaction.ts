@@ -1,14 +1,16 @@
-import { REDACTED, redactEnvironment, redactOptions } from '../redaction.ts';
+import { REDACTED, redactEnvironment, redactOptions, redactorOf } from '../redacted-values.ts';
+import { CONTAINER_RULES } from './docker-fields.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
 /** Fields of an engine's answers that hold environment values or credentials, by their paths. `*` is any list item. */
 const REDACTIONS = {
-  container: {
-    'Config.Env': redactEnvironment,
-    'HostConfig.LogConfig.Config': redactOptions,
-    'HostConfig.Mounts.*.VolumeOptions.DriverConfig.Options': redactOptions,
-  },
+  // An inspection has the top-level fields of the create request under "Config".
+  container: Object.fromEntries(
+    Object.entries(CONTAINER_RULES).flatMap(([path, { redact }]) =>
+      redact === undefined ? [] : [[path.startsWith('HostConfig.') ? path : `Config.${path}`, redact] as const],
+    ),
+  ),
   image: { 'Config.Env': redactEnvironment, 'ContainerConfig.Env': redactEnvironment, 'ContainerConfig.Cmd': () => [] },
   history: { '*.CreatedBy': () => REDACTED },
   volume: { Options: redactOptions, Status: () => ({}) },
@@ -21,10 +23,15 @@ export type EngineAnswerKind = keyof typeof REDACTIONS;
 
 /** An engine's answer as a viewer may see it. */
 export function redactEngineAnswer<T>(kind: EngineAnswerKind, answer: T): T {
-  return Object.entries<(value: never) => unknown>(REDACTIONS[kind]).reduce<unknown>(
-    (value, [path, redact]) => replaceAt(value, path.split('.'), redact),
-    answer,
-  ) as T;
+  const hidden: unknown[] = [];
+  let redacted: unknown = answer;
+  for (const [path, redact] of Object.entries<(value: never) => unknown>(REDACTIONS[kind])) {
+    redacted = replaceAt(redacted, path.split('.'), (value) => {
+      hidden.push(value);
+      return redact(value);
+    });
+  }
+  return (kind === 'container' ? replaceAt(redacted, ['State', 'Error'], redactorOf(hidden)) : redacted) as T;
 }
 
 function replaceAt(value: unknown, [key, ...rest]: readonly string[], redact: (value: never) => unknown): unknown {

@@ -1,0 +1,59 @@
+/** What stands in for a value that the caller may not see. */
+export const REDACTED = '<redacted>';
+
+/** A shorter value, such as "1" or "on", is too common in ordinary messages to be hidden without its name. */
+const HIDDEN_LENGTH_MIN = 4;
+/** Where a program may cut a value before it quotes a part: at separators, quotes, and placeholders of templates. */
+const SEPARATORS = /\{\{[^{}]*\}\}|[\s,;&"'\\]/;
+/** The engine's error for a failed mount quotes the volume's options, which no spec has if the volume existed. */
+const MOUNT_OPTIONS = /(?<=\bmount\b.{0,4096}, data: ).*?(?=: [^:]*$|$)/s;
+/** The fields of statuses and answers that hold sentences. */
+const TEXT_FIELD = /^(summary|text|problem|remedy|notes|message|warnings?|\w*([eE]rror|[rR]eason))$/;
+
+type TextMap = Readonly<Record<string, string>>;
+
+/** `NAME=value` entries with their names only. */
+export function redactEnvironment(entries: readonly string[]): readonly string[] {
+  return entries.map((entry) => (entry.includes('=') ? `${entry.slice(0, entry.indexOf('='))}=${REDACTED}` : entry));
+}
+
+/** Options of log and volume drivers hold tokens and passwords. */
+export function redactOptions(options: TextMap): TextMap {
+  return Object.fromEntries(Object.keys(options).map((name) => [name, REDACTED]));
+}
+
+/** Database clients take passwords as arguments. */
+export function redactCommand(command: readonly string[]): readonly string[] {
+  return command.length === 0 ? command : [REDACTED];
+}
+
+/** Removes hidden values from messages that may quote them. A value is a string, or a list or map of strings. */
+export function redactorOf(hidden: readonly unknown[]): (text: string) => string {
+  const values = hidden.flatMap((one): unknown[] => (typeof one === 'object' ? Object.values(one ?? {}) : [one]));
+  const pieces = [...new Set(values.flatMap((value) => (typeof value === 'string' ? piecesOf(value) : [])))];
+  pieces.sort((a, b) => b.length - a.length);
+  return (text) => {
+    let rest = text.includes(', data: ') ? text.replace(MOUNT_OPTIONS, '\0') : text;
+    for (const piece of pieces) if (piece.length <= rest.length) rest = rest.replaceAll(piece, '\0');
+    return rest.replace(/\0+/g, REDACTED);
+  };
+}
+
+/** The value, its parts, and what follows a name or a user in each part. */
+function piecesOf(value: string): readonly string[] {
+  const parts = [value, ...value.split(SEPARATORS)];
+  const tails = parts.flatMap((part) => [part.slice(part.indexOf('=') + 1), /:([^:@/]+)@/.exec(part)?.[1] ?? '']);
+  return [...parts, ...tails].filter((piece) => piece.length >= HIDDEN_LENGTH_MIN);
+}
+
+/** An object with `redact` applied to every sentence in it. Specs are left alone: they hold the user's own words. */
+export function redactTexts<T>(value: T, redact: (text: string) => string, isText = false): T {
+  if (typeof value === 'string') return (isText && value !== '' ? redact(value) : value) as T;
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value;
+  if (Array.isArray(value)) return value.map((item: unknown) => redactTexts(item, redact, isText)) as T;
+  const fields = Object.entries(value).map(([name, field]: [string, unknown]) => [
+    name,
+    ['spec', 'labels', 'former'].includes(name) ? field : redactTexts(field, redact, TEXT_FIELD.test(name)),
+  ]);
+  return Object.fromEntries(fields) as T;
+}
