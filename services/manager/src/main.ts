@@ -29,6 +29,7 @@ async function run(settings: ManagerSettings): Promise<void> {
     dockerApiSocketPath: settings.dockerApiSocketPath,
     dockerApiAddress: settings.dockerApiAddress,
     dashboardAddress: settings.dashboardAddress,
+    metricsAddress: settings.metricsAddress,
     stateDirectory,
     signer: new X509Signer(),
     clock,

@@ -9,6 +9,9 @@ import type {
   EnginesMethods,
   ImagesMethods,
   LogsMethods,
+  Rpc,
+  RpcShape,
+  ServiceSpec,
   UsageMethods,
   UserRole,
   UsersMethods,
@@ -16,6 +19,10 @@ import type {
   VolumePinsMethods,
 } from '@skep/contracts';
 import type { ObjectKind } from '@skep/store';
+import type { Quota } from './pipeline/call-quotas.ts';
+import { connection, inChange, inAnswer, inHandler, namedObject, type Scope, selection } from './pipeline/scopes.ts';
+import * as filters from './pipeline/response-filters.ts';
+import { type Filter, messages, nothingHidden } from './pipeline/response-filters.ts';
 
 /** The services of the operator API, by their names in the contract. */
 export interface OperatorServices {
@@ -35,8 +42,8 @@ export interface OperatorServices {
   readonly Dashboard: DashboardMethods;
 }
 
-/** What the pipeline knows about a method. */
-export interface OperatorMethod {
+/** The one declaration of a method: where it runs, who may call it on what, what they see, and what is recorded. */
+export interface OperatorMethod<Request = never, Response = unknown> {
   /** A write whose connection to the leader is lost has an unknown outcome; a read can simply be repeated. */
   readonly effect: 'read' | 'write';
   /** `here`: on the manager that took the call. `leader`: other managers forward it. */
@@ -44,138 +51,192 @@ export interface OperatorMethod {
   readonly object: ObjectKind;
   /** The least role that may call it. `internal`: only a manager, for itself. */
   readonly role: UserRole | 'internal';
-  /** Whether calls that are allowed go into the audit log. By default, writes do. */
-  readonly isAudited?: boolean;
+  /** Checks the objects that the request names. Every change to the store is checked as well. */
+  readonly scope: Scope<Request>;
+  /** Removes from each answer what a caller who is not an admin may not see. */
+  readonly filter: Filter<Response>;
+  /** Whether calls that are allowed go into the audit log. Denials always do. */
+  readonly isAudited: boolean;
+  /** The specs in the request, whose volumes are looked up on the engines before a change is checked. */
+  readonly specsOf?: (request: Request) => readonly ServiceSpec[];
+  /** The scarce resource that a call holds, of which admins keep a share. */
+  readonly quota?: Quota;
 }
 
-type MethodTable = { readonly [S in keyof OperatorServices]: Record<keyof OperatorServices[S], OperatorMethod> };
+type RowOf<Method> =
+  Method extends Rpc<RpcShape, infer Request, infer Response> ? OperatorMethod<Request, Response> : never;
 
-/** One row per method. A method of the contract without a row does not compile. */
+type MethodTable = {
+  readonly [S in keyof OperatorServices]: { readonly [M in keyof OperatorServices[S]]: RowOf<OperatorServices[S][M]> };
+};
+
+const READ = { effect: 'read', runs: 'here', isAudited: false } as const;
+/** For what only the leader knows: its sessions with the nodes, their samples, and the progress of a copy. */
+const LEADER_READ = { ...READ, runs: 'leader' } as const;
+const WRITE = { effect: 'write', runs: 'leader', isAudited: true } as const;
+/** Admins have no stacks, and see everything. */
+const ADMIN = { role: 'admin', scope: inHandler, filter: nothingHidden } as const;
+const INTERNAL = { ...ADMIN, role: 'internal' } as const;
+const VIEW = { ...READ, role: 'viewer', scope: inAnswer } as const;
+/** The answer to a write has the object that the caller was allowed to change, and perhaps warnings. */
+const CREATE = { ...WRITE, role: 'operator', scope: inChange, filter: messages } as const;
+const CHANGE = { ...CREATE, scope: namedObject } as const;
+/** What the engines have is not in the store, so these handlers apply the caller's rights themselves. */
+const CHANGE_VOLUME = { ...CREATE, object: 'pin', scope: inHandler } as const;
+
+/** One row per method. A method of the contract without a complete row does not compile. */
 export const OPERATOR_METHODS: MethodTable = {
   Control: {
-    createService: { effect: 'write', runs: 'leader', object: 'service', role: 'operator' },
-    getService: { effect: 'read', runs: 'here', object: 'service', role: 'viewer' },
-    listServices: { effect: 'read', runs: 'here', object: 'service', role: 'viewer' },
-    updateService: { effect: 'write', runs: 'leader', object: 'service', role: 'operator' },
-    rollBackService: { effect: 'write', runs: 'leader', object: 'service', role: 'operator' },
-    steerUpdate: { effect: 'write', runs: 'leader', object: 'service', role: 'operator' },
-    removeService: { effect: 'write', runs: 'leader', object: 'service', role: 'operator' },
-    runJob: { effect: 'write', runs: 'leader', object: 'service', role: 'operator' },
-    getNode: { effect: 'read', runs: 'here', object: 'node', role: 'viewer' },
-    listNodes: { effect: 'read', runs: 'here', object: 'node', role: 'viewer' },
-    updateNode: { effect: 'write', runs: 'leader', object: 'node', role: 'admin' },
-    promoteNode: { effect: 'write', runs: 'leader', object: 'node', role: 'admin' },
-    demoteNode: { effect: 'write', runs: 'leader', object: 'node', role: 'admin' },
-    removeNode: { effect: 'write', runs: 'leader', object: 'node', role: 'admin' },
-    getTask: { effect: 'read', runs: 'here', object: 'task', role: 'viewer' },
-    listTasks: { effect: 'read', runs: 'here', object: 'task', role: 'viewer' },
-    explainTask: { effect: 'read', runs: 'here', object: 'task', role: 'viewer' },
-    planChanges: { effect: 'read', runs: 'here', object: 'cluster', role: 'operator' },
-    createNetwork: { effect: 'write', runs: 'leader', object: 'network', role: 'operator' },
-    updateNetwork: { effect: 'write', runs: 'leader', object: 'network', role: 'operator' },
-    removeNetwork: { effect: 'write', runs: 'leader', object: 'network', role: 'operator' },
-    connectNetwork: { effect: 'write', runs: 'leader', object: 'network', role: 'operator' },
-    disconnectNetwork: { effect: 'write', runs: 'leader', object: 'network', role: 'operator' },
-    // Only the leader has sessions with the nodes.
-    diagnoseNetwork: { effect: 'read', runs: 'leader', object: 'network', role: 'operator' },
-    rotateNetworkKeys: { effect: 'write', runs: 'leader', object: 'network', role: 'admin' },
-    getNetwork: { effect: 'read', runs: 'here', object: 'network', role: 'viewer' },
-    listNetworks: { effect: 'read', runs: 'here', object: 'network', role: 'viewer' },
-    createSecret: { effect: 'write', runs: 'leader', object: 'secret', role: 'operator' },
-    getSecret: { effect: 'read', runs: 'here', object: 'secret', role: 'viewer' },
-    listSecrets: { effect: 'read', runs: 'here', object: 'secret', role: 'viewer' },
-    updateSecret: { effect: 'write', runs: 'leader', object: 'secret', role: 'operator' },
-    removeSecret: { effect: 'write', runs: 'leader', object: 'secret', role: 'operator' },
-    createConfig: { effect: 'write', runs: 'leader', object: 'config', role: 'operator' },
-    getConfig: { effect: 'read', runs: 'here', object: 'config', role: 'viewer' },
-    listConfigs: { effect: 'read', runs: 'here', object: 'config', role: 'viewer' },
-    updateConfig: { effect: 'write', runs: 'leader', object: 'config', role: 'operator' },
-    removeConfig: { effect: 'write', runs: 'leader', object: 'config', role: 'operator' },
-    createVolume: { effect: 'write', runs: 'leader', object: 'volume', role: 'operator' },
-    getVolume: { effect: 'read', runs: 'here', object: 'volume', role: 'viewer' },
-    listVolumes: { effect: 'read', runs: 'here', object: 'volume', role: 'viewer' },
-    updateVolume: { effect: 'write', runs: 'leader', object: 'volume', role: 'operator' },
-    removeVolume: { effect: 'write', runs: 'leader', object: 'volume', role: 'operator' },
-    getCluster: { effect: 'read', runs: 'here', object: 'cluster', role: 'viewer' },
-    updateCluster: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
-    getJoinTokens: { effect: 'read', runs: 'here', object: 'cluster', role: 'admin', isAudited: true },
-    rebalanceCluster: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
-    rotateJoinToken: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
-    updateAutolock: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
-    getUnlockKey: { effect: 'read', runs: 'here', object: 'cluster', role: 'admin', isAudited: true },
-    confirmUnlockKey: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
-    rotateRoot: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
-    watch: { effect: 'read', runs: 'here', object: 'cluster', role: 'viewer' },
-    getManagerStatus: { effect: 'read', runs: 'here', object: 'cluster', role: 'viewer' },
-    backUpCluster: { effect: 'read', runs: 'here', object: 'cluster', role: 'admin', isAudited: true },
+    createService: { ...CREATE, object: 'service', specsOf: ({ spec }) => [spec] },
+    getService: { ...VIEW, object: 'service', filter: filters.one('service') },
+    listServices: { ...VIEW, object: 'service', filter: filters.serviceList },
+    updateService: { ...CHANGE, object: 'service', specsOf: ({ spec }) => [spec] },
+    rollBackService: { ...CHANGE, object: 'service' },
+    steerUpdate: { ...CHANGE, object: 'service' },
+    removeService: { ...CHANGE, object: 'service' },
+    runJob: { ...CHANGE, object: 'service' },
+    getNode: { ...VIEW, object: 'node', filter: filters.one('node') },
+    listNodes: { ...VIEW, object: 'node', filter: filters.list('node') },
+    updateNode: { ...WRITE, ...ADMIN, object: 'node' },
+    promoteNode: { ...WRITE, ...ADMIN, object: 'node' },
+    demoteNode: { ...WRITE, ...ADMIN, object: 'node' },
+    removeNode: { ...WRITE, ...ADMIN, object: 'node' },
+    getTask: { ...VIEW, object: 'task', filter: filters.one('task') },
+    listTasks: { ...VIEW, object: 'task', scope: selection, filter: filters.list('task') },
+    explainTask: { ...VIEW, object: 'task', filter: filters.explanation },
+    planChanges: {
+      ...READ,
+      object: 'cluster',
+      role: 'operator',
+      scope: inChange,
+      filter: filters.plan,
+      specsOf: ({ changes }) => changes.flatMap((change) => (change.kind === 'service' ? [change.spec] : [])),
+    },
+    createNetwork: { ...CREATE, object: 'network' },
+    updateNetwork: { ...CHANGE, object: 'network' },
+    removeNetwork: { ...CHANGE, object: 'network' },
+    connectNetwork: { ...CHANGE, object: 'network', scope: connection },
+    disconnectNetwork: { ...CHANGE, object: 'network', scope: connection },
+    diagnoseNetwork: {
+      ...LEADER_READ,
+      object: 'network',
+      role: 'operator',
+      scope: inAnswer,
+      filter: messages,
+      quota: 'node-requests',
+    },
+    rotateNetworkKeys: { ...WRITE, ...ADMIN, object: 'network' },
+    getNetwork: { ...VIEW, object: 'network', filter: filters.networkWithUse },
+    listNetworks: { ...VIEW, object: 'network', filter: filters.list('network') },
+    createSecret: { ...CREATE, object: 'secret' },
+    getSecret: { ...VIEW, object: 'secret', filter: filters.one('secret') },
+    listSecrets: { ...VIEW, object: 'secret', filter: filters.list('secret') },
+    updateSecret: { ...CHANGE, object: 'secret' },
+    removeSecret: { ...CHANGE, object: 'secret' },
+    createConfig: { ...CREATE, object: 'config' },
+    getConfig: { ...VIEW, object: 'config', filter: filters.one('config') },
+    listConfigs: { ...VIEW, object: 'config', filter: filters.list('config') },
+    updateConfig: { ...CHANGE, object: 'config' },
+    removeConfig: { ...CHANGE, object: 'config' },
+    createVolume: { ...CREATE, object: 'volume' },
+    getVolume: { ...VIEW, object: 'volume', filter: filters.one('volume') },
+    listVolumes: { ...VIEW, object: 'volume', filter: filters.list('volume') },
+    updateVolume: { ...CHANGE, object: 'volume' },
+    removeVolume: { ...CHANGE, object: 'volume' },
+    getCluster: { ...VIEW, object: 'cluster', filter: filters.one('cluster') },
+    updateCluster: { ...WRITE, ...ADMIN, object: 'cluster' },
+    getJoinTokens: { ...READ, ...ADMIN, object: 'cluster', isAudited: true },
+    rebalanceCluster: { ...WRITE, ...ADMIN, object: 'cluster' },
+    rotateJoinToken: { ...WRITE, ...ADMIN, object: 'cluster' },
+    updateAutolock: { ...WRITE, ...ADMIN, object: 'cluster' },
+    getUnlockKey: { ...READ, ...ADMIN, object: 'cluster', isAudited: true },
+    confirmUnlockKey: { ...WRITE, ...ADMIN, object: 'cluster' },
+    rotateRoot: { ...WRITE, ...ADMIN, object: 'cluster' },
+    watch: { ...VIEW, object: 'cluster', filter: filters.events },
+    getManagerStatus: { ...VIEW, object: 'cluster', filter: nothingHidden },
+    backUpCluster: { ...READ, ...ADMIN, object: 'cluster', isAudited: true },
   },
   Logs: {
-    subscribeLogs: { effect: 'read', runs: 'leader', object: 'task', role: 'viewer' },
+    subscribeLogs: {
+      ...LEADER_READ,
+      object: 'task',
+      role: 'viewer',
+      scope: selection,
+      filter: filters.logLines,
+      quota: 'log-streams',
+    },
   },
   Containers: {
-    placeContainer: { effect: 'write', runs: 'leader', object: 'container', role: 'admin' },
-    leaseContainer: { effect: 'write', runs: 'leader', object: 'container', role: 'admin' },
-    settleContainer: { effect: 'write', runs: 'leader', object: 'container', role: 'admin' },
-    abandonContainer: { effect: 'write', runs: 'leader', object: 'container', role: 'admin' },
-    listContainers: { effect: 'read', runs: 'here', object: 'container', role: 'viewer' },
-    pinVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'admin' },
-    unpinVolumes: { effect: 'write', runs: 'leader', object: 'pin', role: 'admin' },
+    placeContainer: { ...WRITE, ...ADMIN, object: 'container' },
+    leaseContainer: { ...WRITE, ...ADMIN, object: 'container' },
+    settleContainer: { ...WRITE, ...ADMIN, object: 'container' },
+    abandonContainer: { ...WRITE, ...ADMIN, object: 'container' },
+    listContainers: { ...VIEW, object: 'container', filter: filters.containersAndPins },
+    pinVolume: { ...WRITE, ...ADMIN, object: 'pin' },
+    unpinVolumes: { ...WRITE, ...ADMIN, object: 'pin' },
   },
   VolumePins: {
-    listLocalVolumes: { effect: 'read', runs: 'here', object: 'pin', role: 'viewer' },
-    releaseVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
-    adoptVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
-    removeVolumeCopy: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
+    listLocalVolumes: { ...VIEW, object: 'pin', scope: inHandler, filter: messages },
+    releaseVolume: CHANGE_VOLUME,
+    adoptVolume: CHANGE_VOLUME,
+    removeVolumeCopy: CHANGE_VOLUME,
   },
   VolumeOperations: {
-    moveVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
-    // Only the leader knows how far a copy has come.
-    watchVolumeOperation: { effect: 'read', runs: 'leader', object: 'pin', role: 'viewer' },
-    cancelVolumeOperation: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
+    moveVolume: CHANGE_VOLUME,
+    watchVolumeOperation: { ...VIEW, ...LEADER_READ, object: 'pin', scope: inHandler, filter: filters.operation },
+    cancelVolumeOperation: CHANGE_VOLUME,
   },
   Backups: {
-    updateBackupSettings: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
-    backUpVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
-    listVolumeBackups: { effect: 'read', runs: 'leader', object: 'pin', role: 'viewer' },
-    restoreVolume: { effect: 'write', runs: 'leader', object: 'pin', role: 'operator' },
+    updateBackupSettings: { ...WRITE, ...ADMIN, object: 'cluster' },
+    backUpVolume: CHANGE_VOLUME,
+    listVolumeBackups: { ...VIEW, ...LEADER_READ, object: 'pin', scope: inHandler, filter: filters.backupList },
+    restoreVolume: CHANGE_VOLUME,
   },
   Engines: {
-    // The handler needs an admin for an engine, checks a container, and records the target.
-    dialNode: { effect: 'write', runs: 'here', object: 'node', role: 'operator', isAudited: false },
-    requestTunnel: { effect: 'read', runs: 'leader', object: 'node', role: 'admin' },
+    // The target comes in the stream. The handler needs an admin for an engine, checks a container, and records it.
+    dialNode: { ...CREATE, runs: 'here', object: 'node', scope: inHandler, filter: nothingHidden, isAudited: false },
+    requestTunnel: { ...LEADER_READ, ...ADMIN, object: 'node' },
   },
   DockerApi: {
-    // Each request on the connection has the rule of its route.
-    dialDockerApi: { effect: 'read', runs: 'here', object: 'cluster', role: 'viewer' },
+    // Each request on the connection is an operation of its own.
+    dialDockerApi: { ...VIEW, object: 'cluster', scope: inHandler, filter: nothingHidden },
   },
+  // All stacks share the images.
   Images: {
-    resolveImage: { effect: 'read', runs: 'leader', object: 'node', role: 'operator' },
-    setImageName: { effect: 'write', runs: 'leader', object: 'image', role: 'admin' },
-    removeImageName: { effect: 'write', runs: 'leader', object: 'image', role: 'admin' },
-    listImageNames: { effect: 'read', runs: 'here', object: 'image', role: 'viewer' },
+    resolveImage: {
+      ...LEADER_READ,
+      object: 'node',
+      role: 'operator',
+      scope: inAnswer,
+      filter: nothingHidden,
+      quota: 'node-requests',
+    },
+    setImageName: { ...WRITE, ...ADMIN, object: 'image' },
+    removeImageName: { ...WRITE, ...ADMIN, object: 'image' },
+    listImageNames: { ...VIEW, object: 'image', filter: nothingHidden },
   },
   Usage: {
-    // Only the leader has the workers' samples. The handler leaves other stacks' tasks out before it sums.
-    watchUsage: { effect: 'read', runs: 'leader', object: 'task', role: 'viewer' },
+    // The handler leaves other stacks' tasks out before it sums.
+    watchUsage: { ...VIEW, ...LEADER_READ, object: 'task', scope: selection, filter: nothingHidden },
   },
   ArchiveSettings: {
-    updateArchive: { effect: 'write', runs: 'leader', object: 'cluster', role: 'admin' },
-    checkArchive: { effect: 'read', runs: 'here', object: 'cluster', role: 'viewer' },
+    updateArchive: { ...WRITE, ...ADMIN, object: 'cluster' },
+    checkArchive: { ...VIEW, object: 'cluster', filter: messages },
   },
   Users: {
-    createUser: { effect: 'write', runs: 'leader', object: 'user', role: 'admin' },
-    listUsers: { effect: 'read', runs: 'here', object: 'user', role: 'admin' },
-    updateUser: { effect: 'write', runs: 'leader', object: 'user', role: 'admin' },
-    removeUser: { effect: 'write', runs: 'leader', object: 'user', role: 'admin' },
-    getCaller: { effect: 'read', runs: 'here', object: 'user', role: 'viewer' },
+    createUser: { ...WRITE, ...ADMIN, object: 'user' },
+    listUsers: { ...READ, ...ADMIN, object: 'user' },
+    updateUser: { ...WRITE, ...ADMIN, object: 'user' },
+    removeUser: { ...WRITE, ...ADMIN, object: 'user' },
+    getCaller: { ...VIEW, object: 'user', filter: nothingHidden },
   },
   Dashboard: {
     // The link names the manager that took the call.
-    createLoginLink: { effect: 'read', runs: 'here', object: 'session', role: 'viewer', isAudited: true },
-    replaceSession: { effect: 'write', runs: 'leader', object: 'session', role: 'internal' },
+    createLoginLink: { ...VIEW, object: 'session', filter: nothingHidden, isAudited: true },
+    replaceSession: { ...WRITE, ...INTERNAL, object: 'session' },
   },
   Audit: {
-    listAuditRecords: { effect: 'read', runs: 'here', object: 'audit', role: 'admin' },
-    appendAuditRecords: { effect: 'write', runs: 'leader', object: 'audit', role: 'internal' },
+    listAuditRecords: { ...READ, ...ADMIN, object: 'audit' },
+    appendAuditRecords: { ...WRITE, ...INTERNAL, object: 'audit' },
   },
 };

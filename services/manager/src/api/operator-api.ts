@@ -66,26 +66,11 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
   const pipeline = new Pipeline(dependencies);
   const wrapService = <S extends keyof OperatorServices>(service: S): OperatorApi[S] => {
     const handlers = useCases[service] as unknown as Readonly<Record<string, AnyHandler>>;
-    const wrapped = Object.entries<OperatorMethod>(OPERATOR_METHODS[service]).map(([name, row]) => [
-      name,
-      pipeline.wrap({ ...row, service, name }, mustExist(handlers[name], name)),
-    ]);
+    const wrapped = Object.entries(OPERATOR_METHODS[service] as Readonly<Record<string, OperatorMethod>>).map(
+      ([name, row]) => [name, pipeline.wrap({ ...row, service, name }, mustExist(handlers[name], name))],
+    );
     return Object.fromEntries(wrapped) as OperatorApi[S];
   };
-  return {
-    Control: wrapService('Control'),
-    Containers: wrapService('Containers'),
-    VolumePins: wrapService('VolumePins'),
-    VolumeOperations: wrapService('VolumeOperations'),
-    Backups: wrapService('Backups'),
-    Usage: wrapService('Usage'),
-    ArchiveSettings: wrapService('ArchiveSettings'),
-    Users: wrapService('Users'),
-    Dashboard: wrapService('Dashboard'),
-    Audit: wrapService('Audit'),
-    Logs: wrapService('Logs'),
-    Images: wrapService('Images'),
-    Engines: wrapService('Engines'),
-    DockerApi: wrapService('DockerApi'),
-  };
+  const services = Object.keys(OPERATOR_METHODS) as (keyof OperatorServices)[];
+  return Object.fromEntries(services.map((service) => [service, wrapService(service)])) as OperatorApi;
 }

@@ -1,4 +1,5 @@
 import { FailureLimiter } from '@skep/access';
+import { evictOldest } from '@skep/base';
 import type { AuditRecord } from '@skep/contracts';
 import { type CallContext, type Clock, type Logger, type Random, RpcError } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_USERS } from '@skep/store';
@@ -9,6 +10,7 @@ import { callerNameOf, sourceOf } from '../api/identity.ts';
 /** Records that wait for a leader. More are only in this manager's log. */
 const QUEUED_RECORDS_MAX = 1_000;
 const RETRY_PAUSE_MS = 1_000;
+const REPEATED_DENIAL_PERIOD_MS = 10 * 60_000;
 /** A record's ID starts with its time, in base 36. */
 const ID_TIME_LENGTH = 9;
 const NAME_LENGTH_MAX = 200;
@@ -35,6 +37,7 @@ export class AuditLog {
   private readonly options: AuditLogOptions;
   private readonly stopped = new AbortController();
   private readonly failures = new FailureLimiter();
+  private readonly deniedAtMs = new Map<string, number>();
   private readonly queue: AuditRecord[] = [];
   private sending: Promise<void> | undefined;
   private sequence = 0;
@@ -77,6 +80,20 @@ export class AuditLog {
   ): void {
     this.failures.recordFailure(`${entry.action} ${sourceOf(context)}`, this.options.clock.monotonicMs());
     this.record(context, { ...entry, outcome: 'denied' });
+  }
+
+  /** Records a denied call of the nodes' services. A node retries for days, so its repeats are recorded rarely. */
+  recordDenial(context: CallContext, action: string, reason: string): void {
+    const { caller } = context;
+    const nodeId = caller.kind === 'certificate' ? caller.nodeId : undefined;
+    if (caller.kind !== 'user') {
+      const key = `${action} ${nodeId ?? sourceOf(context)}`;
+      const nowMs = this.options.clock.monotonicMs();
+      if (nowMs < (this.deniedAtMs.get(key) ?? -Infinity) + REPEATED_DENIAL_PERIOD_MS) return;
+      this.deniedAtMs.set(key, nowMs);
+      evictOldest(this.deniedAtMs, QUEUED_RECORDS_MAX);
+    }
+    this.record(context, { action, objectKind: 'node', objectName: nodeId ?? '', outcome: 'denied', reason });
   }
 
   /** Resolves when the queued records are stored, or after `waitMsMax`. */

@@ -19,8 +19,8 @@ import { affectsSelection, resolveSelection } from './log-selection.ts';
 import { LogSubscriptionStream, subscriptionIsOver } from './log-subscription.ts';
 import type { SentLines } from './subscribed-tasks.ts';
 
-/** The maximum number of concurrent log streams. Each can buffer a megabyte or two of lines. */
-export const SUBSCRIPTIONS_MAX = 64;
+/** Each log stream may buffer a megabyte or two. Users who are not admins get a part: see call-quotas.ts. */
+export const SUBSCRIPTIONS_MAX = 192;
 /** The deadline of the read barrier, which needs at most one Raft round trip. */
 export const READ_DEADLINE_MS = 10_000;
 

@@ -5,10 +5,7 @@ import {
   type EngineVolume,
   hasRole,
   type Principal,
-  volumeMountDenial,
-  volumeReachesNode,
 } from '@skep/access';
-import type { ServiceSpec } from '@skep/contracts';
 import type { StoreView } from '@skep/store';
 import type { EnginePool } from './engine-pool.ts';
 import { volumePath } from './engine-volumes.ts';
@@ -38,25 +35,14 @@ export async function findContainerDenial(
   return containerEntryDenial(view, principal, container, volumes);
 }
 
-/** An engine mounts an existing volume with the options that it was created with, which no service spec shows. */
-export async function findServiceVolumeDenial(
-  { view, pool }: { readonly view: StoreView; readonly pool: Pick<EnginePool, 'askAll'> },
-  principal: Principal,
-  { task }: ServiceSpec,
+/** The volumes of all engines that answer. */
+export async function listEngineVolumes(
+  pool: Pick<EnginePool, 'askAll'>,
   signal: AbortSignal,
-): Promise<string | undefined> {
-  const { mounts } = task.container;
-  const sources = mounts.flatMap(({ type, source }) => (type === 'volume' && source !== '' ? [source] : []));
-  if (hasRole(principal, 'admin') || sources.length === 0) return undefined;
+): Promise<readonly EngineVolume[]> {
   const { answers } = await pool.askAll(
     (engine, within) => engine.json<{ Volumes: EngineVolume[] | null }>({ path: '/volumes', signal: within }),
     signal,
   );
-  // A template can expand to any name that starts with its fixed part.
-  const names = (source: string, name: string): boolean =>
-    source.includes('{{') ? name.startsWith(source.slice(0, source.indexOf('{{'))) : name === source;
-  const volume = answers
-    .flatMap(({ value }) => value.Volumes ?? [])
-    .find((one) => volumeReachesNode(one) && sources.some((source) => names(source, one.Name)));
-  return volume && volumeMountDenial(view, principal, volume);
+  return answers.flatMap(({ value }) => value.Volumes ?? []);
 }

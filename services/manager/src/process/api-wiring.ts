@@ -19,9 +19,11 @@ import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { AccessGuard } from '../api/access.ts';
 import { toRpcError } from '../api/base/errors.ts';
 import { StoreAccess } from '../api/base/store-access.ts';
+import { OPERATOR_METHODS } from '../api/methods.ts';
 import { createOperatorApi, type OperatorApi } from '../api/operator-api.ts';
 import { withRequestLimits } from '../api/request-limits.ts';
 import { AuditLog } from '../audit/audit-log.ts';
+import { auditedAuthorise, withAuditedDenials } from '../audit/audited-denials.ts';
 import { withAuditedJoins } from '../audit/audited-joins.ts';
 import { createCaHandlers } from '../ca/ca-handlers.ts';
 import { createRotation } from '../ca/root-rotator.ts';
@@ -33,7 +35,7 @@ import { History } from '../history/history.ts';
 import { findRedisProblem } from '../history/redis-follower.ts';
 import type { LogBroker } from '../logs/log-broker.ts';
 import { createLogBrokerHandlers, logSubscriber } from '../logs/log-handlers.ts';
-import { findServiceVolumeDenial } from '../pool/engine-access.ts';
+import { listEngineVolumes } from '../pool/engine-access.ts';
 import { EngineObserver } from '../pool/engine-observer.ts';
 import { EnginePool } from '../pool/engine-pool.ts';
 import { imageFetchHandlers } from '../pool/image-fetch-handlers.ts';
@@ -42,7 +44,7 @@ import type { GrpcRaftTransport } from '../raft-node/grpc-transport.ts';
 import { membershipHandlers, removeMember } from '../raft-node/membership.ts';
 import type { RaftNode } from '../raft-node/raft-node.ts';
 import { dockerApiDialer, taskApiHandlers } from '../tunnels/api-connections.ts';
-import { authoriseTunnel } from '../tunnels/tunnel-access.ts';
+import { dialAsCaller } from '../tunnels/tunnel-access.ts';
 import { TunnelBroker } from '../tunnels/tunnel-broker.ts';
 import type { UsageMonitor } from '../usage/usage-monitor.ts';
 import { OperationProgress } from '../volume-data/operation-progress.ts';
@@ -60,6 +62,8 @@ export class ApiWiring {
   readonly pool: EnginePool;
   readonly images: ImageSupply;
   readonly nodeId: string;
+  /** The TCP ports in this manager's settings. */
+  readonly ownPorts: readonly number[];
   readonly guard: AccessGuard;
   readonly audit: AuditLog;
   readonly archives = new ArchiveHolder();
@@ -87,6 +91,8 @@ export class ApiWiring {
     };
     const logBroker = this.leading.logBroker.current;
     this.nodeId = options.state.settings.nodeId;
+    const addresses = [options.dockerApiAddress, options.dashboardAddress, options.metricsAddress];
+    this.ownPorts = addresses.flatMap((address) => Number(address.split(':').at(-1)) || []);
     this.audit = new AuditLog({
       ...options,
       store,
@@ -100,7 +106,7 @@ export class ApiWiring {
     const tunnels = new TunnelBroker({
       random,
       requestTunnel: (request, signal) => this.api.Engines.requestTunnel(request, ownCall(signal)),
-      authorise: (target, context) => authoriseTunnel(this, target, context),
+      authorised: (...call) => dialAsCaller(this, ...call),
     });
     this.pool = new EnginePool({
       selfNodeId: this.nodeId,
@@ -121,7 +127,8 @@ export class ApiWiring {
       dialNode: tunnels.dialNode,
       dialDockerApi: dockerApiDialer(options.dockerApi),
       findRedisProblem: (settings, signal) => findRedisProblem(store.view, settings, signal),
-      volumeDenial: (...question) => findServiceVolumeDenial({ view: store.view, pool: this.pool }, ...question),
+      listEngineVolumes: (signal) => listEngineVolumes(this.pool, signal),
+      ownPorts: this.ownPorts,
       engines: new EngineObserver(this.pool),
       pool: this.pool,
       volumeProgress: this.volumeProgress,
@@ -202,7 +209,11 @@ export class ApiWiring {
 
   /** The server authorises before it decodes a request, so that a refused caller costs no decoding. */
   private serve<Methods>(service: string, handlers: RpcHandlers<Methods>): void {
-    this.server.addService<Methods>(service, handlers, this.guard.authorise(service));
+    const authorise = this.guard.authorise(service);
+    // The operator API records its own denials, and so do the CA's handlers.
+    if (service in OPERATOR_METHODS) return this.server.addService<Methods>(service, handlers, authorise);
+    const audited = service === 'Ca' ? handlers : withAuditedDenials(handlers, this.audit);
+    this.server.addService<Methods>(service, audited, auditedAuthorise(authorise, this.audit));
   }
 }
 

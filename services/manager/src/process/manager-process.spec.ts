@@ -31,6 +31,7 @@ it('a manager that is stopped while it waits to be taken into its cluster ends a
   const manager = new ManagerProcess({
     dockerApiAddress: '',
     dashboardAddress: '',
+    metricsAddress: '',
     dockerApiSocketPath: '/run/skep/docker-api.sock',
     socketPath: join(parent, 'manager.sock'),
     stateDirectory,

@@ -29,6 +29,7 @@ export interface ManagerProcessOptions {
   readonly dockerApiSocketPath: string;
   readonly dockerApiAddress: string;
   readonly dashboardAddress: string;
+  readonly metricsAddress: string;
   readonly stateDirectory: StateDirectory;
   readonly signer: Signer;
   readonly clock: Clock;

@@ -23,6 +23,7 @@ export interface ClusterRuntimeOptions {
   readonly dockerApiAddress: string;
   readonly dashboard: () => Pick<DashboardServer, 'listenTls'>;
   readonly dashboardAddress: string;
+  readonly metricsAddress: string;
   /** Called when this manager begins or ceases to serve. */
   readonly onHealthChange?: (isServing: boolean) => void;
 }

@@ -15,7 +15,7 @@ export function dockerApiDialer(server: Server): RpcHandlers<DockerApiMethods>['
 
 /** A worker speaks for its own tasks only, and only for those that ask for the socket. */
 export function taskApiHandlers(
-  { guard, audit, store }: Pick<ActiveCluster, 'guard' | 'audit' | 'store'>,
+  { guard, store }: Pick<ActiveCluster, 'guard' | 'store'>,
   server: Server,
 ): RpcHandlers<TaskApiMethods> {
   return {
@@ -33,15 +33,7 @@ export function taskApiHandlers(
       if (caller.kind === 'certificate' && task?.nodeId === caller.nodeId && asksForApiSocket(task.spec.container)) {
         return serveConnection(server, input, asTask, out);
       }
-      const reason = 'The task is not on this node, or does not ask for an API socket.';
-      audit.record(context, {
-        action: 'dialTaskApi',
-        objectKind: 'task',
-        objectName: taskId,
-        outcome: 'denied',
-        reason,
-      });
-      throw new RpcError('permission-denied', reason);
+      throw new RpcError('permission-denied', `Task ${taskId} is not on this node, or does not ask for an API socket.`);
     },
   };
 }

@@ -2,13 +2,19 @@ import { hasRole, roleDenial } from '@skep/access';
 import type { TunnelTarget } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { type CallContext, RpcError } from '@skep/ports';
+import { outcomeOf } from '../audit/audit-log.ts';
 import type { ActiveCluster } from '../http/backend.ts';
 import { findContainerDenial } from '../pool/engine-access.ts';
 
 type Cluster = Pick<ActiveCluster, 'guard' | 'audit' | 'pool' | 'store'>;
 
-/** Rejects with RpcError unless the caller may reach the target, and records that it does. */
-export async function authoriseTunnel(cluster: Cluster, target: TunnelTarget, context: CallContext): Promise<void> {
+/** Dials if the caller may reach the target, and records the outcome. The pipeline records a denial. */
+export async function dialAsCaller<T>(
+  cluster: Cluster,
+  target: TunnelTarget,
+  context: CallContext,
+  dial: () => Promise<T>,
+): Promise<T> {
   const denial = await findDenial(cluster, target, context).catch((error: unknown) => {
     if (!(error instanceof DockerError)) throw error;
     throw new RpcError(error.status === 404 ? 'not-found' : 'unavailable', error.message);
@@ -23,7 +29,13 @@ export async function authoriseTunnel(cluster: Cluster, target: TunnelTarget, co
           objectKind: 'container',
           objectName: containerId,
         };
+  const tunnel = await dial().catch((error: unknown) => {
+    const result = outcomeOf(error);
+    if (result.outcome === 'failed') cluster.audit.record(context, { ...entry, ...result });
+    throw error;
+  });
   cluster.audit.record(context, { ...entry, outcome: 'succeeded' });
+  return tunnel;
 }
 
 async function findDenial(

@@ -20,7 +20,7 @@ function brokerWith(attachingNode: string) {
   };
   const ids: string[] = [];
   const broker = new TunnelBroker({
-    authorise: async () => undefined,
+    authorised: (_target, _context, dial) => dial(),
     random: controlFixture().dependencies.random,
     requestTunnel: ({ tunnelId }) => {
       ids.push(tunnelId);

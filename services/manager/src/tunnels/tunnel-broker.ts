@@ -12,8 +12,8 @@ export interface TunnelBrokerDependencies {
   readonly random: Random;
   /** Engines.RequestTunnel, on the leader. Resolves after the node has attached the tunnel. */
   readonly requestTunnel: (request: RequestTunnelRequest, signal: AbortSignal) => Promise<unknown>;
-  /** Rejects with RpcError when the caller of DialNode may not reach the target. */
-  readonly authorise: (target: TunnelTarget, context: CallContext) => Promise<void>;
+  /** Calls `dial`, or rejects with RpcError when the caller of DialNode may not reach the target. */
+  readonly authorised: (target: TunnelTarget, context: CallContext, dial: () => Promise<Duplex>) => Promise<Duplex>;
 }
 
 interface PendingTunnel {
@@ -62,8 +62,8 @@ export class TunnelBroker {
     if (first.done === true || first.value.target === undefined || first.value.data.length > 0 || first.value.end) {
       throw new RpcError('invalid-argument', 'The first request must name the target and contain nothing else.');
     }
-    await this.dependencies.authorise(first.value.target, context);
-    const tunnel = await this.dial(first.value.target, signal);
+    const { target } = first.value;
+    const tunnel = await this.dependencies.authorised(target, context, () => this.dial(target, signal));
     const caller = new ByteStream({ input, write: (chunk) => out.write(chunk) });
     destroyOnAbort(caller, signal);
     out.write({ data: NO_BYTES, end: false }).catch(() => caller.destroy());

@@ -12,11 +12,14 @@ import {
   RecordedOutput,
 } from '../../../testing/control-fixture.ts';
 import { auditReaper } from '../../controllers/audit-reaper.ts';
+import { auditedAuthorise, withAuditedDenials } from '../../audit/audited-denials.ts';
 import { withAuditedJoins } from '../../audit/audited-joins.ts';
+import { SUBSCRIPTIONS_MAX } from '../../logs/log-broker.ts';
+import { CallQuotas, OPEN_MAX } from './call-quotas.ts';
 
 const PAGE = { pageSize: 0, pageToken: '' };
 
-function clusterWith(userSpec, featureLevel = 7) {
+function clusterWith(userSpec, featureLevel = 7, overrides = {}) {
   const { store, clock, dependencies } = controlFixture();
   const spec = { annotations: { name: 'ci', labels: {} }, stacks: [], ...userSpec };
   const user = { id: 'u1', meta: {}, spec, certificateFingerprint: 'aa' };
@@ -24,7 +27,7 @@ function clusterWith(userSpec, featureLevel = 7) {
     { action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } },
     { action: 'create', kind: 'user', object: user },
   );
-  const api = operatorApiOf(dependencies);
+  const api = operatorApiOf(dependencies, overrides);
   const call = (fingerprint = 'aa') =>
     aCall({ caller: { kind: 'user', userId: 'u1', fingerprint, address: '192.0.2.7:5' } });
   const records = async () => (await api.Audit.listAuditRecords(PAGE, aCall())).records;
@@ -76,6 +79,36 @@ describe('the audit log', () => {
     await failureOf(api.Control.getJoinTokens({}, call()));
     expect(await records()).toMatchObject([{ action: 'getJoinTokens', outcome: 'denied' }]);
     expect((await failureOf(api.Control.createService({ spec: specWith({}), checkIndex }, aCall()))).code).toBe('ok');
+  });
+
+  it.each([true, false])('has the denial in a plan once, with listRefusals %s', async (listRefusals) => {
+    const { api, call, records } = clusterWith({ role: 'operator' });
+    const spec = specWith({ capabilityAdd: ['CAP_SYS_ADMIN'] });
+    await failureOf(api.Control.planChanges({ changes: [{ kind: 'service', spec }], listRefusals }, call()));
+    expect(await records()).toMatchObject([
+      { action: 'planChanges', objectKind: 'service', objectName: spec.annotations.name, outcome: 'denied' },
+    ]);
+  });
+
+  it("has the denials of the nodes' services, and a node's repeats only rarely", async () => {
+    const { store, clock, call } = clusterWith({ role: 'viewer' });
+    const stored = [];
+    const audit = auditLogOf({ store, clock }, async (records) => void stored.push(...records));
+    const refuse = () => {
+      throw new RpcError('permission-denied', 'No.');
+    };
+    const { fetchImage } = withAuditedDenials({ fetchImage: async () => refuse() }, audit);
+    const node = aCall({ caller: { kind: 'certificate', nodeId: 'w1', role: 'worker' } });
+    for (let count = 0; count < 2; count += 1) {
+      await failureOf(fetchImage({}, node));
+      expect(() => auditedAuthorise(refuse, audit)(call().caller, 'session', call())).toThrow('No.');
+    }
+    await audit.flushed(60_000);
+    expect(stored.map(({ user, action, outcome }) => `${user} ${action} ${outcome}`)).toEqual([
+      'node:w1 fetchImage denied',
+      'ci session denied',
+      'ci session denied',
+    ]);
   });
 
   it('cannot be written by an admin', async () => {
@@ -164,5 +197,43 @@ describe('repeated failures from one address', () => {
     expect((await join('192.0.2.7:99')).code).toBe('resource-exhausted');
     expect(issueNodeCertificate).toHaveBeenCalledTimes(FAILURE_BURST_MAX);
     expect((await join('192.0.2.8:1')).code).toBe('invalid-argument');
+  });
+});
+
+describe('shared resources', () => {
+  const { perUser, total } = OPEN_MAX['log-streams'];
+  const forever = () => new Promise(() => undefined);
+
+  it('leave an admin log streams when a user has opened all of its own, and count a closed one as free', async () => {
+    const open = [];
+    const subscribeLogs = () => new Promise((resolve) => open.push(resolve));
+    const { api, call } = clusterWith({ role: 'viewer' }, 7, { subscribeLogs });
+    const follow = (context) => api.Logs.subscribeLogs({ services: [], tasks: [] }, context, new RecordedOutput());
+    const streams = Array.from({ length: perUser }, () => follow(call()));
+    expect(await failureOf(follow(call()))).toMatchObject({ code: 'resource-exhausted' });
+    void follow(aCall());
+    open[0]();
+    await streams[0];
+    void follow(call());
+    expect(open).toHaveLength(perUser + 2);
+  });
+
+  it('are limited for all users who are not admins together', () => {
+    const quotas = new CallQuotas();
+    const follow = (name, role = 'viewer') => void quotas.hold('log-streams', { name, role }, aCall().signal, forever);
+    for (let count = 0; count < total; count += 1) follow(`user${count}`);
+    expect(() => follow('another')).toThrow('Users who are not admins');
+    expect(() => follow('root', 'admin')).not.toThrow();
+    expect(SUBSCRIPTIONS_MAX - total).toBeGreaterThanOrEqual(perUser);
+  });
+
+  it("make an operator's requests to nodes wait, but not an admin's", async () => {
+    const quotas = new CallQuotas();
+    const started = [];
+    const ask = (role) => quotas.hold('node-requests', { role }, aCall().signal, () => (started.push(role), forever()));
+    for (let count = 0; count < 20; count += 1) void ask('operator');
+    void ask('admin');
+    await new Promise((resolve) => setImmediate(resolve));
+    expect(started.toSorted()).toEqual(['admin', ...Array(6).fill('operator')]);
   });
 });

@@ -1,21 +1,24 @@
-import { computeChangeDenial, hasRole, type Principal } from '@skep/access';
-import { type ServiceSpec, services } from '@skep/contracts';
-import { deepEqual } from '@skep/objects';
+import { computeChangeDenial, type EngineVolume, hasRole, hideOtherNames, roleDenial } from '@skep/access';
+import { services } from '@skep/contracts';
+import { deepEqual, isLocalVolume } from '@skep/objects';
 import { type CallContext, RpcError, type StreamOutput } from '@skep/ports';
+import type { AuditLog } from '../../audit/audit-log.ts';
 import type { AccessGuard } from '../access.ts';
-import { type AuditLog, outcomeOf } from '../../audit/audit-log.ts';
-import { deny, isNotLeader, toRpcError } from '../base/errors.ts';
+import { deny, toRpcError } from '../base/errors.ts';
 import type { ReviewedContext, WriteReview } from '../base/store-access.ts';
 import { type AnyHandler, type ForwardingOptions, LeaderRouter, type NamedMethod } from '../forwarding.ts';
-import { requestDenial } from './request-denial.ts';
+import { CallQuotas } from './call-quotas.ts';
+import { CallRecord } from './call-record.ts';
 import { targetOf } from './request-target.ts';
-import { RESPONSE_FILTERS, Sight } from './response-filters.ts';
+import type { Attempt } from './scopes.ts';
 
 export interface PipelineDependencies extends ForwardingOptions {
   readonly guard: Pick<AccessGuard, 'authorise' | 'principalOf' | 'onRightsChanged'>;
   readonly audit: Pick<AuditLog, 'record' | 'prepare'>;
-  /** Why the caller may not mount the existing volumes of a spec, which only the engines know. */
-  readonly volumeDenial: (principal: Principal, spec: ServiceSpec, signal: AbortSignal) => Promise<string | undefined>;
+  /** An engine mounts an existing volume with the owner and options that it was created with, which no spec shows. */
+  readonly listEngineVolumes: (signal: AbortSignal) => Promise<readonly EngineVolume[]>;
+  /** The TCP ports in this manager's settings. */
+  readonly ownPorts: readonly number[];
 }
 
 interface OpenStream {
@@ -23,15 +26,14 @@ interface OpenStream {
   readonly reauthorise: () => Promise<void>;
 }
 
-type Filters = Readonly<Record<string, Record<string, (response: unknown, sight: Sight) => unknown> | undefined>>;
-
 /**
- * The stages of every operator call: authenticate, route, authorise, run, audit, and filter the answer. The last four
- * happen on the manager where the call runs, so a forwarded call is judged by the leader's state and recorded once.
+ * The stages of every operator call: authenticate, limit, route, authorise, run, audit, and filter the answer. The last
+ * four happen on the manager where the call runs, so a forwarded call is judged by the leader and recorded once.
  */
 export class Pipeline {
   private readonly dependencies: PipelineDependencies;
   private readonly router: LeaderRouter;
+  private readonly quotas = new CallQuotas();
   private readonly streams = new Set<OpenStream>();
 
   constructor(dependencies: PipelineDependencies) {
@@ -45,9 +47,15 @@ export class Pipeline {
 
   wrap(method: NamedMethod, useCase: AnyHandler): AnyHandler {
     const isStream = services[method.service]?.[method.name]?.responseStream === true;
-    const run = this.audited(method, this.filtered(method, useCase), isStream);
+    const run = this.audited(method, this.filtered(method, useCase));
     const routed = method.runs === 'here' ? run : this.router[isStream ? 'stream' : 'unary'](method, run);
-    return this.authenticated(method, isStream ? this.revocable(method, routed) : routed);
+    const revocable = isStream ? this.revocable(method, routed) : routed;
+    const quota = method.quota ?? (isStream ? 'streams' : 'calls');
+    return this.authenticated(method, (request, context, out) =>
+      this.quotas.hold(quota, this.dependencies.guard.principalOf(context), context.signal, () =>
+        revocable(request, context, out),
+      ),
+    );
   }
 
   private authenticated({ service, name }: NamedMethod, run: AnyHandler): AnyHandler {
@@ -97,71 +105,72 @@ export class Pipeline {
   }
 
   /** Authorises the request and each change that it leads to. Records every denial, and every audited method. */
-  private audited(method: NamedMethod, run: AnyHandler, isStream: boolean): AnyHandler {
+  private audited(method: NamedMethod, run: AnyHandler): AnyHandler {
     const { store, guard, audit } = this.dependencies;
     return async (request, context, out) => {
-      const { caller } = context;
-      const isAudited = (method.isAudited ?? method.effect === 'write') && caller.kind !== 'internal';
-      const entry = {
-        action: method.name,
-        objectKind: method.object,
-        objectName: targetOf(store.view, method, request).name,
-      };
-      const state = { isRecorded: !isAudited, reason: '' };
-      const recordSuccess = (): void => {
-        if (!state.isRecorded) audit.record(context, { ...entry, outcome: 'succeeded', reason: state.reason });
-        state.isRecorded = true;
-      };
-      const review: WriteReview = {
-        authorise: (view, change) => deny(computeChangeDenial(view, guard.principalOf(context), change)),
-        noteUnchanged: () => (state.reason = 'nothing changed'),
-        prepareRecord: () => {
-          if (state.isRecorded) return undefined;
-          const record = audit.prepare(context, { ...entry, outcome: 'succeeded' });
-          const confirm = (): void => {
-            state.isRecorded = true;
-            record.confirm();
-          };
-          return { actions: record.actions, confirm };
-        },
-      };
+      const objectName = targetOf(store.view, method.object, request).name;
+      const entry = { action: method.name, objectKind: method.object, objectName };
+      const record = new CallRecord(audit, context, entry, method.isAudited && context.caller.kind !== 'internal');
       try {
-        deny(requestDenial(store.view, { caller, principal: guard.principalOf(context), method, request }));
-        if (caller.kind === 'user' && (method.name === 'createService' || method.name === 'updateService')) {
-          const { spec } = request as { readonly spec: ServiceSpec };
-          deny(await this.dependencies.volumeDenial(guard.principalOf(context), spec, context.signal));
-        }
-        // A stream can last for days, and its manager may not outlive it.
-        if (isStream) recordSuccess();
+        const principal = guard.principalOf(context);
+        deny(requestDenial(method, { view: store.view, principal, kind: method.object }, request, context));
+        const specs = hasRole(principal, 'admin') ? [] : (method.specsOf?.(request as never) ?? []);
+        const hasVolumes = specs.some(({ task }) => task.container.mounts.some(isLocalVolume));
+        const volumes = hasVolumes ? await this.dependencies.listEngineVolumes(context.signal) : [];
+        const facts = { volumes, ownPorts: this.dependencies.ownPorts };
+        const review: WriteReview = {
+          authorise: (view, change) => {
+            const denial = computeChangeDenial(view, guard.principalOf(context), change, facts);
+            // A plan answers with its refusals instead of failing.
+            if (denial !== undefined && method.effect === 'read') record.noteDenial(change, denial);
+            deny(denial);
+          },
+          noteUnchanged: () => record.noteUnchanged(),
+          prepareRecord: () => record.prepare(),
+        };
         const reviewed: ReviewedContext = { ...context, review };
-        const response = await run(request, reviewed, out);
-        recordSuccess();
+        const response = await run(request, reviewed, out && record.startingWith(out));
+        record.succeed();
         return response;
       } catch (error) {
-        const result = outcomeOf(toRpcError(error));
-        // A call that reached a former leader is repeated, and recorded then.
-        const isFinal = !state.isRecorded && !isNotLeader(error);
-        if (isFinal || result.outcome === 'denied') audit.record(context, { ...entry, ...result });
+        record.fail(error);
         throw error;
       }
     };
   }
 
   /** The caller's rights are looked up again after the read, which may have applied its removal. */
-  private filtered({ service, name, effect }: NamedMethod, run: AnyHandler): AnyHandler {
-    if (effect === 'write') return run;
+  private filtered({ filter }: NamedMethod, run: AnyHandler): AnyHandler {
     const { store, guard } = this.dependencies;
-    const filter = (RESPONSE_FILTERS as Filters)[service]?.[name];
     return async (request, context, out) => {
       if (context.caller.kind !== 'user' && context.caller.kind !== 'task') return run(request, context, out);
       const present = (response: unknown): unknown => {
         const principal = guard.principalOf(context);
-        if (filter === undefined || hasRole(principal, 'admin')) return response;
-        return filter(response, new Sight(store.view, principal));
+        return hasRole(principal, 'admin') ? response : filter(response, { view: store.view, principal });
       };
-      if (out === undefined) return present(await run(request, context));
-      const filteredOut: StreamOutput<unknown> = { write: async (message) => out.write(present(message)) };
-      return run(request, context, filteredOut);
+      try {
+        if (out === undefined) return present(await run(request, context));
+        const filteredOut: StreamOutput<unknown> = { write: async (message) => out.write(present(message)) };
+        return await run(request, context, filteredOut);
+      } catch (error) {
+        // A denial, or a name that is not found, only repeats what the caller has asked for.
+        if (!(error instanceof RpcError) || error.code === 'permission-denied' || error.code === 'not-found')
+          throw error;
+        error.message = hideOtherNames(store.view, guard.principalOf(context), error.message);
+        throw error;
+      }
     };
   }
+}
+
+/** Why a call is denied by its method and the objects that it names; undefined when it may run. */
+function requestDenial(
+  { service, name, role, scope }: NamedMethod,
+  attempt: Attempt,
+  request: unknown,
+  { caller }: CallContext,
+): string | undefined {
+  const rpc = `${service}.${name}`;
+  if (role === 'internal') return caller.kind === 'internal' ? undefined : `Only managers may call ${rpc}.`;
+  return roleDenial(attempt.principal, role, rpc) ?? scope(request as never, attempt);
 }

@@ -10,7 +10,6 @@ import {
   resolveUser,
   resolveVolume,
 } from '../base/references.ts';
-import type { NamedMethod } from '../forwarding.ts';
 
 /** The object that a request names. */
 export interface RequestTarget {
@@ -38,7 +37,7 @@ const RESOLVERS: Partial<Record<ObjectKind, (view: StoreView, reference: string)
   node: (view, reference) => resolveNode(view, reference, ''),
 };
 
-export function targetOf(view: StoreView, { object: kind }: NamedMethod, request: unknown): RequestTarget {
+export function targetOf(view: StoreView, kind: ObjectKind, request: unknown): RequestTarget {
   const fields = request as NamingFields & Partial<Record<`${ObjectKind}Id`, string>>;
   const reference = fields.reference ?? fields[`${kind}Id`] ?? fields.network;
   if (reference === undefined) return { name: fields.spec?.annotations?.name ?? fields.name ?? '', stored: undefined };

@@ -1,4 +1,4 @@
-import { hasRole, isInScope, type Principal, redactOptions, stackOf, volumeScopeDenial } from '@skep/access';
+import { hasRole, isInScope, type Principal, redactOptions, stackOf, volumeNameDenial } from '@skep/access';
 import { compareText } from '@skep/base';
 import type { LocalVolume, LocalVolumeCopy, LocalVolumeState, StandaloneContainer, VolumePin } from '@skep/contracts';
 import type { VolumeJson } from '@skep/docker-api';
@@ -69,13 +69,9 @@ function copiesIn(view: StoreView, engines: EngineVolumes): readonly Copy[] {
   });
 }
 
-function isVisible(view: StoreView, caller: Principal, { name: Name, pin, copies }: Found): boolean {
-  if (caller.stacks.length === 0) return true;
-  if (pin?.stack !== undefined) return isInScope(caller, pin.stack);
-  const labels = copies.flatMap(({ listed }) => (listed === undefined ? [] : [listed.Labels]));
-  return (labels.length === 0 ? [null] : labels).every(
-    (Labels) => volumeScopeDenial(view, caller, { Name, Labels }) === undefined,
-  );
+function isVisible(view: StoreView, caller: Principal, { name, copies }: Found): boolean {
+  const described = copies.flatMap(({ listed }) => listed ?? []);
+  return volumeNameDenial(view, caller, name, described) === undefined;
 }
 
 function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principal, found: Found): LocalVolume {
