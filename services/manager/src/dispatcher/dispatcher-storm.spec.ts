@@ -188,7 +188,7 @@ describe('a thousand nodes', { timeout: 60_000 }, () => {
     expect(new Set(nodes.map(({ periods }) => periods[0])).size).toBeGreaterThan(50);
   });
 
-  it('stay ready while they send heartbeats, and are down within five seconds of silence, in few transactions', async () => {
+  it('stay ready with heartbeats, and are down within five seconds without, in few transactions', async () => {
     const { clock, store, nodes, count } = await aThousandNodes();
     await clock.advance(3_000);
     expect(count('ready')).toBe(NODES);

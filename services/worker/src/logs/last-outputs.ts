@@ -5,14 +5,14 @@ import { lineBytes, LinePositions } from './output-lines.ts';
 
 const LAST_LINES_MAX = 1_000;
 const LAST_BYTES_MAX = 128 * 1024;
-/** Output that waits for a leader. Beyond that, the oldest is dropped. */
+/** The limit on output that is queued for the leader. Beyond it, the oldest is dropped. */
 const QUEUED_BYTES_MAX = 16 * 1024 * 1024;
 /** A container's removal waits this long at most for the engine to return its output. */
 const CAPTURE_DEADLINE_MS = 5_000;
 const CAPTURES_MAX = 8;
 
 export interface OutputObserver {
-  /** The last output of one task will not reach the archive. */
+  /** Called when a task's last output is lost and will not reach the archive. */
   observeOutputDrop(): void;
 }
 
@@ -24,18 +24,18 @@ export interface LastOutputsDependencies {
 
 /** Reads the last output of ended tasks, and holds it in memory until the leader has it. */
 export class LastOutputs {
-  private readonly parts: LastOutputsDependencies;
+  private readonly dependencies: LastOutputsDependencies;
   private readonly onQueued: () => void;
   private readonly permits = new Permits(CAPTURES_MAX);
   private readonly queue = new Map<string, { readonly lines: readonly OutputLine[]; readonly bytes: number }>();
   private queuedBytes = 0;
 
-  constructor(parts: LastOutputsDependencies, onQueued: () => void) {
-    this.parts = parts;
+  constructor(dependencies: LastOutputsDependencies, onQueued: () => void) {
+    this.dependencies = dependencies;
     this.onQueued = onQueued;
   }
 
-  /** Never rejects. False when another attempt might succeed. */
+  /** Reads and queues a container's last lines. Never rejects. Returns false if a retry might succeed. */
   async capture(taskId: string, containerId: string): Promise<boolean> {
     const signal = AbortSignal.timeout(CAPTURE_DEADLINE_MS);
     try {
@@ -43,13 +43,13 @@ export class LastOutputs {
       if (output.lines.length > 0) this.enqueue(taskId, output);
       return true;
     } catch (error) {
-      this.parts.logger.debug('last-output-not-read', { taskId, error: String(error) });
+      this.dependencies.logger.debug('last-output-not-read', { taskId, error: String(error) });
       // A log driver such as "none" has nothing to read.
       return !signal.aborted && error instanceof EngineError && error.retry !== 'temporary';
     }
   }
 
-  /** Oldest first. */
+  /** The queued outputs, oldest first. */
   *waiting(): Generator<readonly [taskId: string, lines: readonly OutputLine[]]> {
     for (const [taskId, { lines }] of this.queue) yield [taskId, lines];
   }
@@ -64,8 +64,8 @@ export class LastOutputs {
     const lines: OutputLine[] = [];
     let bytes = 0;
     const options = { follow: false, tail: LAST_LINES_MAX, details: true };
-    for await (const piece of this.parts.engine.logs(containerId, options, signal)) {
-      // A copy, or the line would keep the whole buffer that it was read into.
+    for await (const piece of this.dependencies.engine.logs(containerId, options, signal)) {
+      // Copy the data, or the line would retain the whole buffer that it was read into.
       const line = positions.next({ ...piece, data: Uint8Array.from(piece.data) });
       lines.push(line);
       bytes += lineBytes(line);
@@ -82,7 +82,7 @@ export class LastOutputs {
     for (const oldest of this.queue.keys()) {
       if (this.queuedBytes <= QUEUED_BYTES_MAX) break;
       this.remove(oldest);
-      this.parts.observer.observeOutputDrop();
+      this.dependencies.observer.observeOutputDrop();
     }
     this.onQueued();
   }

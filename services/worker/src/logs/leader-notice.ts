@@ -2,8 +2,8 @@ import type { SessionResponse } from '@skep/contracts';
 import type { DispatcherConnector } from '../session/session-ports.ts';
 
 /**
- * A connector that tells which manager the node has its session with: its address once that has registered the node,
- * and undefined when the session ends. Changes nothing about the sessions.
+ * Wraps a connector to report which manager the node has its session with. `notice` gets the manager's address once the
+ * node is registered, and undefined when the session ends. The sessions are not affected.
  */
 export function noticingLeader(
   connector: DispatcherConnector,

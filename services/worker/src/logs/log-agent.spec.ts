@@ -30,11 +30,11 @@ const silent: Logger = {
   child: () => silent,
 };
 
-/** An engine whose containers print by script. */
+/** A fake engine whose containers' logs come from scripts. */
 class PrintingEngine {
   readonly scripts = new Map<string, Script>();
   readonly asked: { readonly tail?: number; readonly sinceMs?: number }[] = [];
-  /** Pieces that were read so far. */
+  /** The number of log entries read so far. */
   readCount = 0;
   status: ContainerInspection['status'] = 'exited';
 
@@ -58,13 +58,13 @@ class PrintingEngine {
   }
 }
 
-/** The leader's side, behind a real connection. */
+/** A fake log broker, served over a real gRPC connection. */
 class FakeBroker {
   readonly socket: string;
   readonly batches: LogBatch[] = [];
   publications = 0;
   openPublications = 0;
-  /** While false, nothing is taken from publications. */
+  /** While false, the broker stops reading from publications. */
   isReading = true;
   private tellNode: ((response: ListenSubscriptionsResponse) => Promise<void>) | undefined;
   private readonly released = Promise.withResolvers<void>();
@@ -108,7 +108,7 @@ class FakeBroker {
     await this.tellNode?.(response);
   }
 
-  /** The connection to the node breaks. */
+  /** Fails the node's subscription stream, as on a loss of leadership. */
   lose(): void {
     this.tellNode = undefined;
     this.endListening();
@@ -184,7 +184,7 @@ function subscription(tasks: readonly LogTask[], follow = false): ListenSubscrip
 }
 
 describe('the log agent', () => {
-  it('sends what the tasks it is told of have printed, and says when they are finished', async () => {
+  it('sends the logs of the requested tasks, and reports when each is finished', async () => {
     engine.scripts.set('t1', async function* () {
       yield piece('a', 1);
       yield piece('b', 2);
@@ -211,7 +211,7 @@ describe('the log agent', () => {
     expect(broker.publications).toBe(1);
   });
 
-  it('takes a reading up again where the engine broke it off', async () => {
+  it("resumes without duplicates after the engine's log stream fails", async () => {
     engine.status = 'running';
     engine.scripts.set('t1', async function* ({ sinceMs }) {
       if (sinceMs === undefined) {
@@ -245,14 +245,14 @@ describe('the log agent', () => {
     engine.scripts.set('t1', async function* () {
       for (let atMs = 1; ; atMs += 1) {
         yield piece(text, atMs);
-        // As an engine does, whose lines come over a socket.
+        // Yield to the event loop, as reading from a real engine's socket does.
         if (atMs % 10 === 0) await new Promise((resolve) => setImmediate(resolve));
       }
     });
     broker.isReading = false;
     await broker.tell(subscription([task('t1')], true));
     let before = -1;
-    // Until the buffers on the way are full, and nothing moves any more.
+    // Wait until the buffers are full and reading has stalled.
     await expect
       .poll(
         () => {
@@ -263,7 +263,7 @@ describe('the log agent', () => {
         { interval: 300 },
       )
       .toBe(true);
-    // What fits into streams of bounded size; the container has printed without end.
+    // Only what fits in the bounded buffers was read, although the log is endless.
     expect(engine.readCount).toBeLessThan(10_000);
   });
 

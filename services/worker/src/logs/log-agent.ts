@@ -8,12 +8,12 @@ import { LogPublication, type LogPublicationDependencies } from './log-publicati
 import { RateLimit } from './rate-limit.ts';
 import type { LogReaderDependencies } from './task-log-reader.ts';
 
-/** Logs are not to take the network from the containers, nor the leader from its work. The figure is Swarm's. */
+/** The same limit as in Swarm. It keeps logs from starving the containers' traffic or overloading the leader. */
 const RATE_BYTES_PER_SECOND = 10 * 1024 * 1024;
-/** Logs that are read to their end at a time. With those that are followed it stays below the engine's connections. */
+/** Limits on concurrent log reads, without and with `follow`. Together they stay below the engine connection limit. */
 const READERS_MAX = 32;
 const FOLLOWERS_MAX = 160;
-/** While there is no leader: it wakes up when there is one, so how often hardly matters. */
+/** The sleep while there is no leader. A new leader ends it early, so the length hardly matters. */
 const IDLE_MS = 60_000;
 
 /** A connection to the leader's broker. */
@@ -32,21 +32,21 @@ export interface LogAgentDependencies extends LogReaderDependencies {
 }
 
 /**
- * Hears from the leader which tasks' logs operators want, and sends them. Listens wherever the node has its session,
- * over a connection of its own: lines must not block heartbeats.
+ * Receives log subscriptions from the leader and publishes the requested logs. It connects to the manager that has the
+ * node's session, but over a separate connection, so that log lines cannot block heartbeats.
  */
 export class LogAgent implements Runnable {
   readonly name = 'log-agent';
-  private readonly parts: LogAgentDependencies;
+  private readonly dependencies: LogAgentDependencies;
   private readonly shared: LogPublicationDependencies;
   private readonly backOff: BackOff;
   private readonly changed: WakeSignal;
   private leader: string | undefined;
-  private spell = new AbortController();
+  private connection = new AbortController();
 
-  constructor(parts: LogAgentDependencies) {
-    const { engine, clock, random } = parts;
-    this.parts = parts;
+  constructor(dependencies: LogAgentDependencies) {
+    const { engine, clock, random } = dependencies;
+    this.dependencies = dependencies;
     this.backOff = new BackOff(random);
     this.changed = new WakeSignal(clock);
     this.shared = {
@@ -58,25 +58,25 @@ export class LogAgent implements Runnable {
     };
   }
 
-  /** The node has a session with the manager at this address; undefined: with none. */
+  /** Sets the address of the manager that has the node's session, or undefined if there is none. */
   followLeader(address: string | undefined): void {
     if (address === this.leader) return;
     this.leader = address;
     this.backOff.reset();
-    this.spell.abort();
+    this.connection.abort();
     this.changed.raise();
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, logger } = this.parts;
+    const { clock, logger } = this.dependencies;
     while (!signal.aborted) {
       const address = this.leader;
       if (address === undefined) {
         await this.changed.wait(IDLE_MS, signal);
         continue;
       }
-      this.spell = new AbortController();
-      const within = AbortSignal.any([signal, this.spell.signal]);
+      this.connection = new AbortController();
+      const within = AbortSignal.any([signal, this.connection.signal]);
       try {
         await this.listen(address, within);
       } catch (error) {
@@ -86,16 +86,16 @@ export class LogAgent implements Runnable {
     }
   }
 
-  /** One Listen stream, with the publications it brings about. Rejects when it breaks. */
+  /** Serves one ListenSubscriptions stream and the publications that it starts. Rejects if the stream fails. */
   private async listen(address: string, signal: AbortSignal): Promise<void> {
-    const link = this.parts.connect(address);
+    const link = this.dependencies.connect(address);
     const publications = new Map<string, LogPublication>();
     const over = new AbortController();
     const running = new Set([link.shipOutput(over.signal)]);
     try {
       for await (const response of link.client.listenSubscriptions({}, { signal })) {
         this.backOff.reset();
-        const publication = this.obey(response, publications);
+        const publication = this.handle(response, publications);
         if (publication === undefined) continue;
         const run = this.publish(publication, link, publications).finally(() => running.delete(run));
         running.add(run);
@@ -108,8 +108,8 @@ export class LogAgent implements Runnable {
     }
   }
 
-  /** Returns a publication that begins with this message. */
-  private obey(
+  /** Handles a message from the leader. Returns a publication only if the message starts a new one. */
+  private handle(
     response: ListenSubscriptionsResponse,
     publications: Map<string, LogPublication>,
   ): LogPublication | undefined {
@@ -138,8 +138,8 @@ export class LogAgent implements Runnable {
     try {
       await publication.run(link.client);
     } catch (error) {
-      // The leader ends a stream whose reader has gone. Of anything else it warns the operator: this node is missing.
-      this.parts.logger.debug('log-publication-ended', { error: String(error) });
+      // The leader ends the stream when its client disconnects. On other failures it warns the client about this node.
+      this.dependencies.logger.debug('log-publication-ended', { error: String(error) });
     } finally {
       for (const [id, present] of publications) if (present === publication) publications.delete(id);
     }

@@ -1,20 +1,22 @@
 import type { LogBatch, PublishedLine } from '@skep/contracts';
 
-/** A batch is closed once it holds so much; whoever has another line waits until it has gone. */
+/** A batch is full at this size. Writers then wait until it has been taken. */
 const BATCH_BYTES_MAX = 64 * 1024;
-/** What a line costs besides its text, so that empty lines don't pile up without end. */
+/** The size counted for each line besides its text, so that empty lines cannot accumulate without limit. */
 const LINE_OVERHEAD_BYTES = 64;
 
-/** A batch, with what it weighs. */
+/** A batch with its approximate size. */
 export interface WeighedBatch {
   readonly batch: LogBatch;
   readonly bytes: number;
 }
 
 /**
- * Between the readers of containers and the one stream to the leader: lines that come while a batch is on its way make
- * the next one. Invariant: at most BATCH_BYTES_MAX, and one line more, wait here; readers wait for room, which is what
- * holds back their reading of the engine.
+ * A bounded buffer between the container log readers and the single stream to the leader. Lines that arrive while one
+ * batch is being sent form the next.
+ *
+ * Invariant: it holds at most BATCH_BYTES_MAX plus one line. Readers block when it is full, which applies backpressure
+ * to the engine.
  */
 export class LogOutbox {
   private lines: PublishedLine[] = [];
@@ -24,7 +26,7 @@ export class LogOutbox {
   private readonly roomWaiters = new Set<() => void>();
   private onContent: () => void = () => undefined;
 
-  /** Resolves when the line has been taken, or the signal has aborted. */
+  /** Resolves when the line is buffered, or the signal has aborted. */
   async put(line: PublishedLine, signal: AbortSignal): Promise<void> {
     while (this.bytes >= BATCH_BYTES_MAX && !signal.aborted) await this.room(signal);
     if (signal.aborted) return;
@@ -33,14 +35,14 @@ export class LogOutbox {
     this.onContent();
   }
 
-  /** No more lines of the task; with a reason when some are missing. */
+  /** Marks the end of a task's log. `warning` says why lines are missing, if any are. */
   finish(taskId: string, warning = ''): void {
     this.finishedTaskIds.push(taskId);
     if (warning !== '') this.warnings.push(warning);
     this.onContent();
   }
 
-  /** What there is, as soon as there is anything; undefined when the signal has aborted. */
+  /** Waits until the buffer is not empty, and takes all of it. Undefined if the signal has aborted. */
   async take(signal: AbortSignal): Promise<WeighedBatch | undefined> {
     while (this.isEmpty && !signal.aborted) await this.content(signal);
     if (signal.aborted) return undefined;

@@ -9,9 +9,9 @@ import { type LogReaderDependencies, readTaskLog } from './task-log-reader.ts';
 export interface LogPublicationDependencies extends LogReaderDependencies {
   /** Bounds what the node sends, over all subscriptions. */
   readonly rate: RateLimit;
-  /** Bounds the logs that are read to their end at a time; the others wait. */
+  /** Limits concurrent reads without `follow`. Further reads wait. */
   readonly readers: Permits;
-  /** Bounds the logs that are followed at a time; what is beyond is left out, for its turn might never come. */
+  /** Limits concurrent reads with `follow`. Further tasks are skipped, because they might wait forever. */
   readonly followers: FollowerCount;
 }
 
@@ -22,11 +22,11 @@ interface FollowerCount {
 }
 
 /**
- * This node's part in one subscription: reads the logs it is told of and sends them to the leader over one stream,
- * until the subscription is closed.
+ * This node's side of one subscription. It reads the requested logs and sends them to the leader over one stream, until
+ * the subscription is closed.
  */
 export class LogPublication {
-  private readonly parts: LogPublicationDependencies;
+  private readonly dependencies: LogPublicationDependencies;
   private readonly subscriptionId: string;
   private readonly follow: boolean;
   private readonly outbox = new LogOutbox();
@@ -34,15 +34,15 @@ export class LogPublication {
   private readonly reading = new Set<Promise<void>>();
 
   constructor(
-    parts: LogPublicationDependencies,
+    dependencies: LogPublicationDependencies,
     subscription: { readonly subscriptionId: string; readonly follow: boolean },
   ) {
-    this.parts = parts;
+    this.dependencies = dependencies;
     this.subscriptionId = subscription.subscriptionId;
     this.follow = subscription.follow;
   }
 
-  /** Reads these as well. */
+  /** Starts reading the logs of these tasks too. */
   add(tasks: readonly LogTask[]): void {
     for (const task of tasks) {
       const reading = this.read(task).finally(() => this.reading.delete(reading));
@@ -50,12 +50,12 @@ export class LogPublication {
     }
   }
 
-  /** Nobody wants it any more. */
+  /** Stops reading and sending. */
   close(): void {
     this.over.abort();
   }
 
-  /** Sends what is read. Resolves when it was closed and nothing of it runs any more; rejects when the stream fails. */
+  /** Sends the lines. Resolves after `close`, once all readers have stopped. Rejects if the stream fails. */
   async run(client: RpcClient<LogBrokerMethods>): Promise<void> {
     const { signal } = this.over;
     const stream = client.publishLogs({ signal });
@@ -64,7 +64,7 @@ export class LogPublication {
       for (;;) {
         const taken = await this.outbox.take(signal);
         if (taken === undefined) return;
-        await this.parts.rate.take(taken.bytes, signal);
+        await this.dependencies.rate.take(taken.bytes, signal);
         await stream.write({ kind: 'batch', ...taken.batch });
       }
     } catch (error) {
@@ -79,18 +79,25 @@ export class LogPublication {
   private async read(task: LogTask): Promise<void> {
     const { signal } = this.over;
     const read = (): Promise<string> =>
-      readTaskLog(this.parts, { task, follow: this.follow, signal, put: (line) => this.outbox.put(line, signal) });
+      readTaskLog(this.dependencies, {
+        task,
+        follow: this.follow,
+        signal,
+        put: (line) => this.outbox.put(line, signal),
+      });
     try {
-      const warning = this.follow ? await this.whenFewFollow(task, read) : await this.parts.readers.hold(signal, read);
+      const warning = this.follow
+        ? await this.withFollowerLimit(task, read)
+        : await this.dependencies.readers.hold(signal, read);
       this.outbox.finish(task.taskId, warning);
     } catch (error) {
-      // Only waiting for its turn can fail, and only because the publication is over.
+      // Only the wait for a permit can fail, and only because the publication was closed.
       if (!signal.aborted) throw error;
     }
   }
 
-  private async whenFewFollow(task: LogTask, read: () => Promise<string>): Promise<string> {
-    const { followers } = this.parts;
+  private async withFollowerLimit(task: LogTask, read: () => Promise<string>): Promise<string> {
+    const { followers } = this.dependencies;
     if (followers.present >= followers.max) {
       return `task ${task.taskId} is skipped because its node already follows ${followers.max} logs`;
     }

@@ -3,7 +3,7 @@ import type { OutputLine, PublishedLine } from '@skep/contracts';
 /** What a line costs besides its text, so that empty lines count too. */
 const LINE_OVERHEAD_BYTES = 16;
 
-/** Gives a log's lines their positions in the archive. Reading again from any millisecond gives the same ones. */
+/** Assigns archive positions to a log's lines. Rereading from any millisecond yields the same positions. */
 export class LinePositions {
   private positionMs = 0;
   private positionCount = 0;

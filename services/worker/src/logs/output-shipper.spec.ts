@@ -63,7 +63,7 @@ describe('the output shipper', () => {
     expect(archive.full).toEqual([]);
   });
 
-  it('drops and counts the oldest output when too much waits', async () => {
+  it('drops and counts the oldest output when the queue is full', async () => {
     const { shipper, archive, observer, lead } = setUp([1, 2, 3].map((atMs) => [atMs, 'x'.repeat(65_520)]));
     for (let task = 0; task < 130; task += 1) await shipper.beforeRemove(`t${task}`, EXITED);
     expect(observer.observeOutputDrop).toHaveBeenCalledTimes(2);
@@ -72,7 +72,7 @@ describe('the output shipper', () => {
     expect(archive.last.has('t1')).toBe(false);
   });
 
-  it('resumes a full log within a millisecond under another leader', async () => {
+  it('resumes a full log under a new leader without duplicates, even among lines of one millisecond', async () => {
     const log = [
       [1, 'a'],
       [2, 'b'],

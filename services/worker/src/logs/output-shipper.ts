@@ -15,7 +15,7 @@ const COLLECT_MS = 250;
 /** A batch of this size is sent without waiting for more. */
 const BUSY_BATCH_BYTES = 32 * 1024;
 const RATE_BYTES_PER_SECOND = 10 * 1024 * 1024;
-/** Full logs that are followed at a time, each on a connection to the engine. The others wait for one to end. */
+/** The limit on full logs followed concurrently. Each holds an engine connection. Further tasks wait. */
 const FOLLOWED_MAX = 256;
 
 type Client = RpcClient<TaskOutputMethods>;
@@ -33,7 +33,7 @@ interface StartedTask {
 
 /** What the task runners report. */
 export interface OutputCapture {
-  /** A task's container was inspected. Undefined: it has none. */
+  /** Reports the result of inspecting a task's container, which is undefined if the task has none. */
   note(taskId: string, container: ContainerInspection | undefined): void;
   /** Resolves when the container may be removed. Waits for the engine only, never for a manager or an archive. */
   beforeRemove(taskId: string, container: ContainerInspection): Promise<void>;
@@ -44,23 +44,23 @@ export interface OutputCapture {
  * everything. A full log's queue is the engine's own log file, and sending resumes at the archive's newest line.
  */
 export class OutputShipper implements OutputCapture {
-  private readonly parts: OutputShipperDependencies;
+  private readonly dependencies: OutputShipperDependencies;
   private readonly lastOutputs: LastOutputs;
   private readonly queued: WakeSignal;
   private readonly rate: RateLimit;
   private readonly followers = new Permits(FOLLOWED_MAX);
   /** The tasks whose containers have started and still exist. */
   private readonly tasks = new Map<string, StartedTask>();
-  /** By task: the sending of its full log. */
+  /** By task ID, the running upload of its full log. */
   private readonly shipping = new Map<string, Promise<void>>();
-  /** Present while the leader takes full logs. */
+  /** Set while the leader's archive accepts full logs. */
   private full: { readonly client: Client; readonly signal: AbortSignal } | undefined;
 
-  constructor(parts: OutputShipperDependencies) {
-    this.parts = parts;
-    this.queued = new WakeSignal(parts.clock);
-    this.lastOutputs = new LastOutputs(parts, () => this.queued.raise());
-    this.rate = new RateLimit(parts.clock, RATE_BYTES_PER_SECOND);
+  constructor(dependencies: OutputShipperDependencies) {
+    this.dependencies = dependencies;
+    this.queued = new WakeSignal(dependencies.clock);
+    this.lastOutputs = new LastOutputs(dependencies, () => this.queued.raise());
+    this.rate = new RateLimit(dependencies.clock, RATE_BYTES_PER_SECOND);
   }
 
   note(taskId: string, container: ContainerInspection | undefined): void {
@@ -73,14 +73,15 @@ export class OutputShipper implements OutputCapture {
       this.tasks.set(taskId, task);
       this.startShipping(taskId);
     }
-    // At once, because the node may be lost long before the container is removed.
+    // Capture it now, because the node may be lost long before the container is removed.
     if (container.status === 'exited') task.captured ??= this.lastOutputs.capture(taskId, container.id);
   }
 
   async beforeRemove(taskId: string, container: ContainerInspection): Promise<void> {
     if (container.status === 'created') return;
     const isCaptured = (await this.tasks.get(taskId)?.captured) === true;
-    if (!isCaptured && !(await this.lastOutputs.capture(taskId, container.id))) this.parts.observer.observeOutputDrop();
+    if (!isCaptured && !(await this.lastOutputs.capture(taskId, container.id)))
+      this.dependencies.observer.observeOutputDrop();
     this.forget(taskId);
   }
 
@@ -102,15 +103,15 @@ export class OutputShipper implements OutputCapture {
       try {
         await attempt();
       } catch (error) {
-        // A leader of an older version. Its successor is another connection.
+        // An older leader lacks this RPC. Stop retrying, since a new leader gets a new connection.
         if (error instanceof RpcError && error.code === 'unimplemented') return;
-        if (!signal.aborted) this.parts.logger.debug('output-not-sent', { error: String(error) });
+        if (!signal.aborted) this.dependencies.logger.debug('output-not-sent', { error: String(error) });
       }
-      await this.parts.clock.sleep(RETRY_MS, signal);
+      await this.dependencies.clock.sleep(RETRY_MS, signal);
     }
   }
 
-  /** Each message starts the full logs again, because it may stand for another archive. */
+  /** Follows the leader's archive mode. Every message restarts the uploads, because the archive may have changed. */
   private async followMode(client: Client, signal: AbortSignal): Promise<void> {
     let mode = new AbortController();
     const stop = async (): Promise<void> => {
@@ -134,13 +135,13 @@ export class OutputShipper implements OutputCapture {
   private async sendLastOutputs(client: Client, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       for (const [taskId, lines] of this.lastOutputs.waiting()) {
-        // The archive would skip the rest of the full log once it has later lines.
+        // Wait for the full log. Once the archive has later lines, it would skip the rest of it.
         if (this.shipping.has(taskId)) continue;
         try {
           await client.appendOutput({ taskId, lines, isLast: true }, { deadlineMs: CALL_DEADLINE_MS, signal });
         } catch (error) {
           if (!isRefusal(error)) throw error;
-          this.parts.observer.observeOutputDrop();
+          this.dependencies.observer.observeOutputDrop();
         }
         this.lastOutputs.remove(taskId);
       }
@@ -157,17 +158,17 @@ export class OutputShipper implements OutputCapture {
     this.shipping.set(taskId, done);
   }
 
-  /** Until the log of the ended container has been sent, or the container is gone. */
+  /** Uploads a full log with retries, until the container has ended and its log is sent, or it is removed. */
   private async ship(taskId: string, client: Client, signal: AbortSignal): Promise<void> {
-    const { clock, logger } = this.parts;
+    const { clock, logger } = this.dependencies;
     for (let task = this.tasks.get(taskId); task !== undefined && !signal.aborted; task = this.tasks.get(taskId)) {
       const { containerId, removed } = task;
       try {
-        // A removal ends only the wait for a turn: lines that were already read are still sent.
+        // Removing the container cancels only the wait for a permit. Lines that were already read are still sent.
         await this.followers.hold(AbortSignal.any([signal, removed.signal]), () =>
           this.sendLog({ taskId, containerId }, client, signal),
         );
-        // Otherwise the engine may have restarted.
+        // If the container has not ended, the engine may have closed the stream by restarting, so retry.
         if (task.captured !== undefined) return;
       } catch (error) {
         if (isRefusal(error) || (error instanceof EngineError && error.retry !== 'temporary')) return;
@@ -182,7 +183,7 @@ export class OutputShipper implements OutputCapture {
     client: Client,
     within: AbortSignal,
   ): Promise<void> {
-    const { engine, clock } = this.parts;
+    const { engine, clock } = this.dependencies;
     const over = new AbortController();
     const signal = AbortSignal.any([within, over.signal]);
     const call = { deadlineMs: CALL_DEADLINE_MS, signal };
@@ -211,7 +212,7 @@ export class OutputShipper implements OutputCapture {
   }
 }
 
-/** Whether the leader would give the same answer again. */
+/** Whether the leader rejected the request permanently, so that a retry is pointless. */
 function isRefusal(error: unknown): boolean {
   return error instanceof RpcError && (error.code === 'not-found' || error.code === 'invalid-argument');
 }

@@ -2,7 +2,7 @@ import { VirtualClock } from '@skep/testing';
 import { expect, it } from 'vitest';
 import { RateLimit } from './rate-limit.ts';
 
-it('lets through no more than its rate, whoever takes, and saves up only a moment of it', async () => {
+it('limits concurrent callers to its rate in total, and allows only a short burst after idling', async () => {
   const clock = new VirtualClock();
   const limit = new RateLimit(clock, 1_000);
   const { signal } = new AbortController();

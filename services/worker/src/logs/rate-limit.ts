@@ -1,16 +1,13 @@
 import type { Clock } from '@skep/ports';
 
-/** After a pause, so much may go at once. */
+/** The burst size, as the time whose bytes may pass at once after an idle period. */
 const BURST_MS = 250;
 
-/**
- * Holds what passes to a rate: whoever takes bytes waits until those before have been paid for. Takers share it as they
- * come.
- */
+/** A token bucket for bytes, shared by all callers in arrival order. */
 export class RateLimit {
   private readonly clock: Clock;
   private readonly bytesPerMs: number;
-  /** Until then everything that was taken has been paid for. */
+  /** The time at which all bytes taken so far have been paid for at the configured rate. */
   private paidUntilMs = 0;
 
   constructor(clock: Clock, bytesPerSecond: number) {
@@ -18,7 +15,7 @@ export class RateLimit {
     this.bytesPerMs = bytesPerSecond / 1000;
   }
 
-  /** Resolves when the bytes may go, or the signal aborts. */
+  /** Resolves when the bytes may be sent, or the signal aborts. */
   async take(bytes: number, signal: AbortSignal): Promise<void> {
     const nowMs = this.clock.monotonicMs();
     this.paidUntilMs = Math.max(this.paidUntilMs, nowMs - BURST_MS) + bytes / this.bytesPerMs;

@@ -10,7 +10,7 @@ describe('a resume point', () => {
     expect(new ResumePoint({ taskId: 't', skippedLines: 0 }).begin()).toEqual({});
   });
 
-  it('goes on at the last line, leaving out as many of its millisecond as were read', () => {
+  it('resumes at the last timestamp, and skips the lines already read with that timestamp', () => {
     const point = new ResumePoint({ taskId: 't', tail: 3, skippedLines: 0 });
     point.begin();
     expect([10, 20, 20].map((atMs) => point.take(atMs))).toEqual([true, true, true]);
@@ -20,7 +20,7 @@ describe('a resume point', () => {
     expect([30, 30].map((atMs) => point.take(atMs))).toEqual([false, true]);
   });
 
-  it('leaves out what the manager has had before, also when that reading breaks off too', () => {
+  it('skips the lines that the manager already has, across repeated interruptions', () => {
     const point = new ResumePoint({ taskId: 't', sinceAtMs: 20, skippedLines: 2 });
     expect(point.begin()).toEqual({ sinceMs: 20 });
     expect(point.take(20)).toBe(false);

@@ -1,14 +1,14 @@
 import type { LogTask } from '@skep/contracts';
 
-/** What the engine is asked for. */
+/** The range of a log to request from the engine. */
 export interface LogRange {
   readonly tail?: number;
   readonly sinceMs?: number;
 }
 
 /**
- * How far a task's log has been read, so that a reading that breaks off can be taken up with no line lost or read
- * twice. The engine's "since" includes its instant, and several lines may share one: those that were read are counted.
+ * The position in a task's log, so that an interrupted read can resume without losing or repeating a line. The engine's
+ * "since" is inclusive and several lines can share a timestamp, so those already read are counted.
  */
 export class ResumePoint {
   private readonly task: LogTask;
@@ -20,7 +20,7 @@ export class ResumePoint {
     this.task = task;
   }
 
-  /** Begins a reading, the first or another one. */
+  /** Starts or resumes a read, and returns the range to request. */
   begin(): LogRange {
     const { tail, sinceAtMs, skippedLines } = this.task;
     if (this.lastAtMs > 0) {
@@ -31,11 +31,11 @@ export class ResumePoint {
     return { ...(tail === undefined ? {} : { tail }), ...(sinceAtMs === undefined ? {} : { sinceMs: sinceAtMs }) };
   }
 
-  /** Takes note of a line that was read. False when it is one that was read before. */
+  /** Records a line that was read. Returns false if it is a duplicate. */
   take(timestampMs: number): boolean {
     if (this.toSkip.count > 0 && timestampMs === this.toSkip.atMs) {
       this.toSkip.count -= 1;
-      // Kept from before a restart of this worker, these lines have to count for the next time too.
+      // These lines were sent before this read began, and must be skipped again if it is resumed.
       if (this.lastAtMs < timestampMs) this.restart(timestampMs, this.task.skippedLines);
       return false;
     }

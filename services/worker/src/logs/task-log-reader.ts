@@ -3,7 +3,7 @@ import { TASK_ID_LABEL } from '@skep/objects';
 import { type Clock, type ContainerEngine, type ContainerInspection, EngineError } from '@skep/ports';
 import { ResumePoint } from './resume-point.ts';
 
-/** Between attempts while the engine is away: it takes seconds to restart. */
+/** The retry interval while the engine is unavailable. It takes seconds to restart. */
 const RETRY_MS = 1_000;
 
 export interface LogReaderDependencies {
@@ -12,12 +12,13 @@ export interface LogReaderDependencies {
 }
 
 /**
- * Reads the log of one task's container and puts it line by line; while following, to the container's end, also over a
- * restart of the engine. Returns why lines are missing, or an empty text. The container is found by the task's label,
- * so a manager can have nothing read that is not the cluster's.
+ * Reads the log of a task's container and passes each line to `put`. With `follow`, it continues until the container
+ * ends, even across an engine restart. Returns why lines are missing, or an empty string.
+ *
+ * The container is found by its task label, so a manager cannot read containers that are not the cluster's.
  */
 export async function readTaskLog(
-  parts: LogReaderDependencies,
+  dependencies: LogReaderDependencies,
   options: {
     readonly task: LogTask;
     readonly follow: boolean;
@@ -30,21 +31,21 @@ export async function readTaskLog(
   const wanted = { follow, ...(task.details === true ? { details: true } : {}) };
   for (;;) {
     try {
-      const container = await findContainer(parts, task.taskId, signal);
+      const container = await findContainer(dependencies, task.taskId, signal);
       if (container === undefined) return `the container of task ${task.taskId} no longer exists`;
-      for await (const piece of parts.engine.logs(container.id, { ...wanted, ...point.begin() }, signal)) {
+      for await (const piece of dependencies.engine.logs(container.id, { ...wanted, ...point.begin() }, signal)) {
         if (!point.take(piece.timestampMs)) continue;
         await put({ taskId: task.taskId, ...piece });
         if (signal.aborted) return '';
       }
       if (!follow) return '';
-      // An engine that stops in order ends the stream as a container does that has ended.
-      if ((await findContainer(parts, task.taskId, signal))?.status !== 'running') return '';
+      // A graceful engine shutdown ends the stream just as a container's exit does, so check which it was.
+      if ((await findContainer(dependencies, task.taskId, signal))?.status !== 'running') return '';
     } catch (error) {
       if (signal.aborted) return '';
       if (!follow || !isTemporary(error)) return `cannot read the log of task ${task.taskId}: ${reasonOf(error)}`;
     }
-    await parts.clock.sleep(RETRY_MS, signal);
+    await dependencies.clock.sleep(RETRY_MS, signal);
     if (signal.aborted) return '';
   }
 }

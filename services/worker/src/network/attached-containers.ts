@@ -24,11 +24,11 @@ import { type LocalContainer, type LocalContainers, networksOf, toLocalContainer
 import { type StaleConnections, staleOfEnded } from './filter/stale-connections.ts';
 import { namingOf, taskResolvConf } from './model/task-networking.ts';
 
-/** Keeps the ids of containers that are not tasks apart from those of tasks. */
+/** Distinguishes the keys of attached containers from task IDs. */
 const KEY_PREFIX = 'attached-';
-/** What a node reports; the leader refuses more. */
+/** The most attachments that a node reports. The leader rejects more. */
 const ATTACHMENTS_MAX = 1_000;
-/** Where the engine answers containers on networks that users made. */
+/** The address of the engine's embedded DNS server on user-defined networks. */
 const ENGINE_NAMESERVER = '127.0.0.11';
 
 export interface AttachedContainersDependencies {
@@ -41,21 +41,21 @@ export interface AttachedContainersDependencies {
 }
 
 /**
- * Containers that users run on attachable networks by themselves (`docker run --network NAME`). Their address is the
- * engine's choice, out of the block that is this node's alone, so nobody is asked. They get what a task gets: the
- * gateway network for egress, the agent as their name server, virtual addresses, and a name for others.
+ * Manages standalone containers on attachable networks (`docker run --network NAME`). The engine chooses their address
+ * from this node's own address block, so no manager is involved. Like tasks, they get the gateway network for egress,
+ * the worker's DNS server, virtual IPs, and a name that others can resolve.
  */
 export class AttachedContainers {
-  private readonly parts: AttachedContainersDependencies;
+  private readonly dependencies: AttachedContainersDependencies;
   private readonly gatewaySubnet: string;
   private known: readonly ContainerAttachment[] | undefined;
   private listener: () => void = () => {};
   private isStale = true;
-  /** Ids of the containers that have a resolv.conf of their user's mounted. */
+  /** The IDs of the containers into which the user has mounted a resolv.conf. */
   private withOwnResolvConf: ReadonlySet<string> = new Set();
 
-  constructor(parts: AttachedContainersDependencies, gatewaySubnet: string) {
-    this.parts = parts;
+  constructor(dependencies: AttachedContainersDependencies, gatewaySubnet: string) {
+    this.dependencies = dependencies;
     this.gatewaySubnet = gatewaySubnet;
   }
 
@@ -72,17 +72,17 @@ export class AttachedContainers {
     this.listener = listener;
   }
 
-  /** Somebody joined or left a network: check again in the next pass. */
+  /** Records that a container joined or left a network, so that the next pass inspects the engine again. */
   noteChange(): void {
     this.isStale = true;
   }
 
-  /** Looks at the engine's attachable networks when something has changed. Returns what those gone have left behind. */
+  /** Inspects the attachable networks after a change. Returns the stale connections of containers that have gone. */
   async reconcile(state: NetworkState, force: boolean, signal: AbortSignal): Promise<StaleConnections[]> {
     if (!this.isStale && !force) return [];
     this.isStale = false;
     try {
-      return await this.look(state, signal);
+      return await this.inspect(state, signal);
     } catch (error) {
       this.isStale = true;
       throw error;
@@ -90,11 +90,11 @@ export class AttachedContainers {
   }
 
   /**
-   * Takes back what containers of users were given: they lose the cluster's networks next, and run on with those that
-   * remain. Needs no state, so that it also works for a node that has left.
+   * Removes Skep's rules and DNS settings from attached containers, which are about to lose the cluster's networks and
+   * keep running on their others. It needs no network state, so it also works on a node that has left.
    */
   async releaseAll(signal: AbortSignal): Promise<void> {
-    const { engine, filter, host, logger } = this.parts;
+    const { engine, filter, host, logger } = this.dependencies;
     const ours = await engine.listNetworks(NETWORK_LABEL, signal);
     const ids = new Set<string>();
     for (const { name } of ours) for (const id of await engine.networkContainers(name, signal)) ids.add(id);
@@ -117,8 +117,8 @@ export class AttachedContainers {
     }
   }
 
-  private async look(state: NetworkState, signal: AbortSignal): Promise<StaleConnections[]> {
-    const { engine, containers, names } = this.parts;
+  private async inspect(state: NetworkState, signal: AbortSignal): Promise<StaleConnections[]> {
+    const { engine, containers, names } = this.dependencies;
     const networks = state.networks.filter((network) => network.attachable);
     const ids = new Set<string>();
     for (const network of networks) {
@@ -128,7 +128,7 @@ export class AttachedContainers {
     const present = new Set<string>();
     const withOwnResolvConf = new Set<string>();
     for (const id of ids) {
-      const inspection = await this.take(id, networks, signal);
+      const inspection = await this.setUp(id, networks, signal);
       if (inspection === undefined) continue;
       present.add(keyOf(inspection));
       if (!inspection.resolvConfPath) withOwnResolvConf.add(id);
@@ -148,20 +148,20 @@ export class AttachedContainers {
     return gone.flatMap(staleOfEnded);
   }
 
-  /** Takes one on; undefined when it is a task's, or runs no more. */
-  private async take(
+  /** Sets up an attached container. Undefined if it belongs to a task or is no longer running. */
+  private async setUp(
     id: string,
     networks: readonly NodeNetwork[],
     signal: AbortSignal,
   ): Promise<ContainerInspection | undefined> {
-    const { engine, host, containers, names, logger } = this.parts;
+    const { engine, host, containers, names, logger } = this.dependencies;
     let found = await engine.inspectContainer(id, signal);
     if (found === undefined || found.status !== 'running' || found.labels[TASK_LABEL] !== undefined) return undefined;
     const namespace = await host.networkNamespace(found.pid);
     if (namespace === undefined) return undefined;
     const own = networks.filter((network) => (found?.addresses[engineNetworkOf(network)] ?? '') !== '');
-    const hasWayOut = own.some((network) => !network.internal);
-    if (hasWayOut) {
+    const hasEgress = own.some((network) => !network.internal);
+    if (hasEgress) {
       try {
         if ((found.addresses[GATEWAY_NETWORK] ?? '') === '') found = await this.joinGateway(found, signal);
         // One random MAC address in 16,384 looks like a confined task's, and would have no egress.
@@ -181,7 +181,7 @@ export class AttachedContainers {
     names.addNaming({ ...namingOf(container.taskId, dns, resolvConf), ...links });
     const [first] = networksOf(container, networks);
     if (first !== undefined) {
-      const nameserver = hasWayOut ? firstAddress(mustParseSubnet(this.gatewaySubnet)) : first.gateway;
+      const nameserver = hasEgress ? firstAddress(mustParseSubnet(this.gatewaySubnet)) : first.gateway;
       await this.replaceResolvConf(found, taskResolvConf(dns, nameserver, resolvConf));
     }
     if (containers.put(container)) logger.info('network.container-attached', { container: found.name });
@@ -189,7 +189,7 @@ export class AttachedContainers {
   }
 
   private async joinGateway(container: ContainerInspection, signal: AbortSignal): Promise<ContainerInspection> {
-    const { engine } = this.parts;
+    const { engine } = this.dependencies;
     await engine.connectContainer(GATEWAY_NETWORK, container.id, [], signal);
     return (await engine.inspectContainer(container.id, signal)) ?? container;
   }
@@ -201,7 +201,7 @@ export class AttachedContainers {
     try {
       await replaceEngineResolvConf(found.pid, path, renderResolvConf(conf));
     } catch (error) {
-      this.parts.logger.warn('network.container-without-names', { container: found.name, error: String(error) });
+      this.dependencies.logger.warn('network.container-without-names', { container: found.name, error: String(error) });
     }
   }
 }
@@ -214,7 +214,10 @@ function keyOf(inspection: ContainerInspection): string {
   return `${KEY_PREFIX}${inspection.id}`;
 }
 
-/** As the engine has it: its own server on networks that users made, else the container's own or the node's. */
+/**
+ * The resolv.conf that the engine would write: its embedded server on user-defined networks, and otherwise the
+ * container's or the node's servers.
+ */
 function engineResolvConf(own: DnsConfig | undefined, hasEngineNames: boolean, host: ResolvConf): ResolvConf {
   const orOfHost = (kind: keyof ResolvConf): readonly string[] => (own?.[kind].length ? own[kind] : host[kind]);
   const [search, options] = [orOfHost('search'), orOfHost('options')];

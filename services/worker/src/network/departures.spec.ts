@@ -20,30 +20,35 @@ function aState(backends: readonly string[], more: Partial<NetworkService & Publ
   };
 }
 
-/** The replicas behind the virtual address, and those behind the published port. */
-function placesIn({ networks, ports }: NetworkState): readonly string[] {
+/** The backends of the virtual IP, and those of the published port. */
+function backendsIn({ networks, ports }: NetworkState): readonly string[] {
   return [
     networks[0]?.services[0]?.backends.join(' ') ?? '',
     ports[0]?.backends.map(({ taskId }) => taskId).join(' ') ?? '',
   ];
 }
 
-describe('the state that goes before the next', () => {
+describe('the intermediate state between two states', () => {
   it.each([
-    { name: 'lacks who is gone, and has no newcomer yet', from: ['a', 'b', 'c'], to: ['a', 'c', 'd'], want: 'a c' },
-    { name: 'has nobody when nobody is left', from: ['a', 'b'], to: [], want: '' },
-    { name: 'keeps who is gone while there would be newcomers alone', from: ['a'], to: ['b'], want: 'a' },
+    {
+      name: 'omits removed backends, and does not add new ones yet',
+      from: ['a', 'b', 'c'],
+      to: ['a', 'c', 'd'],
+      want: 'a c',
+    },
+    { name: 'has no backends when the next state has none', from: ['a', 'b'], to: [], want: '' },
+    { name: 'keeps removed backends if all remaining ones are new', from: ['a'], to: ['b'], want: 'a' },
   ])('$name', ({ from, to, want }) => {
-    expect(placesIn(withoutDeparted(aState(from), aState(to)))).toEqual([want, want]);
+    expect(backendsIn(withoutDeparted(aState(from), aState(to)))).toEqual([want, want]);
   });
 
-  it('is the one that is there when nobody has gone', () => {
-    const carried = aState(['a', 'b']);
-    expect(withoutDeparted(carried, aState(['a', 'b', 'c']))).toBe(carried);
-    expect(withoutDeparted(carried, { ...carried, networks: [], ports: [] })).toBe(carried);
+  it('is the applied state itself when no backend was removed', () => {
+    const applied = aState(['a', 'b']);
+    expect(withoutDeparted(applied, aState(['a', 'b', 'c']))).toBe(applied);
+    expect(withoutDeparted(applied, { ...applied, networks: [], ports: [] })).toBe(applied);
   });
 
-  it('leaves every replica its weight', () => {
+  it('keeps the weights of the remaining backends', () => {
     const balancing = { sessionAffinity: 'none', weights: [1, 2, 3] } as const;
     const { networks, ports } = withoutDeparted(aState(['a', 'b', 'c'], { balancing }), aState(['b', 'c']));
     expect([networks[0]?.services[0]?.balancing, ports[0]?.balancing]).toEqual(
@@ -52,23 +57,23 @@ describe('the state that goes before the next', () => {
   });
 });
 
-describe('tasks that have ended here', () => {
-  it('are in no table, also when they were the last, until the managers know', () => {
+describe('tasks that have ended on this node', () => {
+  it('are removed as backends, even the last one, and are forgotten once the state no longer lists them', () => {
     const ended = new EndedTasks();
     const state = aState(['a', 'b']);
     expect(ended.without(state)).toBe(state);
     ended.add('a');
-    expect(placesIn(ended.without(state))).toEqual(['b', 'b']);
+    expect(backendsIn(ended.without(state))).toEqual(['b', 'b']);
     ended.add('b');
-    expect(placesIn(ended.without(state))).toEqual(['', '']);
+    expect(backendsIn(ended.without(state))).toEqual(['', '']);
     ended.keepIn(aState(['b']));
-    expect(placesIn(ended.without(state))).toEqual(['a', 'a']);
+    expect(backendsIn(ended.without(state))).toEqual(['a', 'a']);
   });
 
-  it('are back when they run again', () => {
+  it('are restored as backends when they run again', () => {
     const ended = new EndedTasks();
     ended.add('a');
     ended.delete('a');
-    expect(placesIn(ended.without(aState(['a', 'b'])))).toEqual(['a b', 'a b']);
+    expect(backendsIn(ended.without(aState(['a', 'b'])))).toEqual(['a b', 'a b']);
   });
 });

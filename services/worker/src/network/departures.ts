@@ -1,27 +1,27 @@
 import type { Balancing, NetworkService, NetworkState, PublishedPort } from '@skep/contracts';
 
 /**
- * What the kernel carries, less the replicas that the next state has no more; the same object when all of them stay. A
- * crash takes a replica's address away together with its place in the tables. Devices and forwarding have to follow
- * before newcomers can be let in, which takes a while: until then the dead would be sent their share.
+ * The applied state without the backends that `next` no longer has. Returns the same object if none was removed.
  *
- * A service keeps its departed when nobody but newcomers would be left.
+ * This lets dead backends be removed first. New backends can be added only after devices and forwarding are updated,
+ * which takes a while, and until then the dead ones would keep receiving their share of connections. A service keeps
+ * its removed backends if all of its remaining ones are new.
  */
-export function withoutDeparted(carried: NetworkState, next: NetworkState): NetworkState {
-  if (carried === next) return carried;
-  const networks = mapKeeping(carried.networks, (network) => {
+export function withoutDeparted(applied: NetworkState, next: NetworkState): NetworkState {
+  if (applied === next) return applied;
+  const networks = mapKeeping(applied.networks, (network) => {
     const after = next.networks.find(({ networkId }) => networkId === network.networkId);
     if (after === undefined || after === network) return network;
     const services = mapKeeping(network.services, (service) => remainingOf(service, after.services));
     return services === network.services ? network : { ...network, services };
   });
-  const ports = mapKeeping(carried.ports, (port) => remainingAt(port, next.ports));
-  return networks === carried.networks && ports === carried.ports ? carried : { ...carried, networks, ports };
+  const ports = mapKeeping(applied.ports, (port) => remainingAt(port, next.ports));
+  return networks === applied.networks && ports === applied.ports ? applied : { ...applied, networks, ports };
 }
 
 /**
- * Tasks whose containers have ended on this node, or are being stopped. Their neighbours here need not wait for the
- * managers to say so, who may be busy, or out of reach.
+ * Tasks whose containers have ended on this node, or are being stopped. They are removed as backends locally without
+ * waiting for the managers, which may be busy or unreachable.
  */
 export class EndedTasks {
   private readonly taskIds = new Set<string>();
@@ -30,12 +30,12 @@ export class EndedTasks {
     this.taskIds.add(taskId);
   }
 
-  /** It runs, whatever was known of it. */
+  /** Records that the task is running again. */
   delete(taskId: string): void {
     this.taskIds.delete(taskId);
   }
 
-  /** Forgets those that the managers know of: they are in no state any more. */
+  /** Forgets the tasks that the state no longer lists, since the managers already know about them. */
   keepIn({ networks, ports }: NetworkState): void {
     if (this.taskIds.size === 0) return;
     const present = new Set(
@@ -44,7 +44,7 @@ export class EndedTasks {
     for (const taskId of this.taskIds) if (!present.has(taskId)) this.taskIds.delete(taskId);
   }
 
-  /** The state without connections for them; the same object when it has none. */
+  /** The state without these tasks as backends. Returns the same object if it has none of them. */
   without(state: NetworkState): NetworkState {
     if (this.taskIds.size === 0) return state;
     const runs = ({ taskId }: { readonly taskId: string }): boolean => !this.taskIds.has(taskId);
@@ -64,8 +64,8 @@ export class EndedTasks {
   }
 }
 
-/** Whether a virtual address or a published port of the state leads to the task. */
-export function leadsTo(state: NetworkState, taskId: string): boolean {
+/** Whether the task is a backend of a virtual IP or a published port in the state. */
+export function hasBackend(state: NetworkState, taskId: string): boolean {
   const alone = new EndedTasks();
   alone.add(taskId);
   return alone.without(state) !== state;
@@ -99,7 +99,7 @@ function remainingAt(port: PublishedPort, next: readonly PublishedPort[]): Publi
   return kept === undefined ? port : { ...port, ...kept };
 }
 
-/** The backends that stay, with their weights; undefined when nothing is to be changed yet. */
+/** The backends that remain, with their weights. Undefined if nothing is to change yet. */
 function remaining<T>(
   { backends, balancing }: { readonly backends: readonly T[]; readonly balancing?: Balancing },
   next: readonly T[],
@@ -113,7 +113,7 @@ function remaining<T>(
   return { backends: kept, balancing: { ...balancing, weights: balancing.weights.filter((_, index) => stays[index]) } };
 }
 
-/** The same list when every element stays the same. */
+/** Like `map`, but returns the original list if no element changes. */
 function mapKeeping<T>(list: readonly T[], change: (element: T) => T): readonly T[] {
   const changed = list.map(change);
   return changed.every((element, index) => element === list[index]) ? list : changed;

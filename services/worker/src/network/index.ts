@@ -1,4 +1,4 @@
-// What tests of the data plane alone need: the agent without the worker around it.
+// Exports for tests that run the network agent without the rest of the worker.
 export { TASK_LABEL } from './model/data-plane-names.ts';
 export { KernelNetworkAgent } from './kernel-network-agent.ts';
 export { kernelTools } from './kernel-tools.ts';

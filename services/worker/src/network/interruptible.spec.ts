@@ -11,8 +11,8 @@ function begin(act: () => Promise<void>) {
   return { clock, wake, work, whole };
 }
 
-describe('work that may be interrupted', () => {
-  it('lets what is urgent be done meanwhile, each time and to its end', async () => {
+describe('interruptible work', () => {
+  it('runs the urgent action on every wake-up, and waits for a running one to finish', async () => {
     const done: string[] = [];
     const slow = Promise.withResolvers<void>();
     const { clock, wake, work, whole } = begin(async () => {
@@ -33,7 +33,7 @@ describe('work that may be interrupted', () => {
     expect(done).toEqual(['begun', 'ended', 'begun', 'ended']);
   });
 
-  it('ends before it tells of an urgent thing that failed', async () => {
+  it('finishes before it rejects with the error of the urgent action', async () => {
     const { clock, wake, work, whole } = begin(() => Promise.reject(new Error('the kernel said no')));
     let hasEnded = false;
     const outcome = whole.catch(String).finally(() => {

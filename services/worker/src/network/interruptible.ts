@@ -1,18 +1,18 @@
 import type { WakeSignal } from '../wake-signal.ts';
 
-/** Only bounds the timer: the end of the work ends the wait. */
+/** The timer needs a finite duration. The wait really ends when the work does. */
 const WAIT_MS = 60_000;
 
-/** Something that does not wait for slow work to end. */
+/** An action that must not wait for slow work to finish. */
 export interface Urgency {
-  /** Raised when it may be needed. */
+  /** Raised when the action may be needed. */
   readonly wake: WakeSignal;
   readonly act: () => Promise<void>;
 }
 
 /**
- * Resolves when the work has ended, and meanwhile acts whenever it is urgent: one at a time, and to its end. Rejects
- * with what went wrong in the work, or else in the acting.
+ * Waits for `work`, and meanwhile runs `act` on every wake-up, one run at a time and always to completion. Rejects with
+ * the error of `work`, or else with that of `act`.
  */
 export async function interruptible(work: Promise<void>, { wake, act }: Urgency): Promise<void> {
   const over = new AbortController();

@@ -33,7 +33,7 @@ const client = {
   addresses: { 'skep-front': '10.0.9.20' },
 } as unknown as ContainerInspection;
 
-/** What an agent forgets before its first pass when the managers' state comes while it reads its own. */
+/** The conntrack entries that an agent deletes at startup if the managers' state arrives while it loads its own. */
 async function forgottenAtStart(state: NetworkState): Promise<readonly ConnectionMatch[]> {
   const forgotten: ConnectionMatch[] = [];
   const over = new AbortController();
@@ -78,7 +78,7 @@ async function forgottenAtStart(state: NetworkState): Promise<readonly Connectio
 }
 
 describe('the network agent', () => {
-  it('forgets connections to a replica that was replaced while it was away', async () => {
+  it('deletes connections to a replica that was replaced while the worker was down', async () => {
     const saved = { format: 1, state: aState(7, '10.0.9.11'), tasks: [], containers: [] } as const;
     await new StateFile(`${directory}/network-state.json`).save(saved);
     expect(await forgottenAtStart(aState(1, '10.0.9.12'))).toEqual([{ family: 'ipv4', replySource: '10.0.9.11' }]);

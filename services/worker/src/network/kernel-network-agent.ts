@@ -17,7 +17,7 @@ import { ContainerDoctor } from './doctor/container-doctor.ts';
 import { type ContainerNames, readHostResolvConf } from './dns/container-names.ts';
 import { encryptedNetworks } from './encryption/tunnel-plan.ts';
 import { engineNetworkOf } from './model/data-plane-names.ts';
-import { EndedTasks, leadsTo, withoutDeparted } from './departures.ts';
+import { EndedTasks, hasBackend, withoutDeparted } from './departures.ts';
 import { NETWORK_AGENT_DEFAULTS } from './model/defaults.ts';
 import type { DriftKind } from './model/drift.ts';
 import { type FilterPass, FilterPlane } from './filter/filter-plane.ts';
@@ -49,7 +49,7 @@ import { ResolvConfFiles } from './dns/resolv-conf-files.ts';
 import { type StaleConnections, staleOfEnded } from './filter/stale-connections.ts';
 import { isUpToDate, type SavedNetworkState, type StateFile } from './model/state-file.ts';
 import { containerNetworks, nameserverFor, namingOf, locateTask, taskResolvConf } from './model/task-networking.ts';
-import { whenListening, whenNoneWaits } from './filter/waiting-connections.ts';
+import { whenListening, whenAcceptQueuesEmpty } from './filter/waiting-connections.ts';
 
 /** The network agent's dependencies. */
 export interface KernelNetworkAgentDependencies {
@@ -59,13 +59,13 @@ export interface KernelNetworkAgentDependencies {
   readonly wireguard: WireguardHost;
   /** For the probes of a diagnosis. */
   readonly commands: CommandRunner;
-  /** Absent: there never was an accelerator here. */
+  /** Absent if this node has never had an accelerator. */
   readonly bpf?: BpfHost;
-  /** What was begun with before the agent could be; absent when there was no such need. */
+  /** The DNS server, if it was started before the agent was loaded. Otherwise the agent creates it. */
   readonly names?: NodeNames | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Told of everything that was found not to be as it was left, and is put back. */
+  /** Called for every drift that is found and repaired. */
   readonly onDrift?: (what: DriftKind) => void;
 }
 
@@ -76,7 +76,7 @@ export interface KernelNetworkAgentOptions {
   readonly translatedAddress?: string | undefined;
   /** Where the worker keeps its state, for example /var/lib/skep/worker. */
   readonly directory: string;
-  /** The cluster's. Absent for the default. */
+  /** The cluster's reserved address ranges, if they are not the default. */
   readonly ranges?: ReservedRanges;
   /** This node's id, by which it knows its own block of addresses in attachable networks. */
   readonly nodeId?: string;
@@ -87,10 +87,11 @@ export interface KernelNetworkAgentOptions {
 }
 
 /**
- * The network agent over nftables, VXLAN and the container engine's bridge networks.
+ * The network agent that uses nftables, VXLAN and the container engine's bridge networks.
  *
- * One loop brings the kernel to the newest state, one pass at a time; calls only note what changed and wake it. Every
- * step is idempotent and works from what the kernel says, so a pass may end anywhere and the next one completes it.
+ * A single loop applies the newest state to the kernel, one pass at a time. Other methods only record what changed and
+ * wake the loop. Every step is idempotent and based on what the kernel reports, so a pass can be interrupted anywhere
+ * and the next one completes it.
  */
 export class KernelNetworkAgent implements NetworkAgent {
   private readonly engine: ContainerEngine;
@@ -102,7 +103,7 @@ export class KernelNetworkAgent implements NetworkAgent {
   private readonly hostPlane: HostPlane;
   private readonly filterPlane: FilterPlane;
   private readonly names: ContainerNames;
-  /** Containers of users on attachable networks. */
+  /** Standalone containers on attachable networks. */
   readonly attached: AttachedContainers;
   readonly doctor: NetworkDoctor;
   private readonly relays: RelaysByFamily;
@@ -111,18 +112,18 @@ export class KernelNetworkAgent implements NetworkAgent {
   private readonly nodeNames: NodeNames;
   private readonly resolvConfs: ResolvConfFiles;
   private readonly acknowledgeListeners: ((version: number) => void)[] = [];
-  /** The newest state heard of, and the one that this process has carried to the kernel. */
+  /** The newest state received. `applied` is the state that this process has applied to the kernel. */
   private desired: NetworkState | undefined;
   private applied: NetworkState | undefined;
-  /** Digest of what devices and forwarding were last made from; undefined when they must be looked at again. */
+  /** The serialised inputs that devices and forwarding were last configured from. Undefined forces a reconcile. */
   private structure: string | undefined;
-  /** The same, but kept when a look fails: what is broken under its hands is drift to the next one. */
+  /** Like `structure`, but kept when a resync fails, so that the next one still reports its repairs as drift. */
   private madeStructure: string | undefined;
   private areContainersKnown = false;
   private readonly ended = new EndedTasks();
-  /** Left by containers that have ended; a pass forgets them. */
+  /** Conntrack entries of ended containers, which the next pass deletes. */
   private readonly staleConnections: StaleConnections[] = [];
-  /** Raised when somebody may have left who is still in the tables. */
+  /** Raised when a backend may have been removed but is still in the tables. */
   private readonly departure: WakeSignal;
   private readonly passes: PassLoop;
   private readonly problems: NetworkProblems;
@@ -131,31 +132,31 @@ export class KernelNetworkAgent implements NetworkAgent {
   /** Why the last pass could not set up the tunnels of encrypted networks. */
   private encryptionFailure: string | undefined;
 
-  constructor(parts: KernelNetworkAgentDependencies, options: KernelNetworkAgentOptions) {
+  constructor(dependencies: KernelNetworkAgentDependencies, options: KernelNetworkAgentOptions) {
     this.options = { ...NETWORK_AGENT_DEFAULTS, ...options };
-    this.engine = parts.engine;
-    this.host = parts.host;
-    this.clock = parts.clock;
-    this.logger = parts.logger;
+    this.engine = dependencies.engine;
+    this.host = dependencies.host;
+    this.clock = dependencies.clock;
+    this.logger = dependencies.logger;
     this.passes = new PassLoop({
-      ...parts,
+      ...dependencies,
       resyncPeriodMs: this.options.resyncPeriodMs,
-      pass: (isLook, signal) => this.passAndNote(isLook, signal),
+      pass: (isResync, signal) => this.passAndNote(isResync, signal),
       isIncomplete: () => this.hostPlane.failedNetworks.size > 0 || this.encryptionFailure !== undefined,
-      atLeisure: (signal) => this.filterPlane.noteContents(signal),
+      onIdle: (signal) => this.filterPlane.noteContents(signal),
     });
-    this.problems = new NetworkProblems(parts.clock);
-    this.departure = new WakeSignal(parts.clock);
-    this.nodeNames = parts.names ?? new NodeNames(parts, this.options.directory, this.options.ranges);
+    this.problems = new NetworkProblems(dependencies.clock);
+    this.departure = new WakeSignal(dependencies.clock);
+    this.nodeNames = dependencies.names ?? new NodeNames(dependencies, this.options.directory, this.options.ranges);
     ({ containers: this.containers, server: this.names, file: this.file } = this.nodeNames);
     const onDrift = (what: DriftKind): void => {
       this.logger.warn('network.drift', { what });
-      parts.onDrift?.(what);
+      dependencies.onDrift?.(what);
     };
-    const shared = { ...parts, containers: this.containers, onDrift };
+    const shared = { ...dependencies, containers: this.containers, onDrift };
     this.hostPlane = new HostPlane(shared, this.options);
     this.encryption = new EncryptionPlane(shared, this.options);
-    this.relays = createRelays(parts.logger, this.options);
+    this.relays = createRelays(dependencies.logger, this.options);
     this.filterPlane = new FilterPlane({ ...shared, relays: this.relays }, this.options);
     this.attached = new AttachedContainers({ ...shared, names: this.names }, this.options.ranges.gateway);
     const { encryption, filterPlane } = this;
@@ -165,11 +166,17 @@ export class KernelNetworkAgent implements NetworkAgent {
       ranges: this.options.ranges,
       hasOwnResolvConf: (container) => this.attached.hasOwnResolvConf(container),
     });
-    this.doctor = new NetworkDoctor({ ...parts, encryption, filterPlane, containerDoctor, facts: () => this.facts() });
+    this.doctor = new NetworkDoctor({
+      ...dependencies,
+      encryption,
+      filterPlane,
+      containerDoctor,
+      facts: () => this.facts(),
+    });
     this.resolvConfs = new ResolvConfFiles(`${this.options.directory}/resolv`);
   }
 
-  /** Published ports that a process of this node keeps to itself. */
+  /** Published ports that are not open because a process on this node listens on them. */
   get portConflicts(): readonly PortConflict[] {
     return this.filterPlane.portConflicts;
   }
@@ -198,8 +205,8 @@ export class KernelNetworkAgent implements NetworkAgent {
   }
 
   /**
-   * States come in the order in which the leader of the day sent them, so the last one is the newest, also when a new
-   * leader counts from the start. One that must not reach the kernel is refused whole: what is there stays.
+   * Sets the desired state. States arrive in the order in which they were sent, so the last is the newest, even when a
+   * new leader restarts the version numbers. An invalid state is rejected as a whole, and the kernel keeps what it has.
    */
   applyState(state: NetworkState): void {
     const problems = findStateProblems(state);
@@ -245,13 +252,13 @@ export class KernelNetworkAgent implements NetworkAgent {
     return found === undefined ? undefined : engineNetworkOf(found);
   }
 
-  /** Begins a change of the node's keys for encrypted networks. Throws why not. */
+  /** Starts a rotation of the node's WireGuard key. Throws if that is not possible now. */
   askForRotation(): void {
     this.encryption.askForRotation();
     this.passes.request();
   }
 
-  /** Has the kernel looked at again soon, as when the container engine has come back. */
+  /** Requests a resync with the kernel, for example after the container engine has restarted. */
   resynchronise(): void {
     this.passes.requestResync();
   }
@@ -302,7 +309,7 @@ export class KernelNetworkAgent implements NetworkAgent {
 
   async taskStarted(task: Task, container: ContainerInspection, signal: AbortSignal): Promise<void> {
     const namespace = await this.host.networkNamespace(container.pid);
-    // It has ended already: there is nothing to program, and whoever watches it will say so.
+    // The container has already ended. There is nothing to program, and its task runner will report the exit.
     if (namespace === undefined) return;
     const { dns } = task.spec.container;
     if (!this.names.hasNaming(task.id)) this.names.addNaming(namingOf(task.id, dns, await readHostResolvConf()));
@@ -318,9 +325,9 @@ export class KernelNetworkAgent implements NetworkAgent {
     this.ended.add(taskId);
     this.departure.raise();
     this.passes.request();
-    // Until the first pass after a start of the agent, the kernel has the tables of the one before.
-    const isLedTo = (): boolean => this.applied === undefined || leadsTo(this.applied, taskId);
-    return whenNoneWaits(this.host, this.clock, { pid, isLedTo }, signal);
+    // Until the first pass after a restart, the kernel has the previous process's tables, which may include the task.
+    const isBackend = (): boolean => this.applied === undefined || hasBackend(this.applied, taskId);
+    return whenAcceptQueuesEmpty(this.host, this.clock, { pid, isBackend }, signal);
   }
 
   taskStopped(taskId: string): void {
@@ -338,7 +345,7 @@ export class KernelNetworkAgent implements NetworkAgent {
 
   async run(signal: AbortSignal): Promise<void> {
     const saved = await this.nodeNames.resume();
-    // The managers may have been faster.
+    // The managers may already have sent a newer state.
     this.desired ??= saved?.state;
     this.filterPlane.precedence.recall(saved?.precedence ?? {});
     const over = new AbortController();
@@ -389,16 +396,16 @@ export class KernelNetworkAgent implements NetworkAgent {
     this.problems.replace(problems);
   }
 
-  /** Why a network is not set up; undefined when nothing is known against it. */
+  /** Why a network could not be set up. Undefined if no failure is known. */
   private failureOf(networkId: string): string | undefined {
     const isEncrypted = this.desired?.networks.some((one) => one.networkId === networkId && one.encrypted) === true;
     return this.hostPlane.failedNetworks.get(networkId) ?? (isEncrypted ? this.encryptionFailure : undefined);
   }
 
-  /** A failure holds up the tasks of encrypted networks, and no others. */
-  private async passEncryption(state: NetworkState | undefined, isLook: boolean, signal: AbortSignal): Promise<void> {
+  /** A failure here blocks only the tasks of encrypted networks. */
+  private async passEncryption(state: NetworkState | undefined, isResync: boolean, signal: AbortSignal): Promise<void> {
     try {
-      await this.encryption.reconcile(state, isLook || this.encryptionFailure !== undefined, signal);
+      await this.encryption.reconcile(state, isResync || this.encryptionFailure !== undefined, signal);
       this.encryptionFailure = undefined;
     } catch (error) {
       if (error instanceof AssertionError || signal.aborted) throw error;
@@ -409,8 +416,8 @@ export class KernelNetworkAgent implements NetworkAgent {
   }
 
   /**
-   * Brings the kernel to the newest state. A part that fails does not keep those after it from being tried. Who has
-   * left leaves the tables first, and at once also while devices and the engine are seen to, which can take seconds.
+   * Applies the newest state to the kernel. A failed step does not prevent later ones. Removed backends are taken out
+   * of the tables first, and also immediately during the steps for devices and the engine, which can take seconds.
    */
   private async pass(checksDrift: boolean, signal: AbortSignal): Promise<void> {
     const state = this.desired;
@@ -423,10 +430,11 @@ export class KernelNetworkAgent implements NetworkAgent {
         failures.push(error);
       }
     };
-    const letGo = { wake: this.departure, act: () => this.passDepartures(signal) };
-    const attemptSlow = (work: () => Promise<void>): Promise<void> => attempt(() => interruptible(work(), letGo));
+    const removeDeparted = { wake: this.departure, act: () => this.passDepartures(signal) };
+    const attemptSlow = (work: () => Promise<void>): Promise<void> =>
+      attempt(() => interruptible(work(), removeDeparted));
     const hadStructure = this.structure;
-    await attempt(letGo.act);
+    await attempt(removeDeparted.act);
     await attemptSlow(() => this.passEncryption(state, checksDrift, signal));
     await attemptSlow(() => this.passStructure(state, checksDrift, signal));
     if (state !== undefined) await attemptSlow(() => this.passAttached(state, checksDrift, signal));
@@ -435,13 +443,13 @@ export class KernelNetworkAgent implements NetworkAgent {
     this.problems.noteFailures(failures);
     if (failures.length > 0) throw failures[0];
     if (remaining !== undefined) await this.noteApplied(remaining);
-    // Only now, and without holding anybody up: what was in the way has gone already.
+    // Clean up last, so that it delays no task. Anything that conflicted with the new state is already gone.
     if (hadStructure === this.structure && !checksDrift) return;
-    await interruptible(this.hostPlane.removeObsolete(state, checksDrift, signal), letGo);
-    await interruptible(this.encryption.removeObsolete(state, checksDrift, signal), letGo);
+    await interruptible(this.hostPlane.removeObsolete(state, checksDrift, signal), removeDeparted);
+    await interruptible(this.encryption.removeObsolete(state, checksDrift, signal), removeDeparted);
   }
 
-  /** Takes those out of the tables who have left since these were made. */
+  /** Takes backends out of the tables that were removed since the tables were loaded. */
   private async passDepartures(signal: AbortSignal): Promise<void> {
     const { applied } = this;
     if (applied === undefined) return;
@@ -451,35 +459,35 @@ export class KernelNetworkAgent implements NetworkAgent {
     this.applied = remaining;
   }
 
-  /** A state without those who have left since. */
+  /** A state without the backends that have since been removed or have ended. */
   private remainingOf(state: NetworkState): NetworkState {
     return this.ended.without(withoutDeparted(state, this.desired ?? state));
   }
 
-  private async passStructure(state: NetworkState | undefined, isLook: boolean, signal: AbortSignal): Promise<void> {
+  private async passStructure(state: NetworkState | undefined, isResync: boolean, signal: AbortSignal): Promise<void> {
     const { destinations } = this.encryption;
     const structure = structureOf(state, destinations);
     const isComplete = this.hostPlane.failedNetworks.size === 0;
-    if (!isLook && isComplete && structure === this.structure) return;
+    if (!isResync && isComplete && structure === this.structure) return;
     const isKnown = isComplete && structure === this.madeStructure;
     if (!isKnown) this.madeStructure = undefined;
     this.structure = undefined;
-    const carryOut = (): Promise<void> =>
-      isLook
+    const apply = (): Promise<void> =>
+      isResync
         ? this.hostPlane.reconcile(state, destinations, isKnown, signal)
         : this.hostPlane.follow(state, destinations, signal);
     let isDone = false;
     try {
-      await carryOut();
+      await apply();
       isDone = this.hostPlane.failedNetworks.size === 0;
     } catch (error) {
-      const isEngineAway = error instanceof EngineError && error.code === 'unavailable';
-      if (state === undefined || isEngineAway || error instanceof AssertionError || signal.aborted) throw error;
+      const isEngineUnavailable = error instanceof EngineError && error.code === 'unavailable';
+      if (state === undefined || isEngineUnavailable || error instanceof AssertionError || signal.aborted) throw error;
     }
     if (!isDone) {
       // A removed network may still hold the subnet or the name of a new one.
       await this.hostPlane.removeObsolete(state, true, signal);
-      await carryOut();
+      await apply();
     }
     await this.names.listenOn(nameAddressesOf(state, this.options.ranges));
     this.structure = structure;
@@ -493,14 +501,14 @@ export class KernelNetworkAgent implements NetworkAgent {
   private async followAttachments(signal: AbortSignal): Promise<void> {
     for await (const { removed } of this.engine.networkChanges(signal)) {
       this.attached.noteChange();
-      // As `docker network prune` does with those that nobody is on: the next task would not find its own.
+      // `docker network prune` removes unused networks, and the next task would not find its network.
       if (removed.some((name) => this.hostPlane.needsEngineNetwork(name))) this.resynchronise();
       else this.passes.request();
     }
   }
 
   private async passFilters(state: NetworkState | undefined, checksDrift: boolean, signal: AbortSignal): Promise<void> {
-    // Tables made without knowing what runs here would cut off what does.
+    // Tables built without knowing the local containers would cut those containers off.
     if (!this.areContainersKnown) await this.learnContainers(signal);
     if (state === undefined) return;
     await this.filter(state, checksDrift, signal);
@@ -516,14 +524,14 @@ export class KernelNetworkAgent implements NetworkAgent {
 
   private toFilterPass(state: NetworkState, checksDrift: boolean): FilterPass {
     const { facts } = this.hostPlane;
-    // After a start of the agent the kernel has what it was left with.
+    // After a restart, the kernel still has the saved state.
     const before = this.applied ?? this.file.latest?.state;
     return { state, before, facts, ownListeners: this.names.listeners, checksDrift };
   }
 
   /**
-   * After a start of the agent: sees to the containers before all else, which may have been started without it. What
-   * fails here is tried again by the passes that follow.
+   * At startup, programs the containers before anything else, because they may have started while the agent was down.
+   * Later passes retry whatever fails here.
    */
   private async resume(signal: AbortSignal): Promise<void> {
     const state = this.desired;
@@ -538,17 +546,17 @@ export class KernelNetworkAgent implements NetworkAgent {
     }
   }
 
-  /** After a start of the agent: finds the containers that ran on without it. */
+  /** At startup, finds the containers that kept running while the agent was down. */
   private async learnContainers(signal: AbortSignal): Promise<void> {
     for (const container of await findRunningTasks(this.engine, this.host, signal)) this.containers.put(container);
     this.areContainersKnown = true;
   }
 
   private async noteApplied(state: NetworkState): Promise<void> {
-    const isNews = this.applied !== state;
+    const isChanged = this.applied !== state;
     this.applied = state;
     this.names.setState(state);
-    if (isNews) {
+    if (isChanged) {
       this.logger.debug('network.applied', { version: state.version });
       for (const listener of this.acknowledgeListeners) listener(state.version);
     }
@@ -567,7 +575,7 @@ function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** What this node can't do for networks. */
+/** The network features that this node lacks. */
 interface NodeLimits {
   readonly hasIpv6: boolean;
   /** Why it can't encrypt, in one sentence; undefined when it can. */
@@ -576,7 +584,7 @@ interface NodeLimits {
   readonly isolationProblem: string | undefined;
 }
 
-/** Throws when a task's networks ask for what this node can't do; nothing is done by halves, or in plain. */
+/** Throws if a task's networks need a feature that this node lacks, instead of running it degraded or unencrypted. */
 function refuseImpossible(task: Task, state: NetworkState | undefined, limits: NodeLimits): void {
   const cannot = `Task ${task.id} cannot be created`;
   if (limits.isolationProblem !== undefined) {
@@ -595,8 +603,8 @@ function refuseImpossible(task: Task, state: NetworkState | undefined, limits: N
 }
 
 /**
- * What devices, forwarding and engine networks are made from; services and ports come and go without touching them.
- * `destinations` are those of the tunnels for encrypted networks.
+ * Serialises the inputs of devices, forwarding and engine networks. Services and ports do not affect them.
+ * `destinations` are the WireGuard addresses for encrypted networks.
  */
 function structureOf(state: NetworkState | undefined, destinations: ReadonlyMap<string, string> | undefined): string {
   if (state === undefined) return 'gateway only';

@@ -3,7 +3,7 @@ import { NftPacketFilter } from '@skep/adapter-nftables';
 import type { Logger } from '@skep/ports';
 import type { KernelNetworkAgentDependencies } from './kernel-network-agent.ts';
 
-/** The programs by which the network agent works on the kernel of this machine. */
+/** The adapters through which the network agent configures this machine's kernel. */
 export function kernelTools(
   logger: Logger,
   commands: ShellCommandRunner = new ShellCommandRunner(),
@@ -11,7 +11,7 @@ export function kernelTools(
   return {
     filter: new NftPacketFilter(commands, { logger }),
     host: new IprouteHost(commands),
-    // Its program in user space goes on after it was started, which a shell would end.
+    // Userspace WireGuard keeps running after it is started, and the resident shell would kill it.
     wireguard: new WireguardHost(new ProcessCommandRunner()),
     commands,
     bpf: new BpfHost(commands),

@@ -1,13 +1,13 @@
 import { type Clock, EngineError } from '@skep/ports';
 import { explainFirewallFailure } from './host/firewall-failures.ts';
 
-/** What passes sooner is not reported: a removed network is in the way of its successor until its tasks have ended. */
+/** Shorter problems are not reported. For example, a removed network blocks its successor until its tasks end. */
 const REPORT_AFTER_MS = 5_000;
 
 /** Stands for a network's id in a problem that concerns all networks. */
 export const WHOLE_NODE = '';
 
-/** What keeps the data plane from the newest state, by network, and since when. */
+/** The problems that keep the newest state from being applied, by network, and since when each has lasted. */
 export class NetworkProblems {
   private readonly clock: Clock;
   private known = new Map<string, { readonly message: string; readonly sinceMs: number }>();
@@ -17,7 +17,7 @@ export class NetworkProblems {
     this.clock = clock;
   }
 
-  /** Takes the problems of the latest pass, by network id. */
+  /** Replaces the problems with those of the latest pass, by network ID. */
   replace(problems: ReadonlyMap<string, string>): void {
     const nowMs = this.clock.monotonicMs();
     this.known = new Map(
@@ -29,8 +29,8 @@ export class NetworkProblems {
   }
 
   /**
-   * Takes the failures that kept the latest pass from applying its state. An engine that is down is reported as a fault
-   * of its own, which ends as soon as the engine is back.
+   * Records the failures that kept the latest pass from applying its state. An unavailable engine does not count,
+   * because it is reported as a separate fault that clears as soon as the engine is back.
    */
   noteFailures(failures: readonly unknown[]): void {
     this.isStuck = failures.some((failure) => !(failure instanceof EngineError && failure.code === 'unavailable'));
@@ -41,7 +41,7 @@ export class NetworkProblems {
     return this.isStuck ? this.lasting([]) : [];
   }
 
-  /** The messages of those that have lasted: all, or those of the given networks and of the whole node. */
+  /** The messages of the lasting problems: all of them, or those of the given networks and of the whole node. */
   lasting(networkIds?: readonly string[]): readonly string[] {
     const untilMs = this.clock.monotonicMs() - REPORT_AFTER_MS;
     return [...this.known]
@@ -50,7 +50,7 @@ export class NetworkProblems {
   }
 }
 
-/** Puts the cause and the remedy before the program's own words, because long messages are cut. */
+/** Puts the cause and the remedy before the program's output, because long messages are truncated. */
 function explained(message: string): string {
   const explanation = explainFirewallFailure(message);
   return explanation === undefined ? message : `${explanation} ${message}`;

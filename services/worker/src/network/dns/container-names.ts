@@ -10,10 +10,10 @@ import { gatewayAddressOf, type LocalContainer, type LocalContainers, networksOf
 import { hasInternalOnly, type TaskNaming } from '../model/task-networking.ts';
 import { answerName } from './zone.ts';
 
-/** Virtual addresses move within a connection's lifetime at most; nobody should hold an answer longer than that. */
+/** A short TTL, because the addresses behind a name can change at any time. */
 const TTL_SECONDS = 1;
 
-/** How long a query may wait for its container's virtual addresses: well below the 5 s a C library waits. */
+/** How long a query may wait for its container's virtual IPs to be programmed. It is well below libc's 5 s timeout. */
 const HOLD_MS = 2_000;
 
 /** The node's own resolv.conf is read again after this long. */
@@ -21,10 +21,13 @@ const HOST_SERVERS_AGE_MS = 5_000;
 
 const HOST_RESOLV_CONF = '/etc/resolv.conf';
 
-/** Of the name server, at each of its addresses. */
+/** The port on which the DNS server listens, at each of its addresses. */
 export const NAME_PORT = 53;
 
-/** Names for containers: from the cluster's state, and from the node's or the user's servers for all else. */
+/**
+ * The DNS server for containers. It answers cluster names from the network state, and forwards all others to the node's
+ * or the user's servers.
+ */
 export class ContainerNames {
   private readonly server: DnsServer;
   private readonly containers: LocalContainers;
@@ -35,15 +38,15 @@ export class ContainerNames {
   private hostServers: { readonly readAtMs: number; readonly servers: readonly string[] } | undefined;
 
   constructor(
-    parts: { readonly containers: LocalContainers; readonly clock: Clock; readonly logger: Logger },
+    dependencies: { readonly containers: LocalContainers; readonly clock: Clock; readonly logger: Logger },
     ranges: ReservedRanges,
   ) {
-    this.containers = parts.containers;
-    this.clock = parts.clock;
+    this.containers = dependencies.containers;
+    this.clock = dependencies.clock;
     this.ranges = ranges;
     this.server = new DnsServer({
       resolve: (question, client, signal) => this.answer(question, client, signal),
-      logger: parts.logger,
+      logger: dependencies.logger,
       ttlSeconds: TTL_SECONDS,
       port: NAME_PORT,
     });
@@ -57,7 +60,7 @@ export class ContainerNames {
     ]);
   }
 
-  /** Addresses at which containers are to find names and don't, each with the error. */
+  /** The addresses on which the server should listen but cannot, each with its error. */
   get failures(): ReadonlyMap<string, string> {
     return this.server.failures;
   }
@@ -78,7 +81,7 @@ export class ContainerNames {
     this.namings.delete(taskId);
   }
 
-  /** Answers from this state from now on: one that the kernel carries. */
+  /** Sets the state to answer from. It must already be applied to the kernel. */
   setState(state: NetworkState): void {
     this.state = state;
   }
@@ -98,7 +101,7 @@ export class ContainerNames {
     const networks = this.state?.networks ?? [];
     const own = networksOf(container, networks);
     const asker = {
-      // By name: ids are random, and the order decides a name that two networks have.
+      // Sort by name rather than by random ID, because the order decides a name that exists in two networks.
       networkIds: own.toSorted((a, b) => compareText(a.name, b.name)).map((network) => network.networkId),
       isConfined: gatewayAddressOf(container) === undefined || hasInternalOnly(own),
       stack: stackOf(container.taskId, networks),
@@ -138,7 +141,7 @@ export class ContainerNames {
   }
 }
 
-/** The node's own settings; a node without any has no servers. */
+/** The node's resolv.conf. If it cannot be read, the result is empty. */
 export async function readHostResolvConf(): Promise<ResolvConf> {
   try {
     return parseResolvConf(await readFile(HOST_RESOLV_CONF, 'utf8'));
@@ -147,7 +150,7 @@ export async function readHostResolvConf(): Promise<ResolvConf> {
   }
 }
 
-/** Whether the state, which the other nodes have too, tells of an IPv6 address of the container in a network. */
+/** Whether the network state, which other nodes have too, lists an IPv6 address for the container. */
 function isKnownByIpv6({ taskId, addresses }: LocalContainer, network: NodeNetwork): boolean {
   const address = addresses[engineNetworkOf(network)];
   if (network.ipv6 === undefined || address === undefined) return false;

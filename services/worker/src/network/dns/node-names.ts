@@ -16,9 +16,9 @@ export interface NodeNamesDependencies {
 }
 
 /**
- * What containers miss first while the worker is down, and all that it takes to have it back: their names, from what
- * the kernel carried when the worker ended. It needs little of the program, so that it can go before the rest is
- * loaded. The network agent goes on with its parts.
+ * Restores DNS for containers from the saved network state when the worker starts. DNS is what containers miss first
+ * while the worker is down, so this has few imports and runs before the rest of the worker is loaded. The network agent
+ * then takes over its components.
  */
 export class NodeNames {
   readonly containers: LocalContainers;
@@ -30,17 +30,17 @@ export class NodeNames {
   private resuming: Promise<SavedNetworkState | undefined> | undefined;
 
   /** `directory` is where the worker keeps its state. */
-  constructor(parts: NodeNamesDependencies, directory: string, ranges = NETWORK_AGENT_DEFAULTS.ranges) {
-    const { clock, logger } = parts;
+  constructor(dependencies: NodeNamesDependencies, directory: string, ranges = NETWORK_AGENT_DEFAULTS.ranges) {
+    const { clock, logger } = dependencies;
     this.ranges = ranges;
-    this.host = parts.host;
+    this.host = dependencies.host;
     this.logger = logger;
     this.containers = new LocalContainers(clock);
     this.server = new ContainerNames({ containers: this.containers, clock, logger }, this.ranges);
     this.file = new StateFile(`${directory}/network-state.json`);
   }
 
-  /** Idempotent. Resolves to what was saved, once names are answered from it; undefined when there is nothing. */
+  /** Starts serving DNS from the saved state, and returns it, or undefined if there is none. Idempotent. */
   resume(): Promise<SavedNetworkState | undefined> {
     this.resuming ??= this.load();
     return this.resuming;

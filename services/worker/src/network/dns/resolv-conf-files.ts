@@ -3,7 +3,7 @@ import { chmod, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { renderResolvConf, type ResolvConf } from '@skep/adapter-dns';
 import { assert } from '@skep/base';
 
-/** Every user in a container reads it. */
+/** World-readable, because a container's processes may run as any user. */
 const FILE_MODE = 0o644;
 
 /** The resolv.conf of each task, as a file that is mounted into its container. */
@@ -14,12 +14,12 @@ export class ResolvConfFiles {
     this.directory = directory;
   }
 
-  /** Returns the file's path. Whoever reads it sees the old text or the new one. */
+  /** Writes the file atomically, and returns its path. */
   async write(taskId: string, conf: ResolvConf): Promise<string> {
     const path = this.pathOf(taskId);
     await mkdir(this.directory, { recursive: true });
     await writeFile(`${path}.new`, renderResolvConf(conf));
-    // Not left to the umask.
+    // Set the mode explicitly, so that it does not depend on the umask.
     await chmod(`${path}.new`, FILE_MODE);
     await rename(`${path}.new`, path);
     return path;
@@ -28,11 +28,11 @@ export class ResolvConfFiles {
   /** Corrects the files of running tasks, which an earlier release left to the umask. */
   async repairModes(): Promise<void> {
     const names = await readdir(this.directory).catch(() => []);
-    // One that has gone meanwhile needs no repair.
+    // Ignore errors: a file that was removed in the meantime needs no repair.
     await Promise.allSettled(names.map((name) => chmod(`${this.directory}/${name}`, FILE_MODE)));
   }
 
-  /** At once, not later on: the task might be prepared again in between. */
+  /** Synchronous, because an asynchronous removal could delete the file after the task was prepared again. */
   remove(taskId: string): void {
     rmSync(this.pathOf(taskId), { force: true });
   }

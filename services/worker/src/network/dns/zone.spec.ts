@@ -56,7 +56,7 @@ describe('answerName', () => {
     expect(answer).toEqual({ kind: 'known', addresses: ['10.0.2.2'] });
   });
 
-  it('tells nothing of networks that the asker is not on', () => {
+  it('reveals nothing about networks that the asker is not on', () => {
     const outsider = { networkIds: ['front'], isConfined: false, stack: '', hasIpv6: true };
     expect(answerName('db', outsider, networks)).toEqual({ kind: 'unknown-word' });
     expect(answerName('web.back', outsider, networks)).toEqual({ kind: 'elsewhere' });
@@ -76,7 +76,7 @@ describe('answerName', () => {
     expect(answerName(name, asker, networks)).toEqual({ kind: want });
   });
 
-  it('sends nothing outside for a confined asker', () => {
+  it('forwards no query for a confined asker', () => {
     const confined = { networkIds: ['front'], isConfined: true, stack: '', hasIpv6: true };
     expect(answerName('www.example.com', confined, networks)).toEqual({ kind: 'no-such-name' });
     expect(answerName('8.8.8.8.in-addr.arpa', confined, networks)).toEqual({ kind: 'no-such-name' });
@@ -145,7 +145,7 @@ describe('names of single tasks, stacks and ports', () => {
     },
     { name: '_sql._tcp.db', want: [['db.1.front', 5432, '10.0.1.21']] },
     { name: '_sql._udp.db', want: [] },
-  ])('$name is offered at $want', ({ name, want }) => {
+  ])('$name has the SRV targets $want', ({ name, want }) => {
     const answer = answerName(name, of(''), shop);
     const locations = answer.kind === 'known' ? (answer.locations ?? []) : [];
     expect(locations.map(({ target, port, addresses }) => [target, port, ...addresses])).toEqual(want);
@@ -155,7 +155,7 @@ describe('names of single tasks, stacks and ports', () => {
     { name: '12.1.0.10.in-addr.arpa', want: ['blue_web.1.front'] },
     { name: '2.1.0.10.in-addr.arpa', want: ['blue_web.front'] },
     { name: '99.1.0.10.in-addr.arpa', want: ['debug.front'] },
-  ])('$name is called $want', ({ name, want }) => {
+  ])('$name has the PTR record $want', ({ name, want }) => {
     expect(answerName(name, of(''), shop)).toEqual({ kind: 'known', addresses: [], names: want });
   });
 });
@@ -187,11 +187,11 @@ describe('names in a network with IPv6', () => {
     { name: 'tasks.web', want: ['10.0.3.11', 'fd00:3::b'] },
     { name: 'db', want: ['10.0.3.12', 'fd00:3::c'] },
     { name: 'web.1', want: ['10.0.3.11', 'fd00:3::b'] },
-  ])('stand for both addresses of $name', ({ name, want }) => {
+  ])('resolve to both addresses of $name', ({ name, want }) => {
     expect(answerName(name, dualAsker, [dual])).toEqual({ kind: 'known', addresses: want });
   });
 
-  it('stand for IPv4 addresses alone for who has no IPv6 address that others know', () => {
+  it('resolve only to IPv4 for a client without a published IPv6 address', () => {
     const single = { ...dualAsker, hasIpv6: false };
     expect(answerName('web', single, [dual])).toEqual({ kind: 'known', addresses: ['10.0.3.2'] });
     expect(answerName('_http._tcp.tasks.web', single, [dual])).toEqual({
@@ -201,7 +201,7 @@ describe('names in a network with IPv6', () => {
     });
   });
 
-  it('are offered with both addresses', () => {
+  it('have SRV targets with both addresses', () => {
     const answer = answerName('_http._tcp.tasks.web', dualAsker, [dual]);
     const locations = answer.kind === 'known' ? answer.locations : [];
     expect(locations).toEqual([{ target: 'web.1.dual', port: 80, addresses: ['10.0.3.11', 'fd00:3::b'] }]);
@@ -212,7 +212,7 @@ describe('names in a network with IPv6', () => {
     { digits: `fd000003${'0'.repeat(23)}2`, want: { kind: 'known', addresses: [], names: ['web.dual'] } },
     { digits: `fd000003${'0'.repeat(23)}7`, want: { kind: 'no-such-name' } },
     { digits: `20010db8${'0'.repeat(24)}`, want: { kind: 'elsewhere' } },
-  ])('are found by address: $digits', ({ digits, want }) => {
+  ])('have reverse records: $digits', ({ digits, want }) => {
     expect(answerName(reverse(digits), dualAsker, [dual])).toEqual(want);
   });
 });

@@ -9,28 +9,28 @@ import {
   parseIpv6Range,
 } from '@skep/objects';
 
-/** Who asks: a container, as far as names matter. */
+/** The container that sent a query. */
 export interface Asker {
   /** The cluster networks it is on, in the order in which their names are searched. */
   readonly networkIds: readonly string[];
-  /** Whether it may learn anything from outside: a container with internal networks only may not. */
+  /** Whether it has only internal networks, so that its queries must not be forwarded. */
   readonly isConfined: boolean;
   /** The stack it belongs to, in which services go by their short names; empty for none. */
   readonly stack: string;
-  /** Whether it has an IPv6 address that other nodes know of: nobody else could answer it. */
+  /** Whether it has an IPv6 address that other nodes know. Without one, they could not reply to it over IPv6. */
   readonly hasIpv6: boolean;
 }
 
-/** Where a service is offered under a name for it (RFC 2782). */
+/** The contents of an SRV record (RFC 2782). */
 interface ServiceLocation {
-  /** A name that stands for the addresses. */
+  /** A name that resolves to `addresses`. */
   readonly target: string;
   readonly port: number;
   readonly addresses: readonly string[];
 }
 
 export type ZoneAnswer =
-  /** The name is known here; nothing of what is asked for means that nothing stands behind it just now. */
+  /** The name exists. An empty result means that it has no records of that type at the moment. */
   | {
       readonly kind: 'known';
       readonly addresses: readonly string[];
@@ -38,14 +38,14 @@ export type ZoneAnswer =
       readonly names?: readonly string[];
     }
   | { readonly kind: 'no-such-name' }
-  /** A single word that is not ours: it may mean something in one of the asker's search domains. */
+  /** A single label that is not a cluster name. It may resolve in one of the asker's search domains. */
   | { readonly kind: 'unknown-word' }
-  /** Not ours to answer. */
+  /** Not a cluster name, so the query is forwarded. */
   | { readonly kind: 'elsewhere' };
 
 /** A name without the network's name, split into its parts. */
 interface ParsedName {
-  /** Of an SRV name. */
+  /** The port and protocol labels of an SRV name. */
   readonly port?: { readonly name: string; readonly protocol: string };
   /** Which tasks of the service its prefix selects; undefined without a prefix. */
   readonly tasks?: 'healthy' | 'started';
@@ -72,13 +72,14 @@ const REVERSE_IPV6_SUFFIX = '.ip6.arpa';
 const NO_SUCH_NAME: ZoneAnswer = { kind: 'no-such-name' };
 
 /**
- * Answers by the asker's own networks, and never tells of others. In each of them:
- * - `web` is the virtual address of a service with that name or alias, or its replicas' addresses in mode dnsrr; a
- *   service of a stack also goes by its short name, and by `web.STACK`;
- * - `tasks.web` its healthy replicas' addresses, and `all-tasks.web` those of all that have started;
- * - `web.1`, or a container's name, short id or host name, one task's address;
- * - `_http._tcp.web` where a port is offered, by its name or number; with `tasks.` at each replica;
- * each of which may be followed by the name of the network to say which. The asker's own stack comes first.
+ * Resolves a name in the asker's own networks, and never reveals others. In each network:
+ * - `web` is the virtual IP of the service with that name or alias, or its replicas' addresses in mode dnsrr. A service
+ *   in a stack also has its short name, and `web.STACK`.
+ * - `tasks.web` is its healthy replicas' addresses, and `all-tasks.web` those of all started replicas.
+ * - `web.1`, or a container's name, short ID or host name, is one task's address.
+ * - `_http._tcp.web` is the SRV record of a port, by name or number. With `tasks.` there is one per replica.
+ *
+ * Each name may be followed by a network's name to select that network. The asker's own stack is searched first.
  */
 export function answerName(name: string, asker: Asker, networks: readonly NodeNetwork[]): ZoneAnswer {
   const own = asker.networkIds.flatMap((id) => networks.filter((network) => network.networkId === id));
@@ -101,7 +102,7 @@ function withoutIpv6Addresses(answer: ZoneAnswer): ZoneAnswer {
   };
 }
 
-/** Shapes of name that nobody outside can know: they must not be asked about there. */
+/** Whether the name has a form that only the cluster uses, so that it must not be forwarded. */
 function isOursAlone(name: string): boolean {
   const bare = name.replace(/^(_[^.]+\.){1,2}/, '');
   const word = parseName(bare).word;
@@ -109,7 +110,7 @@ function isOursAlone(name: string): boolean {
   return (isDecorated && !word.includes('.')) || /\.\d+$/.test(name);
 }
 
-/** Addresses of an overlay that belong to nobody have no names, and the outside is not to be asked about them. */
+/** Answers a reverse lookup. An unused overlay address gets NXDOMAIN, and is not forwarded. */
 function answerReverse(name: string, asker: Asker, own: readonly NodeNetwork[]): ZoneAnswer {
   const address = reversedAddress(name);
   const network = own.find((one) => address !== undefined && isAddressOf(one, address));
@@ -128,7 +129,7 @@ function answerReverse(name: string, asker: Asker, own: readonly NodeNetwork[]):
   return names.length === 0 ? NO_SUCH_NAME : { kind: 'known', addresses: [], names: names.slice(0, 1) };
 }
 
-/** The address that a reverse name is about; undefined when it is about none, or about many. */
+/** The address in a reverse name. Undefined if the name is not that of a single address. */
 function reversedAddress(name: string): string | undefined {
   if (name.endsWith(REVERSE_SUFFIX)) {
     const address = name.slice(0, -REVERSE_SUFFIX.length).split('.').reverse().join('.');
@@ -194,7 +195,7 @@ function answerService({ port, tasks, word }: ParsedName, lookup: Lookup): ZoneA
     });
     return { kind: 'known', addresses: [], locations };
   }
-  // Two services may share an alias: it stands for both.
+  // Two services may share an alias, which then resolves to both.
   const addresses = services.flatMap((service) => (wantsTasks ? replicasOf(service) : addressesOf(service)));
   return { kind: 'known', addresses: [...new Set(addresses)] };
 }
@@ -224,7 +225,7 @@ function servicesInScope({ network: { services }, scope, stack }: Lookup): reado
   return scope === 'own-stack' ? services.filter((one) => one.naming?.stack === stack) : services;
 }
 
-/** The name without "STACK_"; no name when it does not start so. */
+/** The service's name without the prefix "STACK_". Undefined if it has no such prefix. */
 function shortName({ name, naming }: NetworkService): string | undefined {
   const prefix = `${naming?.stack}_`;
   return naming !== undefined && naming.stack !== '' && name.startsWith(prefix)

@@ -3,7 +3,7 @@ import type { NetworkFinding, NodeRoute } from '@skep/contracts';
 import { findReservedOverlap, RESERVED_OVERLAP_REMEDY, type ReservedRanges } from '@skep/objects';
 import { finding } from './finding.ts';
 
-/** What is wrong with the node's own addresses. `networks` are its addresses and routes, without Skep's. */
+/** Findings about the node's own addresses. `networks` are its addresses and routes, excluding Skep's. */
 export function addressFindings(
   { nodeAddress, ranges }: { readonly nodeAddress: string; readonly ranges: ReservedRanges },
   addresses: readonly ObservedAddress[],

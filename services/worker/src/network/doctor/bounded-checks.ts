@@ -21,7 +21,7 @@ export class BoundedChecks {
     this.signal = signal;
   }
 
-  /** Undefined when the check gave no result. `what` completes "The check of". Never rejects. */
+  /** Undefined if the check fails or times out. `what` completes the phrase "The check of". Never rejects. */
   async run<T>(what: string, check: (signal: AbortSignal) => Promise<T>, limitMs = Infinity): Promise<T | undefined> {
     const ended = new AbortController();
     const signal = AbortSignal.any([this.signal, ended.signal]);

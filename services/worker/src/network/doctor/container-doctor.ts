@@ -12,7 +12,7 @@ import type { LocalContainer, LocalContainers } from '../model/local-containers.
 import { probeFromNamespace } from './namespace-probe.ts';
 
 const PROBES_AT_ONCE = 8;
-/** Long enough for a first packet to be repeated once. */
+/** Long enough for one retransmission of the first packet. */
 const PROBE_TIMEOUT_MS = 1_500;
 const RESOLV_CONF_BYTES_MAX = 8_192;
 
@@ -20,7 +20,7 @@ export interface ContainerDoctorDependencies {
   readonly host: Pick<IprouteHost, 'networkNamespace'>;
   readonly commands: CommandRunner;
   readonly containers: Pick<LocalContainers, 'programmed'>;
-  /** The state that the kernel has now. */
+  /** The state that is currently applied to the kernel. */
   readonly state: () => NetworkState | undefined;
   readonly ranges: ReservedRanges;
   /** Whether its user has mounted a resolv.conf, which Skep leaves alone. */
@@ -85,7 +85,7 @@ export class ContainerDoctor {
   }
 }
 
-/** The server of ours that a container's processes ask, whichever user they run as. Throws why there is none. */
+/** Reads which of Skep's DNS servers a container uses. Throws if it uses none, or not all users can read the file. */
 async function readNameserver({ pid }: LocalContainer, ours: readonly string[]): Promise<string> {
   const path = `/proc/${pid}/root/etc/resolv.conf`;
   const status = await stat(path);

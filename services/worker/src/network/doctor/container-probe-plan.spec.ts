@@ -49,7 +49,7 @@ describe('probes from containers', () => {
     expect(probes.map(({ source }) => source.taskId)).toEqual(['web1', 'attached-1', 'db']);
   });
 
-  it('try what runs on the other nodes that were asked, a name, and what must be out of reach', () => {
+  it('target running containers on the requested nodes, a service name, and addresses that must be unreachable', () => {
     expect(probes[0]).toMatchObject({
       paths: [
         { nodeId: 'there', kind: 'tasks', addresses: ['10.0.9.13'] },
@@ -60,7 +60,7 @@ describe('probes from containers', () => {
     });
   });
 
-  it('find what is silent, what answers and must not, and a name that fails', () => {
+  it('report broken paths, broken isolation and a name that does not resolve', () => {
     expect(codesAfter(['10.0.9.13', '10.0.9.200'])).toEqual([]);
     expect(codesAfter(['10.0.9.13', '10.199.0.3'], state, 'no answer')).toEqual([
       'container-path-broken',

@@ -3,11 +3,11 @@ import { engineNetworkOf } from '../model/data-plane-names.ts';
 import { finding } from './finding.ts';
 import { gatewayAddressOf, type LocalContainer, networksOf } from '../model/local-containers.ts';
 
-/** Containers that a node probes from. Each costs a process. */
+/** The most containers that a node probes from. Each costs a process. */
 const SOURCES_MAX = 16;
-/** Tried on each node and network, of tasks and of attached containers. One that answers shows that the path works. */
+/** The addresses tried per node, network and kind of container. One reply shows that the path works. */
 const ADDRESSES_PER_PATH = 3;
-/** For one container; each costs a socket. */
+/** The most paths probed from one container. Each costs sockets. */
 const PATHS_MAX = 128;
 
 /** Containers of one kind on another node, in one network. */
@@ -29,7 +29,7 @@ export interface ContainerProbe {
 }
 
 export interface ProbeOutcome {
-  /** The addresses that accepted or refused a connection: either shows that packets go there and back. */
+  /** The addresses that accepted or refused a connection. Either shows that packets pass in both directions. */
   readonly answered: readonly string[];
   /** Why the name was not resolved; empty when it was, or when none was asked for. */
   readonly nameError: string;
@@ -70,7 +70,9 @@ export function planContainerProbes(
   });
 }
 
-/** Only to containers that are known to run: an endpoint is listed before its task starts. */
+/**
+ * The paths to containers that are known to run. Endpoints alone do not show that, as they precede the task's start.
+ */
 function pathsIn({ name, endpoints, services, containers }: NodeNetwork): ContainerPath[] {
   const backends = new Set(services.flatMap((service) => service.backends));
   const kinds = [

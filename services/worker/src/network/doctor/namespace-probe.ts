@@ -1,7 +1,7 @@
 import type { CommandRunner } from '@skep/ports';
 import type { ProbeOutcome } from './container-probe-plan.ts';
 
-/** Beyond the probe's own time, for a process to start on a busy node. */
+/** Added to the probe's timeout, to allow for starting a process on a busy node. */
 const START_MARGIN_MS = 3_000;
 
 export interface NamespaceProbeRequest {
@@ -13,8 +13,8 @@ export interface NamespaceProbeRequest {
 }
 
 /**
- * Opens connections and asks for a name from the network namespace of a process. Node cannot enter a namespace, so a
- * second Node does it. Nothing of the container's own is run.
+ * Opens connections and resolves a name from inside a process's network namespace. Node.js cannot enter a namespace, so
+ * a second Node.js process is started with nsenter. No program from the container is run.
  */
 export async function probeFromNamespace(
   commands: CommandRunner,

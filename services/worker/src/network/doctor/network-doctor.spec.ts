@@ -35,7 +35,7 @@ function aDoctor(over: { host?: object; digests?: () => Promise<unknown> } = {})
 }
 
 describe("a node's network report", () => {
-  it('has a failed pass as an error', async () => {
+  it('reports a failed pass as an error', async () => {
     const { findings } = await aDoctor().doctor.probe(request, new AbortController().signal);
     expect(findings).toContainEqual(expect.objectContaining({ severity: 'error', message: 'nft said no' }));
   });
@@ -51,14 +51,14 @@ describe("a node's network report", () => {
     expect(findings).toContainEqual(expect.objectContaining({ severity: 'warning', message }));
   });
 
-  it('survives a firewall that refuses a rule, and removes those that it took', async () => {
+  it('continues when a firewall rule cannot be added, and still removes the probe rules', async () => {
     const { doctor, host } = aDoctor({ host: { ensureChainRules: () => Promise.reject(new Error('locked')) } });
     const { findings, rulesDigest } = await doctor.probe(request, new AbortController().signal);
     expect(findings.map(({ message }) => message)).toContain('The check of the firewall failed: locked');
     expect([rulesDigest, host.removeChainRules.mock.calls.length]).toEqual(['a', 1]);
   });
 
-  it('removes its rules after an abort, once a slow insertion has ended, and tries again', async () => {
+  it('removes its rules after an abort, waiting for a slow insertion and retrying on failure', async () => {
     const inserted = Promise.withResolvers<void>();
     const removeChainRules = vi.fn().mockRejectedValueOnce(new Error('locked'));
     const { doctor } = aDoctor({ host: { ensureChainRules: () => inserted.promise, removeChainRules } });

@@ -10,7 +10,7 @@ import { NetworkProbe, type ProbeOrigin } from './network-probe.ts';
 import { acceleratorFindings, type AgentFacts, agentFindings, findOnNode, tunnelFindings } from './node-diagnosis.ts';
 import { ProbeOpenings } from './probe-openings.ts';
 
-/** The other nodes have begun to probe, so this one does not wait longer for its firewall. */
+/** The longest wait for opening the firewall. It is short, because the other nodes have already started to probe. */
 const OPENING_LIMIT_MS = 3_000;
 
 export interface NetworkDoctorDependencies {
@@ -27,17 +27,17 @@ export interface NetworkDoctorDependencies {
 
 /** This node's part in a diagnosis of the cluster's network. */
 export class NetworkDoctor {
-  private readonly parts: NetworkDoctorDependencies;
+  private readonly dependencies: NetworkDoctorDependencies;
   private readonly openings: ProbeOpenings;
 
-  constructor(parts: NetworkDoctorDependencies) {
-    this.parts = parts;
-    this.openings = new ProbeOpenings(parts);
+  constructor(dependencies: NetworkDoctorDependencies) {
+    this.dependencies = dependencies;
+    this.openings = new ProbeOpenings(dependencies);
   }
 
   /** Answers within `reportLimitMs`, with the results of the checks that have finished by then. */
   async probe(request: ProbeNetwork, signal: AbortSignal): Promise<NetworkProbeReport> {
-    const { host, filter, filterPlane, containerDoctor, clock, facts } = this.parts;
+    const { host, filter, filterPlane, containerDoctor, clock, facts } = this.dependencies;
     const heardAtMs = Math.round(clock.wallTimeMs());
     const checks = new BoundedChecks(clock, reportLimitMs(request), signal);
     await checks.run('the firewall', (within) => this.openings.open(request.port, within), OPENING_LIMIT_MS);
@@ -69,7 +69,7 @@ export class NetworkDoctor {
     { targets, port, durationMs }: ProbeNetwork,
     signal: AbortSignal,
   ): Promise<NetworkFinding[]> {
-    const { encryption, clock, facts } = this.parts;
+    const { encryption, clock, facts } = this.dependencies;
     const destinations = new Map(
       targets.flatMap(({ nodeId }) => {
         const address = encryption.destinations?.get(nodeId);

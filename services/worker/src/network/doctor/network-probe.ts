@@ -6,14 +6,14 @@ import type { ReservedRanges } from '@skep/objects';
 import type { Clock } from '@skep/ports';
 import { meshAddress } from '../model/data-plane-names.ts';
 
-/** Between two rounds of datagrams to everybody. */
+/** The interval between rounds of datagrams to all peers. */
 const ROUND_MS = 200;
-/** Enough for several segments as large as any tunnel takes, with offloads at work. */
+/** Enough data for several full-size segments through any tunnel, even with segmentation offload. */
 const TCP_BYTES = 256 * 1024;
 const TCP_TIMEOUT_MS = 2_000;
 /** Headers of IPv4 and UDP. */
 const UDP_OVERHEAD_BYTES = 28;
-/** Connections that the answering end holds at once: more nodes than ever probe one node. */
+/** The echo server's connection limit. It is more than the number of nodes that ever probe one node. */
 const CONNECTIONS_MAX = 256;
 
 /** A node's position in the mesh, for its probes. */
@@ -35,28 +35,28 @@ interface Tally {
 }
 
 /**
- * One node's share of a diagnosis: sends datagrams through the tunnels to the other nodes and answers theirs, lets a
- * TCP connection carry data there and back, and tries the managers' ports. Everything ends with `durationMs`.
+ * One node's part of a diagnosis. It exchanges datagrams with other nodes through the tunnels, echoes data over a TCP
+ * connection to each, and connects to the managers' ports. It runs for `durationMs`.
  */
 export class NetworkProbe {
   private readonly clock: Clock;
   private readonly request: ProbeNetwork;
-  private readonly place: ProbeOrigin;
+  private readonly origin: ProbeOrigin;
   private readonly tallies = new Map<string, Tally>();
   private readonly sentAtMs = new Map<string, number>();
   private readonly peers: ReadonlyMap<string, NetworkPeer>;
 
-  constructor(clock: Clock, request: ProbeNetwork, place: ProbeOrigin) {
+  constructor(clock: Clock, request: ProbeNetwork, origin: ProbeOrigin) {
     this.clock = clock;
     this.request = request;
-    this.place = place;
+    this.origin = origin;
     this.peers = new Map(request.targets.map((target) => [target.nodeId, target]));
   }
 
   async run(signal: AbortSignal): Promise<Pick<NetworkProbeReport, 'paths' | 'managers' | 'checksumErrors'>> {
     const checksumsBefore = await countChecksumErrors();
     const managers = Promise.all(this.request.managerAddresses.map((address) => probeManager(address)));
-    if (this.place.meshIndex > 0) await this.probePaths(signal);
+    if (this.origin.meshIndex > 0) await this.probePaths(signal);
     return {
       paths: [...this.tallies].map(([nodeId, tally]): PathProbe => ({ nodeId, ...tally })),
       managers: await managers,
@@ -66,7 +66,7 @@ export class NetworkProbe {
 
   private async probePaths(signal: AbortSignal): Promise<void> {
     const { durationMs, port, targets } = this.request;
-    const own = meshAddress(this.place.meshIndex, this.place.ranges);
+    const own = meshAddress(this.origin.meshIndex, this.origin.ranges);
     for (const { nodeId } of targets) this.tally(nodeId);
     const socket = await listenUdp(own, port);
     let server: Server | undefined;
@@ -90,15 +90,16 @@ export class NetworkProbe {
     for (const size of ['small', 'large'] as const) {
       const key = `${nodeId} ${size} ${round}`;
       this.sentAtMs.set(key, this.clock.monotonicMs());
-      const text = `ask ${this.request.probeId} ${this.place.nodeId} ${size} ${round} `;
+      const text = `ask ${this.request.probeId} ${this.origin.nodeId} ${size} ${round} `;
       const length =
-        size === 'small' ? text.length : Math.max(text.length, this.place.meshMtuBytes - UDP_OVERHEAD_BYTES);
-      send(socket, text.padEnd(length, '.'), this.request.port, meshAddress(meshIndex, this.place.ranges));
+        size === 'small' ? text.length : Math.max(text.length, this.origin.meshMtuBytes - UDP_OVERHEAD_BYTES);
+      send(socket, text.padEnd(length, '.'), this.request.port, meshAddress(meshIndex, this.origin.ranges));
     }
   }
 
   /**
-   * "ask" or "answer", the diagnosis, the sender, the size, the round. Answers are small: one way is tried at a time.
+   * Handles a datagram of the form "ask|answer PROBE-ID NODE-ID SIZE ROUND". Answers are always small, so that a large
+   * packet tests one direction at a time.
    */
   private receive(socket: Socket, message: Buffer, from: { readonly address: string; readonly port: number }): void {
     const [what, probeId, nodeId = '', size, round = ''] = message.toString('latin1', 0, 200).split(' ');
@@ -107,7 +108,7 @@ export class NetworkProbe {
     if (what === 'ask') {
       if (size === 'large') tally.heardLarge += 1;
       else tally.heardSmall += 1;
-      send(socket, `answer ${probeId} ${this.place.nodeId} ${size} ${round} `, from.port, from.address);
+      send(socket, `answer ${probeId} ${this.origin.nodeId} ${size} ${round} `, from.port, from.address);
       return;
     }
     const sentAtMs = this.sentAtMs.get(`${nodeId} ${size} ${round}`);
@@ -118,11 +119,11 @@ export class NetworkProbe {
     tally.roundTripUs = tally.roundTripUs === 0 ? roundTripUs : Math.min(tally.roundTripUs, roundTripUs);
   }
 
-  /** Again and again until it works or the time is over: the other end may have begun a moment later. */
+  /** Retries until it succeeds or time runs out, because the peer may start listening a moment later. */
   private async probeTcp(target: NetworkPeer, own: string, until: number, signal: AbortSignal): Promise<void> {
     const tally = this.tally(target.nodeId);
     while (!tally.tcp && this.clock.monotonicMs() < until && !signal.aborted) {
-      tally.tcpError = await carryBytes(meshAddress(target.meshIndex, this.place.ranges), this.request.port, own);
+      tally.tcpError = await echoBytes(meshAddress(target.meshIndex, this.origin.ranges), this.request.port, own);
       tally.tcp = tally.tcpError === '';
       if (!tally.tcp) await this.clock.sleep(ROUND_MS, signal);
     }
@@ -146,7 +147,7 @@ export class NetworkProbe {
   }
 }
 
-/** What can't be sent was not heard, which is what the report is about. */
+/** Ignores send errors. They show up in the report as missing answers. */
 function send(socket: Socket, text: string, port: number, address: string): void {
   // Sending to port 0 throws, and a datagram may name that as its source.
   if (port !== 0) socket.send(text, port, address, () => undefined);
@@ -162,7 +163,7 @@ async function listenUdp(address: string, port: number): Promise<Socket> {
   return socket;
 }
 
-/** Sends back whatever it is sent. */
+/** Starts an echo server. */
 async function listenTcp(address: string, port: number): Promise<Server> {
   const server = createServer((connection) => {
     connection.on('error', () => connection.destroy());
@@ -171,15 +172,15 @@ async function listenTcp(address: string, port: number): Promise<Server> {
   });
   server.maxConnections = CONNECTIONS_MAX;
   await new Promise<void>((resolve, reject) => {
-    // Stays for errors of later accepts.
+    // This listener stays attached, so that errors of later accepts are handled too.
     server.on('error', reject);
     server.listen({ host: address, port }, () => resolve());
   });
   return server;
 }
 
-/** Why data did not come back; empty when it did. */
-function carryBytes(host: string, port: number, localAddress: string): Promise<string> {
+/** Sends data to the echo server. Resolves to why it did not come back, or to an empty string if it did. */
+function echoBytes(host: string, port: number, localAddress: string): Promise<string> {
   return new Promise((resolve) => {
     let received = 0;
     const connection = createConnection({ host, port, localAddress }, () => connection.write(Buffer.alloc(TCP_BYTES)));
@@ -212,7 +213,7 @@ function probeManager(address: string): Promise<ManagerProbe> {
   }).catch((error: unknown) => ({ address, error: String(error) }));
 }
 
-/** Of IP, ICMP, TCP and UDP together, since the machine was started. */
+/** The total checksum errors of IP, ICMP, TCP and UDP since boot. */
 async function countChecksumErrors(): Promise<number> {
   let text: string;
   try {

@@ -7,7 +7,7 @@ import {
   tunnelFindings,
 } from './node-diagnosis.ts';
 
-it('says why the accelerator that is wanted does nothing, and nothing of one that works or is not wanted', () => {
+it('reports an accelerator that is enabled but not running, and nothing otherwise', () => {
   expect(acceleratorFindings(undefined)).toEqual([]);
   expect(acceleratorFindings('No cgroup v2 hierarchy is mounted here.')).toMatchObject([
     {
@@ -26,7 +26,7 @@ it.each([
   ['address-absent', 'another address'],
   ['interface-absent', 'another interface'],
   ['sctp-unsupported', 'NF_CT_PROTO_SCTP'],
-])('says of %s what helps against it', (code, remedy) => {
+])('gives a remedy for %s', (code, remedy) => {
   const about = { serviceId: 'web', protocol: 'tcp', publishedPort: 80, message: 'It is not open.' } as const;
   expect(publishFindings([{ ...about, code }])).toMatchObject([
     { code, remedy: expect.stringContaining(remedy) as unknown },
@@ -37,7 +37,7 @@ it.each([
   ['one address', ['10.199.0.1'], 'at 10.199.0.1: port 53/udp is in use by dnsmasq (process 812).'],
   ['several', ['10.199.0.1', '10.0.9.1', '10.0.8.1'], 'at 10.199.0.1 and 2 more: port 53/udp is in use by dnsmasq'],
   ['one that nobody has', ['10.0.9.1'], 'at 10.0.9.1: bind EADDRNOTAVAIL.'],
-])('says who keeps the name server from %s', async (_what, addresses, why) => {
+])('explains why the DNS server cannot listen on %s', async (_what, addresses, why) => {
   const holder = { protocol: 'udp', address: '10.199.0.1', port: 53, inode: 7 } as const;
   const host = {
     listeners: async () => [{ ...holder, address: '127.0.0.53' }, { ...holder, port: 67 }, holder],

@@ -14,23 +14,23 @@ import { findHolder } from '../model/host-ports.ts';
 import { findClosedChains } from './nft-firewalls.ts';
 import { PUBLISH_REMEDIES } from '../mesh/publish-findings.ts';
 
-/** More failed networks than this have the same cause. */
+/** The most network problems reported. Further ones almost certainly have the same cause. */
 const PROBLEMS_MAX = 10;
 
-/** What the agent knows of its own work. */
+/** The network agent's own status. */
 export interface AgentFacts {
   readonly nodeAddress: string;
   readonly ranges: ReservedRanges;
   readonly vxlanPort: number;
-  /** 0 while the node has no place in the mesh. */
+  /** 0 until the node is assigned a mesh index. */
   readonly meshIndex: number;
   /** Published ports that are not open as their services ask. */
   readonly publishFindings: readonly PublishFinding[];
   /** Engine networks that can't be created as desired: name -> why. */
   readonly engineConflicts: ReadonlyMap<string, string>;
-  /** Addresses at which containers are to find names and don't: address -> error. */
+  /** The addresses on which the DNS server cannot listen: address -> error. */
   readonly nameFailures: ReadonlyMap<string, string>;
-  /** Why networks have not been set up for some time, with the words of the program that failed. */
+  /** Persistent errors in setting up networks, with the output of the program that failed. */
   readonly problems: readonly string[];
   /** Why the node cannot isolate networks, with the remedy; undefined when it can. */
   readonly isolationProblem: string | undefined;
@@ -41,18 +41,18 @@ export interface AgentFacts {
   readonly appliedVersion: number | undefined;
 }
 
-/** A setting of the kernel that the data plane rests on. */
+/** A kernel setting that the data plane depends on. */
 interface Setting {
   readonly path: string;
   readonly wanted: string;
   readonly isOk: (value: string) => boolean;
   readonly severity: FindingSeverity;
   readonly why: string;
-  /** Who sets the other value, where that is known. */
+  /** What usually sets a different value, if that is known. */
   readonly origin?: string;
 }
 
-/** Everything on the node itself that is not as it should be. Reads only. */
+/** Checks the node's own configuration. Changes nothing. */
 export async function findOnNode(
   facts: AgentFacts,
   { host, filter }: { readonly host: IprouteHost; readonly filter: PacketFilter },
@@ -92,7 +92,7 @@ export function publishFindings(found: readonly PublishFinding[]): NetworkFindin
   return found.map(({ code, message }) => finding(code, 'warning', message, PUBLISH_REMEDIES.get(code) ?? ''));
 }
 
-/** Whoever has the port at one of the addresses mostly has it at all, so the first one speaks for the others. */
+/** Reports only the first address, because a process that holds the port on one usually holds it on all. */
 export async function nameFindings(
   failures: AgentFacts['nameFailures'],
   host: Pick<IprouteHost, 'listeners' | 'ownerOf'>,
@@ -114,7 +114,7 @@ export async function nameFindings(
   return [finding('name-server', 'error', message, remedy)];
 }
 
-/** `silent` are peers from which nothing comes back through the tunnels of encrypted networks. */
+/** `silent` are the peers that did not reply through their WireGuard tunnel. */
 export function tunnelFindings(silent: readonly NetworkPeer[], vxlanPort: number): NetworkFinding[] {
   const ports = KEY_SLOTS.map((slot) => `${wireguardPort(vxlanPort, slot)}/udp`).join(' and ');
   return silent.map(({ nodeId, address }) => {
@@ -124,7 +124,7 @@ export function tunnelFindings(silent: readonly NetworkPeer[], vxlanPort: number
   });
 }
 
-/** What keeps the agent from doing its work. Needs no program, so it is reported however slow the node is. */
+/** Findings from the agent's own status. They run no program, so they are reported however slow the node is. */
 export function agentFindings({ problems, isolationProblem, macProblem }: AgentFacts): NetworkFinding[] {
   const remedy =
     'Tasks that need these networks cannot start here. Fix the cause; the worker retries every 10 seconds.';
@@ -181,7 +181,7 @@ async function settingFindings(facts: AgentFacts): Promise<NetworkFinding[]> {
   return findings;
 }
 
-/** Firewalls drop tunnelled packets without a word, and whose rules come first can't be told for certain. */
+/** Warns about iptables rules that may silently drop tunnel packets. It is a heuristic that ignores rule order. */
 async function firewallFindings(
   { vxlanPort }: AgentFacts,
   host: IprouteHost,
@@ -221,7 +221,7 @@ export function engineFirewallFindings(iptablesRules: string, nftRuleset: string
   return [finding('engine-chain-missing', 'warning', message, remedy)];
 }
 
-/** Firewalls that are none of iptables': what they drop, no rule of anybody else lets through. */
+/** Warns about native nftables firewalls. A packet that they drop cannot be accepted by a rule in another table. */
 function nftFindings({ vxlanPort }: AgentFacts, ruleset: string): NetworkFinding[] {
   if (vxlanPort === 0) return [];
   return findClosedChains(ruleset, vxlanPort).map(({ family, table, chain }) => {

@@ -18,17 +18,17 @@ export interface ProbeOpeningsDependencies {
  * After a crash, FirewallRules removes them.
  */
 export class ProbeOpenings {
-  private readonly parts: ProbeOpeningsDependencies;
+  private readonly dependencies: ProbeOpeningsDependencies;
   private userCount = 0;
   /** Changes run in order, so that a removal never overtakes a slow insertion. */
   private turn: Promise<unknown> = Promise.resolve();
 
-  constructor(parts: ProbeOpeningsDependencies) {
-    this.parts = parts;
+  constructor(dependencies: ProbeOpeningsDependencies) {
+    this.dependencies = dependencies;
   }
 
   open(port: number, signal: AbortSignal): Promise<void> {
-    const { host } = this.parts;
+    const { host } = this.dependencies;
     this.userCount += 1;
     return this.inTurn(async () => {
       if (!mayDropPackets(await host.filterRules(signal))) return;
@@ -38,7 +38,7 @@ export class ProbeOpenings {
 
   /** Removes the rules when no other diagnosis uses them. Cannot be cancelled, and never rejects. */
   close(): Promise<void> {
-    const { host, logger } = this.parts;
+    const { host, logger } = this.dependencies;
     this.userCount -= 1;
     return this.inTurn(async () => {
       for (let attempt = 1; attempt <= REMOVAL_ATTEMPTS_MAX && this.userCount === 0; attempt += 1) {

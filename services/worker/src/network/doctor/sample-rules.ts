@@ -18,10 +18,10 @@ const OVERLAY_BRIDGE = bridgeName('sample');
 
 /** Tables that the worker's own renderers make for an imaginary node, to try on a real kernel. */
 export interface RuleSample {
-  /** Completes "the rules for". */
+  /** Completes the phrase "the rules for". */
   readonly purpose: string;
   readonly tables: readonly FilterTable[];
-  /** What does not work without these rules; absent when no task starts. */
+  /** What does not work without these rules. Absent if no task can start without them. */
   readonly loss?: string;
 }
 
@@ -54,7 +54,7 @@ export function sampleTables(hasIpv6: boolean): RuleSample[] {
   ];
 }
 
-/** Commands for iptables' filter table, as for one without any rules. */
+/** The commands for an iptables filter table that has no rules yet. */
 export function sampleFirewallCommands(): string[][] {
   return planFirewall('', {
     gateways: [GATEWAY],
@@ -113,7 +113,7 @@ function vipTable(family: AddressFamily): FilterTable {
   return { family: family.name, name: VIRTUAL_ADDRESS_TABLE, body: renderVipTable(services, 'sample', family) };
 }
 
-/** From the ranges for documentation. */
+/** An address from the ranges reserved for documentation. */
 function addressOf(family: AddressFamily, index: number): string {
   return family.name === 'ip' ? `192.0.2.${index}` : `2001:db8::${index}`;
 }

@@ -24,7 +24,7 @@ import { planKeys } from './key-plan.ts';
 import { KeyStore, type OwnKey } from './key-store.ts';
 import { renderEncryptionTable } from './render-encryption-table.ts';
 import {
-  chooseWays,
+  choosePaths,
   type EncryptedPeer,
   encryptedNetworks,
   encryptedPeers,
@@ -32,14 +32,14 @@ import {
   type OwnTunnel,
   planDevice,
   planTunnelRoutes,
-  type Way,
+  type TunnelPath,
   withKeysInUse,
 } from './tunnel-plan.ts';
 
-/** Between two looks at whether the devices are there: what a crash of userspace WireGuard costs at most, and a bit. */
+/** How often the devices are checked for existence. It roughly bounds the outage when userspace WireGuard crashes. */
 const WATCH_PERIOD_MS = 500;
 
-/** While keys change, peers are looked at this often; those that stay silent for longer wait for the drift check. */
+/** How long after a change peers are polled for handshakes. Those that stay silent longer wait for the drift check. */
 const SETTLING_MS_MAX = 120_000;
 
 const HOST = { kind: 'host' } as const;
@@ -57,7 +57,7 @@ export interface EncryptionPlaneOptions {
   readonly nodeId: string;
   readonly nodeAddress: string;
   readonly ranges: ReservedRanges;
-  /** Where the keys are. */
+  /** The directory under which the keys are stored. */
   readonly directory: string;
 }
 
@@ -68,45 +68,46 @@ interface Tunnel {
 }
 
 /**
- * The WireGuard devices through which encrypted networks reach other nodes, their keys, and the table that keeps those
- * networks inside. Says how each peer is reached; the VXLAN devices on top are made like those of other networks.
+ * Manages the WireGuard devices that carry encrypted networks between nodes, their keys, and the table that keeps that
+ * traffic inside the tunnels. It provides each peer's tunnel address. The VXLAN devices on top are created like those
+ * of other networks.
  */
 export class EncryptionPlane {
-  private readonly parts: EncryptionPlaneDependencies;
+  private readonly dependencies: EncryptionPlaneDependencies;
   private readonly options: EncryptionPlaneOptions;
   private readonly store: KeyStore;
   private support: WireguardSupport | undefined;
   /** The newest first. */
   private keys: readonly OwnKey[] = [];
   private withdrawnAtMs: number | undefined;
-  private isRotationAsked = false;
+  private isRotationRequested = false;
   private isNewestInUse = false;
-  /** Device -> public key of a peer -> the endpoint that was given. */
+  /** Device -> peer's public key -> the endpoint that was last configured. */
   private readonly endpoints = new Map<string, ReadonlyMap<string, string>>();
-  private currentWays: ReadonlyMap<string, Way> | undefined;
-  /** With the keys that the current ways were chosen from. */
+  private currentPaths: ReadonlyMap<string, TunnelPath> | undefined;
+  /** The peers, with the keys from which the current paths were chosen. */
   private currentPeers: readonly EncryptedPeer[] = [];
   private table: FilterTable | undefined;
-  /** What the devices were last made from; undefined when they must be looked at. */
-  private carried: string | undefined;
+  /** The serialised inputs that the devices were last configured from. Undefined forces a reconcile. */
+  private appliedInputs: string | undefined;
   private isSettled = true;
   private settlingSinceMs = 0;
   private announced: NodeEncryption | undefined;
   private onAnnounce: () => void = () => {};
 
-  constructor(parts: EncryptionPlaneDependencies, options: EncryptionPlaneOptions) {
-    this.parts = parts;
+  constructor(dependencies: EncryptionPlaneDependencies, options: EncryptionPlaneOptions) {
+    this.dependencies = dependencies;
     this.options = options;
     this.store = new KeyStore(`${options.directory}/wireguard`);
   }
 
   /** Node id -> address inside the tunnels, of every peer that can be reached; undefined when there is no tunnel. */
   get destinations(): ReadonlyMap<string, string> | undefined {
-    if (this.currentWays === undefined) return undefined;
-    return new Map([...this.currentWays].map(([nodeId, { destination }]) => [nodeId, destination]));
+    if (this.currentPaths === undefined) return undefined;
+    return new Map([...this.currentPaths].map(([nodeId, { destination }]) => [nodeId, destination]));
   }
 
-  /** What others must know; undefined until it is known. */
+  /** The node's public keys and ports, for other nodes. Undefined until they are known. */
   get description(): NodeEncryption | undefined {
     return this.announced;
   }
@@ -116,17 +117,17 @@ export class EncryptionPlane {
     this.onAnnounce = listener;
   }
 
-  /** Why no task of an encrypted network can run here; undefined when they can, or that is not known yet. */
+  /** Why tasks of encrypted networks cannot run here. Undefined if they can, or if that is not known yet. */
   get problem(): string | undefined {
     return this.support?.kind === 'none' ? this.support.problem : undefined;
   }
 
-  /** Has the next pass make a new key. Rejects with why it can't. */
+  /** Requests a new key in the next pass. Throws if the key cannot be rotated now. */
   askForRotation(): void {
     if (this.problem !== undefined) throw new Error(this.problem);
     if (this.keys.length !== 1) throw new Error('a key rotation is in progress; try again when it has finished');
-    this.isRotationAsked = true;
-    this.carried = undefined;
+    this.isRotationRequested = true;
+    this.appliedInputs = undefined;
   }
 
   /** Idempotent. Cheap while nothing has changed. */
@@ -135,54 +136,54 @@ export class EncryptionPlane {
     if (state === undefined || state.meshIndex === 0) return;
     const isWanted = encryptedNetworks(state).length > 0;
     if (this.support?.kind === 'none') {
-      this.currentWays = undefined;
+      this.currentPaths = undefined;
       this.announce(state);
       return;
     }
     const peers = isWanted ? encryptedPeers(state) : [];
     const text = JSON.stringify([isWanted, state.vxlanPort, state.meshIndex, peers, vnisOf(state)]);
-    if (text === this.carried && this.isSettled && !checksDrift) return;
-    if (text !== this.carried) this.settlingSinceMs = this.parts.clock.monotonicMs();
-    this.carried = undefined;
+    if (text === this.appliedInputs && this.isSettled && !checksDrift) return;
+    if (text !== this.appliedInputs) this.settlingSinceMs = this.dependencies.clock.monotonicMs();
+    this.appliedInputs = undefined;
     await this.stepKeys(signal);
-    if (isWanted) await this.carryTunnels(state, peers, checksDrift, signal);
+    if (isWanted) await this.applyTunnels(state, peers, checksDrift, signal);
     else this.forgetTunnels();
     this.announce(state);
-    this.carried = text;
+    this.appliedInputs = text;
   }
 
-  /** Removes what no network needs any more, once no VXLAN device of an encrypted one is left. */
+  /** Removes the devices and the table once no encrypted network or VXLAN device of one is left. */
   async removeObsolete(state: NetworkState | undefined, isDriftCheck: boolean, signal: AbortSignal): Promise<void> {
     if (state === undefined || encryptedNetworks(state).length > 0) return;
-    // What an agent before this one has left is found by the first look for drift.
+    // Leftovers of an earlier worker process are found by the first drift check.
     if (this.table === undefined && !isDriftCheck) return;
-    const links = await this.parts.host.links(signal);
+    const links = await this.dependencies.host.links(signal);
     const ours = KEY_SLOTS.map((slot) => wireguardDevice(this.options.nodeId, slot));
     if (this.table === undefined && !links.some(({ name }) => ours.includes(name))) return;
     if (links.some(({ name, vxlan }) => name.startsWith(TUNNEL_PREFIX) && vxlan?.local === '')) return;
     await this.removeDevices(signal);
-    await this.parts.filter.removeTable(HOST, 'ip', ENCRYPTION_TABLE, signal);
+    await this.dependencies.filter.removeTable(HOST, 'ip', ENCRYPTION_TABLE, signal);
     this.table = undefined;
-    this.parts.logger.info('network.encryption-removed');
+    this.dependencies.logger.info('network.encryption-removed');
   }
 
-  /** Takes everything away, keys included. */
+  /** Removes the devices, the table and the keys. */
   async removeAll(signal: AbortSignal): Promise<void> {
     await this.removeDevices(signal);
-    await this.parts.filter.removeTable(HOST, 'ip', ENCRYPTION_TABLE, signal);
+    await this.dependencies.filter.removeTable(HOST, 'ip', ENCRYPTION_TABLE, signal);
     await this.store.removeAll();
   }
 
-  /** Calls back when a device has gone, or when peers may have moved on, until the signal aborts. */
+  /** Calls `onChange` when a device disappears, and periodically while handshakes are pending, until aborted. */
   async watch(signal: AbortSignal, onChange: () => void): Promise<void> {
-    const { clock, host, logger } = this.parts;
+    const { clock, host, logger } = this.dependencies;
     while (!signal.aborted) {
       await clock.sleep(WATCH_PERIOD_MS, signal);
-      if (this.currentWays === undefined || this.carried === undefined || signal.aborted) continue;
+      if (this.currentPaths === undefined || this.appliedInputs === undefined || signal.aborted) continue;
       const present = await Promise.all(this.keys.map((key) => host.hasDevice(this.deviceOf(key))));
       if (present.includes(false)) {
         logger.warn('network.wireguard-gone', { devices: this.keys.map((key) => this.deviceOf(key)) });
-        this.carried = undefined;
+        this.appliedInputs = undefined;
         onChange();
       } else if (!this.isSettled && clock.monotonicMs() - this.settlingSinceMs < SETTLING_MS_MAX) {
         onChange();
@@ -191,17 +192,17 @@ export class EncryptionPlane {
   }
 
   private async begin(signal: AbortSignal): Promise<void> {
-    const support = await this.parts.wireguard.support(signal);
-    if (support.kind !== this.support?.kind) this.parts.logger.info('network.wireguard', { ...support });
+    const support = await this.dependencies.wireguard.support(signal);
+    if (support.kind !== this.support?.kind) this.dependencies.logger.info('network.wireguard', { ...support });
     this.keys = await this.store.load();
     this.support = support;
   }
 
   private async stepKeys(signal: AbortSignal): Promise<void> {
-    const { clock, logger } = this.parts;
+    const { clock, logger } = this.dependencies;
     const step = planKeys({
       keys: this.keys,
-      isAsked: this.isRotationAsked,
+      isAsked: this.isRotationRequested,
       isNewestInUse: this.isNewestInUse,
       withdrawnAtMs: this.withdrawnAtMs,
       nowMs: clock.wallTimeMs(),
@@ -212,7 +213,7 @@ export class EncryptionPlane {
       case 'add': {
         const key = await this.store.generate(step.slot, clock.wallTimeMs());
         this.keys = [key, ...this.keys];
-        this.isRotationAsked = false;
+        this.isRotationRequested = false;
         this.isNewestInUse = false;
         this.settlingSinceMs = clock.monotonicMs();
         break;
@@ -232,33 +233,33 @@ export class EncryptionPlane {
     logger.info('network.wireguard-key', { step: step.kind, keys: this.keys.map((key) => key.publicKey) });
   }
 
-  private async carryTunnels(
+  private async applyTunnels(
     state: NetworkState,
     announced: readonly EncryptedPeer[],
     checksDrift: boolean,
     signal: AbortSignal,
   ): Promise<void> {
-    const { host, clock } = this.parts;
-    const peers = withKeysInUse(announced, this.currentPeers, this.currentWays ?? new Map(), this.options.ranges);
-    // Before any device that could send, and changed whole: there is no moment without it.
+    const { host, clock } = this.dependencies;
+    const peers = withKeysInUse(announced, this.currentPeers, this.currentPaths ?? new Map(), this.options.ranges);
+    // Load the guard table before any device can send. It is replaced atomically, so it is never absent.
     await this.guard(state, checksDrift, signal);
     const tunnels: Tunnel[] = [];
     const routes: ObservedRoute[] = [];
     for (const key of this.keys) {
       const device = this.deviceOf(key);
       await this.ensureDevice(device, tunnelAddress(state.meshIndex, key.slot, this.options.ranges), signal);
-      tunnels.push({ key, device, observed: mustShow(device, await this.parts.wireguard.show(device, signal)) });
+      tunnels.push({ key, device, observed: mustShow(device, await this.dependencies.wireguard.show(device, signal)) });
       routes.push(...(await host.routes(device, signal)));
     }
     const own = tunnels.map(toOwnTunnel);
-    const chosen = chooseWays(own, peers, state.meshIndex, this.options.ranges);
-    // Before the peers: one that is let in may send at once, and what comes from where no route leads is dropped.
+    const chosen = choosePaths(own, peers, state.meshIndex, this.options.ranges);
+    // Add routes before peers. A configured peer may send at once, and packets without a return route are dropped.
     await host.runIpBatch(planTunnelRoutes(chosen.routes, routes), signal);
     for (const tunnel of tunnels) await this.setUp(tunnel, state, peers, signal);
-    this.currentWays = chosen.ways;
+    this.currentPaths = chosen.paths;
     this.currentPeers = peers;
     this.isSettled = chosen.isSettled;
-    this.isNewestInUse = isNewestInUse(own, peers, chosen.ways, clock.wallTimeMs() / 1_000);
+    this.isNewestInUse = isNewestInUse(own, peers, chosen.paths, clock.wallTimeMs() / 1_000);
   }
 
   private async setUp(
@@ -276,18 +277,18 @@ export class EncryptionPlane {
       this.endpoints.get(device) ?? new Map(),
       this.options.ranges,
     );
-    await this.parts.wireguard.set(device, settings, signal);
+    await this.dependencies.wireguard.set(device, settings, signal);
     this.endpoints.set(device, endpoints);
   }
 
   private async ensureDevice(device: string, address: string, signal: AbortSignal): Promise<void> {
-    const { host, wireguard, logger } = this.parts;
+    const { host, wireguard, logger } = this.dependencies;
     const links = await host.links(signal);
     const addresses = await host.addresses(signal);
     const mtuBytes = findUnderlay(links, addresses, this.options.nodeAddress).mtuBytes - WIREGUARD_OVERHEAD_BYTES;
     let link = links.find(({ name }) => name === device);
     if (link === undefined || (await wireguard.show(device, signal)) === undefined) {
-      // There, but with nobody behind it.
+      // The device exists, but its userspace WireGuard process does not respond.
       if (link !== undefined) await this.removeDevice(device, signal);
       const kind = this.support?.kind === 'kernel' ? 'kernel' : 'userspace';
       await wireguard.create(device, kind, signal);
@@ -305,12 +306,12 @@ export class EncryptionPlane {
       ...(link?.isUp === true ? [] : [`link set ${device} up`]),
     ];
     await host.runIpBatch(lines, signal);
-    // A packet may come in by one device while the way back is by the other.
+    // Use loose reverse path filtering, because a packet may arrive on one device while replies use the other.
     await host.ensureSysctl(`net/ipv4/conf/${device}/rp_filter`, '2');
   }
 
   private async guard(state: NetworkState, checksDrift: boolean, signal: AbortSignal): Promise<void> {
-    const { filter, onDrift } = this.parts;
+    const { filter, onDrift } = this.dependencies;
     const table = renderEncryptionTable(this.options.nodeId, state.vxlanPort, vnisOf(state), this.options.ranges);
     if (table.body === this.table?.body) {
       if (!checksDrift || (await filter.tableRevision(HOST, table, signal)) === 'current') return;
@@ -321,7 +322,7 @@ export class EncryptionPlane {
   }
 
   private forgetTunnels(): void {
-    this.currentWays = undefined;
+    this.currentPaths = undefined;
     this.isSettled = true;
     this.isNewestInUse = true;
   }
@@ -342,14 +343,15 @@ export class EncryptionPlane {
 
   private async removeDevices(signal: AbortSignal): Promise<void> {
     const ours = KEY_SLOTS.map((slot) => wireguardDevice(this.options.nodeId, slot));
-    const links = await this.parts.host.links(signal);
+    const links = await this.dependencies.host.links(signal);
     for (const { name } of links) if (ours.includes(name)) await this.removeDevice(name, signal);
   }
 
-  /** A process behind it ends when its device is gone. */
+  /** A userspace WireGuard process exits when its device is deleted. */
   private async removeDevice(device: string, signal: AbortSignal): Promise<void> {
     this.endpoints.delete(device);
-    if (await this.parts.host.hasDevice(device)) await this.parts.host.runIpBatch([`link del ${device}`], signal);
+    if (await this.dependencies.host.hasDevice(device))
+      await this.dependencies.host.runIpBatch([`link del ${device}`], signal);
   }
 
   private deviceOf(key: OwnKey): string {

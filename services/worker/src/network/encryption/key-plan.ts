@@ -5,35 +5,35 @@ import type { OwnKey } from './key-store.ts';
 export const KEY_AGE_MAX_MS = 12 * 3_600_000;
 
 /**
- * How long packets for a key are taken after it was withdrawn: for those under way, and for the update to reach every
- * node by way of the managers.
+ * How long a withdrawn key still accepts packets. This covers packets in flight, and the time for the withdrawal to
+ * reach every node through the managers.
  */
 export const WITHDRAWN_KEPT_MS = 60_000;
 
 export interface KeyContext {
   /** The newest first: one or two, or none yet. */
   readonly keys: readonly Pick<OwnKey, 'slot' | 'createdAtMs'>[];
-  /** An operator wants a new one. */
+  /** An operator has requested a rotation. */
   readonly isAsked: boolean;
-  /** Every peer that is heard is reached with the newest key. */
+  /** Every live peer is reached with the newest key. */
   readonly isNewestInUse: boolean;
-  /** When the older key was last announced; undefined while it still is. */
+  /** When the older key was withdrawn. Undefined while it is still announced. */
   readonly withdrawnAtMs: number | undefined;
   readonly nowMs: number;
 }
 
 export type KeyStep =
   | { readonly kind: 'stay' }
-  /** Make a key in this place; it is announced once its device stands. */
+  /** Generate a key in this key slot. It is announced once its device is up. */
   | { readonly kind: 'add'; readonly slot: KeySlot }
-  /** Announce the newest alone. */
+  /** Announce only the newest key. */
   | { readonly kind: 'withdraw' }
-  /** Take no more packets for the older key. */
+  /** Stop accepting packets for the older key. */
   | { readonly kind: 'remove' };
 
 /**
- * The next step in the life of a node's keys. A change goes: add, until every peer uses the new one; withdraw; remove.
- * No packet is lost in it, since at any time both ends take what the other may send.
+ * The next step of key rotation: add a key, wait until every peer uses it, withdraw the old key, then remove it. No
+ * packet is lost, because each end always accepts every key that the other may use.
  */
 export function planKeys(situation: KeyContext): KeyStep {
   const { keys, nowMs, withdrawnAtMs } = situation;

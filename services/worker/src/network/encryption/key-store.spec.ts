@@ -11,7 +11,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }));
 
 describe('the keys of a node', () => {
-  it('are in files that only their owner may read, and are found again, the newest first', async () => {
+  it('are stored in files that only their owner can read, and are loaded newest first', async () => {
     const store = new KeyStore(`${directory}/wireguard`);
     expect(await store.load()).toEqual([]);
     const first = await store.generate(0, 1_000);
@@ -23,7 +23,7 @@ describe('the keys of a node', () => {
     expect(await store.load()).toEqual([second]);
   });
 
-  it('are what WireGuard takes for keys', async () => {
+  it('have the public key that wg derives from them', async () => {
     const { file, publicKey } = await new KeyStore(directory).generate(0, 1);
     expect(
       execFileSync('wg', ['pubkey'], { input: readFileSync(file) })
@@ -32,7 +32,7 @@ describe('the keys of a node', () => {
     ).toBe(publicKey);
   });
 
-  it('do not include a file that holds none', async () => {
+  it('exclude files that hold no valid key', async () => {
     writeFileSync(`${directory}/0-1.key`, 'cut off');
     writeFileSync(`${directory}/notes.txt`, '');
     const store = new KeyStore(directory);

@@ -26,7 +26,7 @@ export class KeyStore {
     this.directory = directory;
   }
 
-  /** The newest first. A file that holds no key is passed over: a new key takes its place. */
+  /** Loads the keys, newest first. A file without a valid key is skipped, and a new key replaces it. */
   async load(): Promise<OwnKey[]> {
     const keys: OwnKey[] = [];
     for (const name of await this.names()) {

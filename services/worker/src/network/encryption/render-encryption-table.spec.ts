@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { renderEncryptionTable } from './render-encryption-table.ts';
 
 describe('the table that keeps encrypted networks in their tunnels', () => {
-  it('drops what has their identifiers or addresses and is outside, both ways', () => {
+  it('drops packets with their VNIs or tunnel addresses outside the WireGuard devices, in both directions', () => {
     const { name, body } = renderEncryptionTable('abcdefghijklmno', 7789, [4098, 4100]);
     expect(name).toBe('skep_encryption');
     expect(body.split('\n').filter((line) => line.includes('drop'))).toEqual([

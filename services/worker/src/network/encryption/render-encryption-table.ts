@@ -3,9 +3,9 @@ import type { FilterTable } from '@skep/ports';
 import { ENCRYPTION_TABLE, KEY_SLOTS, wireguardDevice } from '../model/data-plane-names.ts';
 
 /**
- * The table that keeps encrypted networks inside their tunnels, both ways: what carries one of their network
- * identifiers, or goes to an address inside the tunnels, leaves by our WireGuard devices or not at all, and comes in by
- * them alone. It holds while devices and routes come and go.
+ * The table that keeps encrypted networks inside their tunnels. Packets with one of their VNIs, or with a tunnel
+ * address, may leave and arrive only through Skep's WireGuard devices. This holds even while devices or routes are
+ * missing.
  */
 export function renderEncryptionTable(
   nodeId: string,
@@ -15,7 +15,7 @@ export function renderEncryptionTable(
 ): FilterTable {
   const devices = KEY_SLOTS.map((slot) => `"${wireguardDevice(nodeId, slot)}"`).join(', ');
   const ours = `{ ${devices} }`;
-  // After the 8 bytes of UDP: flags 8 bits, reserved 24, then the identifier (RFC 7348).
+  // The VNI follows the 8-byte UDP header, 8 bits of flags and 24 reserved bits (RFC 7348).
   const identifier = `udp dport ${vxlanPort} @th,96,24 { ${vnis.join(', ')} }`;
   const lines = [
     '  chain output {',

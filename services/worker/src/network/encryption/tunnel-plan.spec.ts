@@ -3,7 +3,7 @@ import type { NetworkState } from '@skep/contracts';
 import { aNodeNetwork } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import {
-  chooseWays,
+  choosePaths,
   type EncryptedPeer,
   encryptedPeers,
   isNewestInUse,
@@ -48,22 +48,22 @@ describe('the peers of a node', () => {
 
 describe('a key that its peer has withdrawn', () => {
   const renewed: EncryptedPeer = { ...peer, keys: [newKey] };
-  const waysOf = (peers: readonly EncryptedPeer[], handshakes: Readonly<Record<string, number>>) =>
-    chooseWays([tunnel(0, handshakes)], peers, 1).ways;
+  const pathsOf = (peers: readonly EncryptedPeer[], handshakes: Readonly<Record<string, number>>) =>
+    choosePaths([tunnel(0, handshakes)], peers, 1).paths;
 
-  it('stays until this node sends elsewhere, and goes then', () => {
-    const late = withKeysInUse([renewed], [changing], waysOf([changing], { old: nowS }));
+  it("is kept until this node has switched to the peer's new key", () => {
+    const late = withKeysInUse([renewed], [changing], pathsOf([changing], { old: nowS }));
     expect(late).toEqual([{ ...peer, keys: [newKey, oldKey] }]);
-    const moved = waysOf(late, { old: nowS, new: nowS });
+    const moved = pathsOf(late, { old: nowS, new: nowS });
     expect(moved.get('n2')?.destination).toBe('10.197.0.2');
     expect(withKeysInUse([renewed], late, moved)).toEqual([renewed]);
   });
 
-  it('goes at once when another key has its place, or the peer has none at all', () => {
-    const ways = waysOf([peer], { old: nowS });
+  it('is dropped at once if another key has its key slot, or the peer has no key', () => {
+    const paths = pathsOf([peer], { old: nowS });
     const third: EncryptedPeer = { ...peer, keys: [{ ...oldKey, publicKey: 'third' }] };
-    expect(withKeysInUse([third], [peer], ways)).toEqual([third]);
-    expect(withKeysInUse([{ ...peer, keys: [] }], [peer], ways)).toEqual([{ ...peer, keys: [] }]);
+    expect(withKeysInUse([third], [peer], paths)).toEqual([third]);
+    expect(withKeysInUse([{ ...peer, keys: [] }], [peer], paths)).toEqual([{ ...peer, keys: [] }]);
   });
 });
 
@@ -76,7 +76,7 @@ describe('a device', () => {
   };
   const known = new Map([['old', '10.1.0.2:7790']]);
 
-  it('that is fresh is told its key by the file, its port and its peers', () => {
+  it('that is new is configured with its key file, port and peers', () => {
     const { settings, endpoints } = planDevice(want, [peer], { publicKey: '', listenPort: 0, peers: [] }, new Map());
     expect(settings.join(' ')).toBe(
       'private-key /keys/0.key listen-port 7790 ' +
@@ -85,23 +85,23 @@ describe('a device', () => {
     expect(endpoints).toEqual(known);
   });
 
-  it('that is as wanted is told nothing', () => {
+  it('that is up to date gets no settings', () => {
     expect(planDevice(want, [peer], asWanted, known).settings).toEqual([]);
   });
 
   it.each([
     {
-      name: 'hears of a second key while it keeps the first',
+      name: 'adds the second key of a peer and keeps the first',
       peers: [changing],
       settings: 'peer new endpoint 10.1.0.2:7791 persistent-keepalive 25 allowed-ips 10.197.0.2/32',
     },
     {
-      name: 'forgets a withdrawn key before another takes its address',
+      name: 'removes a withdrawn key before another takes its address',
       peers: [{ ...peer, keys: [{ ...oldKey, publicKey: 'third' }] }],
       settings: 'peer old remove peer third endpoint 10.1.0.2:7790 persistent-keepalive 25 allowed-ips 10.196.0.2/32',
     },
     {
-      name: 'follows a peer to another address without a moment in which it lets nothing in',
+      name: 'updates the endpoint of a peer without resetting its allowed IPs',
       peers: [{ ...peer, address: '10.1.0.9' }],
       settings: 'peer old endpoint 10.1.0.9:7790 persistent-keepalive 25',
     },
@@ -110,50 +110,50 @@ describe('a device', () => {
   });
 });
 
-describe('the way to a peer', () => {
+describe('the path to a peer', () => {
   it.each([
     {
-      name: 'is the only one there is, before anything was heard',
+      name: 'is the only possible one before any handshake',
       tunnels: [tunnel(0)],
       to: peer,
-      way: { destination: '10.196.0.2', slot: 0, hasHandshake: false },
+      path: { destination: '10.196.0.2', slot: 0, hasHandshake: false },
     },
     {
-      name: 'stays with the old key of a peer that has not been heard with the new one',
+      name: 'stays with the old key of a peer until a handshake with its new key',
       tunnels: [tunnel(0, { old: nowS })],
       to: changing,
-      way: { destination: '10.196.0.2', slot: 0, hasHandshake: true },
+      path: { destination: '10.196.0.2', slot: 0, hasHandshake: true },
     },
     {
-      name: 'leads to its new key once it was',
+      name: 'switches to the new key of a peer after a handshake',
       tunnels: [tunnel(0, { old: nowS, new: nowS })],
       to: changing,
-      way: { destination: '10.197.0.2', slot: 0, hasHandshake: true },
+      path: { destination: '10.197.0.2', slot: 0, hasHandshake: true },
     },
     {
-      name: 'begins at the own old key while the peer does not know the new one',
+      name: 'uses the old local key while the peer does not know the new one',
       tunnels: [tunnel(1), tunnel(0, { old: nowS })],
       to: peer,
-      way: { destination: '10.196.0.2', slot: 0, hasHandshake: true },
+      path: { destination: '10.196.0.2', slot: 0, hasHandshake: true },
     },
     {
-      name: 'begins at the own new key once it does',
+      name: 'uses the new local key once the peer knows it',
       tunnels: [tunnel(1, { old: nowS }), tunnel(0, { old: nowS })],
       to: peer,
-      way: { destination: '10.196.0.2', slot: 1, hasHandshake: true },
+      path: { destination: '10.196.0.2', slot: 1, hasHandshake: true },
     },
     {
-      name: 'joins the newest two that know of each other when both ends change',
+      name: 'uses the newest pair with a handshake when both ends rotate',
       tunnels: [tunnel(1, { old: nowS }), tunnel(0, { old: nowS, new: nowS })],
       to: changing,
-      way: { destination: '10.197.0.2', slot: 0, hasHandshake: true },
+      path: { destination: '10.197.0.2', slot: 0, hasHandshake: true },
     },
-  ])('$name', ({ tunnels, to, way }) => {
-    expect(chooseWays(tunnels, [to], 1).ways.get('n2')).toEqual(way);
+  ])('$name', ({ tunnels, to, path }) => {
+    expect(choosePaths(tunnels, [to], 1).paths.get('n2')).toEqual(path);
   });
 
-  it('has a route to each address of the peer, from the address of the device it leaves by', () => {
-    const { routes, isSettled } = chooseWays([tunnel(1, { old: nowS }), tunnel(0, { new: nowS })], [changing], 1);
+  it("has a route to each of the peer's addresses, with the outgoing device's address as source", () => {
+    const { routes, isSettled } = choosePaths([tunnel(1, { old: nowS }), tunnel(0, { new: nowS })], [changing], 1);
     expect(isSettled).toBe(false);
     expect(routes).toEqual([
       { destination: '10.197.0.2', device: 'skw0-me', source: '10.196.0.1' },
@@ -161,28 +161,28 @@ describe('the way to a peer', () => {
     ]);
   });
 
-  it('is settled when one key at each end was heard', () => {
-    expect(chooseWays([tunnel(0, { old: nowS })], [peer], 1).isSettled).toBe(true);
-    expect(chooseWays([tunnel(0)], [peer], 1).isSettled).toBe(false);
+  it('is settled once each end has one key and a handshake has completed', () => {
+    expect(choosePaths([tunnel(0, { old: nowS })], [peer], 1).isSettled).toBe(true);
+    expect(choosePaths([tunnel(0)], [peer], 1).isSettled).toBe(false);
   });
 });
 
 describe('the older key of a node', () => {
   it.each([
-    { name: 'is needed by a peer that was only heard with it', newest: {}, older: { old: nowS - 60 }, is: false },
+    { name: 'is needed by a peer that has a handshake only with it', newest: {}, older: { old: nowS - 60 }, is: false },
     { name: 'is not needed by one that the newest reaches', newest: { old: nowS }, older: { old: nowS }, is: true },
     { name: 'is not needed by one that has long fallen silent', newest: {}, older: { old: nowS - 600 }, is: true },
   ])('$name', ({ newest, older, is }) => {
     const tunnels = [tunnel(1, newest), tunnel(0, older)];
-    const { ways } = chooseWays(tunnels, [peer], 1);
-    expect(isNewestInUse(tunnels, [peer], ways, nowS)).toBe(is);
+    const { paths } = choosePaths(tunnels, [peer], 1);
+    expect(isNewestInUse(tunnels, [peer], paths, nowS)).toBe(is);
   });
 });
 
 describe('routes into the tunnels', () => {
   const route = { destination: '10.196.0.2', device: 'skw0-me', source: '10.196.0.1' };
 
-  it('are put where they lack or lead elsewhere, and removed when nobody is there any more', () => {
+  it('are added if missing or on the wrong device, and removed if obsolete', () => {
     const gateway = '';
     const observed = [
       { destination: '10.196.0.2', gateway, device: 'skw1-me', table: 'main' },

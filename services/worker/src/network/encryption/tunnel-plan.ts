@@ -11,7 +11,7 @@ export interface EncryptedPeer {
   readonly meshIndex: number;
   /** Underlay address. */
   readonly address: string;
-  /** The newest first; none while it has announced none. */
+  /** Newest first. Empty until the peer announces a key. */
   readonly keys: readonly TunnelKey[];
 }
 
@@ -24,10 +24,10 @@ export interface OwnTunnel {
 }
 
 /** How this node sends to a peer. */
-export interface Way {
+export interface TunnelPath {
   /** The peer's address inside the tunnels. */
   readonly destination: string;
-  /** The slot of the own device that it leaves by. */
+  /** The key slot of the local device that sends to it. */
   readonly slot: KeySlot;
   readonly hasHandshake: boolean;
 }
@@ -38,18 +38,18 @@ export interface TunnelRoute {
   readonly source: string;
 }
 
-export interface TunnelWays {
-  /** Node id -> the way there. */
-  readonly ways: ReadonlyMap<string, Way>;
+export interface TunnelPaths {
+  /** Node ID -> the path to that node. */
+  readonly paths: ReadonlyMap<string, TunnelPath>;
   readonly routes: readonly TunnelRoute[];
-  /** Whether nothing is about to change by itself: every peer has one key, and has been heard with it. */
+  /** Whether the paths are stable: this node and every peer have one key, and all handshakes have completed. */
   readonly isSettled: boolean;
 }
 
-/** A tunnel whose last handshake is older than this has carried nothing since: WireGuard ends a session after 180 s. */
+/** A tunnel whose last handshake is older than this is dead, because WireGuard ends a session after 180 s. */
 const ALIVE_S = 300;
 
-/** Seconds between packets that keep a quiet tunnel known to be alive. */
+/** The keepalive interval in seconds, which keeps handshakes recent on an idle tunnel. */
 const KEEPALIVE_S = '25';
 
 export function encryptedNetworks(state: NetworkState | undefined): NetworkState['networks'] {
@@ -74,28 +74,28 @@ export function encryptedPeers(state: NetworkState): EncryptedPeer[] {
 }
 
 /**
- * The peers, each with the key that it has withdrawn while this node still sends to it: the VXLAN devices follow the
- * tunnels, so a key that went at once would take with it what they send until they have. The peer takes packets for it
- * for a minute. `before` and `ways` are as they were last carried.
+ * Adds back to each peer a key that it has withdrawn but that this node still sends to. VXLAN devices are updated after
+ * the tunnels, so removing the key at once would drop their packets in between. The peer still accepts the key for a
+ * minute. `before` and `paths` are those that were last applied.
  */
 export function withKeysInUse(
   peers: readonly EncryptedPeer[],
   before: readonly EncryptedPeer[],
-  ways: ReadonlyMap<string, Way>,
+  paths: ReadonlyMap<string, TunnelPath>,
   ranges: ReservedRanges = DEFAULT_RESERVED_RANGES,
 ): EncryptedPeer[] {
   const known = new Map(before.map((peer) => [peer.nodeId, peer.keys]));
   return peers.map((peer) => {
     const { nodeId, meshIndex, keys } = peer;
-    const destination = ways.get(nodeId)?.destination;
+    const destination = paths.get(nodeId)?.destination;
     const used = known.get(nodeId)?.find((key) => tunnelAddress(meshIndex, slotOf(key), ranges) === destination);
-    // Another key in the same place has taken the address over.
+    // A new key in the same key slot has taken over the tunnel address.
     if (used === undefined || keys.length === 0 || keys.some(({ slot }) => slot === used.slot)) return peer;
     return { ...peer, keys: [...keys, used] };
   });
 }
 
-/** What `wg set` must be told. `given` has the endpoints it was told before: peers that roam are left alone. */
+/** The arguments for `wg set`. `given` has the endpoints last configured, so that a peer that roams is not reset. */
 export function planDevice(
   want: { readonly publicKey: string; readonly keyFile: string; readonly listenPort: number },
   peers: readonly EncryptedPeer[],
@@ -121,23 +121,23 @@ export function planDevice(
     const isSame = has?.allowedIps.length === 1 && has.allowedIps[0] === allowed;
     if (isSame && given.get(key.publicKey) === endpoint) continue;
     settings.push('peer', key.publicKey, 'endpoint', endpoint, 'persistent-keepalive', KEEPALIVE_S);
-    // Said again, it would be taken away for a moment.
+    // Setting allowed-ips again would briefly remove them.
     if (!isSame) settings.push('allowed-ips', allowed);
   }
   return { settings, endpoints };
 }
 
 /**
- * How to send to each peer: to its newest key, from the newest of this node's, of those between which a handshake shows
- * that both ends know of each other. Until one does, from the oldest: that is the one others are most likely to know.
+ * Chooses the path to each peer: its newest key and this node's newest key among those with a completed handshake.
+ * Until there is one, this node's oldest key is used, because peers are most likely to know it.
  */
-export function chooseWays(
+export function choosePaths(
   tunnels: readonly OwnTunnel[],
   peers: readonly EncryptedPeer[],
   ownMeshIndex: number,
   ranges: ReservedRanges = DEFAULT_RESERVED_RANGES,
-): TunnelWays {
-  const ways = new Map<string, Way>();
+): TunnelPaths {
+  const paths = new Map<string, TunnelPath>();
   const routes: TunnelRoute[] = [];
   for (const { nodeId, meshIndex, keys } of peers) {
     const candidates = keys.map((key) => {
@@ -147,32 +147,32 @@ export function chooseWays(
       routes.push({ destination, device: tunnel.device, source: tunnelAddress(ownMeshIndex, tunnel.slot, ranges) });
       return { destination, slot: tunnel.slot, hasHandshake: heard !== undefined };
     });
-    const way = candidates.find(({ hasHandshake }) => hasHandshake) ?? candidates[0];
-    if (way !== undefined) ways.set(nodeId, way);
+    const path = candidates.find(({ hasHandshake }) => hasHandshake) ?? candidates[0];
+    if (path !== undefined) paths.set(nodeId, path);
   }
   const isSettled =
     tunnels.length === 1 &&
-    peers.every(({ nodeId, keys }) => keys.length === 1 && ways.get(nodeId)?.hasHandshake === true);
-  return { ways, routes, isSettled };
+    peers.every(({ nodeId, keys }) => keys.length === 1 && paths.get(nodeId)?.hasHandshake === true);
+  return { paths, routes, isSettled };
 }
 
-/** Whether no peer that is heard needs the older of two tunnels any more. */
+/** Whether no live peer still needs the older of this node's two tunnels. */
 export function isNewestInUse(
   tunnels: readonly OwnTunnel[],
   peers: readonly EncryptedPeer[],
-  ways: ReadonlyMap<string, Way>,
+  paths: ReadonlyMap<string, TunnelPath>,
   nowS: number,
 ): boolean {
   const [newest, older] = tunnels;
   if (newest === undefined || older === undefined) return true;
   return peers.every(({ nodeId, keys }) => {
     const isHeard = keys.some(({ publicKey }) => nowS - (older.handshakesAtS.get(publicKey) ?? 0) < ALIVE_S);
-    const way = ways.get(nodeId);
-    return !isHeard || (way?.slot === newest.slot && way.hasHandshake);
+    const path = paths.get(nodeId);
+    return !isHeard || (path?.slot === newest.slot && path.hasHandshake);
   });
 }
 
-/** Lines for `ip -batch` that make these the routes through our devices. `observed` has the routes of those devices. */
+/** The `ip -batch` lines that turn the `observed` routes of the WireGuard devices into the desired ones. */
 export function planTunnelRoutes(wanted: readonly TunnelRoute[], observed: readonly ObservedRoute[]): string[] {
   const present = observed.filter(({ table, device }) => table === 'main' && device.startsWith(WIREGUARD_PREFIX));
   const puts = wanted

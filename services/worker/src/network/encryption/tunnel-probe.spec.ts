@@ -5,8 +5,8 @@ import type { Clock } from '@skep/ports';
 import { expect, it } from 'vitest';
 import { findSilentTunnels } from './tunnel-probe.ts';
 
-it('tells peers that say nothing from those whose kernel answers', async () => {
-  // Takes what it is sent, as a firewall does.
+it('reports silent peers, but not those whose kernel answers with port unreachable', async () => {
+  // Swallows packets without replying, as a firewall does.
   const dropping = createSocket('udp4').bind(0, '127.0.0.2');
   await once(dropping, 'listening');
   const { port } = dropping.address();

@@ -1,10 +1,10 @@
 import { createSocket, type Socket } from 'node:dgram';
 import type { Clock } from '@skep/ports';
 
-/** Between two datagrams to a peer that is silent. */
+/** The interval between datagrams to a peer that has not answered. */
 const ROUND_MS = 200;
 
-/** Where peers are asked, and for how long. Nobody listens on the port. */
+/** The peers to probe, and for how long. Nothing listens on the port. */
 export interface TunnelProbe {
   /** Node id -> address inside the tunnels. */
   readonly destinations: ReadonlyMap<string, string>;
@@ -13,8 +13,8 @@ export interface TunnelProbe {
 }
 
 /**
- * Sends datagrams through the tunnels of encrypted networks, and returns the ids of the nodes from which nothing came
- * back. The other end has no part in it: its kernel says that the port is closed, and that is the answer.
+ * Sends datagrams through the WireGuard tunnels, and returns the IDs of the nodes that did not answer. The peer's
+ * worker is not involved: the answer is its kernel's ICMP port unreachable.
  */
 export async function findSilentTunnels(
   { destinations, port, durationMs }: TunnelProbe,
@@ -36,18 +36,18 @@ export async function findSilentTunnels(
   }
   const until = clock.monotonicMs() + durationMs;
   while (silent.size > 0 && clock.monotonicMs() < until && !signal.aborted) {
-    for (const socket of silent.values()) hail(socket);
+    for (const socket of silent.values()) sendProbe(socket);
     await clock.sleep(ROUND_MS, signal);
   }
   for (const socket of silent.values()) socket.close();
   return [...silent.keys()];
 }
 
-/** What can't be sent is not answered, which is what is looked for. */
-function hail(socket: Socket): void {
+/** Ignores send errors. They show up as a missing answer. */
+function sendProbe(socket: Socket): void {
   try {
     socket.send('skep');
   } catch {
-    // Not connected yet, or never.
+    // The socket is not connected yet, or has failed to connect.
   }
 }

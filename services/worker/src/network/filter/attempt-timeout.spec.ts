@@ -13,7 +13,7 @@ describe('conntrack timeouts', () => {
     expect(body).toContain('unreplied : 300');
   });
 
-  it('wait for late answers on every way to a published port', () => {
+  it('wait for late answers on every path to a published port', () => {
     const [policy, leaving, arriving] = renderHostTimeouts([plain, dual]).body.split('  chain ');
     expect(policy).toContain('close_wait : 3600');
     expect(leaving).toContain('oifname { "skep-ing0", "skep-gw0", "skep-gw6", "skep-lo0" }');

@@ -12,23 +12,22 @@ import type { Gateway } from '../model/gateways.ts';
 const HOST: FilterNamespace = { kind: 'host' };
 
 /**
- * For how long a first packet that nobody answers binds its connection to a replica. The client's kernel repeats it
- * after a second (RFC 6298), and finds the entry gone: what is repeated goes to another replica.
+ * How long an unanswered SYN binds its connection to a replica. The client retransmits after one second (RFC 6298), by
+ * when the entry has expired, so the retransmission can go to another replica.
  */
 const ATTEMPT_TIMEOUT_S = 1;
 
 /**
- * For how long a connection that both ends have closed is remembered: long enough for a last segment that was lost to
- * be repeated a few times, and shorter than a client takes to come back to the same port, which is some thousand
- * connections later.
+ * How long conntrack keeps a connection that both ends have closed. It is long enough for a lost final segment to be
+ * retransmitted a few times, and shorter than a client takes to reuse the port, some thousand connections later.
  *
- * The kernel's own two minutes cost requests. When a container ends, its engine lists all tracked connections, and then
- * deletes those that led there, each by its addresses and ports. Where a client had used such a port again in between,
- * that hit the new connection, to another replica, and the client got a reset.
+ * The kernel's default of two minutes causes failed requests. When a container ends, its engine lists all tracked
+ * connections and then deletes those that led to it, by address and port. If a client reused such a port in between,
+ * its new connection to another replica was deleted instead, and it got a reset.
  *
- * The price: a replica remembers for a minute, by itself, and may ask back when the same port comes again by way of
- * another node. Tracking would have noticed and changed the port. The client answers and repeats its first packet, in
- * 10 ms, and to the same replica (render-mesh-repeats.ts).
+ * The cost: a replica keeps its own TIME_WAIT state for a minute, and may send a challenge ACK when the same port
+ * arrives again through another node. Conntrack would have avoided that by changing the port. The client replies and
+ * retransmits its SYN within 10 ms, to the same replica (see render-mesh-repeats.ts).
  */
 const ENDED_TIMEOUT_S = 3;
 
@@ -43,14 +42,12 @@ const HALF_CLOSED_TIMEOUT_S = { container: 432_000, host: 3_600 } as const;
 const DATAGRAM_TIMEOUT_S = 300;
 
 /**
- * Has the kernel forget early what has ended, and where it sent an attempt to connect that was not answered. By itself
- * it remembers both for two minutes. A client would go on asking a replica that is dead, however long that has left
- * every virtual address; and so would later clients that happen to have the same port. It also has the kernel
- * remember for longer the connections that still wait for an answer.
+ * Loads custom conntrack timeouts. Closed connections and unanswered connection attempts expire early. With the
+ * kernel's default of two minutes, a client would keep retrying a dead replica long after it was removed as a backend,
+ * and so would later clients that reuse the port. Connections that still wait for a reply are kept longer.
  *
- * A table of its own, since it rarely changes: when such a rule is removed the kernel looks through all connections. It
- * can be refused by a kernel that was built without timeouts for single connections (NF_CONNTRACK_TIMEOUT); all else
- * works there as well.
+ * The timeouts have their own table, which rarely changes, because removing such a rule makes the kernel scan all
+ * connections. A kernel without NF_CONNTRACK_TIMEOUT refuses the table. Everything else still works there.
  */
 export class AttemptTimeout {
   private readonly filter: PacketFilter;
@@ -59,22 +56,22 @@ export class AttemptTimeout {
   private state: 'unknown' | 'loaded' | 'refused' = 'unknown';
   private hostBody = '';
 
-  constructor(parts: {
+  constructor(dependencies: {
     readonly filter: PacketFilter;
     readonly logger: Logger;
     readonly onDrift: (what: DriftKind) => void;
   }) {
-    this.filter = parts.filter;
-    this.logger = parts.logger;
-    this.onDrift = parts.onDrift;
+    this.filter = dependencies.filter;
+    this.logger = dependencies.logger;
+    this.onDrift = dependencies.onDrift;
   }
 
-  /** What a container's namespace is given beside its virtual addresses, once in its life; known after the host's. */
+  /** The tables to load once into each container's namespace. Empty unless the host's table has been loaded. */
   get containerTables(): readonly FilterTable[] {
     return this.state === 'loaded' ? [renderContainerTimeouts()] : [];
   }
 
-  /** Loads the host's table when it is not there. */
+  /** Loads the host's table if it is missing or out of date. */
   async reconcileHost(gateways: readonly Gateway[], checksDrift: boolean, signal: AbortSignal): Promise<void> {
     if (this.state === 'refused') return;
     const table = renderHostTimeouts(gateways);

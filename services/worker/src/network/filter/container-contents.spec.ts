@@ -10,8 +10,8 @@ function aContainer(taskId: string): LocalContainer {
   return { taskId, containerId: taskId, pid: 1, namespace: taskId, addresses: {}, ipv6Addresses: {} };
 }
 
-describe('the contents of containers', () => {
-  it('are compared in every other look at each container, whoever comes and goes beside it', async () => {
+describe("the contents of containers' tables", () => {
+  it('are compared in every second drift check of each container, as other containers come and go', async () => {
     const compared: string[] = [];
     const filter = {
       replaceTables: async () => {},

@@ -2,20 +2,23 @@ import { type FilterTable, type PacketFilter, PacketFilterError } from '@skep/po
 import type { VipTable } from './container-tables.ts';
 import { type LocalContainer, namespaceOf } from '../model/local-containers.ts';
 
-/** What was loaded into a container's namespace, and what it looked like there when there was time to ask. */
+/** The tables loaded into a container's namespace, and a baseline of how nft listed them. */
 interface Contents {
   tables: readonly VipTable[];
-  /** For each table, what changes leave alone; all of it where that cannot be told. Undefined before the first look. */
-  seen: readonly ReadonlyMap<string, string>[] | undefined;
-  /** nft lists these tables as we expect it, so that after a change nobody has to ask what they look like now. */
-  isForeseeable: boolean;
+  /**
+   * Per table, the listed parts that updates do not touch, or the whole listing if it is not predictable. Undefined
+   * until the tables have been listed once.
+   */
+  baseline: readonly ReadonlyMap<string, string>[] | undefined;
+  /** nft lists these tables exactly as expected, so they need not be listed again after an update. */
+  isPredictable: boolean;
 }
 
-/** Remembers what the tables in containers hold, to change no more than has to be, and to notice who else did. */
+/** Tracks the contents of containers' tables, to update them incrementally and to detect drift. */
 export class ContainerContents {
   private readonly filter: PacketFilter;
   private readonly known = new WeakMap<LocalContainer, Contents>();
-  /** Whether the next look at a container compares what its tables hold. */
+  /** Whether a container's next drift check compares the full contents of its tables. */
   private readonly turns = new WeakMap<LocalContainer, boolean>();
   private newcomerHasTurn = false;
 
@@ -23,7 +26,7 @@ export class ContainerContents {
     this.filter = filter;
   }
 
-  /** Carries the container's namespace to these tables, whatever it holds, and loads others that never change. */
+  /** Replaces the container's tables, whatever they contain. `others` are static tables to load along with them. */
   async replace(
     container: LocalContainer,
     tables: readonly VipTable[],
@@ -32,13 +35,10 @@ export class ContainerContents {
   ): Promise<void> {
     this.known.delete(container);
     await this.filter.replaceTables(namespaceOf(container), [...tables, ...others], signal);
-    this.known.set(container, { tables, seen: undefined, isForeseeable: false });
+    this.known.set(container, { tables, baseline: undefined, isPredictable: false });
   }
 
-  /**
-   * The same by changing what differs from the tables that are there. Nothing is changed when these are not known, or
-   * no longer what they were.
-   */
+  /** Updates the container's tables incrementally. Changes nothing if their contents are unknown or have drifted. */
   async change(
     container: LocalContainer,
     tables: readonly VipTable[],
@@ -51,7 +51,7 @@ export class ContainerContents {
       return before === undefined || before.revision === table.revision ? [] : [table.changeFrom(before)];
     });
     if (changes.length === 0) return 'done';
-    // Until it is known to have gone well, nothing is known.
+    // The contents are unknown until the change has succeeded.
     this.known.delete(container);
     try {
       await this.filter.changeTables(namespaceOf(container), changes, signal);
@@ -59,25 +59,25 @@ export class ContainerContents {
       if (error instanceof PacketFilterError && error.code === 'refused') return 'drifted';
       throw error;
     }
-    const { isForeseeable, seen } = contents;
-    this.known.set(container, { tables, isForeseeable, seen: isForeseeable ? seen : undefined });
+    const { isPredictable, baseline } = contents;
+    this.known.set(container, { tables, isPredictable, baseline: isPredictable ? baseline : undefined });
     return 'done';
   }
 
-  /** Looks at tables that have not been seen since they were loaded. What cannot be told is asked another time. */
+  /** Records the baseline of tables that have not been listed since they were loaded. Failures are retried later. */
   async note(container: LocalContainer, signal: AbortSignal): Promise<void> {
     const contents = this.known.get(container);
-    if (contents === undefined || contents.seen !== undefined) return;
+    if (contents === undefined || contents.baseline !== undefined) return;
     try {
-      await this.look(container, contents, signal);
+      await this.matchesBaseline(container, contents, signal);
     } catch (error) {
       if (!(error instanceof PacketFilterError) && !signal.aborted) throw error;
     }
   }
 
   /**
-   * For regular looks: every other one of a container, whoever comes and goes beside it, compares what its tables hold;
-   * the others ask for their marks only, which is cheaper. Half of the containers have their turn at a time.
+   * The periodic drift check. For each container it alternates between comparing the full contents and the cheaper
+   * check of the revision marks. Containers are staggered, so half of them get the full check each time.
    */
   async haveDrifted(container: LocalContainer, signal: AbortSignal): Promise<boolean> {
     const contents = this.known.get(container);
@@ -85,21 +85,21 @@ export class ContainerContents {
     const hasTurn = this.turns.get(container) ?? this.newcomerHasTurn;
     if (!this.turns.has(container)) this.newcomerHasTurn = !this.newcomerHasTurn;
     this.turns.set(container, !hasTurn);
-    if (hasTurn) return !(await this.look(container, contents, signal));
+    if (hasTurn) return !(await this.matchesBaseline(container, contents, signal));
     for (const table of contents.tables) {
       if ((await this.filter.tableRevision(namespaceOf(container), table, signal)) === 'drifted') return true;
     }
     return false;
   }
 
-  /** Compares what the tables hold, as far as it is known. */
+  /** Compares the full contents with the baseline. False if the container's tables are not known. */
   async haveChanged(container: LocalContainer, signal: AbortSignal): Promise<boolean> {
     const contents = this.known.get(container);
-    return contents !== undefined && !(await this.look(container, contents, signal));
+    return contents !== undefined && !(await this.matchesBaseline(container, contents, signal));
   }
 
-  /** Whether the tables are as they should be. The first look takes what it finds for that, as long as it is marked. */
-  private async look(container: LocalContainer, contents: Contents, signal: AbortSignal): Promise<boolean> {
+  /** Whether the tables match the baseline. The first call records the baseline, provided the revision marks match. */
+  private async matchesBaseline(container: LocalContainer, contents: Contents, signal: AbortSignal): Promise<boolean> {
     const found: ReadonlyMap<string, string>[] = [];
     for (const table of contents.tables) {
       const one = await this.filter.tableContents(namespaceOf(container), table, signal);
@@ -107,16 +107,16 @@ export class ContainerContents {
       found.push(one);
     }
     const expected = contents.tables.map((table) => table.expectedContents);
-    if (contents.seen === undefined) {
-      contents.isForeseeable = found.every((one, index) => isWithin(expected[index], one));
-      contents.seen = contents.isForeseeable ? found.map((one, index) => without(one, expected[index])) : found;
+    if (contents.baseline === undefined) {
+      contents.isPredictable = found.every((one, index) => isWithin(expected[index], one));
+      contents.baseline = contents.isPredictable ? found.map((one, index) => without(one, expected[index])) : found;
       return true;
     }
     return found.every((one, index) => {
-      const seen = contents.seen?.[index] ?? new Map<string, string>();
-      if (!contents.isForeseeable) return one.size === seen.size && isWithin(seen, one);
+      const baseline = contents.baseline?.[index] ?? new Map<string, string>();
+      if (!contents.isPredictable) return one.size === baseline.size && isWithin(baseline, one);
       const wanted = expected[index] ?? new Map<string, string>();
-      return one.size === seen.size + wanted.size && isWithin(seen, one) && isWithin(wanted, one);
+      return one.size === baseline.size + wanted.size && isWithin(baseline, one) && isWithin(wanted, one);
     });
   }
 }

@@ -9,14 +9,14 @@ import { expectContents, renderVipChange, renderVipTable, type VirtualAddress } 
 /** The virtual addresses that a container knows. Containers on the same networks share them. */
 interface AddressBook {
   readonly family: AddressFamily;
-  /** Those that are as they were in the state before are the same objects. */
+  /** Entries that are unchanged since the previous state keep their object identity. */
   readonly byAddress: ReadonlyMap<string, VirtualAddress>;
   readonly digest: string;
 }
 
 /**
- * A container's table of one address family. It is written when it is asked for: with a thousand services in fifty
- * containers that is 15 MB of text, of which a change of one endpoint needs a line for each container.
+ * A container's table for one address family. Its text is rendered lazily: a thousand services in fifty containers make
+ * 15 MB, while a change of one endpoint needs only a line per container.
  */
 export class VipTable implements FilterTable {
   readonly family: FilterTable['family'];
@@ -36,26 +36,26 @@ export class VipTable implements FilterTable {
     return renderVipTable([...this.book.byAddress.values()], this.asker, this.book.family);
   }
 
-  /** What the kernel is expected to list of the parts that changes touch. */
+  /** How nft is expected to list the parts of the table that updates touch. */
   get expectedContents(): ReadonlyMap<string, string> {
     return expectContents([...this.book.byAddress.values()], this.asker, this.book.family);
   }
 
-  /** How the same container's table of before becomes this one. */
+  /** The incremental change from the same container's previous table to this one. */
   changeFrom(before: VipTable): FilterTableChange {
     const commands = renderVipChange(before.book.byAddress, this.book.byAddress, this.asker, this.book.family);
     return { from: before, to: this, commands };
   }
 }
 
-/** Makes the containers' tables for one state after the other. */
+/** Builds the containers' tables for successive states, sharing work between containers and states. */
 export class ContainerTables {
   private state: NetworkState | undefined;
-  /** For the networks that a container is on. */
+  /** Keyed by the set of networks that a container is on. */
   private books = new Map<string, readonly AddressBook[]>();
   private booksBefore: ReadonlyMap<string, readonly AddressBook[]> = new Map();
 
-  /** A container's tables. It is told of the services of its own networks only, and of IPv6 when one of them has it. */
+  /** A container's tables. They cover only its own networks' services, and IPv6 only if one of those has it. */
   tablesFor(container: LocalContainer, state: NetworkState): VipTable[] {
     if (state !== this.state) {
       this.booksBefore = this.books;
@@ -94,7 +94,7 @@ function toBook(addresses: readonly VirtualAddress[], family: AddressFamily, bef
   return { family, byAddress, digest: hash.digest('hex') };
 }
 
-/** The weights are those of the replicas, in their order, whichever of their addresses it is about. */
+/** The weights follow the order of the replicas, and so apply to both address families. */
 function virtualAddress(
   spread: { readonly virtualIp: string; readonly backends: readonly string[] },
   balancing: Balancing | undefined,

@@ -28,7 +28,7 @@ const state: NetworkState = {
   ],
 };
 
-/** Names of the tables that the kernel has, and what it was told to forget. */
+/** The names of the tables in the fake kernel, and the conntrack entries that were deleted. */
 let tables: Set<string>;
 let forgotten: ConnectionMatch[];
 
@@ -63,21 +63,21 @@ function aPlane(): FilterPlane {
   return new FilterPlane({ filter, host, containers, relays, clock, logger, onDrift: () => {} }, options);
 }
 
-/** What is forgotten when the plane looks at everything, and the state is `before` still. */
+/** Runs a drift check, and returns the conntrack entries that it deletes. */
 async function forgottenBy(plane: FilterPlane, before = state): Promise<readonly ConnectionMatch[]> {
   await plane.reconcile({ state, before, facts, ownListeners: [], checksDrift: true }, signal);
   return forgotten.splice(0);
 }
 
-describe('datagrams to a published port', () => {
+describe('conntrack entries of datagrams to a published port', () => {
   const datagrams = [{ family: 'ipv4', protocol: 'udp', originalPort: 514 }];
 
-  it('that came before the tables were there are forgotten, and stay when only the worker was away', async () => {
+  it('are deleted when the tables are first loaded, but not after a worker restart', async () => {
     expect(await forgottenBy(aPlane())).toEqual(datagrams);
     expect(await forgottenBy(aPlane())).toEqual([]);
   });
 
-  it('that came before the node had its place in the mesh are forgotten', async () => {
+  it('are deleted when the node gets its mesh index', async () => {
     const plane = aPlane();
     const outside = { ...state, meshIndex: 0 };
     await plane.reconcile({ state: outside, before: outside, facts, ownListeners: [], checksDrift: true }, signal);
@@ -85,7 +85,7 @@ describe('datagrams to a published port', () => {
     expect(await forgottenBy(plane, outside)).toEqual(datagrams);
   });
 
-  it('that came while the tables were gone are forgotten', async () => {
+  it('are deleted when lost tables are restored', async () => {
     const plane = aPlane();
     await forgottenBy(plane);
     expect(await forgottenBy(plane)).toEqual([]);

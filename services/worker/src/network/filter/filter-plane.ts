@@ -51,8 +51,8 @@ import { renderGuardTable, renderMeshTable } from '../mesh/render-mesh-table.ts'
 import { type StaleConnections, staleInContainer, staleInNetworks, stalePublished } from './stale-connections.ts';
 
 /**
- * Containers programmed at once. A transaction mostly waits for the kernel (16 ms), so with 16 of them under way 50
- * containers take 0.1 s instead of 0.8.
+ * How many containers are programmed concurrently. A transaction mostly waits for the kernel (16 ms), so 50 containers
+ * take 0.1 s this way instead of 0.8 s.
  */
 const CONTAINERS_AT_ONCE = 16;
 
@@ -60,16 +60,16 @@ const HOST = { kind: 'host' } as const;
 
 export interface FilterPass {
   readonly state: NetworkState;
-  /** The state the kernel carried before; undefined when that is not known. */
+  /** The previously applied state. Undefined if it is not known. */
   readonly before: NetworkState | undefined;
   readonly facts: HostFacts;
   /** Sockets of the agent itself. */
   readonly ownListeners: readonly HostListener[];
-  /** Look into the kernel rather than trust what was last loaded. */
+  /** Whether to inspect the kernel rather than trust what was last loaded. */
   readonly checksDrift: boolean;
 }
 
-/** Carries the packet filter's tables, in the containers and on the host, to what a state asks for. */
+/** Reconciles the nftables tables in the containers and on the host with a network state. */
 export class FilterPlane {
   private readonly filter: PacketFilter;
   private readonly host: IprouteHost;
@@ -89,13 +89,13 @@ export class FilterPlane {
   private isConntrackMissed = false;
   private readonly relays: RelaysByFamily;
   private readonly loopback: LoopbackPorts;
-  /** As the host's tables have them. */
+  /** The ports that the host's tables currently open. */
   private openPorts: OpenPorts = { ipv4: [], ipv6: [] };
   private obstacles: readonly PortObstacle[] = [];
   private findings: readonly PublishFinding[] = [];
 
   constructor(
-    parts: {
+    dependencies: {
       readonly filter: PacketFilter;
       readonly host: IprouteHost;
       readonly bpf?: BpfHost;
@@ -107,21 +107,21 @@ export class FilterPlane {
     },
     options: AcceleratorOptions,
   ) {
-    this.filter = parts.filter;
-    this.host = parts.host;
-    this.containers = parts.containers;
-    this.relays = parts.relays;
-    this.loopback = new LoopbackPorts(parts);
-    this.contents = new ContainerContents(parts.filter);
-    this.attempts = new AttemptTimeout(parts);
-    this.macs = new HostTable(parts, { family: 'bridge', name: MAC_TABLE });
-    this.accelerator = new Accelerator(parts, options);
-    this.precedence = new PortPrecedence(parts.clock);
-    this.onDrift = parts.onDrift;
-    this.logger = parts.logger;
+    this.filter = dependencies.filter;
+    this.host = dependencies.host;
+    this.containers = dependencies.containers;
+    this.relays = dependencies.relays;
+    this.loopback = new LoopbackPorts(dependencies);
+    this.contents = new ContainerContents(dependencies.filter);
+    this.attempts = new AttemptTimeout(dependencies);
+    this.macs = new HostTable(dependencies, { family: 'bridge', name: MAC_TABLE });
+    this.accelerator = new Accelerator(dependencies, options);
+    this.precedence = new PortPrecedence(dependencies.clock);
+    this.onDrift = dependencies.onDrift;
+    this.logger = dependencies.logger;
   }
 
-  /** Published ports that a process of this node keeps to itself. */
+  /** Published ports that are not open because a process on this node listens on them. */
   get portConflicts(): readonly PortConflict[] {
     return conflictsAmong(this.obstacles);
   }
@@ -137,8 +137,8 @@ export class FilterPlane {
   }
 
   /**
-   * Digests of the rules that the kernel has and of those it should have: equal when all tables are whole. The tables
-   * that have drifted are named in the first.
+   * Digests of the loaded and the desired rules, which are equal if no table has drifted. Otherwise `found` names
+   * drifted tables.
    */
   async digests(signal: AbortSignal): Promise<{ readonly found: string; readonly wanted: string }> {
     const wanted = digestOf(this.hostText ?? '');
@@ -162,7 +162,7 @@ export class FilterPlane {
     await this.accelerator.reconcile(pass, signal);
   }
 
-  /** Programs every running container. One that fails does not keep the others back. */
+  /** Programs every running container. A failure in one does not block the others. */
   async reconcileContainers(pass: FilterPass, signal: AbortSignal): Promise<void> {
     const running = this.containers.running();
     this.filter.keepNamespaces(new Set(running.map((container) => container.namespace)));
@@ -183,7 +183,7 @@ export class FilterPlane {
     const tables = await this.hostTables(pass, signal);
     const text = textOf(tables);
     const hasDrifted = pass.checksDrift && (await this.hostHasDrifted(signal));
-    // Datagrams that came without the tables are tracked as the node's own, as before their port was published.
+    // Datagrams that arrived while the tables were missing are tracked as local traffic, as if the port were new.
     const before = hasDrifted || (await this.isMeshMissing(signal)) ? undefined : pass.before;
     if (hasDrifted || text !== this.hostText) {
       const loaded = new Set(hasDrifted ? [] : this.loadedTables.map((table) => textOf([table])));
@@ -198,7 +198,7 @@ export class FilterPlane {
     await this.loopback.reconcile(this.openPorts, pass.checksDrift, signal);
   }
 
-  /** Forgets tracked connections that lead to a place where nobody is. */
+  /** Deletes conntrack entries that lead to backends that are gone. */
   async forget(stale: readonly StaleConnections[], signal: AbortSignal): Promise<void> {
     for (const { where, matches } of stale) {
       try {
@@ -211,7 +211,7 @@ export class FilterPlane {
     }
   }
 
-  /** Ends what works in the containers' namespaces. What is there stays. */
+  /** Ends the helper processes in the containers' namespaces. The loaded rules stay. */
   close(): void {
     this.loopback.close();
     this.filter.keepNamespaces(new Set());
@@ -229,7 +229,7 @@ export class FilterPlane {
     this.loadedTables = [];
   }
 
-  /** Those of the host that are not among `kept`. */
+  /** Removes the host's IPv6 tables that are not in `kept`. */
   private async removeIpv6Tables(kept: readonly FilterTable[], signal: AbortSignal): Promise<void> {
     const wanted = kept.filter((table) => table.family === 'ip6').map((table) => table.name);
     if (!this.host.hasIpv6 || !this.mayHaveIpv6) return;
@@ -239,8 +239,8 @@ export class FilterPlane {
   }
 
   /**
-   * Learns how the tables look that were loaded since the last time, for later rounds to compare. To be called when
-   * there is nothing else to do: `signal` ends it early, and what is left is for the next time.
+   * Records baselines of newly loaded tables for later drift checks. Call it when idle. `signal` interrupts it, and the
+   * rest is done on the next call.
    */
   async noteContents(signal: AbortSignal): Promise<void> {
     const notes = [
@@ -257,7 +257,7 @@ export class FilterPlane {
     signal: AbortSignal,
   ): Promise<void> {
     try {
-      // A process number may have been given away since: never program somebody else's namespace.
+      // The PID may have been reused, and another process's namespace must never be programmed.
       if ((await this.host.networkNamespace(container.pid)) !== container.namespace) {
         this.containers.noteEnded(container);
         return;
@@ -285,9 +285,9 @@ export class FilterPlane {
       peerAddresses: [...peers.map((peer) => peer.address), ...tunnelAddressesOf(state, facts.ranges)],
       nameAddresses: [...gateways.map(({ address }) => address), ...state.networks.map(({ gateway }) => gateway)],
     });
-    // Without a place in the mesh the node takes no published ports: it could neither pass them on nor get any.
+    // Without a mesh index the node opens no published ports, because it can neither forward nor receive them.
     if (state.meshIndex === 0) return [guard];
-    const place = { seesBridgedFrames: facts.lacksBridgeNetfilter !== true, meshMtuBytes: meshMtuOf(state, facts) };
+    const shared = { seesBridgedFrames: facts.lacksBridgeNetfilter !== true, meshMtuBytes: meshMtuOf(state, facts) };
     const addresses = this.localAddresses(gatewayAddressOf);
     const ipv6Addresses = this.localAddresses(gatewayIpv6AddressOf);
     await this.relays.ip.reconcile(relayedPorts(state.ports, addresses));
@@ -297,7 +297,7 @@ export class FilterPlane {
     const plan = await this.planPorts(pass, ports, { addresses, family }, signal);
     const mesh = renderMeshTable(
       {
-        ...place,
+        ...shared,
         ...plan,
         nodeAddress: clientAddressOf(facts),
         peers,
@@ -319,7 +319,7 @@ export class FilterPlane {
       peers: peers.map(({ meshIndex, ipv6Address }) => ({ meshIndex, address: ipv6Address })),
       gatewaySubnets: [DUAL_GATEWAY_IPV6_SUBNET],
     };
-    const ipv6Mesh = renderMeshTable({ ...place, ...ipv6Plan, ...sources }, IPV6);
+    const ipv6Mesh = renderMeshTable({ ...shared, ...ipv6Plan, ...sources }, IPV6);
     const overlays = state.networks.filter((network) => network.ipv6 !== undefined);
     const gateway = renderIpv6GatewayTable(overlays.map((network) => bridgeName(network.networkId)));
     return [guard, mesh, ipv6Mesh, gateway];
@@ -355,7 +355,7 @@ export class FilterPlane {
     return addresses;
   }
 
-  /** Only asked for when a port is to be open somewhere in particular. */
+  /** The addresses of the node's devices. They are read only if a port is bound to an address or interface. */
   private async addressesOfDevice(
     ports: readonly PublishedPort[],
     family: AddressFamily,
@@ -366,9 +366,9 @@ export class FilterPlane {
   }
 
   private async noteObstacles(obstacles: readonly PortObstacle[]): Promise<void> {
-    const isNews = JSON.stringify(obstacles) !== JSON.stringify(this.obstacles);
+    const isChanged = JSON.stringify(obstacles) !== JSON.stringify(this.obstacles);
     this.obstacles = obstacles;
-    if (!isNews) return;
+    if (!isChanged) return;
     const findings: PublishFinding[] = [];
     for (const obstacle of obstacles.slice(0, PUBLISH_FINDINGS_MAX)) {
       const { listener } = obstacle;
@@ -381,7 +381,7 @@ export class FilterPlane {
     this.findings = findings;
   }
 
-  /** Whether published ports were never open here since the machine was started. */
+  /** Whether the kernel has no mesh table, as after a boot, so that no published port has been open. */
   private async isMeshMissing(signal: AbortSignal): Promise<boolean> {
     if (this.loadedTables.some(({ name }) => name === MESH_TABLE)) return false;
     return (await this.filter.hostRules(signal, { family: 'ip', name: MESH_TABLE })) === undefined;
@@ -397,7 +397,10 @@ export class FilterPlane {
   }
 }
 
-/** Addresses from which frames of encrypted networks come; the table of those lets them in by the tunnels alone. */
+/**
+ * The peers' tunnel addresses, from which encrypted networks' frames come. The encryption table ensures that they
+ * arrive only through WireGuard.
+ */
 function tunnelAddressesOf(state: NetworkState, ranges: ReservedRanges): string[] {
   return encryptedNetworks(state).length === 0
     ? []

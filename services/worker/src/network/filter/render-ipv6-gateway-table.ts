@@ -9,16 +9,16 @@ import {
 } from '../model/data-plane-names.ts';
 
 /**
- * What the engine does for containers by IPv4 and, up to version 27 at least, not by IPv6: their egress behind the
- * node's own address, and nobody's way in but by published ports. Containers on the gateway are kept from each other,
- * overlays from everything that is not theirs. `overlayBridges` are those of networks with IPv6.
+ * The IPv6 rules that the engine, at least up to version 27, provides only for IPv4. Containers' egress is masqueraded,
+ * and only published ports are reachable from outside. Containers on the gateway network are isolated from each other,
+ * and overlays from all other traffic. `overlayBridges` are those of the networks with IPv6.
  */
 export function renderIpv6GatewayTable(overlayBridges: readonly string[]): FilterTable {
   const lines = [
     '  chain forward {',
     // Before the engine's own chain, if it has any.
     '    type filter hook forward priority -10; policy accept;',
-    // Containers that may talk to each other, by a published port, must find each other first.
+    // Containers that reach each other through a published port need neighbour discovery.
     '    icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept',
     // Frames within one overlay pass here on nodes whose bridges show frames to the packet filter.
     ...overlayBridges.map((bridge) => `    iifname "${bridge}" oifname "${bridge}" accept`),
@@ -28,7 +28,7 @@ export function renderIpv6GatewayTable(overlayBridges: readonly string[]): Filte
     '    ct state established,related accept',
     `    oifname { "${DUAL_GATEWAY_BRIDGE}", "${MESH_DEVICE}" } drop`,
     `    iifname "${MESH_DEVICE}" drop`,
-    // The node's own way from [::1]: what has come by it is for a replica, or for the node.
+    // The detour for the node's connections from [::1]. They may reach only a replica or the node itself.
     `    iifname "${DETOUR_DEVICES.back}" reject`,
     `    iifname "${DETOUR_DEVICES.out}" drop`,
     `    oifname "${DETOUR_DEVICES.out}" drop`,

@@ -48,7 +48,7 @@ describe('renderVipTable', () => {
     ]);
   });
 
-  it('says the same for IPv6 in its words', () => {
+  it('renders the same rules in IPv6 syntax', () => {
     const body = renderVipTable(
       [
         { address: 'fd00::2', backends: ['fd00::b', 'fd00::c'] },
@@ -62,7 +62,7 @@ describe('renderVipTable', () => {
     expect(body).not.toMatch(/ipv4_addr|ip daddr/);
   });
 
-  it('lets containers begin with different replicas, each with the same one as long as nothing changes', () => {
+  it('starts different containers at different replicas, deterministically', () => {
     const backends = ['10.0.9.11', '10.0.9.12', '10.0.9.13', '10.0.9.14'];
     const firstOf = (asker: string): string =>
       /map \{ 0 : ([\d.]+)/.exec(renderVipTable([{ address: '10.0.9.2', backends }], asker))?.[1] ?? '';
@@ -75,7 +75,7 @@ describe('renderVipTable', () => {
     expect(firstOf('task7')).toBe(firsts[7]);
   });
 
-  it('names no elements where there are none', () => {
+  it('renders no element lists when there are no services', () => {
     const body = renderVipTable([], 'task1');
     expect(body).not.toContain('elements');
     expect(body).toContain(guard.join('\n'));
@@ -86,7 +86,7 @@ describe('renderVipChange', () => {
   const web = { address: '10.0.9.2', backends: ['10.0.9.11', '10.0.9.12'] };
   const api = { address: '10.0.9.3', backends: ['10.0.9.13'] };
 
-  it('takes one line for one endpoint, however many services there are', () => {
+  it('rewrites only one chain when one endpoint changes', () => {
     const smaller = { ...web, backends: ['10.0.9.11'] };
     expect(renderVipChange(bookOf([web, api]), bookOf([smaller, api]), 'task1')).toEqual([
       'flush chain ip skep service_10_0_9_2',
@@ -94,17 +94,17 @@ describe('renderVipChange', () => {
     ]);
   });
 
-  it('says nothing when nothing differs', () => {
+  it('renders no commands when nothing differs', () => {
     expect(renderVipChange(bookOf([web, api]), bookOf([web, api]), 'task1')).toEqual([]);
   });
 
-  it('makes of any table what the next one would be as a whole', () => {
+  it('produces the same table as a full render, over random changes', () => {
     const random = new SeededRandom(20_261_217);
     let before: VirtualAddress[] = [];
     for (let step = 0; step < 300; step += 1) {
       const after = changeSome(before, random);
       const table = expectContents(before, 'task1');
-      for (const command of renderVipChange(bookOf(before), bookOf(after), 'task1')) carryOut(command, table);
+      for (const command of renderVipChange(bookOf(before), bookOf(after), 'task1')) apply(command, table);
       expect(table, `step ${step}`).toEqual(expectContents(after, 'task1'));
       before = after;
     }
@@ -115,7 +115,7 @@ function bookOf(virtualAddresses: readonly VirtualAddress[]): Map<string, Virtua
   return new Map(virtualAddresses.map((virtual) => [virtual.address, virtual]));
 }
 
-/** Services come, go, and have other replicas, or none. */
+/** Randomly adds and removes services, and changes their backends. */
 function changeSome(virtualAddresses: readonly VirtualAddress[], random: SeededRandom): VirtualAddress[] {
   const addresses = Array.from({ length: 8 }, (_, index) => `10.0.9.${index + 2}`);
   return addresses.flatMap((address): VirtualAddress[] => {
@@ -127,8 +127,8 @@ function changeSome(virtualAddresses: readonly VirtualAddress[], random: SeededR
   });
 }
 
-/** What nft does with a command of a change, as strict as the kernel about what is there and what is led to. */
-function carryOut(command: string, table: Map<string, string>): void {
+/** Simulates one nft command. Like the kernel, it rejects missing objects and the deletion of referenced chains. */
+function apply(command: string, table: Map<string, string>): void {
   const [, verb, what, name, rest = ''] = /^(\w+) (\w+) ip skep (\S+) ?(.*)$/.exec(command) ?? [];
   const block = [...table.keys()].find((key) => key.split(' ')[1] === name) ?? `chain ${name}`;
   expect(table.has(block), command).toBe(!(verb === 'add' && what === 'chain'));

@@ -5,27 +5,27 @@ import { VIRTUAL_ADDRESS_TABLE } from '../model/data-plane-names.ts';
 import { elements } from '../model/nft-elements.ts';
 import { firstTurn, renderSpread, weightAt } from '../model/spread.ts';
 
-/** A virtual address and where it may lead. No backends: connections are refused at once. */
+/** A virtual IP and its backends. Without backends, connections are refused at once. */
 export interface VirtualAddress {
   readonly address: string;
   readonly backends: readonly string[];
-  /** Absent: evenly. */
+  /** If absent, connections are spread evenly. */
   readonly balancing?: Balancing;
 }
 
-/** Sets and maps of addresses by name, as elements of nft: what they have in common over all services. */
+/** The nft elements of the sets and the map that all services share, by name. */
 type Members = Readonly<Record<'set every' | 'set dead' | 'map live', readonly string[]>>;
 
 /**
- * The table in a container's own network namespace that spreads its connections to virtual addresses, as what stands
- * between its braces. It rewrites the destination of what the container sends, so the replica sees the container's real
- * address, and a replica may reach itself by its own service's address.
+ * The body of the table in a container's network namespace that load-balances its connections to virtual IPs. It
+ * rewrites only the destination, so the replica sees the container's real address, and a replica can reach itself
+ * through its own service's virtual IP.
  *
- * The guard keeps a connection from changing backends midway: when the tracked entry is gone (its replica died without
- * a farewell and was forgotten), a segment in the middle is answered with a reset rather than sent to another replica.
+ * The guard chain keeps a connection from changing backends midway. If its conntrack entry is gone, because its replica
+ * died without closing it, a later segment gets a reset instead of going to another replica.
  *
- * Replicas are met in turn. Each container counts from zero, so each begins with another replica, by what it is called
- * (`asker`): else every first connection would meet the same one.
+ * Replicas are used round-robin. Every container's counter starts at zero, so the order is rotated by a hash of
+ * `asker`. Otherwise all first connections would go to the same replica.
  */
 export function renderVipTable(
   virtualAddresses: readonly VirtualAddress[],
@@ -46,7 +46,7 @@ export function renderVipTable(
     ]),
     '  chain guard {',
     '    type filter hook output priority -150; policy accept;',
-    // What has begun goes on, past all that follows: also with the last replica that is to stop.
+    // Existing connections skip the checks below, so they continue even when the last replica is stopping.
     '    ct state != new accept',
     `    ${name} daddr @every tcp flags & (fin | syn | rst | ack) != syn reject with tcp reset`,
     `    ${name} daddr @dead meta l4proto tcp reject with tcp reset`,
@@ -61,10 +61,10 @@ export function renderVipTable(
 }
 
 /**
- * The nft commands that make of one such table the other: what it costs depends on what differs, but for services that
- * come, go, get their first replica or lose their last. The sets of addresses are then refilled, so that whatever a
- * change touches is whole after it. In order for one transaction: a chain is there before it is led to, and no longer
- * led to when it goes.
+ * The nft commands that turn one such table into another, as one transaction. Their size depends only on the
+ * difference, unless a service is added or removed, gets its first replica or loses its last. The address sets are then
+ * refilled, so that every object that a change touches is rewritten in full. Chains are created before they are
+ * referenced, and deleted only after their references.
  */
 export function renderVipChange(
   before: ReadonlyMap<string, VirtualAddress>,
@@ -119,12 +119,12 @@ export function expectContents(
   return expected;
 }
 
-/** Where a virtual address leads; undefined when it leads nowhere. */
+/** The DNAT rule of a virtual IP. Undefined if it has no backends. */
 function renderRule(virtual: VirtualAddress, asker: string, { name }: AddressFamily): string | undefined {
   const { address, backends, balancing } = virtual;
   if (backends.length === 0) return undefined;
   const listed = backends.map((to, index) => ({ key: to, weight: weightAt(balancing, index), to }));
-  // The set of backends counts too, so that tables that are changed often do not begin with the same one each time.
+  // The backends are hashed too, so that a table that changes often does not always restart at the same one.
   const first = firstTurn(`${asker}#${address}#${backends.join()}`, listed.length);
   const targets = [...listed.slice(first), ...listed.slice(0, first)];
   const staysWithClient = balancing?.sessionAffinity === 'client-address';
@@ -136,7 +136,7 @@ function membersOf(virtualAddresses: readonly VirtualAddress[]): Members {
   return {
     'set every': virtualAddresses.map(({ address }) => address),
     'set dead': dead.map(({ address }) => address),
-    // Those that lead nowhere too: nothing gets there past the guard, and they need no change when they come alive.
+    // Includes services without backends. The guard rejects those first, and the map need not change when they recover.
     'map live': virtualAddresses.map(({ address }) => `${address} : goto ${serviceChain(address)}`),
   };
 }

@@ -67,8 +67,8 @@ function staleOf(of: LocalContainer, before: NetworkState | undefined, after: Ne
   return staleInContainer(of, before, staleInNetworks(before, after));
 }
 
-describe('connections of a container', () => {
-  it('by datagram to a replica that is being drained are forgotten, streams are not', () => {
+describe("a container's conntrack entries", () => {
+  it('to a draining replica are deleted for UDP, but not for TCP', () => {
     const after = aState({ backends: ['10.0.9.12'], endpoints: ['10.0.9.11', '10.0.9.12'] });
     expect(staleOf(container, both, after)).toEqual([
       {
@@ -81,29 +81,29 @@ describe('connections of a container', () => {
   it.each([
     { name: 'at once', before: both },
     { name: 'after it was drained', before: aState({ backends: [], endpoints: ['10.0.9.11', '10.0.9.12'] }) },
-  ])('to a replica that ended $name are all forgotten', ({ before }) => {
+  ])('to a replica that ended $name are all deleted', ({ before }) => {
     const after = aState({ backends: ['10.0.9.12'], endpoints: ['10.0.9.12'] });
     expect(staleOf(container, before, after)).toEqual([{ where, matches: [{ ...ipv4, replySource: '10.0.9.11' }] }]);
   });
 
-  it('stay when nothing has left, and when nothing is known of before', () => {
+  it('are kept when no backend was removed, or the previous state is unknown', () => {
     const addresses = ['10.0.9.11', '10.0.9.12', '10.0.9.13'];
     const more = aState({ backends: addresses, endpoints: addresses });
     expect(staleOf(container, both, more)).toEqual([]);
     expect(staleOf(container, undefined, both)).toEqual([]);
   });
 
-  it('are not looked for in networks it is not on', () => {
+  it('are not affected by networks that it is not on', () => {
     const elsewhere = { ...container, addresses: { 'skep-back': '10.0.8.20' } };
     expect(staleOf(elsewhere, both, aState({ backends: [], endpoints: [] }))).toEqual([]);
   });
 
-  it('to its published ports are forgotten when it ends', () => {
+  it('to its published ports are deleted when it ends', () => {
     expect(staleOfEnded(container)).toEqual([{ where: host, matches: [{ ...ipv4, replySource: '10.199.0.2' }] }]);
   });
 });
 
-describe('connections by IPv6', () => {
+describe('IPv6 conntrack entries', () => {
   const withIpv6 = (hosts: readonly string[]): NetworkState => {
     const state = aState({ backends: [], endpoints: [], published: hosts.map((host) => host) });
     const endpoints = hosts.map((host) => ({
@@ -129,7 +129,7 @@ describe('connections by IPv6', () => {
     };
   };
 
-  it('are forgotten as the others are', () => {
+  it('are deleted in the same cases as IPv4 entries', () => {
     expect(staleOf(container, withIpv6(['11', '12']), withIpv6(['12']))).toEqual([
       {
         where,
@@ -154,7 +154,7 @@ describe('connections by IPv6', () => {
   });
 });
 
-describe('connections to published ports', () => {
+describe('conntrack entries of published ports', () => {
   const [nobody, one, two] = [[], ['a'], ['a', 'b']].map((published) => {
     return aState({ backends: [], endpoints: [], published });
   }) as [NetworkState, NetworkState, NetworkState];
@@ -162,18 +162,18 @@ describe('connections to published ports', () => {
   const forgotten = [{ where: host, matches: [{ ...ipv4, protocol: 'udp', originalPort: 5000 }] }];
 
   it.each([
-    { name: 'are forgotten when a replica leaves', before: two, after: one, want: forgotten },
-    { name: 'stay when another one comes', before: one, after: two, want: [] },
-    { name: 'are forgotten when the port is there with a replica', before: unpublished, after: one, want: forgotten },
-    { name: 'are forgotten when the first replica comes', before: nobody, after: one, want: forgotten },
-    { name: 'stay while there is none', before: unpublished, after: nobody, want: [] },
-    { name: 'are forgotten when nothing is known of before', before: undefined, after: one, want: forgotten },
-    { name: 'are forgotten when the port goes', before: one, after: unpublished, want: forgotten },
-  ])('by datagram $name', ({ before, after, want }) => {
+    { name: 'are deleted when a replica leaves', before: two, after: one, want: forgotten },
+    { name: 'stay when a replica is added', before: one, after: two, want: [] },
+    { name: 'are deleted when the port is published with a replica', before: unpublished, after: one, want: forgotten },
+    { name: 'are deleted when the first replica comes', before: nobody, after: one, want: forgotten },
+    { name: 'stay while the port has no replica', before: unpublished, after: nobody, want: [] },
+    { name: 'are deleted when the previous state is unknown', before: undefined, after: one, want: forgotten },
+    { name: 'are deleted when the port is unpublished', before: one, after: unpublished, want: forgotten },
+  ])('for UDP $name', ({ before, after, want }) => {
     expect(stalePublished(before, after)).toEqual(want);
   });
 
-  it('by TCP over a node are forgotten when its replicas are lost with it, and no others', () => {
+  it('for TCP are deleted only if they go through a node that was lost', () => {
     const peers = [{ nodeId: 'n', meshIndex: 2, address: '192.0.2.2' }];
     const other = { protocol: 'tcp', publishedPort: 5001, targetPort: 50, serviceId: 'kept', backends: [] } as const;
     const losing = nobody.ports.map((port) => ({ ...port, lostNodes: { nodeIds: ['n'] } }));

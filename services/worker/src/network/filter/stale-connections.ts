@@ -7,17 +7,16 @@ import { reachablePeers } from '../host/host-plan.ts';
 import type { LocalContainer } from '../model/local-containers.ts';
 import { gatewayAddressOf, gatewayIpv6AddressOf, networksOf } from '../model/local-containers.ts';
 
-/** Tracked connections to forget. */
+/** Conntrack entries to delete, and the namespace that has them. */
 export interface StaleConnections {
   readonly where: { readonly kind: 'host' } | { readonly kind: 'process'; readonly pid: number };
   readonly matches: readonly ConnectionMatch[];
 }
 
 /**
- * Connections that would go on to a place where nobody is, by the network they are in. A replica that left a virtual
- * address keeps the TCP connections it has until it ends; datagrams have no end, so what they are tracked by goes at
- * once. An address that has left the network altogether takes all its connections with it: their clients then hear a
- * reset, not silence.
+ * By network ID, the conntrack entries that lead to backends that are gone. A replica that was removed from a virtual
+ * IP keeps its TCP connections until it ends, but UDP flows never close, so their entries are deleted at once. An
+ * address that has left the network loses all its entries, so that clients get a reset instead of a timeout.
  */
 export function staleInNetworks(
   before: NetworkState | undefined,
@@ -29,7 +28,7 @@ export function staleInNetworks(
   );
 }
 
-/** Those that a container may have, by `staleInNetworks` of the state before. */
+/** Those entries from `staleInNetworks` that belong to the container's networks in the previous state. */
 export function staleInContainer(
   container: LocalContainer,
   before: NetworkState | undefined,
@@ -55,7 +54,7 @@ function staleIn(before: NodeNetwork, after: NodeNetwork | undefined): Connectio
   return stale;
 }
 
-/** Addresses that have left the container's networks altogether. */
+/** The addresses that have left the container's networks. */
 export function endedAddresses(container: LocalContainer, before: NetworkState, after: NetworkState): string[] {
   const addressesIn = ({ networks }: NetworkState): string[] =>
     networksOf(container, networks).flatMap((network) => [...endpointAddresses(network)]);
@@ -81,7 +80,7 @@ function backendsByAddress(network: NodeNetwork | undefined): Map<string, Set<st
   return new Map(spreads.filter((one) => one.virtualIp !== '').map((one) => [one.virtualIp, new Set(one.backends)]));
 }
 
-/** Connections to published ports that would go on to a place where nobody is. */
+/** The conntrack entries of published ports that lead to backends that are gone. */
 export function stalePublished(
   before: NetworkState | undefined,
   after: NetworkState,
@@ -92,8 +91,8 @@ export function stalePublished(
 }
 
 /**
- * Datagrams have no end, and would stick to a replica that is no longer in, or to the node itself when they came before
- * there was a first one. Those that stay where they are are forgotten too, and only find their place anew.
+ * UDP flows never close, so they would stay bound to a removed replica, or to the node itself if they began before the
+ * port had one. All of the port's entries are deleted. Flows that were still valid are simply balanced again.
  */
 function staleDatagrams(before: NetworkState | undefined, after: NetworkState): ConnectionMatch[] {
   const had = portsOf(before, 'udp');
@@ -110,7 +109,7 @@ function staleDatagrams(before: NetworkState | undefined, after: NetworkState): 
   });
 }
 
-/** TCP connections that were passed on to a node whose replicas have been lost with it since. */
+/** The TCP connections that were forwarded to a node that has since been lost with its replicas. */
 function lostStreams(before: NetworkState | undefined, after: NetworkState, ipv4: AddressFamily): ConnectionMatch[] {
   const had = portsOf(before, 'tcp');
   const meshIndexes = new Map(reachablePeers(after).map((peer) => [peer.nodeId, peer.meshIndex]));
@@ -127,7 +126,7 @@ function lostStreams(before: NetworkState | undefined, after: NetworkState, ipv4
   });
 }
 
-/** By number. */
+/** The ports of one protocol, by published port number. */
 function portsOf(
   state: NetworkState | undefined,
   protocol: PublishedPort['protocol'],
@@ -136,7 +135,7 @@ function portsOf(
   return new Map(ports.map((port) => [port.publishedPort, port]));
 }
 
-/** Connections that end at a container of this node which is no more. */
+/** The conntrack entries that lead to a local container that has ended. */
 export function staleOfEnded(container: LocalContainer): StaleConnections[] {
   const addresses = [gatewayAddressOf(container), gatewayIpv6AddressOf(container)];
   const matches = addresses.flatMap((address): ConnectionMatch[] =>

@@ -2,7 +2,7 @@ import type { Clock } from '@skep/ports';
 import { describe, expect, it, vi } from 'vitest';
 import { whenListening } from './waiting-connections.ts';
 
-/** Time passes when somebody sleeps, and no other way. */
+/** A fake clock that advances only in `sleep`. */
 function aClock(): Clock {
   let nowMs = 0;
   const now = (): number => nowMs;
@@ -12,18 +12,18 @@ function aClock(): Clock {
   return { monotonicMs: now, wallTimeMs: now, sleep };
 }
 
-describe('a container is open to connections', () => {
+describe('the wait for a container to listen', () => {
   it.each([
-    { name: 'when its program listens', health: 'none', listensAtMs: 300, goneAtMs: Infinity, want: 300 },
+    { name: 'ends when its program listens', health: 'none', listensAtMs: 300, goneAtMs: Infinity, want: 300 },
     {
-      name: 'after a while when it never does',
+      name: 'times out if it never listens',
       health: 'none',
       listensAtMs: Infinity,
       goneAtMs: Infinity,
       want: 2_000,
     },
-    { name: 'to nobody when it has ended', health: 'none', listensAtMs: Infinity, goneAtMs: 100, want: 100 },
-    { name: 'when its health check says so', health: 'starting', listensAtMs: 300, goneAtMs: Infinity, want: 0 },
+    { name: 'ends when the container ends', health: 'none', listensAtMs: Infinity, goneAtMs: 100, want: 100 },
+    { name: 'is skipped if it has a health check', health: 'starting', listensAtMs: 300, goneAtMs: Infinity, want: 0 },
   ] as const)('$name', async ({ health, listensAtMs, goneAtMs, want }) => {
     const clock = aClock();
     const state = () => (clock.monotonicMs() >= goneAtMs ? undefined : clock.monotonicMs() >= listensAtMs);

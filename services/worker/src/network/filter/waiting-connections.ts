@@ -2,37 +2,37 @@ import type { IprouteHost } from '@skep/adapter-iproute';
 import type { Clock, ContainerInspection } from '@skep/ports';
 
 /**
- * How long a program may take to take up what waits in its listeners' queues before its stop signal comes all the same.
- * On a machine without a free processor that has been some hundred milliseconds; a program that hangs never does.
+ * How long a container may take to accept its queued connections before it is stopped anyway. On a machine without a
+ * free CPU this has taken hundreds of milliseconds, and a hung program never does it.
  */
 const WAIT_MAX_MS = 2_000;
 const CHECK_PERIOD_MS = 20;
 /**
- * How long a program that has ports and no health check may take to open one before it is sent connections all the
- * same. One that needs longer is for its health check to tell.
+ * How long a container with ports but no health check may take to listen before it gets traffic anyway. A program that
+ * needs longer should have a health check.
  */
 const LISTEN_MAX_MS = 2_000;
 
 /**
- * Resolves once the node leads no more connections to a process's network namespace and none waits there to be taken
- * up, or that takes too long.
+ * Resolves once the node sends no new connections to a process's network namespace and its accept queues are empty, or
+ * on timeout.
  */
-export async function whenNoneWaits(
+export async function whenAcceptQueuesEmpty(
   host: IprouteHost,
   clock: Clock,
-  { pid, isLedTo }: { readonly pid: number; readonly isLedTo: () => boolean },
+  { pid, isBackend }: { readonly pid: number; readonly isBackend: () => boolean },
   signal: AbortSignal,
 ): Promise<void> {
   const deadlineMs = clock.monotonicMs() + WAIT_MAX_MS;
   while (!signal.aborted && clock.monotonicMs() < deadlineMs) {
-    if (!isLedTo() && (await host.waitingConnections(pid)) === 0) return;
+    if (!isBackend() && (await host.waitingConnections(pid)) === 0) return;
     await clock.sleep(CHECK_PERIOD_MS, signal);
   }
 }
 
 /**
- * Resolves once a container that has no health check listens, so that the first connections are not refused while its
- * program starts; or when that takes too long. Nobody waits for a container without ports.
+ * Resolves once a container without a health check listens, or on timeout, so that its first connections are not
+ * refused. Callers skip this for containers without ports.
  */
 export async function whenListening(
   host: Pick<IprouteHost, 'isListening' | 'tcpSocketCount'>,

@@ -34,19 +34,19 @@ function veth(index: number, facts: Partial<ObservedLink> = {}): ObservedLink {
 describe("containers' ports", () => {
   it.each([
     { name: 'are right', port: veth(22, { master: 'skb-a' }), want: false },
-    { name: 'have come loose', port: veth(22), want: true },
+    { name: 'are on no bridge', port: veth(22), want: true },
     { name: 'are on another bridge', port: veth(22, { master: 'docker0' }), want: true },
-    { name: 'take larger packets than the bridge', port: veth(22, { master: 'skb-a', mtuBytes: 1500 }), want: true },
-  ])('are looked at as they $name: $want', ({ port, want }) => {
+    { name: 'have a larger MTU than the bridge', port: veth(22, { master: 'skb-a', mtuBytes: 1500 }), want: true },
+  ])('need a resync when they $name: $want', ({ port, want }) => {
     expect(needsResync(bridges, [veth(21, { master: 'docker0' }), port], [container])).toBe(want);
   });
 
-  it('are left alone when they are right, as are those of other networks', () => {
+  it('are left alone when they are correct or belong to other networks', () => {
     const links = [veth(21, { master: 'docker0', mtuBytes: 1500 }), veth(22, { master: 'skb-a' })];
     expect(planPorts(bridges, links, container, [eth0, eth1])).toEqual({ host: [], inside: [] });
   });
 
-  it('are plugged in again by the address their other end has', () => {
+  it('are reattached to their bridge, matched by the address of their peer device', () => {
     const links = [veth(21), veth(22, { isUp: false })];
     expect(planPorts(bridges, links, container, [eth0, eth1])).toEqual({
       host: ['link set veth22 master skb-a', 'link set veth22 up'],
@@ -54,7 +54,7 @@ describe("containers' ports", () => {
     });
   });
 
-  it('get the size of their bridge at both ends', () => {
+  it('get the MTU of their bridge at both ends', () => {
     const links = [veth(22, { master: 'skb-a', mtuBytes: 1500 })];
     expect(planPorts(bridges, links, container, [{ ...eth1, mtuBytes: 1500 }])).toEqual({
       host: ['link set veth22 mtu 1450'],
@@ -73,7 +73,7 @@ describe("containers' ports", () => {
     expect(planGatewayPorts(links, false)).toEqual(['link set dev veth22 hairpin on isolated off']);
   });
 
-  it('are nothing to plug in when the device has gone', () => {
+  it('are skipped when either end of the veth pair is gone', () => {
     expect(planPorts(bridges, [], container, [eth1])).toEqual({ host: [], inside: [] });
     expect(planPorts(bridges, [veth(22)], container, [])).toEqual({ host: [], inside: [] });
   });

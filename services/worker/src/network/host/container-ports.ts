@@ -5,7 +5,7 @@ import { inParallel } from '../model/in-parallel.ts';
 import type { DesiredBridge } from './link-plan.ts';
 import type { LocalContainer, LocalContainers } from '../model/local-containers.ts';
 
-/** Namespaces looked into at once; see FilterPlane. */
+/** How many namespaces are inspected concurrently. See FilterPlane. */
 const CONTAINERS_AT_ONCE = 16;
 
 /** Lines for `ip -batch` on the host and in a container's namespace. */
@@ -43,7 +43,7 @@ export function needsResync(
   });
 }
 
-/** What plugs a container's devices into their bridges and gives them their size. Says nothing when they are right. */
+/** The commands that attach a container's veth devices to their bridges and set their MTU. Empty if all is correct. */
 export function planPorts(
   bridges: BridgesByNetwork,
   links: readonly ObservedLink[],
@@ -76,20 +76,19 @@ export function planGatewayPorts(links: readonly ObservedLink[], isIsolated: boo
     .map(({ name }) => `link set dev ${name} hairpin on isolated ${isIsolated ? 'on' : 'off'}`);
 }
 
-/** The ports by which containers are on the bridges. The engine makes them, once, and never looks at them again. */
+/** Repairs the bridge ports of containers. The engine creates them once, and never checks them again. */
 export class ContainerPorts {
   private readonly host: IprouteHost;
   private readonly containers: LocalContainers;
 
-  constructor(parts: { readonly host: IprouteHost; readonly containers: LocalContainers }) {
-    this.host = parts.host;
-    this.containers = parts.containers;
+  constructor(dependencies: { readonly host: IprouteHost; readonly containers: LocalContainers }) {
+    this.host = dependencies.host;
+    this.containers = dependencies.containers;
   }
 
   /**
-   * Plugs running containers into their bridges again where they have come loose, as when a bridge was deleted, and
-   * sets the flags of the gateways' ports. True when a container was not plugged in as it should be; that packets may
-   * be smaller or larger than before is nobody's fault.
+   * Reattaches running containers that have lost their bridge, as when it was deleted, and sets the flags of the
+   * gateway ports. Returns whether a port had drifted. An MTU change does not count as drift.
    */
   async reconcile(plan: HostPlan, lacksBridgeNetfilter: boolean, signal: AbortSignal): Promise<boolean> {
     const bridges = bridgesByNetwork(plan);

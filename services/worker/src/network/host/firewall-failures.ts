@@ -10,7 +10,7 @@ export function explainFirewallFailure(failure: string): string | undefined {
   return `The kernel lacks iptables extensions. ${MISSING_EXTENSIONS_REMEDY}`;
 }
 
-/** Whether the filter table can drop a packet by itself. If not, it needs no rules of ours. Reads `iptables -S`. */
+/** Whether the filter table, as listed by `iptables -S`, can drop packets. If not, it needs no Skep rules. */
 export function mayDropPackets(listing: string): boolean {
   return listing.split('\n').some((line) => line.startsWith('-A ') || /^-P \S+ DROP/.test(line));
 }

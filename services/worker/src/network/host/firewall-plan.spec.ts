@@ -12,8 +12,8 @@ const needs: FirewallNeeds = {
 const POLICIES = ['-P INPUT ACCEPT', '-P FORWARD DROP', '-P OUTPUT ACCEPT'];
 const ENGINE = ['-N DOCKER-USER', '-A FORWARD -j DOCKER-USER', '-A DOCKER-USER -j RETURN'];
 
-/** What `iptables -S` prints once the commands have been run on `listing`. Knows -I and -D only. */
-function carryOut(listing: readonly string[], commands: readonly string[][]): string[] {
+/** Simulates running the commands on the output of `iptables -S`. Supports only -I and -D. */
+function apply(listing: readonly string[], commands: readonly string[][]): string[] {
   const lines = [...listing];
   for (const [verb, chain, ...rule] of commands) {
     const line = `-A ${chain} ${rule.join(' ')}`;
@@ -37,9 +37,9 @@ function commentsOf(listing: readonly string[], chain: string): string[] {
 }
 
 describe('planFirewall', () => {
-  it("puts forwarding into the engine's chain, and what the node itself takes at the head of INPUT", () => {
+  it('puts forwarding rules into DOCKER-USER, and rules for local traffic at the head of INPUT', () => {
     const ufw = ['-N ufw-user-input', '-A INPUT -j ufw-user-input'];
-    const after = carryOut(
+    const after = apply(
       [...POLICIES, ...ENGINE, ...ufw],
       planFirewall([...POLICIES, ...ENGINE, ...ufw].join('\n'), needs),
     );
@@ -55,9 +55,9 @@ describe('planFirewall', () => {
     expect(planFirewall(after.join('\n'), needs)).toEqual([]);
   });
 
-  it('stands in for the engine while its jump is missing, and steps back when it has come back', () => {
+  it('adds fallback rules while the jump to DOCKER-USER is missing, and removes them when it returns', () => {
     const flushed = [...POLICIES, '-N DOCKER-USER'];
-    const after = carryOut(flushed, planFirewall(flushed.join('\n'), needs));
+    const after = apply(flushed, planFirewall(flushed.join('\n'), needs));
     expect(commentsOf(after, 'FORWARD')).toEqual([
       'skep-node-overlay-skb-a',
       'skep-node-overlays-i',
@@ -70,38 +70,38 @@ describe('planFirewall', () => {
       'skep-node-back-skep-gw0',
     ]);
     const back = [...after, '-A FORWARD -j DOCKER-USER'];
-    const restored = carryOut(back, planFirewall(back.join('\n'), needs));
+    const restored = apply(back, planFirewall(back.join('\n'), needs));
     expect(commentsOf(restored, 'FORWARD')).toEqual([]);
     expect(planFirewall(restored.join('\n'), needs)).toEqual([]);
   });
 
-  it('lets the tunnels of encrypted networks in, and no longer when there are none', () => {
+  it('opens the WireGuard ports only while there are encrypted networks', () => {
     const encrypting = { ...needs, wireguardPorts: [7790, 7791] };
-    const allowing = carryOut(POLICIES, planFirewall(POLICIES.join('\n'), encrypting));
+    const allowing = apply(POLICIES, planFirewall(POLICIES.join('\n'), encrypting));
     const ports = (lines: readonly string[]): string[] =>
       commentsOf(lines, 'INPUT').filter((comment) => comment.includes('wireguard'));
     expect(ports(allowing).sort()).toEqual(['skep-node-wireguard-7790', 'skep-node-wireguard-7791']);
-    expect(ports(carryOut(allowing, planFirewall(allowing.join('\n'), needs)))).toEqual([]);
+    expect(ports(apply(allowing, planFirewall(allowing.join('\n'), needs)))).toEqual([]);
   });
 
-  it('puts rules whose order counts in anew when one of them is missing', () => {
+  it('reinserts all rules of a chain in order when one is missing', () => {
     const flushed = [...POLICIES, '-N DOCKER-USER'];
-    const after = carryOut(flushed, planFirewall(flushed.join('\n'), needs));
+    const after = apply(flushed, planFirewall(flushed.join('\n'), needs));
     const torn = after.filter((line) => !line.includes('skep-node-overlay-skb-a'));
-    const mended = carryOut(torn, planFirewall(torn.join('\n'), needs));
+    const mended = apply(torn, planFirewall(torn.join('\n'), needs));
     expect(commentsOf(mended, 'FORWARD')).toEqual(commentsOf(after, 'FORWARD'));
   });
 
-  it('removes all of ours and nothing else for a node that leaves', () => {
+  it("removes only Skep's rules when the node leaves", () => {
     const others = [...POLICIES, ...ENGINE, '-A INPUT -p tcp --dport 22 -j ACCEPT'];
     const probe = '-A INPUT -m comment --comment skep-probe-udp -j ACCEPT';
-    const after = carryOut([...others, probe], planFirewall([...others, probe].join('\n'), needs));
-    expect(carryOut(after, planFirewall(after.join('\n'), NO_NEEDS))).toEqual([...others, probe]);
+    const after = apply([...others, probe], planFirewall([...others, probe].join('\n'), needs));
+    expect(apply(after, planFirewall(after.join('\n'), NO_NEEDS))).toEqual([...others, probe]);
   });
 
-  it('lets in for IPv6 what goes to relays, and nothing else', () => {
+  it('accepts only connections to relays in the IPv6 INPUT chain', () => {
     const ipv6Needs = { ...needs, gateways: [dualGateway(DEFAULT_RESERVED_RANGES)], isIpv6: true } as const;
-    const after = carryOut(POLICIES, planFirewall(POLICIES.join('\n'), ipv6Needs));
+    const after = apply(POLICIES, planFirewall(POLICIES.join('\n'), ipv6Needs));
     expect(commentsOf(after, 'INPUT')).toEqual(['skep-node-relays-skep-gw6']);
     expect(after.join('\n')).toContain('-d fd7c:51a4:c09e:c7::1/128 -p tcp -m conntrack --ctstate DNAT -j ACCEPT');
   });

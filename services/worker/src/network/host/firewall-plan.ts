@@ -2,56 +2,54 @@ import { commentsIn, deletionsFor, type ChainRule } from '@skep/adapter-iproute'
 import { BRIDGE_PREFIX, CHAIN_RULE_PREFIX, MESH_DEVICE } from '../model/data-plane-names.ts';
 import type { Gateway } from '../model/gateways.ts';
 
-/** Start of the comments of our rules in chains that are not the engine's; a diagnosis has others in INPUT. */
+/** The comment prefix of Skep's rules in INPUT and FORWARD. A diagnosis uses another prefix for its rules. */
 const NODE_RULE_PREFIX = `${CHAIN_RULE_PREFIX}node-`;
 
 const DNS_PORT = '53';
 
-/** What other people's rules in iptables' filter table must let through. */
+/** The traffic that iptables' filter table must accept despite other software's rules. */
 export interface FirewallNeeds {
   readonly gateways: readonly Gateway[];
   readonly overlayBridges: readonly string[];
   readonly hasMesh: boolean;
-  /** Where tunnels end on this node; 0 without any. The guard table lets peers only send there. */
+  /** The VXLAN port, or 0 without tunnels. The guard table restricts it to peers. */
   readonly vxlanPort: number;
-  /** Where the tunnels of encrypted networks end; absent without any. */
+  /** The WireGuard ports. Absent without encrypted networks. */
   readonly wireguardPorts?: readonly number[];
-  /** Tunnels and names are IPv4's. */
+  /** Plan for ip6tables, which needs no rules for tunnels or DNS, since those use IPv4. */
   readonly isIpv6?: true;
 }
 
-/** Nothing at all: for a node that leaves. */
+/** For a node that leaves the cluster. */
 export const NO_NEEDS: FirewallNeeds = { gateways: [], overlayBridges: [], hasMesh: false, vxlanPort: 0 };
 
 /**
- * The iptables commands, without the program, that make the filter table let through what the data plane needs.
- * `listing` is what `iptables -S` prints; says nothing when all is there.
+ * The iptables arguments that make the filter table accept the data plane's traffic. `listing` is the output of
+ * `iptables -S`. The result is empty if all rules are present.
  *
- * Two kinds of firewall stand in the way. The engine drops what it does not know to be forwarded, and has the chain
- * DOCKER-USER for others to say otherwise. And ufw and the like drop what nobody has allowed to come in; what the node
- * itself ends (tunnels, names, relays) is therefore accepted at the head of INPUT. When the engine's jump to its chain
- * has gone from FORWARD, which `iptables -F` does while the policy stays at DROP, rules of ours stand in for those of
- * the engine until it brings them back.
+ * Two kinds of firewall get in the way. The engine drops forwarded traffic that it does not know, and provides the
+ * chain DOCKER-USER for exceptions. Firewalls like ufw drop incoming traffic by default, so traffic for the node itself
+ * (tunnels, DNS, relays) is accepted at the head of INPUT.
+ *
+ * `iptables -F` removes the engine's jump from FORWARD but leaves the policy at DROP. Fallback rules then replace the
+ * engine's until it restores them.
  */
 export function planFirewall(listing: string, needs: FirewallNeeds): string[][] {
   const engineForwards = /^-A FORWARD (?:.* )?-j DOCKER-USER$/m.test(listing);
   const engineRules = [...publishedRules(needs), ...meshRules(needs)];
   return [
     ...(hasEngineChain(listing) ? planChain(listing, 'DOCKER-USER', CHAIN_RULE_PREFIX, engineRules) : []),
-    ...planChain(listing, 'FORWARD', NODE_RULE_PREFIX, engineForwards ? [] : standIns(needs)),
+    ...planChain(listing, 'FORWARD', NODE_RULE_PREFIX, engineForwards ? [] : fallbackRules(needs)),
     ...planChain(listing, 'INPUT', NODE_RULE_PREFIX, inputRules(needs)),
   ];
 }
 
-/** Whether the engine has the chain in which it lets others say what is forwarded. */
+/** Whether the engine's DOCKER-USER chain exists. */
 export function hasEngineChain(listing: string): boolean {
   return /^-N DOCKER-USER$/m.test(listing);
 }
 
-/**
- * Brings our rules of one chain to those wanted, first come first. They depend on their order, so all of them are put
- * in anew when one is missing.
- */
+/** Reconciles Skep's rules in one chain. Their order matters, so all are reinserted if one is missing. */
 function planChain(listing: string, chain: string, prefix: string, rules: readonly ChainRule[]): string[][] {
   const lines = listing.split('\n').filter((line) => line.startsWith(`-A ${chain} `));
   const present = commentsIn(lines.join('\n'), prefix);
@@ -84,8 +82,8 @@ function isolationRule(within: readonly string[], suffix: string): ChainRule {
 }
 
 /**
- * By IPv6 containers that talk to each other by a published port must find each other first, which passes here and is
- * no connection. The gateway's own table keeps them from each other.
+ * Over IPv6, containers that reach each other through a published port need neighbour discovery, which passes this
+ * chain but belongs to no connection. The IPv6 gateway table isolates them from each other.
  */
 function neighbourRules(within: readonly string[], suffix: string): ChainRule[] {
   const types = { 'neighbour-solicitation': '135', 'neighbour-advertisement': '136' };
@@ -103,33 +101,33 @@ function meshRules({ hasMesh }: FirewallNeeds): ChainRule[] {
   ];
 }
 
-/** What the engine's chains do for our bridges while it is well. */
-function standIns(needs: FirewallNeeds): ChainRule[] {
+/** Fallback rules that do for Skep's bridges what the engine's chains normally do. */
+function fallbackRules(needs: FirewallNeeds): ChainRule[] {
   const renamed = [...publishedRules(needs), ...meshRules(needs)].map((rule) => ({
     ...rule,
     comment: rule.comment.replace(CHAIN_RULE_PREFIX, NODE_RULE_PREFIX),
   }));
-  const waysOut = needs.gateways.flatMap(({ bridge }): ChainRule[] => [
+  const egressRules = needs.gateways.flatMap(({ bridge }): ChainRule[] => [
     { comment: `${NODE_RULE_PREFIX}out-${bridge}`, match: ['-i', bridge, '!', '-o', bridge, '-j', 'ACCEPT'] },
     {
       comment: `${NODE_RULE_PREFIX}back-${bridge}`,
       match: ['-o', bridge, '-m', 'conntrack', '--ctstate', 'RELATED,ESTABLISHED', '-j', 'ACCEPT'],
     },
   ]);
-  // On nodes whose bridges show their frames to iptables.
+  // Needed on nodes where bridged frames pass through iptables.
   const overlays = needs.overlayBridges.map((bridge) => {
     return { comment: `${NODE_RULE_PREFIX}overlay-${bridge}`, match: ['-i', bridge, '-o', bridge, '-j', 'ACCEPT'] };
   });
-  if (overlays.length === 0) return [...renamed, ...waysOut];
+  if (overlays.length === 0) return [...renamed, ...egressRules];
   const closed = (['-i', '-o'] as const).map((direction) => ({
     comment: `${NODE_RULE_PREFIX}overlays${direction}`,
     match: [direction, `${BRIDGE_PREFIX}+`, '-j', 'DROP'],
   }));
-  // Overlays lead nowhere else, so they are closed before anything lets their containers out.
-  return [...overlays, ...closed, ...renamed, ...waysOut];
+  // Overlay traffic must not leave its bridge, so it is dropped before any rule that allows egress.
+  return [...overlays, ...closed, ...renamed, ...egressRules];
 }
 
-/** What this node itself takes: tunnelled frames, questions about names, and connections for its relays. */
+/** Rules for traffic to the node itself: tunnel packets, DNS queries, and connections to its relays. */
 function inputRules({ gateways, overlayBridges, vxlanPort, wireguardPorts = [], isIpv6 }: FirewallNeeds): ChainRule[] {
   const accept = (name: string, ...match: string[]): ChainRule => {
     return { comment: `${NODE_RULE_PREFIX}${name}`, match: [...match, '-j', 'ACCEPT'] };

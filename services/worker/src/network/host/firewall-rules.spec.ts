@@ -24,7 +24,7 @@ function aFirewall(listing: string, refusesInsertions: boolean) {
 }
 
 describe('when iptables refuses our rules', () => {
-  it('a node whose filter table drops nothing does without them, and says so once', async () => {
+  it('a node whose filter table drops nothing continues without them, and warns once', async () => {
     const { rules, warn } = aFirewall('-P INPUT ACCEPT\n-P FORWARD ACCEPT\n', true);
     expect([await rules.reconcile(plan, signal), await rules.reconcile(plan, signal)]).toEqual([false, false]);
     expect(warn).toHaveBeenCalledTimes(1);

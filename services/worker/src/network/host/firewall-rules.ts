@@ -6,32 +6,32 @@ import { GATEWAY_BRIDGE } from '../model/data-plane-names.ts';
 import type { HostPlan } from './host-plan.ts';
 import { MadeChains } from './made-chains.ts';
 
-/** Start of the comments of the rules that admit the probes of a diagnosis while it runs. */
+/** The comment prefix of the temporary rules that admit the probes of a diagnosis. */
 export const PROBE_RULE_PREFIX = 'skep-probe-';
 
-/** Our rules among those of others, in iptables' filter tables. */
+/** Maintains Skep's rules in iptables' filter tables, which it shares with other software. */
 export class FirewallRules {
   private readonly host: IprouteHost;
   private readonly logger: Logger;
   private readonly madeChains: MadeChains;
   private isChainMissed = false;
-  /** Whether rules for IPv6 may be there: also those of an agent before this one. */
+  /** Whether IPv6 rules may exist, including those of an earlier worker process. */
   private mayHaveIpv6 = true;
   /** Whether a worker that ended during a diagnosis may have left rules. */
   private mayHaveProbeRules = true;
   private isRefusalLogged = false;
 
-  /** `directory` is where it is written down what was there before. */
+  /** `directory` holds the record of the chains that did not exist before. */
   constructor(
-    parts: { readonly host: IprouteHost; readonly filter: PacketFilter; readonly logger: Logger },
+    dependencies: { readonly host: IprouteHost; readonly filter: PacketFilter; readonly logger: Logger },
     directory: string,
   ) {
-    this.host = parts.host;
-    this.logger = parts.logger;
-    this.madeChains = new MadeChains(parts, directory);
+    this.host = dependencies.host;
+    this.logger = dependencies.logger;
+    this.madeChains = new MadeChains(dependencies, directory);
   }
 
-  /** Makes other people's rules let through what the plan needs. True when anything had to be done for it. */
+  /** Adds the rules that the plan needs. Returns whether anything changed. */
   async reconcile(plan: HostPlan, signal: AbortSignal): Promise<boolean> {
     const gatewayBridges = new Set(plan.gateways.map(({ bridge }) => bridge));
     const overlayBridges = plan.links.bridges.map(({ name }) => name).filter((name) => !gatewayBridges.has(name));
@@ -39,7 +39,7 @@ export class FirewallRules {
     const wireguard = plan.wireguard === undefined ? {} : { wireguardPorts: plan.wireguard.ports };
     const needs = { gateways: plan.gateways, overlayBridges, hasMesh: plan.hasMesh, vxlanPort, ...wireguard };
     const listing = await this.host.filterRules(signal);
-    // An engine that uses nftables, or no firewall, has no such chain; one that is starting makes it soon.
+    // An engine that uses nftables or no firewall has no such chain. One that is starting will create it soon.
     if (!hasEngineChain(listing) && !this.isChainMissed) this.logger.info('network.engine-chain-missing', {});
     this.isChainMissed = !hasEngineChain(listing);
     if (this.mayHaveProbeRules) await this.removeProbeRules(listing, signal);
@@ -72,8 +72,8 @@ export class FirewallRules {
   }
 
   /**
-   * Undefined for who has no ip6tables, or none that works with what nft has loaded: there is no firewall made of it
-   * either.
+   * The output of `ip6tables -S`. Undefined if ip6tables is missing or cannot read the loaded nftables rules, in which
+   * case no firewall is built on it either.
    */
   private async ipv6Rules(signal: AbortSignal): Promise<string | undefined> {
     try {
@@ -96,7 +96,7 @@ export class FirewallRules {
     try {
       await this.host.changeFilterRules(program, commands, signal);
     } catch (error) {
-      // As on a kernel without iptables' extensions, where the engine and the firewall use nftables.
+      // Tolerate a refusal if nothing is dropped here, as on a kernel without iptables extensions that uses nftables.
       if (!(error instanceof HostNetworkError) || mayDropPackets(listing)) throw error;
       if (!this.isRefusalLogged) this.logger.warn('network.iptables-rules-skipped', { error: error.message });
       this.isRefusalLogged = true;

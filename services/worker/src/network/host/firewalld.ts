@@ -2,33 +2,34 @@ import type { IprouteHost } from '@skep/adapter-iproute';
 import type { Logger, PacketFilter } from '@skep/ports';
 import type { HostPlan } from './host-plan.ts';
 
-/** Where firewalld's rules are while it runs on nftables; on iptables our rules there do, see `planFirewall`. */
+/** firewalld's table when it uses nftables. With its iptables backend, the rules of `planFirewall` are enough. */
 const TABLE = { family: 'inet', name: 'firewalld' } as const;
 
-/** The zone that lets everything through, as the engine's own zone for its bridges does. */
+/** The zone that accepts everything, like the zone that the engine uses for its own bridges. */
 const TRUSTED_ZONE = 'trusted';
 
 /**
- * Tells firewalld of our devices: what its table rejects no other table can let through. All of it is for firewalld's
- * running state only, so that nothing stays when both have gone; a reload takes ports away until the next look.
+ * Registers Skep's devices and ports with firewalld, because no other table can accept what its table rejects. Only the
+ * runtime configuration is changed, so nothing is left behind. A firewalld reload therefore closes the ports until the
+ * next resync.
  */
 export class Firewalld {
   private readonly host: IprouteHost;
   private readonly filter: PacketFilter;
   private readonly logger: Logger;
-  /** UDP ports where tunnels end. */
+  /** The UDP ports of the tunnels. */
   private ports: readonly number[] = [];
   private underlayDevice = '';
-  /** What it refused; said once. */
+  /** The last command that firewalld refused, so that a repeated refusal is logged only once. */
   private refused = '';
 
-  constructor(parts: { readonly host: IprouteHost; readonly filter: PacketFilter; readonly logger: Logger }) {
-    this.host = parts.host;
-    this.filter = parts.filter;
-    this.logger = parts.logger;
+  constructor(dependencies: { readonly host: IprouteHost; readonly filter: PacketFilter; readonly logger: Logger }) {
+    this.host = dependencies.host;
+    this.filter = dependencies.filter;
+    this.logger = dependencies.logger;
   }
 
-  /** Trusts our devices, and opens the tunnels' ports where peers come in. True when anything was missing. */
+  /** Adds Skep's devices to the trusted zone and opens the tunnel ports. Returns whether anything was missing. */
   async reconcile({ links, wireguard }: HostPlan, underlayDevice: string, signal: AbortSignal): Promise<boolean> {
     const tunnel = links.tunnels[0];
     if (tunnel !== undefined) this.ports = [...new Set([...this.ports, tunnel.port, ...(wireguard?.ports ?? [])])];
@@ -37,7 +38,7 @@ export class Firewalld {
     if (rules === undefined) return false;
     const bridges = links.bridges.map(({ name }) => name);
     const routed = links.tunnels.filter(({ use }) => use.kind === 'routed').map(({ name }) => name);
-    // Those in any zone are somebody's choice: an engine has put its bridges into a zone of its own.
+    // Leave devices that are already in a zone. The engine, for example, puts its bridges into its own.
     const devices = [...bridges, ...routed, ...(wireguard?.devices ?? [])];
     const unknown = devices.filter((name) => !rules.includes(`iifname "${name}" goto filter_IN_`));
     const closed = this.ports.filter((port) => !new RegExp(`udp dport ${port} .*accept`).test(rules));
@@ -49,7 +50,7 @@ export class Firewalld {
     return unknown.length > 0 || closed.length > 0;
   }
 
-  /** Takes back what `reconcile` has said. What the operator has made permanent stays. */
+  /** Undoes `reconcile`. Ports that the operator has opened permanently stay open. */
   async removeAll(devices: readonly string[], signal: AbortSignal): Promise<void> {
     const rules = await this.filter.hostRules(signal, TABLE);
     if (rules === undefined) return;

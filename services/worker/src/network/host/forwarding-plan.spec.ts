@@ -1,16 +1,16 @@
 import type { ForwardingEntry, Neighbour } from '@skep/adapter-iproute';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type FarEnd, planForwarding } from './forwarding-plan.ts';
+import { type RemoteEndpoint, planForwarding } from './forwarding-plan.ts';
 
-const farTask: FarEnd = {
+const remoteTask: RemoteEndpoint = {
   device: 'skv-a',
   address: '10.0.9.12',
   mac: '02:42:0a:00:09:0c',
   node: '10.1.0.2',
   isBridged: true,
 };
-const farNode: FarEnd = {
+const remoteNode: RemoteEndpoint = {
   device: 'skep-ing0',
   address: '10.198.0.2',
   mac: '02:4d:00:00:00:02',
@@ -20,15 +20,15 @@ const farNode: FarEnd = {
 const devices = new Set(['skv-a', 'skep-ing0']);
 const present: { forwarding: ForwardingEntry[]; neighbours: Neighbour[] } = {
   forwarding: [
-    { device: 'skv-a', mac: farTask.mac, table: 'tunnel', destination: '10.1.0.2' },
-    { device: 'skv-a', mac: farTask.mac, table: 'bridge', destination: '' },
+    { device: 'skv-a', mac: remoteTask.mac, table: 'tunnel', destination: '10.1.0.2' },
+    { device: 'skv-a', mac: remoteTask.mac, table: 'bridge', destination: '' },
   ],
-  neighbours: [{ device: 'skv-a', address: '10.0.9.12', mac: farTask.mac }],
+  neighbours: [{ device: 'skv-a', address: '10.0.9.12', mac: remoteTask.mac }],
 };
 
 describe('planForwarding', () => {
-  it('tells a bare node of a task elsewhere and of a node', () => {
-    expect(planForwarding([farTask, farNode], devices, { forwarding: [], neighbours: [] })).toEqual({
+  it('adds entries for a remote task and a remote node', () => {
+    expect(planForwarding([remoteTask, remoteNode], devices, { forwarding: [], neighbours: [] })).toEqual({
       bridge: [
         'fdb replace 02:42:0a:00:09:0c dev skv-a dst 10.1.0.2 self static',
         'fdb replace 02:42:0a:00:09:0c dev skv-a master static',
@@ -41,7 +41,7 @@ describe('planForwarding', () => {
     });
   });
 
-  it('forgets a task that is no longer elsewhere, in both tables', () => {
+  it('removes the entries of a task that is no longer remote, in both tables', () => {
     expect(planForwarding([], devices, present)).toEqual({
       bridge: ['fdb del 02:42:0a:00:09:0c dev skv-a dst 10.1.0.2 self', 'fdb del 02:42:0a:00:09:0c dev skv-a master'],
       ip: ['neighbour del 10.0.9.12 dev skv-a'],
@@ -49,7 +49,7 @@ describe('planForwarding', () => {
   });
 
   it('follows a task to another node', () => {
-    expect(planForwarding([{ ...farTask, node: '10.1.0.3' }], devices, present)).toEqual({
+    expect(planForwarding([{ ...remoteTask, node: '10.1.0.3' }], devices, present)).toEqual({
       bridge: ['fdb replace 02:42:0a:00:09:0c dev skv-a dst 10.1.0.3 self static'],
       ip: [],
     });
@@ -61,12 +61,12 @@ describe('planForwarding', () => {
     expect(planForwarding([], devices, observed)).toEqual({ bridge: [], ip: [] });
   });
 
-  it('leads from any present entries to exactly the wanted ones', () => {
-    const farEnds = fc.uniqueArray(
+  it('turns any existing entries into exactly the desired ones', () => {
+    const remoteEndpoints = fc.uniqueArray(
       fc.record({ last: fc.integer({ min: 2, max: 9 }), node: fc.integer({ min: 1, max: 3 }) }),
       { selector: ({ last }) => last },
     );
-    const toFarEnd = ({ last, node }: { last: number; node: number }): FarEnd => ({
+    const toRemoteEndpoint = ({ last, node }: { last: number; node: number }): RemoteEndpoint => ({
       device: 'skv-a',
       address: `10.0.9.${last}`,
       mac: `02:42:0a:00:09:0${last}`,
@@ -74,14 +74,14 @@ describe('planForwarding', () => {
       isBridged: true,
     });
     fc.assert(
-      fc.property(farEnds, farEnds, (before, after) => {
+      fc.property(remoteEndpoints, remoteEndpoints, (before, after) => {
         const kernel = new Map<string, string>();
-        const apply = (wanted: readonly FarEnd[]): void => {
+        const apply = (wanted: readonly RemoteEndpoint[]): void => {
           for (const line of planForwarding(wanted, devices, observedFrom(kernel)).bridge) run(kernel, line);
         };
-        apply(before.map(toFarEnd));
-        apply(after.map(toFarEnd));
-        const want = after.map(toFarEnd).flatMap(({ mac, node }) => [
+        apply(before.map(toRemoteEndpoint));
+        apply(after.map(toRemoteEndpoint));
+        const want = after.map(toRemoteEndpoint).flatMap(({ mac, node }) => [
           [`${mac} self`, node],
           [`${mac} master`, ''],
         ]);
@@ -91,7 +91,7 @@ describe('planForwarding', () => {
   });
 });
 
-/** A forwarding database that understands the lines of the plan. */
+/** Applies one line of a plan to a fake forwarding database. */
 function run(kernel: Map<string, string>, line: string): void {
   const [, verb, mac] = line.split(' ');
   const key = `${mac} ${line.includes(' master') ? 'master' : 'self'}`;

@@ -1,8 +1,8 @@
 import type { ForwardingEntry, Neighbour } from '@skep/adapter-iproute';
 import type { DevicePlan } from './link-plan.ts';
 
-/** Somebody behind a tunnel: a task on another node, or another node itself. */
-export interface FarEnd {
+/** A remote endpoint behind a tunnel: a task on another node, or that node itself. */
+export interface RemoteEndpoint {
   /** The tunnel's device on this node. */
   readonly device: string;
   /** Address inside the network. */
@@ -10,7 +10,7 @@ export interface FarEnd {
   readonly mac: string;
   /** Underlay address of its node. */
   readonly node: string;
-  /** Whether the tunnel is a bridge's port, whose table must then name it too. */
+  /** Whether the tunnel is a bridge port, so that the bridge's forwarding table needs an entry too. */
   readonly isBridged: boolean;
 }
 
@@ -20,30 +20,30 @@ export interface ObservedForwarding {
 }
 
 /**
- * What makes the tunnels know exactly these far ends. Touches entries of the given devices only. Deletions come first:
- * a task that has moved here must lose its remote entry before anything is sent to it.
+ * The commands that leave the given devices with entries for exactly these remote endpoints. Deletions come first,
+ * because a task that has moved to this node must lose its remote entry before anything is sent to it.
  */
 export function planForwarding(
-  farEnds: readonly FarEnd[],
+  remoteEndpoints: readonly RemoteEndpoint[],
   devices: ReadonlySet<string>,
   observed: ObservedForwarding,
 ): DevicePlan {
   const bridge = planEntries(
-    farEnds.flatMap(entriesOf),
+    remoteEndpoints.flatMap(entriesOf),
     observed.forwarding.filter((entry) => devices.has(entry.device)),
     { keyOf: forwardingKey, isEqual: (a, b) => a.destination === b.destination, remove: forgetEntry, put: putEntry },
   );
   const ip = planEntries(
-    farEnds.map(neighbourOf),
+    remoteEndpoints.map(neighbourOf),
     observed.neighbours.filter((neighbour) => devices.has(neighbour.device)),
     { keyOf: neighbourKey, isEqual: (a, b) => a.mac === b.mac, remove: forgetNeighbour, put: putNeighbour },
   );
   return { ip, bridge };
 }
 
-/** The entries of a kernel that knows exactly these far ends. */
-export function entriesFor(farEnds: readonly FarEnd[]): ObservedForwarding {
-  return { forwarding: farEnds.flatMap(entriesOf), neighbours: farEnds.map(neighbourOf) };
+/** The entries that the kernel has once these remote endpoints are applied. */
+export function entriesFor(remoteEndpoints: readonly RemoteEndpoint[]): ObservedForwarding {
+  return { forwarding: remoteEndpoints.flatMap(entriesOf), neighbours: remoteEndpoints.map(neighbourOf) };
 }
 
 interface EntryKind<T> {
@@ -64,13 +64,13 @@ function planEntries<T>(desired: readonly T[], observed: readonly T[], kind: Ent
   return [...removals, ...additions.map(([, entry]) => kind.put(entry))];
 }
 
-function entriesOf(farEnd: FarEnd): ForwardingEntry[] {
-  const { device, mac, node, isBridged } = farEnd;
+function entriesOf(remote: RemoteEndpoint): ForwardingEntry[] {
+  const { device, mac, node, isBridged } = remote;
   const tunnel: ForwardingEntry = { device, mac, table: 'tunnel', destination: node };
   return isBridged ? [tunnel, { device, mac, table: 'bridge', destination: '' }] : [tunnel];
 }
 
-function neighbourOf({ device, address, mac }: FarEnd): Neighbour {
+function neighbourOf({ device, address, mac }: RemoteEndpoint): Neighbour {
   return { device, address, mac };
 }
 

@@ -3,7 +3,7 @@ import type { HostFacts } from './host-plan.ts';
 import { HostTable, type HostTableDependencies } from './host-table.ts';
 import { renderBridgedIsolation, renderRoutedIsolation } from './render-isolation-tables.ts';
 
-/** Keeps containers on the gateway bridges out of reach: of each other, and of machines that route to them. */
+/** Isolates containers on the gateway bridges from each other, and from machines that route to them. */
 export class GatewayIsolation {
   private readonly routed: HostTable;
   private readonly bridged: HostTable;

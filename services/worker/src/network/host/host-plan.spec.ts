@@ -35,7 +35,7 @@ const state: NetworkState = {
 };
 
 describe('planHost', () => {
-  it('keeps the way out and nothing else on a node that has heard nothing', () => {
+  it('plans only the gateway network before the first state', () => {
     const plan = planHost(undefined, facts);
     expect(plan.links.bridges.map((bridge) => bridge.name)).toEqual(['skep-gw0']);
     expect(plan.links.tunnels).toEqual([]);
@@ -62,7 +62,7 @@ describe('planHost', () => {
     });
   });
 
-  it('keeps to the smallest packets that a network has a node for, and in the mesh that any node is for', () => {
+  it("uses the smallest MTU among a network's nodes, and for the mesh among all nodes", () => {
     const peers = [
       { nodeId: 'n2', meshIndex: 2, address: '10.1.0.2', underlayMtuBytes: 1400 },
       { nodeId: 'n5', meshIndex: 5, address: '10.1.0.5', underlayMtuBytes: 1300 },
@@ -82,7 +82,7 @@ describe('planHost', () => {
     });
   });
 
-  it('lets no peer make packets so small that devices lose their IPv6', () => {
+  it('does not let a peer lower the MTU below what IPv6 needs', () => {
     const peers = [{ nodeId: 'n2', meshIndex: 2, address: '10.1.0.2', underlayMtuBytes: 100 }];
     const sizes = (networks: NetworkState['networks']): number[] =>
       planHost({ ...state, peers, networks }, facts).links.tunnels.map(({ mtuBytes }) => mtuBytes);
@@ -91,16 +91,16 @@ describe('planHost', () => {
     expect(sizes(state.networks.map((network) => ({ ...network, ipv6 })))).toEqual([1280, 1280]);
   });
 
-  it('knows tasks and nodes at the far end, and leaves out who cannot be reached', () => {
+  it('lists remote tasks and nodes, except unreachable ones', () => {
     const plan = planHost(state, facts);
-    expect(plan.farEnds).toEqual([
+    expect(plan.remoteEndpoints).toEqual([
       { device: 'skv-frontnetwor', address: '10.0.9.12', mac: '02:42:0a:00:09:0c', node: '10.1.0.2', isBridged: true },
       { device: 'skep-ing0', address: '10.198.0.2', mac: '02:4d:00:00:00:02', node: '10.1.0.2', isBridged: false },
     ]);
     expect(plan.meshPeers).toEqual([2]);
   });
 
-  it('adds to a network with IPv6 its second half, and the gateway that has it', () => {
+  it('adds IPv6 addresses and the dual-stack gateway for a network with IPv6', () => {
     const networks = state.networks.map((network) => ({
       ...network,
       ipv6: { subnet: 'fd00:9::/64', gateway: 'fd00:9::1' },
@@ -116,7 +116,7 @@ describe('planHost', () => {
       'fd00:9::/64',
     ]);
     const mac = '02:42:0a:00:09:0c';
-    expect(plan.farEnds).toMatchObject([
+    expect(plan.remoteEndpoints).toMatchObject([
       { address: '10.0.9.12', mac },
       { address: 'fd00:9::12', mac },
       { address: '10.198.0.2' },
@@ -125,7 +125,7 @@ describe('planHost', () => {
     expect(plan.hasIpv6Mesh).toBe(true);
   });
 
-  it('has the engine choose IPv6 addresses beside the block of IPv4 ones that it may give', () => {
+  it("gives the engine an IPv6 range that matches the node's IPv4 address block", () => {
     const networks = state.networks.map((network) => ({
       ...network,
       attachable: true,
@@ -136,12 +136,12 @@ describe('planHost', () => {
     expect(found).toMatchObject({ ipRange: '10.0.9.16/28', ipv6: { ipRange: 'fd00:9::10/124' } });
   });
 
-  it('leads to the IPv6 addresses of containers elsewhere that are not tasks', () => {
+  it('lists the IPv6 addresses of remote attached containers', () => {
     const container = { nodeId: 'n2', address: '10.0.9.33', ipv6Address: 'fd00:9::25', names: ['tool'] };
     const ipv6 = { subnet: 'fd00:9::/64', gateway: 'fd00:9::1' };
     const networks = state.networks.map((network) => ({ ...network, ipv6, containers: [container] }));
-    const { farEnds } = planHost({ ...state, networks }, facts);
-    expect(farEnds).toContainEqual({
+    const { remoteEndpoints } = planHost({ ...state, networks }, facts);
+    expect(remoteEndpoints).toContainEqual({
       device: 'skv-frontnetwor',
       address: 'fd00:9::25',
       mac: '02:42:0a:00:09:21',
@@ -150,7 +150,7 @@ describe('planHost', () => {
     });
   });
 
-  it('has IPv6 in the mesh for replicas elsewhere, with no task of such a network here', () => {
+  it('enables IPv6 in the mesh for remote IPv6 replicas, even without a local IPv6 network', () => {
     const backends = [{ taskId: 't', nodeId: 'n2', hasIpv6: true }];
     const ports = [{ protocol: 'tcp' as const, publishedPort: 80, targetPort: 80, serviceId: 's', backends }];
     const plan = planHost({ ...state, ports }, facts);
@@ -158,7 +158,7 @@ describe('planHost', () => {
     expect(plan.gateways.map((gateway) => gateway.bridge)).toEqual(['skep-gw0']);
   });
 
-  it('keeps the minimum of IPv6 on a small link of its own', () => {
+  it('keeps the IPv6 minimum MTU when its own link is too small', () => {
     const networks = state.networks.map((one) => ({ ...one, ipv6: { subnet: 'fd00:9::/64', gateway: 'fd00:9::1' } }));
     const plan = planHost({ ...state, networks }, { ...facts, underlayMtuBytes: 1280 });
     expect(plan.links.tunnels.map(({ mtuBytes }) => mtuBytes)).toEqual([1280, 1280]);
@@ -182,15 +182,15 @@ describe('planHost', () => {
     ]);
   });
 
-  it('has no mesh before the node has its place in it', () => {
+  it('has no mesh before the node has a mesh index', () => {
     const plan = planHost({ ...state, meshIndex: 0 }, facts);
     expect(plan.hasMesh).toBe(false);
     expect(plan.meshPeers).toEqual([]);
     expect(plan.links.tunnels.map((tunnel) => tunnel.name)).toEqual(['skv-frontnetwor']);
-    expect(plan.farEnds).toHaveLength(1);
+    expect(plan.remoteEndpoints).toHaveLength(1);
   });
 
-  it('puts an encrypted network into the tunnels, with room for theirs, or does without it', () => {
+  it('routes an encrypted network through WireGuard with a lower MTU, or omits it without tunnels', () => {
     const [network] = state.networks;
     if (network === undefined) throw new Error('no network');
     const encrypted = { ...state, networks: [{ ...network, encrypted: true }] };
@@ -198,6 +198,6 @@ describe('planHost', () => {
     const plan = planHost(encrypted, facts, new Map([['n2', '10.196.0.2']]));
     expect(plan.links.tunnels[0]).toMatchObject({ local: '', mtuBytes: 1390 });
     expect(plan.engineNetworks[1]).toMatchObject({ mtuBytes: 1390 });
-    expect(plan.farEnds.filter(({ isBridged }) => isBridged).map(({ node }) => node)).toEqual(['10.196.0.2']);
+    expect(plan.remoteEndpoints.filter(({ isBridged }) => isBridged).map(({ node }) => node)).toEqual(['10.196.0.2']);
   });
 });

@@ -28,24 +28,24 @@ import {
   wireguardDevice,
   wireguardPort,
 } from '../model/data-plane-names.ts';
-import type { FarEnd } from './forwarding-plan.ts';
+import type { RemoteEndpoint } from './forwarding-plan.ts';
 import { type Gateway, gatewaysFor, needsIpv6Mesh } from '../model/gateways.ts';
 import type { DesiredBridge, DesiredLinks, DesiredTunnel, DeviceAddress } from './link-plan.ts';
 
-/** What IPv6 wants of any link (RFC 8200, 5). */
+/** The minimum MTU that IPv6 requires (RFC 8200, section 5). */
 const IPV6_MTU_MIN_BYTES = 1_280;
 
-/** What is particular to this node. */
+/** The properties of this node that a plan depends on. */
 export interface HostFacts {
   /** The IPv4 address, on one of the node's interfaces, from which its tunnels send. */
   readonly nodeAddress: string;
   /** The address by which other nodes know it, if a NAT translates `nodeAddress`. */
   readonly translatedAddress?: string | undefined;
-  /** IPv6 address of the same device, as peers are told it; undefined when there is none. */
+  /** The IPv6 address of the same device, as announced to peers. Undefined if it has none. */
   readonly nodeIpv6Address?: string | undefined;
   readonly underlayMtuBytes: number;
   readonly ranges: ReservedRanges;
-  /** This node's id; empty or absent where it does not matter: without attachable networks. */
+  /** This node's ID. It may be omitted if there are no attachable or encrypted networks. */
   readonly nodeId?: string;
   /** The kernel module br_netfilter is not loaded: no bridged frame passes iptables. */
   readonly lacksBridgeNetfilter?: boolean;
@@ -56,7 +56,7 @@ export interface HostPlan {
   readonly links: DesiredLinks;
   readonly gateways: readonly Gateway[];
   readonly engineNetworks: readonly EngineNetwork[];
-  readonly farEnds: readonly FarEnd[];
+  readonly remoteEndpoints: readonly RemoteEndpoint[];
   /** Mesh indexes of the peers; empty while this node has none itself. */
   readonly meshPeers: readonly number[];
   readonly hasMesh: boolean;
@@ -65,7 +65,7 @@ export interface HostPlan {
   readonly wireguard?: { readonly devices: readonly string[]; readonly ports: readonly number[] };
 }
 
-/** The address that replicas see for clients on this node; undefined if they could not answer to it. */
+/** The address that replicas see for clients on this node. Undefined if they could not reply to it. */
 export function clientAddressOf({ nodeAddress, translatedAddress = nodeAddress }: HostFacts): string | undefined {
   return translatedAddress.startsWith('127.') ? undefined : translatedAddress;
 }
@@ -76,8 +76,8 @@ export function reachablePeers(state: NetworkState): NetworkPeer[] {
 }
 
 /**
- * Without a state there is the gateway only, so that what runs keeps its egress; without the tunnels' destinations
- * (node id -> address) there are no encrypted networks.
+ * Plans the host's devices. Without a state it plans only the gateway, so that running containers keep their egress.
+ * Without `destinations` (node ID -> WireGuard address) it omits encrypted networks.
  */
 export function planHost(
   state: NetworkState | undefined,
@@ -110,14 +110,14 @@ export function planHost(
       ...gateways.map((one) => gatewayNetwork(one, facts)),
       ...networks.map((network) => overlayNetwork(network, sizeOf(network), facts)),
     ],
-    farEnds: [
+    remoteEndpoints: [
       ...networks.flatMap((network) => [
-        ...farEndpoints(network, nodesOf(network)),
-        ...farBlocks(network, nodesOf(network)),
-        ...farContainers(network, nodesOf(network)),
+        ...remoteTasks(network, nodesOf(network)),
+        ...remoteBlocks(network, nodesOf(network)),
+        ...remoteContainers(network, nodesOf(network)),
       ]),
-      ...(hasMesh ? peers.map((peer) => farNode(peer, meshAddress(peer.meshIndex, facts.ranges))) : []),
-      ...(hasIpv6Mesh ? peers.map((peer) => farNode(peer, meshIpv6Address(peer.meshIndex))) : []),
+      ...(hasMesh ? peers.map((peer) => remoteNode(peer, meshAddress(peer.meshIndex, facts.ranges))) : []),
+      ...(hasIpv6Mesh ? peers.map((peer) => remoteNode(peer, meshIpv6Address(peer.meshIndex))) : []),
     ],
     meshPeers: hasMesh ? peers.map((peer) => peer.meshIndex) : [],
     hasMesh,
@@ -136,7 +136,7 @@ export function withoutNetworks(plan: HostPlan, networkIds: ReadonlySet<string>)
       tunnels: plan.links.tunnels.filter(({ name }) => !devices.has(name)),
     },
     engineNetworks: plan.engineNetworks.filter(({ bridge }) => !devices.has(bridge)),
-    farEnds: plan.farEnds.filter(({ device }) => !devices.has(device)),
+    remoteEndpoints: plan.remoteEndpoints.filter(({ device }) => !devices.has(device)),
   };
 }
 
@@ -158,21 +158,18 @@ function gatewayBridge(gateway: Gateway, facts: HostFacts): DesiredBridge {
     address: gateway.address,
     prefixLength: mustParseSubnet(gateway.subnet).prefixLength,
     ...ipv6Of(gateway.ipv6),
-    // So that a container keeps its address towards a replica on the same node: replies must pass address translation.
+    // Replies from a replica on the same node must pass through NAT, so that a client container can keep its address.
     callsIptables: facts.lacksBridgeNetfilter !== true,
   };
 }
 
-/**
- * Largest packet of the mesh. A node with a device for smaller ones loses what is larger without a word, so all keep to
- * the smallest.
- */
+/** The MTU of the mesh. A node silently drops packets above its own MTU, so all nodes use the smallest. */
 export function meshMtuOf(state: NetworkState | undefined, facts: HostFacts): number {
   if (state === undefined) return facts.underlayMtuBytes - VXLAN_OVERHEAD_BYTES;
   return largestPacket(reachablePeers(state), facts, { overhead: VXLAN_OVERHEAD_BYTES, hasIpv6: needsIpv6Mesh(state) });
 }
 
-/** No more than the tunnels to the network's nodes take, whatever the user asks for. */
+/** A network's MTU: the user's setting, capped at what the tunnels to the network's nodes can carry. */
 function mtuOf(network: NodeNetwork, peers: readonly NetworkPeer[], facts: HostFacts): number {
   const { underlayMtuBytes: own } = facts;
   const smaller = peers.filter(({ underlayMtuBytes = own }) => underlayMtuBytes < own);
@@ -186,8 +183,8 @@ function mtuOf(network: NodeNetwork, peers: readonly NetworkPeer[], facts: HostF
 }
 
 /**
- * What fits into tunnels to these peers. One that has not said what it takes is as good as this node, and none makes
- * this node's packets so small that its devices lose their IPv6.
+ * The largest packet that fits into the tunnels to these peers. A peer that reports no MTU is assumed to match this
+ * node. No peer can lower the result so far that this node's devices would lose IPv6.
  */
 function largestPacket(
   peers: readonly NetworkPeer[],
@@ -210,7 +207,7 @@ function overlayBridge(network: NodeNetwork, mtuBytes: number): DesiredBridge {
   const { gateway } = network;
   return {
     name: bridgeName(network.networkId),
-    // The gateway has the same address on every node, so it may have the same hardware address too.
+    // The gateway has the same IP address on every node, so it can have the same MAC address too.
     mac: endpointMac(gateway),
     mtuBytes,
     address: gateway,
@@ -224,7 +221,7 @@ function overlayTunnel(network: NodeNetwork, port: number, mtuBytes: number, fac
   return {
     name: tunnelName(network.networkId),
     vni: network.vni,
-    // Encrypted: that of the route, which changes with the key.
+    // An encrypted network takes the source address from the route, because it changes with the key.
     local: network.encrypted === true ? '' : facts.nodeAddress,
     port,
     mtuBytes,
@@ -267,10 +264,10 @@ function gatewayNetwork(gateway: Gateway, facts: HostFacts): EngineNetwork {
   };
 }
 
-/** Internal for the engine whatever it is for the user: the way out is the gateway bridge. */
+/** Always internal for the engine, whatever the user's setting, because egress uses the gateway bridge. */
 function overlayNetwork(network: NodeNetwork, mtuBytes: number, facts: HostFacts): EngineNetwork {
   const block = network.addressBlocks.find(({ nodeId }) => nodeId === facts.nodeId);
-  // Without a block of its own this node gives out nothing: the range has the gateway's address alone, which is taken.
+  // Without its own address block this node must allocate nothing, so the range holds only the gateway's address.
   const ipRange = network.attachable ? (block?.subnet ?? `${network.gateway}/32`) : undefined;
   return {
     name: engineNetworkOf(network),
@@ -286,40 +283,40 @@ function overlayNetwork(network: NodeNetwork, mtuBytes: number, facts: HostFacts
   };
 }
 
-/** The IPv6 addresses beside a range of IPv4 ones, so that the engine's choice is nobody else's there either. */
+/** The IPv6 range at the same offset as an IPv4 range, so that the engine's IPv6 choices cannot collide either. */
 function ipv6RangeBeside(network: NodeNetwork, ipRange: string | undefined): { ipRange?: string } {
   const range = parseIpv6Range(network.ipv6?.subnet ?? '');
   if (ipRange === undefined || range === undefined) return {};
   const { base, prefixLength } = mustParseSubnet(ipRange);
   const offset = BigInt(base - mustParseSubnet(network.subnet).base);
-  // As many addresses: of 128 bits instead of 32.
+  // The same number of addresses, with a prefix of a 128-bit instead of a 32-bit address.
   return { ipRange: formatIpv6Range({ base: range.base + offset, prefixLength: prefixLength + 96 }) };
 }
 
-function farEndpoints(network: NodeNetwork, nodes: ReadonlyMap<string, string>): FarEnd[] {
-  return network.endpoints.flatMap((endpoint): FarEnd[] => {
+function remoteTasks(network: NodeNetwork, nodes: ReadonlyMap<string, string>): RemoteEndpoint[] {
+  return network.endpoints.flatMap((endpoint): RemoteEndpoint[] => {
     const node = nodes.get(endpoint.nodeId);
     if (node === undefined) return [];
     const { address, ipv6Address } = endpoint;
     const device = tunnelName(network.networkId);
-    // The MAC address follows from the IPv4 address in either case.
-    const farEnd = { device, mac: endpointMac(address), node, isBridged: true };
+    // The MAC address is derived from the IPv4 address for both families.
+    const remote = { device, mac: endpointMac(address), node, isBridged: true };
     const hasIpv6 = network.ipv6 !== undefined && ipv6Address !== undefined;
     return hasIpv6
       ? [
-          { ...farEnd, address },
-          { ...farEnd, address: ipv6Address },
+          { ...remote, address },
+          { ...remote, address: ipv6Address },
         ]
-      : [{ ...farEnd, address }];
+      : [{ ...remote, address }];
   });
 }
 
 /**
- * Every address of a node's block leads to the node, whether or not a container has it just now: the engine there gives
- * it out without telling anybody before.
+ * Maps every address of a node's block to that node, whether or not it is in use, because the engine there allocates
+ * from it without notice.
  */
-function farBlocks(network: NodeNetwork, nodes: ReadonlyMap<string, string>): FarEnd[] {
-  return network.addressBlocks.flatMap((block): FarEnd[] => {
+function remoteBlocks(network: NodeNetwork, nodes: ReadonlyMap<string, string>): RemoteEndpoint[] {
+  return network.addressBlocks.flatMap((block): RemoteEndpoint[] => {
     const node = nodes.get(block.nodeId);
     if (node === undefined) return [];
     const { base, prefixLength } = mustParseSubnet(block.subnet);
@@ -331,15 +328,15 @@ function farBlocks(network: NodeNetwork, nodes: ReadonlyMap<string, string>): Fa
   });
 }
 
-/** The IPv6 addresses of containers that are not tasks: the engine there chose them apart from those of the block. */
-function farContainers(network: NodeNetwork, nodes: ReadonlyMap<string, string>): FarEnd[] {
-  return network.containers.flatMap(({ nodeId, address: ipv4Address, ipv6Address: address }): FarEnd[] => {
+/** The IPv6 addresses of remote attached containers. Their engine chose them independently of the IPv4 addresses. */
+function remoteContainers(network: NodeNetwork, nodes: ReadonlyMap<string, string>): RemoteEndpoint[] {
+  return network.containers.flatMap(({ nodeId, address: ipv4Address, ipv6Address: address }): RemoteEndpoint[] => {
     const node = nodes.get(nodeId);
     if (network.ipv6 === undefined || address === undefined || node === undefined) return [];
     return [{ device: tunnelName(network.networkId), address, mac: endpointMac(ipv4Address), node, isBridged: true }];
   });
 }
 
-function farNode(peer: NetworkPeer, address: string): FarEnd {
+function remoteNode(peer: NetworkPeer, address: string): RemoteEndpoint {
   return { device: MESH_DEVICE, address, mac: meshMac(peer.meshIndex), node: peer.address, isBridged: false };
 }

@@ -37,44 +37,44 @@ export interface HostPlaneOptions {
   readonly translatedAddress?: string | undefined;
   readonly ranges: ReservedRanges;
   readonly nodeId: string;
-  /** Where it is written down what was there before. */
+  /** The directory that records the host's settings from before Skep changed them. */
   readonly directory: string;
 }
 
-/** Carries devices, forwarding, routes and engine networks of this node to what a state asks for. */
+/** Reconciles this node's devices, forwarding entries, routes and engine networks with a network state. */
 export class HostPlane {
   private readonly engine: ContainerEngine;
   private readonly host: IprouteHost;
   private readonly options: HostPlaneOptions;
   private readonly logger: Logger;
-  /** Engine networks that can't be made as wanted, and why. */
+  /** Engine networks that can't be created as desired, and why. */
   private readonly conflicts = new Map<string, string>();
   private failed: ReadonlyMap<string, string> = new Map();
-  /** Of the device that carries the node's address; known after the first reconciliation. */
+  /** The MTU of the device that has the node's address. Known after the first reconciliation. */
   private underlayMtuBytes = 0;
   private nodeIpv6Address: string | undefined;
   private lacksBridgeNetfilter = false;
   private readonly isolation: GatewayIsolation;
   private readonly ports: ContainerPorts;
   private readonly containers: LocalContainers;
-  /** Containers that had been taken on when their ports were last seen to; undefined when they must be looked at. */
-  private pluggedCount: number | undefined;
+  /** The containers' registration count when their ports were last checked. Undefined forces a check. */
+  private checkedCount: number | undefined;
   private readonly firewall: FirewallRules;
   private readonly firewalld: Firewalld;
   private readonly ipv6Forwarding: Ipv6Forwarding;
   private readonly detour: LoopbackDetour;
   private readonly onDrift: (what: DriftKind) => void;
-  /** What was last begun. */
+  /** The latest plan, even if it was not applied completely. */
   private plan: HostPlan | undefined;
-  /** The same without the networks whose devices could not be made. */
+  /** The same plan without the networks whose devices could not be created. */
   private usable: HostPlan | undefined;
-  /** What the kernel has, as far as it was left as it was; undefined while that is not known. */
-  private carried: HostPlan | undefined;
-  /** The networks that stay when those that are obsolete are removed; undefined when some could not be yet. */
+  /** The plan that the kernel has, unless it has drifted. Undefined while that is not known. */
+  private applied: HostPlan | undefined;
+  /** The IDs of the desired networks at the last complete cleanup. Undefined if a removal is still pending. */
   private keptNetworks: string | undefined;
 
   constructor(
-    parts: {
+    dependencies: {
       readonly engine: ContainerEngine;
       readonly host: IprouteHost;
       readonly filter: PacketFilter;
@@ -84,18 +84,18 @@ export class HostPlane {
     },
     options: HostPlaneOptions,
   ) {
-    this.engine = parts.engine;
-    this.host = parts.host;
-    this.logger = parts.logger;
+    this.engine = dependencies.engine;
+    this.host = dependencies.host;
+    this.logger = dependencies.logger;
     this.options = options;
-    this.onDrift = parts.onDrift;
-    this.containers = parts.containers;
-    this.isolation = new GatewayIsolation(parts);
-    this.ports = new ContainerPorts(parts);
-    this.firewall = new FirewallRules(parts, options.directory);
-    this.firewalld = new Firewalld(parts);
-    this.ipv6Forwarding = new Ipv6Forwarding(parts.host, options.directory);
-    this.detour = new LoopbackDetour(parts.host);
+    this.onDrift = dependencies.onDrift;
+    this.containers = dependencies.containers;
+    this.isolation = new GatewayIsolation(dependencies);
+    this.ports = new ContainerPorts(dependencies);
+    this.firewall = new FirewallRules(dependencies, options.directory);
+    this.firewalld = new Firewalld(dependencies);
+    this.ipv6Forwarding = new Ipv6Forwarding(dependencies.host, options.directory);
+    this.detour = new LoopbackDetour(dependencies.host);
   }
 
   /** Engine networks that can't be created as desired, and why. */
@@ -103,7 +103,7 @@ export class HostPlane {
     return this.conflicts;
   }
 
-  /** Network id -> why the network could not be set up by the last reconciliation. The others were. */
+  /** Network ID -> why the last reconciliation could not set it up. All other networks were set up. */
   get failedNetworks(): ReadonlyMap<string, string> {
     return this.failed;
   }
@@ -123,27 +123,30 @@ export class HostPlane {
     return { ...this.options, underlayMtuBytes, nodeIpv6Address, lacksBridgeNetfilter };
   }
 
-  /** Applies a state: only the difference to the one before where that is who is where. */
+  /** Applies a state. If only remote endpoints have changed, it applies the difference without reading the kernel. */
   async follow(
     state: NetworkState | undefined,
     destinations: ReadonlyMap<string, string> | undefined,
     signal: AbortSignal,
   ): Promise<void> {
-    const { carried } = this;
+    const { applied } = this;
     const plan = planHost(state, this.facts, destinations);
-    if (carried === undefined || !hasSameDevices(plan, carried)) {
+    if (applied === undefined || !hasSameDevices(plan, applied)) {
       return await this.reconcile(state, destinations, false, signal);
     }
     this.plan = plan;
-    this.carried = undefined;
-    await this.runForwarding(planForwarding(plan.farEnds, tunnelsOf(plan), entriesFor(carried.farEnds)), signal);
-    this.carried = plan;
+    this.applied = undefined;
+    await this.runForwarding(
+      planForwarding(plan.remoteEndpoints, tunnelsOf(plan), entriesFor(applied.remoteEndpoints)),
+      signal,
+    );
+    this.applied = plan;
   }
 
   /**
-   * Idempotent. The order matters: bridges before the engine's networks on them, devices before their entries. Whatever
-   * there is to do for a state that was applied before is told as drift. `destinations` are those of the tunnels
-   * for encrypted networks, which need them.
+   * A full, idempotent reconciliation. The order matters: bridges before the engine networks on them, and devices
+   * before their entries. With `isDriftCheck` the state was applied before, so every change is reported as drift.
+   * `destinations` are the WireGuard addresses that encrypted networks need.
    */
   async reconcile(
     state: NetworkState | undefined,
@@ -151,8 +154,8 @@ export class HostPlane {
     isDriftCheck: boolean,
     signal: AbortSignal,
   ): Promise<void> {
-    this.carried = undefined;
-    this.pluggedCount = undefined;
+    this.applied = undefined;
+    this.checkedCount = undefined;
     const note = (what: DriftKind, isChanged: boolean): void => {
       if (isDriftCheck && isChanged) this.onDrift(what);
     };
@@ -183,10 +186,10 @@ export class HostPlane {
     note('route', await this.reconcileRoutes(plan, signal));
     note('firewall-rule', await this.firewall.reconcile(plan, signal));
     note('firewall-rule', await this.firewalld.reconcile(plan, underlay, signal));
-    if (failed.size === 0) this.carried = plan;
+    if (failed.size === 0) this.applied = plan;
   }
 
-  /** True when there was something to do. */
+  /** Returns whether anything changed. */
   private async reconcileDevices(wanted: DesiredLinks, found: ObservedDevices, signal: AbortSignal): Promise<boolean> {
     const devices = planLinks(wanted, found);
     await this.host.runIpBatch(devices.ip, signal);
@@ -196,7 +199,7 @@ export class HostPlane {
     return devices.ip.length + devices.bridge.length + devices.ipv6.length > 0;
   }
 
-  /** After a batch failed: finds out whose devices the kernel refuses. Rejects when it is those that all share. */
+  /** After a batch failed, retries one network at a time to find which fail. Rejects if the shared devices do. */
   private async reconcileDevicesSingly(
     plan: HostPlan,
     networkIds: readonly string[],
@@ -217,7 +220,7 @@ export class HostPlane {
     }
   }
 
-  /** Rejects when the engine is away, or refuses a gateway network. */
+  /** Rejects if the engine is unavailable or refuses a gateway network. */
   private async reconcileEngineNetworks(
     plan: HostPlan,
     networkIds: readonly string[],
@@ -243,17 +246,17 @@ export class HostPlane {
     this.failed = failed;
   }
 
-  /** Plugs in running containers when there are new ones, or devices were looked at; see ContainerPorts. */
+  /** Checks the containers' bridge ports if there are new containers or devices were reconciled. See ContainerPorts. */
   async reconcilePorts(signal: AbortSignal): Promise<void> {
-    const { takenCount } = this.containers;
-    if (this.usable === undefined || this.pluggedCount === takenCount) return;
+    const { registeredCount } = this.containers;
+    if (this.usable === undefined || this.checkedCount === registeredCount) return;
     if (await this.ports.reconcile(this.usable, this.lacksBridgeNetfilter, signal)) this.onDrift('port');
-    this.pluggedCount = takenCount;
+    this.checkedCount = registeredCount;
   }
 
   /**
-   * Removes networks that the state no longer has, once the engine has no running container on them. Looks for them
-   * when the networks are others than the last time, or when it is told to.
+   * Removes the networks that the state no longer has, once no container runs on them. It checks only if the set of
+   * networks has changed, a removal is pending, or `isDriftCheck` is set.
    */
   async removeObsolete(state: NetworkState | undefined, isDriftCheck: boolean, signal: AbortSignal): Promise<void> {
     const gateways = gatewaysFor(state, this.options.ranges);
@@ -288,13 +291,13 @@ export class HostPlane {
     if (keptIds.size === wantedIds.size) this.keptNetworks = networks;
   }
 
-  /** Takes everything away that `reconcile` has made. Containers on the networks must be gone. */
+  /** Removes everything that `reconcile` has created. All tasks' containers must be gone. */
   async removeAll(signal: AbortSignal): Promise<void> {
     await this.host.runIpBatch(planMeshRemoval(await this.host.rules(signal)), signal);
     if (this.host.hasIpv6) await this.host.runIpBatch(planMeshRemoval(await this.host.rules(signal, 6)), signal, 6);
     await this.firewall.removeAll(signal);
     for (const network of await this.engine.listNetworks(NETWORK_LABEL, signal)) {
-      // Tasks have gone; these are the user's own, which run on without our networks.
+      // Only attached containers remain. They keep running without the cluster's networks.
       for (const id of await this.engine.networkContainers(network.name, signal)) {
         await this.engine.disconnectContainer(network.name, id, signal);
       }
@@ -318,8 +321,8 @@ export class HostPlane {
   }
 
   /**
-   * A network that differs and is in use stays as it is until its containers have gone, and tasks go on using it.
-   * Rejects when the name belongs to another network, the user's or a removed one: tasks must not be put on that.
+   * A network that differs but is in use is kept until its containers are gone, and tasks continue to use it. Rejects
+   * if the name belongs to a user's network or a removed one, which tasks must not join.
    */
   private async ensureEngineNetwork(network: EngineNetwork, signal: AbortSignal): Promise<void> {
     try {
@@ -343,7 +346,7 @@ export class HostPlane {
     if (devices.size === 0) return false;
     const forwarding = await this.host.forwarding(signal);
     const neighbours = await this.host.neighbours(signal);
-    return await this.runForwarding(planForwarding(plan.farEnds, devices, { forwarding, neighbours }), signal);
+    return await this.runForwarding(planForwarding(plan.remoteEndpoints, devices, { forwarding, neighbours }), signal);
   }
 
   private async runForwarding({ bridge, ip }: DevicePlan, signal: AbortSignal): Promise<boolean> {
@@ -374,11 +377,11 @@ export class HostPlane {
 
   private async setKernelParameters(plan: HostPlan): Promise<void> {
     await this.host.ensureSysctl('net/ipv4/ip_forward', '1');
-    // For 127.0.0.1:<published port>; the mesh table drops whatever else claims to be loopback on these devices.
+    // Needed for 127.0.0.1:<published port>. The mesh table drops all other loopback addresses on these devices.
     for (const { bridge } of plan.gateways) await this.host.ensureSysctl(`net/ipv4/conf/${bridge}/route_localnet`, '1');
     if (!plan.hasMesh) return;
     await this.host.ensureSysctl(`net/ipv4/conf/${MESH_DEVICE}/route_localnet`, '1');
-    // Clients' packets come out of the mesh although nothing routes to them there: strict checks would drop them.
+    // Clients' packets arrive on the mesh device with no route back through it, so strict filtering would drop them.
     await this.host.ensureSysctl(`net/ipv4/conf/${MESH_DEVICE}/rp_filter`, '2');
     await this.host.ensureSysctl(`net/ipv4/conf/${MESH_DEVICE}/send_redirects`, '0');
   }
@@ -395,9 +398,9 @@ function tunnelsOf(plan: HostPlan): ReadonlySet<string> {
   return new Set(plan.links.tunnels.map((tunnel) => tunnel.name));
 }
 
-/** Whether two plans are the same but for who is behind the tunnels. */
+/** Whether two plans differ only in their remote endpoints. */
 function hasSameDevices(one: HostPlan, other: HostPlan): boolean {
-  const [a, b] = [one, other].map((plan) => JSON.stringify({ ...plan, farEnds: [] }));
+  const [a, b] = [one, other].map((plan) => JSON.stringify({ ...plan, remoteEndpoints: [] }));
   return a === b;
 }
 

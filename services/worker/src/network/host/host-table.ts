@@ -12,7 +12,7 @@ export interface HostTableDependencies {
 export class HostTable {
   private readonly dependencies: HostTableDependencies;
   private readonly identity: Pick<FilterTable, 'family' | 'name'>;
-  /** What was last given to the kernel: empty for no table, undefined before the first time. */
+  /** The body that was last loaded. Empty means no table, and undefined that nothing was loaded yet. */
   private body: string | undefined;
   private refused: string | undefined;
 
@@ -26,7 +26,7 @@ export class HostTable {
     return this.refused;
   }
 
-  /** Makes the table hold `body`; an empty one removes it. */
+  /** Loads the table with `body`, or removes it if `body` is empty. */
   async reconcile(body: string, checksDrift: boolean, signal: AbortSignal): Promise<void> {
     const { filter, onDrift } = this.dependencies;
     const table = { ...this.identity, body };

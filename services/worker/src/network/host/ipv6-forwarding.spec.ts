@@ -9,7 +9,7 @@ let kernel: Map<string, string>;
 
 const host = {
   sysctl: async (path: string) => kernel.get(path),
-  /** As the kernel does: forwarding of all is written to every device. */
+  /** As in the kernel, writing all/forwarding sets it on every device. */
   ensureSysctl: async (path: string, value: string) => {
     if (path === 'net/ipv6/conf/all/forwarding') {
       for (const one of kernel.keys()) if (one.endsWith('/forwarding')) kernel.set(one, value);
@@ -35,7 +35,7 @@ afterEach(() => rmSync(directory, { recursive: true }));
 
 const forwarding = (): Ipv6Forwarding => new Ipv6Forwarding(host, directory);
 
-it('is as it was before when the node has left, also after a restart and a second start of forwarding', async () => {
+it('restores the original settings on leaving, even after a restart and enabling forwarding twice', async () => {
   const before = new Map(kernel);
   await forwarding().ensure(['eth0', 'eth1']);
   expect([kernel.get('net/ipv6/conf/eth0/forwarding'), kernel.get('net/ipv6/conf/eth0/accept_ra')]).toEqual(['1', '2']);
@@ -46,7 +46,7 @@ it('is as it was before when the node has left, also after a restart and a secon
   expect(readdirSync(directory)).toEqual([]);
 });
 
-it('leaves alone what others have changed since, and what was so before', async () => {
+it('does not restore settings that others have changed since, or that were already enabled', async () => {
   await forwarding().ensure(['eth0', 'eth1']);
   kernel.set('net/ipv6/conf/eth0/accept_ra', '0');
   await forwarding().restore();

@@ -1,10 +1,10 @@
 import type { IprouteHost } from '@skep/adapter-iproute';
 import { StateFile } from '../model/state-file.ts';
 
-/** Forwarding by IPv6 is for the whole node or not at all. Written, it changes that of every device. */
+/** IPv6 forwarding can only be enabled for the whole node. Writing this also changes every device's setting. */
 const FORWARDING = 'net/ipv6/conf/all/forwarding';
 
-/** A kernel parameter as it was found, and what the agent has made it. */
+/** A kernel parameter with its original value and the value that the agent set. */
 interface ChangedParameter {
   readonly path: string;
   readonly found: string;
@@ -12,8 +12,8 @@ interface ChangedParameter {
 }
 
 /**
- * Has the node forward by IPv6 from the first network that needs it until the node leaves. What was there before is on
- * disk before anything is changed, so that it can be put back whatever happens in between.
+ * Enables IPv6 forwarding from the first network that needs it until the node leaves. The original values are saved to
+ * disk before any change, so that they can be restored even after a crash.
  */
 export class Ipv6Forwarding {
   private readonly host: Pick<IprouteHost, 'sysctl' | 'ensureSysctl'>;
@@ -26,7 +26,7 @@ export class Ipv6Forwarding {
     });
   }
 
-  /** Idempotent. `devices` are all that the node has. */
+  /** Idempotent. `devices` must list all of the node's devices. */
   async ensure(devices: readonly string[]): Promise<void> {
     const { host, file } = this;
     const found = await host.sysctl(FORWARDING);
@@ -37,25 +37,25 @@ export class Ipv6Forwarding {
       if ((await host.sysctl(own)) === '1') changes.push({ path: own, found: '1', set: '1' });
     }
     for (const device of devices) {
-      // A node that forwards no longer listens to routers, from which it may have its address, unless it is told to.
+      // With forwarding on, router advertisements are ignored unless this is 2. The node's address may depend on them.
       const path = `net/ipv6/conf/${device}/accept_ra`;
       if ((await host.sysctl(path)) === '1') changes.push({ path, found: '1', set: '2' });
     }
-    // Somebody may have switched off forwarding alone: what was changed with it the first time is still so.
+    // Keep the earlier record. If someone disabled only forwarding, the other changes from back then still apply.
     const known = (await file.load())?.parameters ?? [];
     const parameters = new Map([...known, ...changes].map((change) => [change.path, change]));
     await file.save({ format: 1, parameters: [...parameters.values()] });
     for (const { path, set } of changes.reverse()) await host.ensureSysctl(path, set);
   }
 
-  /** Puts back what was there before, but for what somebody else has changed since. */
+  /** Restores the original values, except those that someone else has changed since. */
   async restore(): Promise<void> {
     const { host, file } = this;
     const ours: ChangedParameter[] = [];
     for (const change of (await file.load())?.parameters ?? []) {
       if ((await host.sysctl(change.path)) === change.set) ours.push(change);
     }
-    // Forwarding of all comes first: it changes that of each device.
+    // all/forwarding is restored first, because it overwrites each device's setting.
     for (const { path, found } of ours) await host.ensureSysctl(path, found);
     await file.remove();
   }

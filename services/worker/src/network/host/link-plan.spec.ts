@@ -68,7 +68,7 @@ const addresses = [
 ];
 
 describe('planLinks', () => {
-  it('makes everything on a bare node, bridges before what is put on them', () => {
+  it('creates everything on a bare node, bridges before their ports', () => {
     expect(planLinks(desired, { links: [], addresses: [] })).toEqual({
       ip: [
         'link add name skb-a address 02:42:0a:00:09:01 mtu 1450 type bridge stp_state 0 mcast_snooping 0',
@@ -87,7 +87,7 @@ describe('planLinks', () => {
     });
   });
 
-  it('gives devices their IPv6 address after all else, in place of another, and leaves the IPv4 one be', () => {
+  it('replaces a wrong IPv6 address in a separate batch, and leaves the IPv4 address alone', () => {
     const [own, tunnels] = [desired.bridges[0], desired.tunnels];
     if (own === undefined) throw new Error('there is a bridge');
     const dual: DesiredLinks = {
@@ -106,7 +106,7 @@ describe('planLinks', () => {
     expect(planLinks(dual, { links, addresses: [...addresses, right] }).ipv6).toEqual([]);
   });
 
-  it('says nothing when all is as it should be', () => {
+  it('plans nothing when the devices are correct', () => {
     const links = [bridge, tunnel, mesh];
     expect(planLinks(desired, { links, addresses })).toEqual({ ip: [], bridge: [], ipv6: [] });
   });
@@ -123,11 +123,11 @@ describe('planLinks', () => {
       links: [bridge, { ...tunnel, mtuBytes: 1400 }, { ...mesh, mtuBytes: 1400 }],
       want: ['link set skv-a mtu 1450', 'link set skep-ing0 mtu 1450'],
     },
-  ])('mends $name', ({ links, want }) => {
+  ])('repairs $name', ({ links, want }) => {
     expect(planLinks(desired, { links, addresses }).ip).toEqual(want);
   });
 
-  it('puts a tunnel that fell off its bridge back and keeps it from learning', () => {
+  it('reattaches a tunnel that lost its bridge, and disables learning on it', () => {
     const { name, index, kind, mac, mtuBytes, isUp, vxlan } = tunnel;
     const alone = { name, index, kind, mac, mtuBytes, isUp, ...(vxlan === undefined ? {} : { vxlan }) };
     expect(planLinks(desired, { links: [bridge, alone, mesh], addresses })).toEqual({
@@ -137,7 +137,7 @@ describe('planLinks', () => {
     });
   });
 
-  it('makes a tunnel anew when its port has changed, since that cannot be set later', () => {
+  it('recreates a tunnel whose port has changed, since that cannot be set later', () => {
     const moved = { ...mesh, vxlan: { ...mesh.vxlan, port: 4789 } } as ObservedLink;
     expect(planLinks(desired, { links: [bridge, tunnel, moved], addresses }).ip).toEqual([
       'link del skep-ing0',
@@ -155,7 +155,7 @@ describe('planLinks', () => {
     ]);
   });
 
-  it('has bridged frames pass iptables where that is wanted', () => {
+  it('enables nf_call_iptables on bridges that need it', () => {
     const [first] = desired.bridges;
     const wanting = { bridges: [{ ...first, callsIptables: true }], tunnels: [] } as DesiredLinks;
     expect(planLinks(wanting, { links: [bridge], addresses }).ip).toEqual([

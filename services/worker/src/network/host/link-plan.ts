@@ -6,17 +6,17 @@ export interface DeviceAddress {
   readonly prefixLength: number;
 }
 
-/** A bridge that the agent owns. The engine puts containers on it and never removes it. */
+/** A bridge that the agent owns. The engine attaches containers to it, but never removes it. */
 export interface DesiredBridge {
   readonly name: string;
-  /** Fixed: a bridge without one changes its address as ports come and go, and containers keep the old one. */
+  /** Set explicitly, or the bridge's MAC would change as ports come and go, while containers cache the old one. */
   readonly mac: string;
   readonly mtuBytes: number;
   readonly address: string;
   readonly prefixLength: number;
-  /** Absent: what the device has of IPv6 is left alone. */
+  /** If absent, the device's IPv6 addresses are left alone. */
   readonly ipv6?: DeviceAddress;
-  /** Make bridged frames pass iptables, and with IPv6 ip6tables, whatever the global switches say. */
+  /** Pass bridged frames through iptables, and with IPv6 through ip6tables, regardless of the global sysctls. */
   readonly callsIptables: boolean;
 }
 
@@ -24,7 +24,7 @@ export interface DesiredBridge {
 export interface DesiredTunnel {
   readonly name: string;
   readonly vni: number;
-  /** Underlay address of this node; empty: the source address of the route to the far end. */
+  /** This node's underlay address. If empty, the source address of the route to the peer is used. */
   readonly local: string;
   readonly port: number;
   readonly mtuBytes: number;
@@ -61,8 +61,8 @@ export interface ObservedDevices {
 }
 
 /**
- * What makes the devices as they should be. Says nothing when they are. Devices that nobody wants any more are not its
- * business, unless they are in the way: they may go only once the engine has let go of them.
+ * The commands that create or repair the desired devices. Obsolete devices are deleted here only if they conflict with
+ * a desired one. The others can be removed only after the engine has released them.
  */
 export function planLinks(desired: DesiredLinks, before: ObservedDevices): LinkPlan {
   // All deletions come first: two tunnels may each have the VNI that the other needs.
@@ -81,8 +81,9 @@ export function planLinks(desired: DesiredLinks, before: ObservedDevices): LinkP
 }
 
 /**
- * Devices that have a wanted name and cannot be changed into the wanted device, and our tunnels that hold the VNI of
- * another: the kernel allows one device for each VNI and port, and the VNI of a removed network is given out again.
+ * The devices to delete first: those with a desired name that cannot be changed into the desired device, and Skep's
+ * tunnels that hold another's VNI. The kernel allows one device per VNI and port, and VNIs of removed networks are
+ * reused.
  */
 function findObstacles({ bridges, tunnels }: DesiredLinks, links: readonly ObservedLink[]): ReadonlySet<string> {
   const bridgeNames = new Set(bridges.map(({ name }) => name));
@@ -107,13 +108,13 @@ function without(names: ReadonlySet<string>, { links, addresses }: ObservedDevic
   };
 }
 
-/** Devices on which the kernel must speak IPv6, also as the proxy for far ends. */
+/** The devices that need IPv6 enabled, including tunnels that proxy neighbour discovery for remote endpoints. */
 export function ipv6Devices({ bridges, tunnels }: DesiredLinks): string[] {
   const isIpv6 = ({ use }: DesiredTunnel): boolean => (use.kind === 'bridged' ? use.hasIpv6 : use.ipv6 !== undefined);
   return [...bridges.filter((one) => one.ipv6 !== undefined), ...tunnels.filter(isIpv6)].map((one) => one.name);
 }
 
-/** Without detection of duplicates: the addresses are ours to give, and would be of no use meanwhile. */
+/** Skips duplicate address detection, because Skep allocates these addresses and they would be unusable meanwhile. */
 function planIpv6Addresses({ bridges, tunnels }: DesiredLinks, observed: ObservedDevices): string[] {
   const wanted = [
     ...bridges,
@@ -142,7 +143,7 @@ function planBridge(
 ): string[] {
   const lines: string[] = [];
   if (have === undefined) {
-    // No spanning tree: a port would wait 30 s before it forwards. No snooping: there is nothing to flood anyway.
+    // STP is off, or a port would wait 30 s before it forwards. Multicast snooping is off, as nothing is flooded.
     lines.push(
       `link add name ${want.name} address ${want.mac} mtu ${want.mtuBytes} type bridge stp_state 0 mcast_snooping 0`,
     );
@@ -183,7 +184,7 @@ function planTunnel(
   return { ip, bridge };
 }
 
-/** Neither learning nor flooding: every far end is known from the cluster's state, and the proxy answers for them. */
+/** Learning and flooding are off. Every remote endpoint is known from the state, and the ARP proxy answers for it. */
 function addTunnelLine(want: DesiredTunnel): string {
   const { name, use } = want;
   const mac = use.kind === 'routed' ? ` address ${use.mac}` : '';

@@ -21,22 +21,27 @@ const created = [
 
 describe('planDetourDevices', () => {
   it.each([
-    { name: 'makes the pair', mtuBytes: 1500, links: [other], want: created },
-    { name: 'leaves a whole pair alone', mtuBytes: 1500, links: [other, ...pair], want: [] },
+    { name: 'creates the pair', mtuBytes: 1500, links: [other], want: created },
+    { name: 'leaves a correct pair alone', mtuBytes: 1500, links: [other, ...pair], want: [] },
     {
-      name: 'follows the size of packets, and brings up what is down',
+      name: 'corrects the MTU, and brings up a device that is down',
       mtuBytes: 1400,
       links: [end, { ...end, name: 'skep-lo1', mtuBytes: 1400, isUp: false }],
       want: ['link set skep-lo0 mtu 1400', 'link set skep-lo1 up'],
     },
     {
-      name: 'replaces what is no pair of ours',
+      name: 'replaces a foreign device with the same name',
       mtuBytes: 1500,
       links: [{ ...end, name: 'skep-lo1', kind: 'dummy' }],
       want: ['link del skep-lo1', ...created],
     },
-    { name: 'takes away what nobody needs', mtuBytes: undefined, links: [other, ...pair], want: ['link del skep-lo0'] },
-    { name: 'has nothing to take away', mtuBytes: undefined, links: [other], want: [] },
+    {
+      name: 'removes the pair when it is not needed',
+      mtuBytes: undefined,
+      links: [other, ...pair],
+      want: ['link del skep-lo0'],
+    },
+    { name: 'does nothing when the pair is absent and not needed', mtuBytes: undefined, links: [other], want: [] },
   ])('$name', ({ mtuBytes, links, want }) => {
     expect(planDetourDevices(mtuBytes, links)).toEqual(want);
   });
@@ -49,7 +54,7 @@ describe('planDetourRoutes', () => {
     { destination: '::1', device: 'skep-lo0', gateway: '', table: 'local' },
   ];
 
-  it('leads there and back, and lets in what is for the loopback address', () => {
+  it('routes both directions, and accepts packets for the loopback address', () => {
     expect(planDetourRoutes([])).toEqual([
       'route add fd7c:51a4:c09e:c8::2 dev skep-lo0',
       'route add fd7c:51a4:c09e:c8::1 dev skep-lo1',
@@ -57,7 +62,7 @@ describe('planDetourRoutes', () => {
     ]);
   });
 
-  it('puts back the one that is missing, and says nothing when all are there', () => {
+  it('adds only the missing routes', () => {
     expect(planDetourRoutes(routes)).toEqual([]);
     expect(planDetourRoutes(routes.slice(0, 2))).toEqual(['route add local ::1 dev skep-lo0 table local']);
   });

@@ -1,14 +1,14 @@
 import type { IprouteHost, ObservedLink, ObservedRoute } from '@skep/adapter-iproute';
 import { DETOUR_CLIENT_ADDRESS, DETOUR_DEVICES, DETOUR_PORT_ADDRESS } from '../model/data-plane-names.ts';
 
-/** Of both ends: each takes what the other sends to itself, so neither has to ask where the other is. */
+/** Both ends have this MAC address, so each accepts what the other sends, and no neighbour discovery is needed. */
 const MAC = '02:4e:00:00:00:01';
 
 /**
- * The way from a node's own `[::1]` to its published ports. The kernel takes packets for `::1` from no device but those
- * that a route says so of, and from a bridge not even then. So a connection leaves the node by one end of a pair of
- * devices and comes in again by the other, where it is any client's; the reply takes the same way back, and becomes one
- * for `::1` on a device that may have such.
+ * The path from the node's own `[::1]` to its published ports. The kernel accepts packets for `::1` only on devices
+ * with a local route for it, and never on a bridge. A connection therefore leaves through one end of a veth pair and
+ * arrives on the other, where it is handled like any client's. The reply returns the same way, and is translated back
+ * to `::1` on a device that has such a route.
  */
 export class LoopbackDetour {
   private readonly host: IprouteHost;
@@ -17,7 +17,7 @@ export class LoopbackDetour {
     this.host = host;
   }
 
-  /** `mtuBytes` is undefined when there is to be no such way. True when anything was to be done. */
+  /** Creates the detour, or removes it if `mtuBytes` is undefined. Returns whether anything changed. */
   async reconcile(mtuBytes: number | undefined, links: readonly ObservedLink[], signal: AbortSignal): Promise<boolean> {
     const devices = planDetourDevices(mtuBytes, links);
     await this.host.runIpBatch(devices, signal);
@@ -33,13 +33,13 @@ export class LoopbackDetour {
   }
 }
 
-/** Lines for `ip -batch` that make the pair of devices as it should be, or take it away. */
+/** The `ip -batch` lines that create, repair or remove the veth pair. */
 export function planDetourDevices(mtuBytes: number | undefined, links: readonly ObservedLink[]): string[] {
   const { out, back } = DETOUR_DEVICES;
   const present = links.filter(({ name }) => name === out || name === back);
   const isPair = present.length === 2 && present.every(({ kind, mac }) => kind === 'veth' && mac === MAC);
   const isWanted = mtuBytes !== undefined;
-  // The other end goes with it.
+  // Deleting one end of a veth pair deletes the other.
   const removal = present[0] === undefined || (isPair && isWanted) ? [] : [`link del ${present[0].name}`];
   if (!isWanted) return removal;
   if (isPair) {
@@ -56,7 +56,7 @@ export function planDetourDevices(mtuBytes: number | undefined, links: readonly 
   ];
 }
 
-/** Lines for `ip -6 -batch`: there, back, and that what comes back may be for `::1`. */
+/** The `ip -6 -batch` lines for the missing routes: outbound, return, and the local route for `::1`. */
 export function planDetourRoutes(present: readonly ObservedRoute[]): string[] {
   const { out, back } = DETOUR_DEVICES;
   const wanted = [

@@ -30,10 +30,10 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-/** A new one each time, as after a restart. */
+/** A new instance each time, as after a restart. */
 const chains = (): MadeChains => new MadeChains({ host, filter }, directory);
 
-/** Puts a rule of ours into a chain, which makes it, and takes it out again. */
+/** Simulates adding a rule to a chain, which creates the chain, and removing the rule again. */
 async function useForAWhile(chain: string): Promise<void> {
   await chains().note('ip6tables', new Set([chain]), signal);
   kernel.set(chain, kernel.get(chain) ?? []);

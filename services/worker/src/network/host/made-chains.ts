@@ -5,9 +5,9 @@ import { StateFile } from '../model/state-file.ts';
 const FAMILIES = { iptables: 'ip', ip6tables: 'ip6' } as const;
 
 /**
- * The chains that iptables has made for our rules. On nftables it makes even INPUT with the first rule only, and leaves
- * it when the last one has gone. Who had no such chain is to have none again when the node leaves, so they are on disk
- * before they are made.
+ * Tracks the chains that iptables created for Skep's rules. With the nftables backend it creates even INPUT on the
+ * first rule, and keeps it after the last is deleted. Such chains must be removed when the node leaves, so they are
+ * recorded on disk before they are created.
  */
 export class MadeChains {
   private readonly host: Pick<IprouteHost, 'removeEmptyChain'>;
@@ -15,11 +15,14 @@ export class MadeChains {
   private readonly file: StateFile<{ readonly format: 1; readonly chains: readonly RuleChain[] }>;
 
   constructor(
-    parts: { readonly host: Pick<IprouteHost, 'removeEmptyChain'>; readonly filter: Pick<PacketFilter, 'hostRules'> },
+    dependencies: {
+      readonly host: Pick<IprouteHost, 'removeEmptyChain'>;
+      readonly filter: Pick<PacketFilter, 'hostRules'>;
+    },
     directory: string,
   ) {
-    this.host = parts.host;
-    this.filter = parts.filter;
+    this.host = dependencies.host;
+    this.filter = dependencies.filter;
     this.file = new StateFile(`${directory}/firewall-chains.json`, {
       chains: [{ program: 'string', chain: 'string' }],
     });
@@ -36,13 +39,13 @@ export class MadeChains {
     await this.file.save({ format: 1, chains: [...others, ...missing.map((chain) => ({ program, chain }))] });
   }
 
-  /** Removes them, but for those that others use by now. To be called when our rules have gone. */
+  /** Removes the recorded chains, except those that others now use. Call it after Skep's rules are deleted. */
   async removeAll(signal: AbortSignal): Promise<void> {
     for (const chain of (await this.file.load())?.chains ?? []) {
       try {
         await this.host.removeEmptyChain(chain, signal);
       } catch (error) {
-        // An iptables that is not on nftables has these chains always, and an old one can't remove them.
+        // Legacy iptables always has these chains, and older versions cannot remove them.
         if (!(error instanceof HostNetworkError) || error.code !== 'refused') throw error;
       }
     }

@@ -19,7 +19,7 @@ const ours: PolicyRule[] = [
 const route2 = { destination: 'default', gateway: '10.198.0.2', device: 'skep-ing0', table: String(t2) };
 
 describe('planMeshRoutes', () => {
-  it('makes a table and a rule a peer, and the target of the jump before the jump', () => {
+  it('adds a table and a rule per peer, and the jump target before the jump', () => {
     expect(planMeshRoutes([2], { routes: [], rules: system })).toEqual([
       `route replace default via 10.198.0.2 dev skep-ing0 table ${t2}`,
       'rule add pref 98 nop protocol kernel',
@@ -28,13 +28,13 @@ describe('planMeshRoutes', () => {
     ]);
   });
 
-  it('leads to the IPv6 addresses of peers for IPv6', () => {
+  it("routes via the peers' IPv6 mesh addresses for IPv6", () => {
     expect(planMeshRoutes([2], { routes: [], rules: ours }, IPV6)).toEqual([
       `route replace default via fd7c:51a4:c09e:c6::2 dev skep-ing0 table ${t2}`,
     ]);
   });
 
-  it('says nothing when all is as it should be', () => {
+  it('plans nothing when routes and rules are correct', () => {
     expect(planMeshRoutes([2], { routes: [route2], rules: [...system, ...ours] })).toEqual([]);
   });
 
@@ -48,7 +48,7 @@ describe('planMeshRoutes', () => {
     ]);
   });
 
-  it('takes a peer in place of another', () => {
+  it('replaces the route and rule of a removed peer with those of a new one', () => {
     expect(planMeshRoutes([3], { routes: [route2], rules: [...system, ...ours] })).toEqual([
       `route del default dev skep-ing0 table ${t2}`,
       `route replace default via 10.198.0.3 dev skep-ing0 table ${t3}`,

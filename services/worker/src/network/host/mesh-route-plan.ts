@@ -16,8 +16,8 @@ import {
 const PROTOCOL = 'protocol kernel';
 
 /**
- * Lines for `ip -batch` that route replies to the peer whose connection they belong to: one table and one rule a peer,
- * behind a rule that lets all unmarked traffic skip them.
+ * The `ip -batch` lines that route replies back to the peer that forwarded their connection. Each peer has one table
+ * and one rule, behind a rule that lets all unmarked traffic skip them.
  */
 export function planMeshRoutes(
   peerIndexes: readonly number[],
@@ -27,9 +27,9 @@ export function planMeshRoutes(
   return [...planRoutes(peerIndexes, observed.routes, family), ...planRules(peerIndexes, observed.rules)];
 }
 
-/** Lines that take all rules and routes of the mesh away again. */
+/** The `ip -batch` lines that remove all of the mesh's policy rules. */
 export function planMeshRemoval(rules: readonly PolicyRule[]): string[] {
-  // The jump goes first: without its target it would lead nowhere.
+  // Remove the jump before its target.
   return rules
     .filter(isOurs)
     .sort((a, b) => a.preference - b.preference)
@@ -56,7 +56,7 @@ function planRoutes(
 
 function planRules(peerIndexes: readonly number[], rules: readonly PolicyRule[]): string[] {
   const wanted: PolicyRule[] = [
-    // In this order: the jump needs its target.
+    // The jump's target must be added before the jump.
     { preference: RULE_PREFERENCE.end, selector: 'nop' },
     {
       preference: RULE_PREFERENCE.skip,

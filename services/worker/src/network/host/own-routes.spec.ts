@@ -20,7 +20,7 @@ const ipv6 = [
   route('fd7c:51a4:c09e:c8::1', 'skep-lo1'),
 ];
 
-it('tells of own routes of both kinds, and neither of default routes nor of what the cluster made', async () => {
+it("reports the node's IPv4 and IPv6 routes, except default routes and Skep's own", async () => {
   const mainRoutes = async (_signal: AbortSignal, family = 4): Promise<ObservedRoute[]> => (family === 6 ? ipv6 : ipv4);
   const signal = new AbortController().signal;
   const found = await ownRoutes({ mainRoutes, hasIpv6: true }, signal);

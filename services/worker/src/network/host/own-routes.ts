@@ -11,13 +11,13 @@ import {
   WIREGUARD_PREFIX,
 } from '../model/data-plane-names.ts';
 
-/** What a node reports of each kind. The widest say the most, so the narrow ones are left out of a longer list. */
+/** The most routes reported per address family. The narrowest are dropped first, as they matter least. */
 const ROUTES_MAX = 256;
 
-/** A route as wide as this (a VPN's 0.0.0.0/1) is a default route by another name. */
+/** A route this wide, such as a VPN's 0.0.0.0/1, is effectively a default route. */
 const DEFAULT_ROUTE_PREFIX_MAX = 3;
 
-/** The node's own routes, for networks to keep off them: those by IPv4 first. */
+/** The node's own routes, IPv4 first, so that new networks can avoid overlapping them. */
 export async function ownRoutes(
   host: Pick<IprouteHost, 'mainRoutes' | 'hasIpv6'>,
   signal: AbortSignal,
@@ -40,7 +40,7 @@ function chooseRoutes(routes: readonly ObservedRoute[], addressBits: number): No
     .slice(0, ROUTES_MAX);
 }
 
-/** Link-local, multicast and loopback addresses by IPv6: every device has them, and no network can. */
+/** IPv6 link-local, multicast and loopback routes. Every device has them, and no cluster network can use them. */
 function isOnDeviceOnly(destination: string): boolean {
   return /^(fe80:|ff|::1$)/.test(destination);
 }

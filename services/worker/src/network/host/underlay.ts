@@ -2,7 +2,7 @@ import type { IprouteHost, ObservedAddress, ObservedLink } from '@skep/adapter-i
 import { NetworkAgentError } from '../model/network-agent-error.ts';
 
 const LOOPBACK_DEVICE = 'lo';
-/** Stands in for the loopback device's 65,536 bytes, which no bridge takes and no real link carries. */
+/** Used instead of the loopback device's 65,536 bytes, which no bridge or real link supports. */
 const ETHERNET_MTU_BYTES = 1_500;
 
 /** The device that has the address from which the node's tunnels send. */
@@ -20,7 +20,7 @@ export function findUnderlay(
   return device === LOOPBACK_DEVICE ? { ...link, mtuBytes: Math.min(link.mtuBytes, ETHERNET_MTU_BYTES) } : link;
 }
 
-/** The largest packet that this device takes, for the managers to tell others; nothing without such a device. */
+/** The underlay's MTU, which the managers pass on to other nodes. Empty if no device has the address. */
 export async function describeUnderlay(
   host: Pick<IprouteHost, 'links' | 'addresses'>,
   localAddress: string,

@@ -26,7 +26,7 @@ async function open(kind: 'udp4' | 'udp6', address: string): Promise<Socket> {
   return socket;
 }
 
-/** Answers with what it heard, and how many clients it has heard. */
+/** Starts a server that echoes each datagram with the number of clients that it has seen. */
 async function startServer(): Promise<number> {
   const clients = new Set<number>();
   const socket = await open('udp4', '127.0.0.1');
@@ -43,7 +43,7 @@ async function ask(socket: Socket, port: number, text: string): Promise<string> 
   return (await answer)[0].toString();
 }
 
-it('passes datagrams on to 127.0.0.1 and back, each client by a socket of its own', async () => {
+it('relays datagrams to 127.0.0.1 and back, with a separate socket per client', async () => {
   const to = await startServer();
   const relays = new DatagramRelays(logger);
   ending.push(() => relays.close());

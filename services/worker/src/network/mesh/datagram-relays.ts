@@ -2,25 +2,25 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import type { Logger } from '@skep/ports';
 
-/** Clients of one port at a time; the one that was silent for the longest makes room for another. */
+/** The most clients per port. The least recently active one is evicted for a new one. */
 const CLIENTS_MAX = 256;
 
-/** For as long the kernel remembers who sent datagrams to whom, by default (nf_conntrack_udp_timeout_stream). */
+/** The kernel's default timeout for UDP flows (nf_conntrack_udp_timeout_stream). */
 const IDLE_MS = 120_000;
 
 interface Client {
-  /** Sends as the client, and hears what it is answered. */
+  /** Sends on behalf of the client, and receives its replies. */
   readonly socket: Socket;
   readonly timer: NodeJS.Timeout;
 }
 
 interface Listening {
   readonly socket: Socket;
-  /** By their ports: all are on this node's loopback address. The one heard last is the last. */
+  /** By source port, since all clients are on the loopback address. Least recently active first. */
   readonly clients: Map<number, Client>;
 }
 
-/** Passes datagrams that come to sockets on `[::1]` on to ports of 127.0.0.1, and their answers back. */
+/** Relays datagrams from sockets on `[::1]` to ports on 127.0.0.1, and the replies back. */
 export class DatagramRelays {
   private readonly logger: Logger;
   private readonly listening = new Map<number, Listening>();
@@ -29,12 +29,12 @@ export class DatagramRelays {
     this.logger = logger;
   }
 
-  /** Port of 127.0.0.1 -> that of the socket which relays to it. */
+  /** Port on 127.0.0.1 -> the port of the socket that relays to it. */
   get sockets(): ReadonlyMap<number, number> {
     return new Map([...this.listening].map(([to, { socket }]) => [to, socket.address().port]));
   }
 
-  /** Relays to exactly these ports. A socket that cannot be had is reported, and tried again the next time. */
+  /** Relays to exactly these ports. A socket that cannot be opened is logged, and retried on the next call. */
   async reconcile(ports: ReadonlySet<number>): Promise<void> {
     for (const [to, one] of this.listening) if (!ports.has(to)) this.end(to, one);
     for (const to of ports) {
@@ -86,7 +86,7 @@ export class DatagramRelays {
 function openClient(server: Socket, to: number, port: number, onIdle: () => void): Client {
   const socket = createSocket('udp4');
   const timer = setTimeout(onIdle, IDLE_MS).unref();
-  // What cannot be sent is lost, as datagrams may be.
+  // Ignore send errors, since UDP may lose datagrams anyway.
   socket.on('error', () => undefined);
   socket.on('message', (datagram, from) => {
     if (from.port !== to) return;

@@ -18,42 +18,46 @@ describe('portsToRelay', () => {
 
   it.each([
     { name: 'a port with replicas that have no IPv6', ipv4: [port], want: relayed },
-    { name: 'one that leads to nobody by IPv6', ipv4: [port], ipv6: [{ ...port, localBackends: [] }], want: relayed },
-    { name: 'not one that the kernel leads to replicas by IPv6', ipv4: [port], ipv6: [port], want: none },
-    { name: 'not one without a replica', ipv4: [{ ...port, localBackends: [] }], want: none },
-    { name: 'not one on a single address', ipv4: [{ ...port, binding: { addresses: ['10.1.0.3'] } }], want: none },
-    { name: 'not one that a program of the node has on [::1]', ipv4: [port], listeners: [listener], want: none },
+    { name: 'a port without IPv6 backends', ipv4: [port], ipv6: [{ ...port, localBackends: [] }], want: relayed },
+    { name: 'no port with IPv6 backends', ipv4: [port], ipv6: [port], want: none },
+    { name: 'no port without a replica', ipv4: [{ ...port, localBackends: [] }], want: none },
     {
-      name: 'one that a program has elsewhere',
+      name: 'no port that is bound to one address',
+      ipv4: [{ ...port, binding: { addresses: ['10.1.0.3'] } }],
+      want: none,
+    },
+    { name: 'no port that a local program uses on [::1]', ipv4: [port], listeners: [listener], want: none },
+    {
+      name: 'a port that a program uses on another address',
       ipv4: [port],
       listeners: [{ ...listener, address: 'fd00::1' }],
       want: relayed,
     },
     {
-      name: 'one that is open though a program listens everywhere',
+      name: 'an open port although a program listens on the wildcard address',
       ipv4: [port],
       listeners: [{ ...listener, address: '::' }],
       want: relayed,
     },
     {
-      name: 'not one that a program has on 127.0.0.1, where it would be led to',
+      name: 'no port that a local program uses on 127.0.0.1',
       ipv4: [port],
       listeners: [{ ...listener, address: '127.0.0.1' }],
       want: none,
     },
     {
-      name: 'datagrams beside connections',
+      name: 'UDP and TCP ports independently',
       ipv4: [port, { ...port, protocol: 'udp' as const }],
       ipv6: [port],
       want: { tcp: [], udp: [8080] },
     },
-  ])('has $name', ({ ipv4, ipv6 = [], listeners = [], want }) => {
+  ])('selects $name', ({ ipv4, ipv6 = [], listeners = [], want }) => {
     expect(portsToRelay({ ipv4, ipv6 }, listeners)).toEqual(want);
   });
 });
 
 describe('renderLoopbackTable', () => {
-  it('leads from published ports to sockets', () => {
+  it("redirects published ports to the relays' sockets", () => {
     const tcp = new Map([
       [8080, 40_001],
       [8081, 40_002],
@@ -65,7 +69,7 @@ describe('renderLoopbackTable', () => {
     expect(body).toContain('ip6 daddr ::1 meta l4proto udp redirect to :udp dport map { 53 : 40003 }');
   });
 
-  it('is no table when there is nothing to lead anywhere', () => {
+  it('renders no table when there is nothing to redirect', () => {
     expect(renderLoopbackTable({ tcp: new Map(), udp: new Map() })).toBe('none');
   });
 });

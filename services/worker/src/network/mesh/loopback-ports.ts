@@ -8,13 +8,13 @@ import { PortRelays } from './port-relays.ts';
 
 const HOST = { kind: 'host' } as const;
 
-/** The ports of this node as clients of either kind find them. */
+/** This node's open ports, by address family. */
 export interface OpenPorts {
   readonly ipv4: readonly MeshPort[];
   readonly ipv6: readonly MeshPort[];
 }
 
-/** The ports to relay, and where the packet filter leads them: published port -> that of a socket on `[::1]`. */
+/** Published port -> the port of its relay socket on `[::1]`. */
 export interface LoopbackSockets {
   readonly tcp: ReadonlyMap<number, number>;
   readonly udp: ReadonlyMap<number, number>;
@@ -23,10 +23,10 @@ export interface LoopbackSockets {
 type LoopbackTable = FilterTable | 'none';
 
 /**
- * Opens published ports on `[::1]` whose replicas have no IPv6: nothing in the kernel translates between the two, so
- * this process forwards to 127.0.0.1 what the packet filter leads to its sockets. These have ports of their own, and
- * are in the way of no program that wants the published one. Connections end with this process, unlike those to
- * replicas with IPv6, for which there is the `LoopbackDetour`.
+ * Opens published ports on `[::1]` when their replicas have no IPv6. The kernel cannot translate between the families,
+ * so nftables redirects the traffic to this process, which forwards it to 127.0.0.1. The relay sockets use other ports,
+ * so they never block a program that wants the published one. These connections end with this process, unlike those to
+ * IPv6 replicas, which use the `LoopbackDetour`.
  */
 export class LoopbackPorts {
   private readonly filter: PacketFilter;
@@ -35,23 +35,23 @@ export class LoopbackPorts {
   private readonly onDrift: (what: DriftKind) => void;
   private readonly connections: PortRelays;
   private readonly datagrams: DatagramRelays;
-  /** What the kernel was left with: a table, or none; undefined before the first look. */
+  /** The table that was last loaded, or 'none'. Undefined before the first reconcile. */
   private loaded: LoopbackTable | undefined;
-  /** A kernel without this kind of translation: all else works there as well. */
+  /** The kernel does not support this redirect. Everything else still works. */
   private isRefused = false;
 
-  constructor(parts: {
+  constructor(dependencies: {
     readonly filter: PacketFilter;
     readonly host: Pick<IprouteHost, 'hasIpv6' | 'sysctl' | 'listeners'>;
     readonly logger: Logger;
     readonly onDrift: (what: DriftKind) => void;
   }) {
-    this.filter = parts.filter;
-    this.host = parts.host;
-    this.logger = parts.logger;
-    this.onDrift = parts.onDrift;
-    this.connections = new PortRelays({ ...parts, address: '::1', nodeAddress: '::1' });
-    this.datagrams = new DatagramRelays(parts.logger);
+    this.filter = dependencies.filter;
+    this.host = dependencies.host;
+    this.logger = dependencies.logger;
+    this.onDrift = dependencies.onDrift;
+    this.connections = new PortRelays({ ...dependencies, address: '::1', nodeAddress: '::1' });
+    this.datagrams = new DatagramRelays(dependencies.logger);
   }
 
   async reconcile({ ipv4, ipv6 }: OpenPorts, checksDrift: boolean, signal: AbortSignal): Promise<void> {
@@ -97,8 +97,8 @@ export class LoopbackPorts {
 }
 
 /**
- * Those open on every address that lead to somebody by IPv4 alone, and that no program of the node has at either
- * loopback address. One that listens on all addresses of an open port came too late for it.
+ * The ports to relay: those that are open on all addresses, have only IPv4 backends, and are not used by a local
+ * program on a loopback address. A program on the wildcard address does not count, since the open port preceded it.
  */
 export function portsToRelay(
   { ipv4, ipv6 }: OpenPorts,
@@ -119,7 +119,7 @@ export function portsToRelay(
   return { tcp: of('tcp'), udp: of('udp') };
 }
 
-/** None when there is nothing to lead anywhere: the node then tracks no connections by IPv6 on our behalf. */
+/** Returns 'none' if there is nothing to redirect, so that Skep does not enable IPv6 conntrack needlessly. */
 export function renderLoopbackTable(sockets: LoopbackSockets): LoopbackTable {
   const redirections = (['tcp', 'udp'] as const).flatMap((protocol) => {
     const pairs = [...sockets[protocol]].map(([published, port]) => `${published} : ${port}`);
@@ -136,7 +136,7 @@ function isSame(one: LoopbackTable, other: LoopbackTable | undefined): boolean {
   return one.body === other?.body;
 }
 
-/** The mesh takes it from there, as it does for every client on this node. */
+/** Relays to the same port on 127.0.0.1, where the mesh handles it like any local client. */
 function toOwnPort(publishedPort: number): RelayedPort {
   const backends = [{ taskId: '', weight: 1, address: '127.0.0.1' }];
   return { publishedPort, targetPort: publishedPort, backends, staysWithClient: false };

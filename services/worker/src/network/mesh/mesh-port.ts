@@ -7,24 +7,24 @@ interface MeshBackend {
   readonly weight: number;
 }
 
-/** One on this node, by its address on the gateway bridge. */
+/** A replica on this node, with its address on the gateway bridge. */
 export interface LocalBackend extends MeshBackend {
   readonly address: string;
 }
 
-/** One elsewhere, by the mesh index of its node. */
+/** A replica on another node, with that node's mesh index. */
 export interface RemoteBackend extends MeshBackend {
   readonly meshIndex: number;
 }
 
-/** Addresses of this node on which alone a port is open. */
+/** Restricts a port to some of this node's addresses. */
 export interface PortBinding {
   readonly addresses: readonly string[];
-  /** The device that connections from outside must come in by; undefined when any will do. */
+  /** The device on which external connections must arrive. Undefined allows any. */
   readonly device?: string;
 }
 
-/** A port of this node with the places its connections go to. */
+/** A published port on this node, with its backends. */
 export interface MeshPort {
   readonly protocol: 'tcp' | 'udp' | 'sctp';
   readonly publishedPort: number;
@@ -35,11 +35,11 @@ export interface MeshPort {
   readonly staysWithClient: boolean;
   /** Undefined: open on every address. */
   readonly binding?: PortBinding;
-  /** Socket of the agent that passes connections on to the local replicas in their stead; see PortRelay. */
+  /** The relay socket that receives the connections instead of the local replicas. See PortRelays. */
   readonly relay?: { readonly address: string; readonly port: number };
 }
 
-/** A listener that keeps one address to itself; the port stays published on the node's other addresses. */
+/** A local listener on one specific address. The port stays published on the node's other addresses. */
 export type SpecificListener = HostListener;
 
 /** A socket that takes connections or datagrams on this node; "0.0.0.0" or "::" stands for every address. */
@@ -49,7 +49,7 @@ export type HostListener = Pick<Listener, 'protocol' | 'address' | 'port'>;
 export interface RelayedPort {
   readonly publishedPort: number;
   readonly targetPort: number;
-  /** Of the header that connections start with; absent: they start with what the client says. */
+  /** The version of the PROXY protocol header to prepend. If absent, no header is sent. */
   readonly version?: ProxyProtocol;
   readonly backends: readonly LocalBackend[];
   readonly staysWithClient: boolean;

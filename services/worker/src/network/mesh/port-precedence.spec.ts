@@ -7,7 +7,7 @@ import type { PublishedPortsPlan } from './published-ports.ts';
 
 const MINUTE_MS = 60_000;
 const port: PublishedPort = { protocol: 'tcp', publishedPort: 8080, targetPort: 80, serviceId: 'web', backends: [] };
-const parts = {
+const input = {
   ports: [port],
   peerIndexes: new Map(),
   localAddresses: new Map(),
@@ -18,24 +18,24 @@ const parts = {
   relays: new Map(),
 };
 const program = { protocol: 'tcp', address: '0.0.0.0', port: 8080, inode: 7 } as const;
-const withProgram = { ...parts, listeners: [program] };
+const withProgram = { ...input, listeners: [program] };
 
 function isOpen({ ports }: PublishedPortsPlan): boolean {
   return ports.every(({ binding }) => binding === undefined);
 }
 
-describe('who was first on a published port', () => {
-  it('is the node, when a process begins to listen where the port is open, also while the worker is away', () => {
+describe('precedence on a published port', () => {
+  it('stays with the mesh when a process listens after the port was opened, even across a worker restart', () => {
     const clock = new VirtualClock();
     const precedence = new PortPrecedence(clock);
-    precedence.plan(parts);
+    precedence.plan(input);
     expect(isOpen(precedence.plan(withProgram))).toBe(true);
     const restarted = new PortPrecedence(clock);
     restarted.recall(precedence.saved);
     expect(isOpen(restarted.plan(withProgram))).toBe(true);
   });
 
-  it('is a process that had it, also when it is away for some minutes or the machine starts again', () => {
+  it("stays with a process that had the port, through a few minutes' absence or a reboot", () => {
     const clock = new VirtualClock();
     let precedence = new PortPrecedence(clock);
     expect(isOpen(precedence.plan(withProgram))).toBe(false);
@@ -43,31 +43,31 @@ describe('who was first on a published port', () => {
       const { saved } = precedence;
       if (restarts) precedence = new PortPrecedence(clock);
       if (restarts) precedence.recall(saved);
-      expect(isOpen(precedence.plan(parts))).toBe(true);
+      expect(isOpen(precedence.plan(input))).toBe(true);
       clock.stall(9 * MINUTE_MS);
       expect(isOpen(precedence.plan(withProgram))).toBe(false);
     }
     const { saved } = precedence;
     clock.stall(10 * MINUTE_MS);
-    precedence.plan(parts);
+    precedence.plan(input);
     expect(precedence.saved).not.toBe(saved);
     expect(isOpen(precedence.plan(withProgram))).toBe(true);
   });
 
-  it('is judged anew when the port is to be open elsewhere, or was closed meanwhile', () => {
+  it("is decided again when the port's binding changes or it was unpublished in between", () => {
     const precedence = new PortPrecedence(new VirtualClock());
-    precedence.plan({ ...parts, ports: [{ ...port, hostAddress: '10.1.0.3' }] });
+    precedence.plan({ ...input, ports: [{ ...port, hostAddress: '10.1.0.3' }] });
     expect(isOpen(precedence.plan(withProgram))).toBe(false);
-    precedence.plan({ ...parts, ports: [] });
-    precedence.plan(parts);
-    precedence.plan({ ...parts, ports: [] });
+    precedence.plan({ ...input, ports: [] });
+    precedence.plan(input);
+    precedence.plan({ ...input, ports: [] });
     expect(isOpen(precedence.plan(withProgram))).toBe(false);
   });
 
-  it('is judged by IPv4 and IPv6 each for itself', () => {
+  it('is decided separately for IPv4 and IPv6', () => {
     const precedence = new PortPrecedence(new VirtualClock());
-    precedence.plan(parts);
-    const ipv6 = { ...parts, family: IPV6, listeners: [{ ...program, address: '::' }] };
+    precedence.plan(input);
+    const ipv6 = { ...input, family: IPV6, listeners: [{ ...program, address: '::' }] };
     expect(isOpen(precedence.plan(ipv6))).toBe(false);
     expect(isOpen(precedence.plan(withProgram))).toBe(true);
   });

@@ -6,18 +6,18 @@ import type { SavedPrecedence } from '../model/state-file.ts';
 import { type PublishedPortsInput, type PublishedPortsPlan, planPublishedPorts } from './published-ports.ts';
 
 /**
- * For how long a port that a process had may be its again. Programs restart; and after a start of the machine some take
- * minutes to listen, when the worker has long begun.
+ * How long a process may reclaim a port that it held. Programs restart, and after a reboot some start listening minutes
+ * later than the worker.
  */
 const RETURN_MS = 10 * 60_000;
 
 /**
- * Remembers who was first on published ports. One that is open here stays so, whoever begins to listen on it: else any
- * user of the node could take its traffic.
+ * Remembers whether the mesh or a local process had each published port first. An open port stays open when a process
+ * starts to listen on it. Otherwise any user of the node could hijack its traffic.
  */
 export class PortPrecedence {
   private readonly clock: Clock;
-  /** Published port -> since when, or from when on, it stays open. */
+  /** Published port -> the time, past or future, from which it stays open despite local listeners. */
   private staysOpenFromMs: ReadonlyMap<string, number> = new Map();
   private known: SavedPrecedence = {};
 
@@ -25,7 +25,7 @@ export class PortPrecedence {
     this.clock = clock;
   }
 
-  /** What a worker that starts again has to know; the same object until that is something else. */
+  /** The state to save for a worker restart. It keeps its object identity until it changes. */
   get saved(): SavedPrecedence {
     return this.known;
   }
@@ -36,7 +36,7 @@ export class PortPrecedence {
     this.staysOpenFromMs = new Map(entries.map(([key, staysOpen]) => [key, staysOpen ? nowMs : nowMs + RETURN_MS]));
   }
 
-  /** Plans a family's ports, and notes who has them. */
+  /** Plans the ports of one address family, and records who holds each. */
   plan(input: Omit<PublishedPortsInput, 'openBefore'>): PublishedPortsPlan {
     const { family = IPV4 } = input;
     const nowMs = this.clock.monotonicMs();
@@ -55,7 +55,7 @@ export class PortPrecedence {
   }
 }
 
-/** A port that is to be open elsewhere than before is another one: who listens there was not in its way. */
+/** The key includes the binding, because listeners on a newly bound address never conflicted with the port before. */
 function keyOf({ protocol, publishedPort, hostAddress, hostInterface }: PublishedPort, family: AddressFamily): string {
   return `${family.name} ${protocol} ${publishedPort} ${hostAddress ?? hostInterface ?? 'everywhere'}`;
 }

@@ -19,7 +19,7 @@ afterEach(() => {
   for (const end of ending.splice(0)) end();
 });
 
-/** A replica on a loopback address of its own that answers what it heard, once its client has ended. */
+/** Starts a replica on its own loopback address, which echoes what it received once the client half-closes. */
 async function startReplica(address: string): Promise<number> {
   const sockets = new Set<Socket>();
   const server = createServer({ allowHalfOpen: true }, (socket) => {
@@ -65,7 +65,7 @@ async function ask(port: number, text: string): Promise<{ answer: string; localP
 }
 
 describe('a relayed port', () => {
-  it("gives the replica the client's address, then all that the client says, and the client the answer", async () => {
+  it("sends the PROXY header and then the client's data, and returns the reply", async () => {
     const targetPort = await startReplica('127.0.0.2');
     const { port } = await startRelay({ targetPort, backends: [backend('127.0.0.2')] });
     const text = 'x'.repeat(300_000);
@@ -73,7 +73,7 @@ describe('a relayed port', () => {
     expect(answer).toBe(`127.0.0.2|PROXY TCP4 127.0.0.1 10.1.0.3 ${localPort} 8080\r\n${text}`);
   });
 
-  it('adds nothing to what the client says where no header is asked for', async () => {
+  it('sends no header if none is configured', async () => {
     const targetPort = await startReplica('127.0.0.2');
     const { version: _, ...plan } = relayed({ targetPort, backends: [backend('127.0.0.2')] });
     const relays = new PortRelays({ logger, address: '127.0.0.1', nodeAddress: '' });
@@ -82,7 +82,7 @@ describe('a relayed port', () => {
     expect((await ask(relays.sockets.get(8080)?.port ?? 0, 'hello')).answer).toBe('127.0.0.2|hello');
   });
 
-  it('goes on to another replica when one does not answer', async () => {
+  it('fails over to another replica when one does not answer', async () => {
     const targetPort = await startReplica('127.0.0.2');
     const backends = [backend('127.0.0.2', 1), backend('127.0.0.3', 10_000)];
     const { port } = await startRelay({ targetPort, backends });
@@ -94,13 +94,13 @@ describe('a relayed port', () => {
     await expect(ask(port, 'hello')).rejects.toThrow(/ECONNRESET/);
   });
 
-  it('that is no longer wanted takes no connection, and carries those it has to their end', async () => {
+  it('that is removed refuses new connections, and lets open ones finish', async () => {
     const targetPort = await startReplica('127.0.0.2');
     const { relays, port } = await startRelay({ targetPort, backends: [backend('127.0.0.2')] });
     const open = connect({ host: '127.0.0.1', port, allowHalfOpen: true });
     await once(open, 'connect');
     open.write('before ');
-    // The relay has it once the replica has heard of it; a second connection is accepted after the first.
+    // Connections are accepted in order, so once a second one is served, the relay has accepted the first.
     await ask(port, 'another');
     await relays.reconcile([]);
     await expect(ask(port, 'hello')).rejects.toThrow(/ECONNREFUSED/);

@@ -5,16 +5,16 @@ import type { HostListener, RelayedPort } from './mesh-port.ts';
 import { renderProxyHeader, type SocketEnd } from './proxy-header.ts';
 import { chooseTarget } from '../model/spread.ts';
 
-/** Relayed at once on a node; more are reset. Each has two sockets and up to 128 KiB under way. */
+/** The most connections relayed at once. Further ones are reset. Each has two sockets and buffers up to 128 KiB. */
 const CONNECTIONS_MAX = 4_096;
 
-/** A replica on this node answers at once, or its queue is full and it answers the second attempt (RFC 6298: 1 s). */
+/** A local replica answers at once, or if its queue is full, after one retransmission (RFC 6298: 1 s). */
 const CONNECT_TIMEOUT_MS = 3_000;
 
-/** Replicas tried for a connection, one after the other. */
+/** How many replicas are tried in turn for one connection. */
 const ATTEMPTS_MAX = 3;
 
-/** A client that has vanished is noticed by the kernel's keep-alive probes from then on. */
+/** The idle time after which TCP keepalive probes start, to detect clients that have disappeared. */
 const KEEP_ALIVE_MS = 60_000;
 
 interface Listening {
@@ -24,17 +24,17 @@ interface Listening {
 }
 
 /**
- * Forwards connections to published ports with the PROXY protocol to this node's replicas, each with a header that
- * tells the client's real address: the mesh leads them to a socket here, with that address kept.
+ * Proxies connections on published ports that use the PROXY protocol to this node's replicas, prepending a header with
+ * the client's real address. The mesh redirects them to a socket here, with the source address preserved.
  *
- * A port that is no longer published takes no new connection, and those there are go on to their end. They end with the
- * agent: unlike all else in the data plane they are carried by a process.
+ * An unpublished port accepts no new connections, while open ones run to their end. Unlike the rest of the data plane,
+ * these connections pass through the worker process and end with it.
  */
 export class PortRelays {
   private readonly logger: Logger;
-  /** Where they listen: an address of this node that only it has. */
+  /** The address to listen on. */
   private readonly address: string;
-  /** What the header names as the address that the client called. */
+  /** The destination address that the PROXY header reports. */
   private readonly nodeAddress: string;
   private readonly listening = new Map<number, Listening>();
   private readonly connections = new Set<Socket>();
@@ -54,7 +54,7 @@ export class PortRelays {
     return [...this.listening.values()].map(({ port }) => ({ protocol: 'tcp', address: this.address, port }));
   }
 
-  /** Relays exactly these. A socket that cannot be had is reported, and tried again the next time. */
+  /** Relays exactly these ports. A socket that cannot be opened is logged, and retried on the next call. */
   async reconcile(ports: readonly RelayedPort[]): Promise<void> {
     const wanted = new Map(ports.map((port) => [port.publishedPort, port]));
     for (const [published, { server }] of this.listening) {
@@ -76,7 +76,7 @@ export class PortRelays {
     }
   }
 
-  /** Ends everything. */
+  /** Closes all listeners and connections. */
   close(): void {
     for (const { server } of this.listening.values()) server.close();
     this.listening.clear();
@@ -85,7 +85,7 @@ export class PortRelays {
 
   private listen(plan: RelayedPort): Promise<Listening> {
     return new Promise((resolve, reject) => {
-      // The client is not read before there is somebody to pass it on to.
+      // Do not read from the client until a replica is connected.
       const server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, (client) => {
         this.relay(client, this.listening.get(plan.publishedPort)?.plan ?? plan).catch((error: unknown) => {
           this.logger.warn('network.relay-failed', { publishedPort: plan.publishedPort, error: String(error) });
@@ -116,7 +116,7 @@ export class PortRelays {
     const replica = await this.connect(plan, from.address);
     if (replica === undefined || client.destroyed) {
       replica?.destroy();
-      // As the kernel answers for a port without a replica.
+      // Reset, as the mesh does for a port without a replica.
       client.resetAndDestroy();
       return;
     }
@@ -155,14 +155,14 @@ function connectTo(host: string, port: number): Promise<Socket | undefined> {
   });
 }
 
-/** Carries both directions; an end that is closed for writing closes the other's, and a failure resets both. */
+/** Pipes both directions. A half-close is passed on to the other socket, and an error resets it. */
 function join(client: Socket, replica: Socket): void {
   client.pipe(replica);
   replica.pipe(client);
   const follow = (one: Socket, other: Socket): void => {
     one.on('error', () => other.resetAndDestroy());
     one.once('close', () => {
-      // Half a connection is of no use to anybody; what was read is still written.
+      // When one side closes, end the other after flushing what was already read.
       if (!other.destroyed && !other.writableEnded) other.end();
       if (one.errored !== null && !other.destroyed) other.resetAndDestroy();
     });

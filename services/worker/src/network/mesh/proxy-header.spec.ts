@@ -15,7 +15,7 @@ describe('the header of the PROXY protocol', () => {
     expect(hex).toBe('0d0a0d0a000d0a515549540a' + '2111000c' + 'c00002070a01000315b31f90');
   });
 
-  it('names IPv6 clients in both versions', () => {
+  it('supports IPv6 clients in both versions', () => {
     const ends = [
       { address: '2001:db8::7', port: 5555 },
       { address: 'fd00::3', port: 8080 },
@@ -30,7 +30,7 @@ describe('the header of the PROXY protocol', () => {
   it.each([
     ['v1', Buffer.from('PROXY UNKNOWN\r\n').toString('hex')],
     ['v2', '0d0a0d0a000d0a515549540a' + '21000000'],
-  ] as const)('says that it does not know ends of different kinds, in %s', (version, want) => {
+  ] as const)('reports UNKNOWN for mixed address families, in %s', (version, want) => {
     const header = renderProxyHeader(version, { address: '2001:db8::7', port: 1 }, server);
     expect(Buffer.from(header).toString('hex')).toBe(want);
   });

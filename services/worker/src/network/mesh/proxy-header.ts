@@ -13,15 +13,15 @@ const SIGNATURE = [0x0d, 0x0a, 0x0d, 0x0a, 0x00, 0x0d, 0x0a, 0x51, 0x55, 0x49, 0
 const VERSION_2_PROXY = 0x21;
 const UNKNOWN = 0;
 
-/** What versions 1 and 2 call the connections that they can describe. */
+/** The address families, with their name in version 1 and their code in version 2. */
 const KINDS = [
   { word: 'TCP4', code: 0x11, bytesOf: (address: string) => bytesOf(parseIpv4(address), 4) },
   { word: 'TCP6', code: 0x21, bytesOf: (address: string) => bytesOf(parseIpv6(address), 16) },
 ] as const;
 
 /**
- * What a replica is sent before the client's first byte (haproxy.org, proxy-protocol.txt, 2.1 and 2.2). Ends that are
- * not both IPv4 or both IPv6 are called unknown, which tells the replica to use what it sees itself.
+ * The header sent to a replica before the client's first byte (haproxy.org, proxy-protocol.txt, 2.1 and 2.2). Mixed
+ * address families are reported as unknown, which tells the replica to use the connection's own addresses.
  */
 export function renderProxyHeader(version: ProxyProtocol, client: SocketEnd, server: SocketEnd): Uint8Array {
   const ends = [client, server];
@@ -36,7 +36,7 @@ export function renderProxyHeader(version: ProxyProtocol, client: SocketEnd, ser
   return Uint8Array.from([...SIGNATURE, VERSION_2_PROXY, kind?.code ?? UNKNOWN, ...length, ...addresses, ...ports]);
 }
 
-/** The highest byte first; none of what is no number. */
+/** Encodes a number in big-endian order. Undefined gives no bytes. */
 function bytesOf(value: number | bigint | undefined, count: number): number[] {
   if (value === undefined) return [];
   return Array.from({ length: count }, (_, index) => Number((BigInt(value) >> BigInt(8 * (count - 1 - index))) & 255n));

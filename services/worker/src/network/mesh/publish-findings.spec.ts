@@ -15,7 +15,7 @@ const everywhere = { protocol: 'tcp', address: '0.0.0.0', port: 8080, inode: 7 }
 const here = { ...everywhere, address: '10.0.0.5' };
 const nginx = { pid: 12, name: 'nginx' };
 
-describe('what is said of a port that is not open as asked, or that somebody else wants', () => {
+describe('the finding for a port that is blocked or contested', () => {
   it.each([
     [
       'port-held',

@@ -3,10 +3,10 @@ import type { PublishFinding } from '@skep/contracts';
 import { describeOwner } from './host-port-holders.ts';
 import type { PortObstacle } from './published-ports.ts';
 
-/** Findings that a node tells of; more of them say nothing new. */
+/** The most findings that a node reports. Further ones would add nothing new. */
 export const PUBLISH_FINDINGS_MAX = 100;
 
-/** One sentence for people: what is in the way, and what follows from it. */
+/** Describes an obstacle and its consequence in one sentence for users. */
 export function toPublishFinding(
   { code, port, listener }: PortObstacle,
   owner: SocketOwner | undefined,

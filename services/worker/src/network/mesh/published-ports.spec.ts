@@ -43,11 +43,11 @@ const meshPort = {
 };
 
 describe('planPublishedPorts', () => {
-  it('counts replicas here by address and elsewhere by node, and leaves out those nobody can reach', () => {
+  it('lists local replicas by address and remote ones by node, and omits unreachable ones', () => {
     expect(planPublishedPorts(input)).toEqual({ ports: [meshPort], specificListeners: [], obstacles: [] });
   });
 
-  it('counts for IPv6 the replicas that have it, and who listens there', () => {
+  it('uses only IPv6 replicas and IPv6 listeners for IPv6', () => {
     const backends = port.backends.map((one, index) => (index === 1 ? one : { ...one, hasIpv6: true }));
     const ipv6: PublishedPortsInput = {
       ...input,
@@ -67,7 +67,7 @@ describe('planPublishedPorts', () => {
     ]);
   });
 
-  it('opens by IPv6 no port that is to be open on one device or IPv4 address, whatever devices have', () => {
+  it('does not open a port over IPv6 if it is bound to a device or an IPv4 address', () => {
     const ports = [{ hostInterface: 'eth0' }, { hostAddress: '10.1.0.3' }];
     const ipv6: PublishedPortsInput = {
       ...input,
@@ -78,7 +78,7 @@ describe('planPublishedPorts', () => {
     expect(planPublishedPorts(ipv6)).toEqual({ ports: [], specificListeners: [], obstacles: [] });
   });
 
-  it('opens a port on an IPv6 address there and nowhere else, however it is written', () => {
+  it('opens a port bound to an IPv6 address only there, however the address is written', () => {
     const ports = [{ ...port, hostAddress: 'FD00:0::3' }];
     expect(planPublishedPorts({ ...input, ports })).toEqual({ ports: [], specificListeners: [], obstacles: [] });
     const ipv6: PublishedPortsInput = { ...input, ports, family: IPV6 };
@@ -93,7 +93,7 @@ describe('planPublishedPorts', () => {
     { where: 'everywhere', given: {} },
     { where: 'on one address', given: { hostAddress: '10.1.0.3' } },
     { where: 'on a device', given: { hostInterface: 'eth1' } },
-  ])('leaves a port $where to a process that serves it on every address, but for what peers send', ({ given }) => {
+  ])('leaves a port open $where to a process on the wildcard address, but still serves peers', ({ given }) => {
     const listener = { protocol: 'tcp', address: '0.0.0.0', port: 8080, inode: 7 } as const;
     const held = { ...port, ...given };
     expect(planPublishedPorts({ ...input, ports: [held], listeners: [listener] })).toEqual({
@@ -129,7 +129,7 @@ describe('planPublishedPorts', () => {
   it.each([
     { when: 'before', openBefore: [] },
     { when: 'after', openBefore: [port] },
-  ])('has no quarrel with a process that listens on a loopback address $when it opens the port', ({ openBefore }) => {
+  ])('reports no conflict with a loopback listener that starts $when the port opens', ({ openBefore }) => {
     const listener = { protocol: 'tcp', address: '127.0.0.53', port: 8080, inode: 7 } as const;
     const plan = planPublishedPorts({ ...input, listeners: [listener], openBefore: new Set(openBefore) });
     expect(plan).toEqual({ ports: [meshPort], specificListeners: [listener], obstacles: [] });
@@ -152,7 +152,12 @@ describe('planPublishedPorts', () => {
   it.each([
     { name: 'the node has', given: { hostAddress: '10.1.0.3' }, binding: { addresses: ['10.1.0.3'] }, codes: [] },
     { name: 'of the loopback', given: { hostAddress: '127.0.0.1' }, binding: { addresses: ['127.0.0.1'] }, codes: [] },
-    { name: 'it has not', given: { hostAddress: '10.9.9.9' }, binding: { addresses: [] }, codes: ['address-absent'] },
+    {
+      name: 'that the node lacks',
+      given: { hostAddress: '10.9.9.9' },
+      binding: { addresses: [] },
+      codes: ['address-absent'],
+    },
     {
       name: 'of a device',
       given: { hostInterface: 'eth1' },
@@ -160,7 +165,7 @@ describe('planPublishedPorts', () => {
       codes: [],
     },
     {
-      name: 'of a device it has not',
+      name: 'of a device that the node lacks',
       given: { hostInterface: 'eth7' },
       binding: { addresses: [], device: 'eth7' },
       codes: ['interface-absent'],
@@ -171,7 +176,7 @@ describe('planPublishedPorts', () => {
     expect(plan.obstacles.map(({ code }) => code)).toEqual(codes);
   });
 
-  it('minds no process on an address that the port is not open on', () => {
+  it('ignores a process on an address that the port is not bound to', () => {
     const listener = { protocol: 'tcp', address: '10.2.0.3', port: 8080, inode: 7 } as const;
     const here = planPublishedPorts({
       ...input,
@@ -181,13 +186,13 @@ describe('planPublishedPorts', () => {
     expect(here).toMatchObject({ obstacles: [], specificListeners: [] });
   });
 
-  it('leaves SCTP out where the kernel has none', () => {
+  it('omits SCTP ports when the kernel does not support them', () => {
     const plan = planPublishedPorts({ ...input, ports: [{ ...port, protocol: 'sctp' }], hasSctp: false });
     expect(plan.ports).toEqual([]);
     expect(plan.obstacles.map(({ code }) => code)).toEqual(['sctp-unsupported']);
   });
 
-  it('has local replicas behind a relay, and none while there is no relay', () => {
+  it('sends PROXY protocol ports to the relay, and has no local backends without one', () => {
     const ports = [{ ...port, proxyProtocol: 'v2' as const }];
     const relay = { address: '10.199.0.1', port: 40_000 };
     const relays = new Map([[8080, relay]]);
@@ -195,7 +200,7 @@ describe('planPublishedPorts', () => {
     expect(planPublishedPorts({ ...input, ports }).ports[0]?.localBackends).toEqual([]);
   });
 
-  it('takes weights and affinity along', () => {
+  it('passes on weights and session affinity', () => {
     const balancing = { sessionAffinity: 'client-address', weights: [5, 1, 1, 1, 1] } as const;
     const [planned] = planPublishedPorts({ ...input, ports: [{ ...port, balancing }] }).ports;
     expect(planned).toMatchObject({ staysWithClient: true, localBackends: [{ weight: 5 }] });

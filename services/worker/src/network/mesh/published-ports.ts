@@ -13,15 +13,16 @@ import type {
 import { weightAt } from '../model/spread.ts';
 
 /**
- * Why a published port is not open here as its service asks. `port-held`: a process of the node serves it, on every
- * address ("0.0.0.0", "::") or on one. `address-absent`, `interface-absent`: the node does not have where it is to be
- * open. `sctp-unsupported`: the kernel cannot translate SCTP. With `late-listener` it is open: a process began to
- * listen there afterwards, and gets none of its connections.
+ * Why a published port does not work on this node as its service specifies.
+ * - `port-held`: a local process listens on it, on all addresses ("0.0.0.0", "::") or on one.
+ * - `address-absent`, `interface-absent`: the node lacks the address or interface that it is bound to.
+ * - `sctp-unsupported`: the kernel cannot translate SCTP.
+ * - `late-listener`: the port is open, but a process started listening on it later and gets no connections.
  */
 export interface PortObstacle {
   readonly code: 'port-held' | 'late-listener' | 'address-absent' | 'interface-absent' | 'sctp-unsupported';
   readonly port: PublishedPort;
-  /** Who listens there. */
+  /** The conflicting socket. */
   readonly listener?: Listener;
 }
 
@@ -43,9 +44,9 @@ export interface PublishedPortsInput {
   /** Task id -> address of the family on the gateway bridge, of this node's running containers. */
   readonly localAddresses: ReadonlyMap<string, string>;
   readonly listeners: readonly Listener[];
-  /** Sockets of the agent itself, which are not in anybody's way but must stay reachable. */
+  /** The agent's own sockets. They are not conflicts, but must stay reachable. */
   readonly ownListeners: readonly HostListener[];
-  /** Those of the ports that were open here before anybody else listened on them. */
+  /** Those of `ports` that were open here before any process listened on them. */
   readonly openBefore: ReadonlySet<PublishedPort>;
   /** Device -> its addresses of the family on this node. */
   readonly addressesOfDevice: ReadonlyMap<string, readonly string[]>;
@@ -63,10 +64,10 @@ export interface PublishedPortsPlan {
 }
 
 /**
- * Decides which published ports this node takes, and where their connections go. A port that a process of the node
- * served first on every address stays that process's; one served on a single address is published on the others. A port
- * that is to be open on one address or device is open there or nowhere. What other nodes send here finds the replicas
- * all the same: they know nothing of this node's processes and addresses.
+ * Decides which published ports this node opens, and their backends. A port on which a local process listened first is
+ * left to it: entirely if it listens on all addresses, and otherwise only on its address. A port bound to an address or
+ * device is open only there. Connections forwarded by other nodes always reach the local replicas, because those nodes
+ * know nothing about this node's processes and addresses.
  */
 export function planPublishedPorts(input: PublishedPortsInput): PublishedPortsPlan {
   const ports: MeshPort[] = [];
@@ -86,7 +87,7 @@ export function planPublishedPorts(input: PublishedPortsInput): PublishedPortsPl
     const isLate = input.openBefore.has(port);
     const holders: Listener[] = [];
     for (const listener of foreign) {
-      // On a loopback address it takes no connection of another machine, and is for the node's own programs.
+      // A loopback listener serves only local programs, so it does not compete with a port open on all addresses.
       const isRival = !family.isLoopback(listener.address) || binding !== undefined;
       if (isRival) obstacles.push({ code: isLate ? 'late-listener' : 'port-held', port, listener });
       if (!isRival || !isLate) holders.push(listener);
@@ -99,8 +100,8 @@ export function planPublishedPorts(input: PublishedPortsInput): PublishedPortsPl
 }
 
 /**
- * The ports that this node's tables translate. That of a standalone container on this node is left to the engine, whose
- * rules also take the connections that other nodes forward to the mesh address.
+ * The ports that this node's tables translate. The port of a standalone container on this node is left to the engine,
+ * whose rules also handle the connections that other nodes forward to the mesh address.
  */
 export function meshPortsOf({ ports, peers }: Pick<NetworkState, 'ports' | 'peers'>): PublishedPort[] {
   const others = new Set(peers.map(({ nodeId }) => nodeId));
@@ -127,11 +128,11 @@ export function relayedPorts(
   });
 }
 
-/** Those by IPv4 and by IPv6: a socket on every address of both is in the way once, a missing device missing once. */
+/** Merges the IPv4 and IPv6 obstacles, so that one that affects both families is reported once. */
 export function mergeObstacles(obstacles: readonly PortObstacle[], ipv6: readonly PortObstacle[]): PortObstacle[] {
-  const isNews = (one: PortObstacle): boolean =>
+  const isNew = (one: PortObstacle): boolean =>
     !obstacles.some((other) => other.code === one.code && other.port === one.port);
-  return [...obstacles, ...ipv6.filter(isNews)];
+  return [...obstacles, ...ipv6.filter(isNew)];
 }
 
 /** The part of the plan that says which ports are left to processes of the node. */
@@ -142,13 +143,13 @@ export function conflictsAmong(obstacles: readonly PortObstacle[]): PortConflict
   });
 }
 
-/** A port on one address is open there and nowhere else, one on a device by IPv4. */
+/** Whether a port applies to a family. One bound to an address has that family, and one bound to a device is IPv4. */
 function isFor(family: AddressFamily, { hostAddress, hostInterface }: PublishedPort): boolean {
   if (hostAddress !== undefined) return hostAddress.includes(':') === (family === IPV6);
   return family !== IPV6 || hostInterface === undefined;
 }
 
-/** The addresses that a port is to be open on; undefined for all, none when this node has not got them. */
+/** The addresses that a port is bound to. Undefined means all, and an empty list that this node lacks them. */
 function bindingOf(port: PublishedPort, input: PublishedPortsInput): PortBinding | undefined {
   const { hostAddress, hostInterface } = port;
   if (hostInterface !== undefined) {
@@ -184,11 +185,11 @@ function toMeshPort(port: PublishedPort, binding: PortBinding | undefined, input
     const address = input.localAddresses.get(taskId);
     if (address !== undefined) localBackends.push({ taskId, weight, address });
     else if (meshIndex !== undefined) remoteBackends.push({ taskId, weight, meshIndex });
-    // Else it is said to be here and is not (any more), or on a node that nobody can reach yet.
+    // Otherwise it is a local replica that is not running, or is on a node that is not reachable yet.
   });
   const { protocol, publishedPort, targetPort, proxyProtocol } = port;
   const relay = proxyProtocol === undefined ? undefined : input.relays.get(publishedPort);
-  // Without the header the replica would take the client's first bytes for one.
+  // Without a relay there is no header, and the replica would misread the client's first bytes as one.
   const isRelayMissed = proxyProtocol !== undefined && relay === undefined;
   return {
     protocol,

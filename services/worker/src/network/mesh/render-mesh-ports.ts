@@ -6,12 +6,13 @@ import { renderRepeats } from './render-mesh-repeats.ts';
 import { renderSpread } from '../model/spread.ts';
 
 /**
- * Where connections to published ports come from. Not from the overlays' bridges: a container of an internal network
- * must not get out that way. Two comparisons, because nft 1.0.2 cannot put a name with a wildcard into a set.
+ * Matches the interfaces on which published ports accept clients. Overlay bridges are excluded, so that a container on
+ * an internal network cannot get out that way. It uses two comparisons, because nft 1.0.2 cannot put a wildcard name
+ * into a set.
  */
 export const FROM_OUTSIDE = `iifname != "${MESH_DEVICE}" iifname != "${BRIDGE_PREFIX}*"`;
 
-/** The chains that pick a place for each connection: `public` of all replicas, `local` of this node's own. */
+/** The chains that choose a connection's backend: `public` among all replicas, and `local` among this node's. */
 export function renderPortChains(port: MeshPort, family: AddressFamily): string[] {
   const { relay, targetPort, publishedPort } = port;
   const local = port.localBackends.map(({ taskId, weight, address }) => {
@@ -26,7 +27,7 @@ export function renderPortChains(port: MeshPort, family: AddressFamily): string[
   const chain = (kind: 'public' | 'local', targets: typeof local): string[] => [
     `  chain ${portChain(kind, port)} {`,
     ...renderRepeats(kind, port),
-    // nft wants to know that there is a port before it takes one into the target.
+    // nft requires a protocol match before the DNAT target may include a port.
     `    meta l4proto { tcp, udp, sctp } dnat ${family.name} to ${renderSpread(targets, options)}`,
     '  }',
   ];
@@ -37,9 +38,12 @@ export function renderPortChains(port: MeshPort, family: AddressFamily): string[
 }
 
 /**
- * From what a connection is for to its chain. `pub`: by port on any address. `pub_at`: on one address; `pub_on`: on
- * addresses of one device, for what comes in by it or from a container of this node; `pub_own`: both of these, for what
- * this node itself sends. `loc`: from a peer, whatever address the client named there.
+ * The verdict maps from a connection's destination to its port's chain.
+ * - `pub`: ports that are open on all addresses.
+ * - `pub_at`: ports bound to one address.
+ * - `pub_on`: ports bound to a device, for traffic from that device or from a local container.
+ * - `pub_own`: both kinds of bound ports, for traffic from this node itself.
+ * - `loc`: traffic forwarded by a peer, whichever address the client used there.
  */
 export function renderPortMaps(ports: readonly MeshPort[], family: AddressFamily): string[] {
   const live = ports.filter(hasAnyBackend);
@@ -86,7 +90,7 @@ export function renderPortMaps(ports: readonly MeshPort[], family: AddressFamily
   ];
 }
 
-/** The type of what is looked up by an address with a port. */
+/** The nft type of a key made of address, protocol and port. */
 export function addressKey({ addressType }: AddressFamily): string {
   return `${addressType} . inet_proto . inet_service`;
 }
@@ -95,7 +99,7 @@ export function portKey(port: MeshPort): string {
   return `${port.protocol} . ${port.publishedPort}`;
 }
 
-/** A port on each of the addresses that it is bound to; none when it is bound to none. */
+/** One key for each address that the port is bound to. Empty if it has no binding. */
 export function addressKeys(port: MeshPort): string[] {
   return (port.binding?.addresses ?? []).map((address) => `${address} . ${portKey(port)}`);
 }

@@ -5,16 +5,16 @@ import { elements, GATEWAYS } from '../model/nft-elements.ts';
 import { addressKey, addressKeys, FROM_OUTSIDE, portKey } from './render-mesh-ports.ts';
 
 /**
- * What a container of internal networks begins by the gateway, where it is for its published ports alone: it may answer
- * and no more. The first 16 bits of the sender's hardware address, which follows 6 bytes of the receiver's, say so.
+ * Matches packets from a confined container on the gateway bridge, which may reply to connections to its published
+ * ports but not start any. It tests the first 16 bits of the source MAC address, after the 6-byte destination.
  */
 const FROM_CONFINED = `meta iiftype ether @ll,48,16 ${hex(CONFINED_MAC_PREFIX)} iifname ${GATEWAYS}`;
 
 /**
- * What is answered with a refusal rather than forwarded. A connection whose tracking was forgotten, because its
- * replica ended, must not be taken up in the middle and handed to another replica. A new one to a port without a
- * healthy replica is refused at once, whatever the node's own filter would do with it; those that a last replica still
- * serves go on.
+ * The rules that reject traffic instead of forwarding it. A connection whose conntrack entry was deleted because its
+ * replica ended must not be picked up in mid-stream and sent to another replica. A new connection to a port without a
+ * healthy replica is refused at once, whatever the node's own firewall would do. Connections that a last replica still
+ * serves continue.
  */
 export function renderRefusals(ports: readonly MeshPort[], family: AddressFamily): string[] {
   const isOpen = (port: MeshPort): boolean => port.binding === undefined;
@@ -52,7 +52,7 @@ export function renderRefusals(ports: readonly MeshPort[], family: AddressFamily
     '    type filter hook output priority -145; policy accept;',
     '    ct state != new accept',
     `    ${addressed} @taken accept`,
-    // There `LoopbackPorts` may lead to replicas without IPv6; else the node refuses by itself.
+    // `LoopbackPorts` may relay [::1] to IPv4 replicas. Otherwise the kernel refuses the connection itself.
     ...(family === IPV6 ? ['    ip6 daddr ::1 accept'] : []),
     ...refusals(''),
     '  }',
@@ -61,9 +61,9 @@ export function renderRefusals(ports: readonly MeshPort[], family: AddressFamily
 }
 
 /**
- * What came for a replica and got to the node itself. While one table takes the place of another there is an instant in
- * which a first packet finds neither: the rules are still the old ones, and what they look up has gone. Here it goes
- * unanswered, since the node would refuse the connection; the client repeats it after a second.
+ * Drops packets that were meant for a replica but reached the node itself. While a table is being replaced, a SYN can
+ * briefly meet the old rules after their sets are gone. The node would refuse that connection, whereas a dropped SYN is
+ * retransmitted after a second.
  */
 function renderAstray(family: AddressFamily): string[] {
   return [

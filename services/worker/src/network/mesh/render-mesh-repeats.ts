@@ -2,31 +2,33 @@ import type { AddressFamily } from '../model/address-family.ts';
 import { hasLocalBackend, type MeshPort } from './mesh-port.ts';
 import { elements } from '../model/nft-elements.ts';
 
-// A client may use one port of its own towards several nodes, as load balancers do; to a replica that is one and the
-// same connection. For a minute after its end the replica answers a first packet with an acknowledgement of the old
-// one. The client resets that, which makes the replica forget, and repeats its packet (RFC 9293, section 3.5.1): Linux
-// after 10 ms the first time, and after a second from then on. So the repeated packet must not go to the next replica
-// in turn, which may remember as well.
+// Sends a retransmitted SYN to the same replica as the original.
+//
+// A client such as a load balancer may use one source port towards several nodes, which a replica sees as the same
+// connection. During a minute of TIME_WAIT, the replica answers a new SYN with an ACK of the old connection. The client
+// sends a reset, which clears that state, and retransmits its SYN (RFC 9293, section 3.5.1). Linux does so after 10 ms
+// the first time, and after a second from then on. The retransmission must therefore not go to the next replica in
+// turn, which may be in TIME_WAIT too.
 
-/** Longer than a client takes to repeat at once, and shorter than the second after which another replica is due. */
+/** Longer than the client's fast retransmission, and shorter than the second after which another replica is tried. */
 const REMEMBERED_MS = 500;
-/** Beyond as many clients within that time, further ones are spread like any. */
+/** The most resets remembered at a time. Further connections are balanced as usual. */
 const REMEMBERED_MAX = 16_384;
 
 /**
- * Without the client's address, since nft 1.0.6 can't have packets add keys of more than 16 bytes. Another client with
- * the same port at the same time meets the same replica, which is as good as any.
+ * Omits the client's address, because nft 1.0.6 cannot add keys of more than 16 bytes from the packet path. Another
+ * client with the same port at the same time gets the same replica, which is harmless.
  */
 const KEY = 'tcp sport . tcp dport';
 
-/** Rule for the hooks before translation: a client resets a connection that was led somewhere and never came about. */
+/** A rule for the hooks before NAT. It matches a client's reset of a translated connection that never completed. */
 export const NOTE_RESET = 'ct status and (assured | dnat) == dnat tcp flags rst ct direction original jump note_reset';
 
-/** Where connections were led that their clients have just reset: to a replica of this node, or to a peer. */
+/** The maps that remember the backend of each connection just reset by its client: a local replica or a peer. */
 export function renderResets(ports: readonly MeshPort[], { name, addressType, meshSubnet }: AddressFamily): string[] {
   const ledTo = `ct reply ${name} saddr`;
-  // Others translate too, the engine for one: where they lead is not for the clients of a published port.
-  const here = ports.filter(takesTurns).flatMap(({ publishedPort, localBackends, relay }) => {
+  // Record only this port's own backends. Other software, such as the engine, uses DNAT too.
+  const here = ports.filter(isRoundRobin).flatMap(({ publishedPort, localBackends, relay }) => {
     return localBackends.map(({ address }) => `${publishedPort} . ${relay?.address ?? address}`);
   });
   return [
@@ -47,11 +49,9 @@ export function renderResets(ports: readonly MeshPort[], { name, addressType, me
   ];
 }
 
-/**
- * Rules that lead a repeated first packet where it went before. What comes from a peer (`local`) stays on this node.
- */
+/** Rules that send a retransmitted SYN to its previous backend. Traffic from a peer (`local`) stays on this node. */
 export function renderRepeats(kind: 'public' | 'local', port: MeshPort): string[] {
-  if (!takesTurns(port)) return [];
+  if (!isRoundRobin(port)) return [];
   const again = `    meta l4proto tcp dnat to ${KEY} map`;
   return [
     ...(hasLocalBackend(port) ? [`${again} @reset_here : ${port.relay?.port ?? port.targetPort}`] : []),
@@ -59,6 +59,6 @@ export function renderRepeats(kind: 'public' | 'local', port: MeshPort): string[
   ];
 }
 
-function takesTurns({ protocol, staysWithClient, localBackends, remoteBackends }: MeshPort): boolean {
+function isRoundRobin({ protocol, staysWithClient, localBackends, remoteBackends }: MeshPort): boolean {
   return protocol === 'tcp' && !staysWithClient && localBackends.length + remoteBackends.length > 1;
 }

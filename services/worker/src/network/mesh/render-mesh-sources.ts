@@ -17,23 +17,24 @@ export const FROM_PEER = `ct mark and ${hex(MARK_FAMILY_MASK)} == ${hex(MARK_BAS
 export interface MeshSourcesInput {
   /** This node's address on the underlay; undefined when it has none of the table's family. */
   readonly nodeAddress: string | undefined;
-  /** The other nodes, with theirs. */
+  /** The other nodes, with their underlay addresses. */
   readonly peers: readonly { readonly meshIndex: number; readonly address: string | undefined }[];
   readonly ports: readonly MeshPort[];
-  /** Of the bridges that replicas with published ports are on. */
+  /** The subnets of the gateway bridges. */
   readonly gatewaySubnets: readonly string[];
-  /** Whether the packet filter gets to see what passes between two containers on a bridge (br_netfilter). */
+  /** Whether nftables sees frames between two containers on a bridge (br_netfilter). */
   readonly seesBridgedFrames: boolean;
 }
 
 /**
- * Whom a replica sees on a published port: the client's own address where it can answer to that, else the address of
- * the client's node. It can't answer to the loopback address, to a bridge of another node, or to itself.
+ * The source NAT rules for published ports. A replica sees the client's own address if it can reply to it, and
+ * otherwise the address of the client's node. It cannot reply to a loopback address, to a bridge on another node, or to
+ * its own address.
  *
- * Two kinds of clients cross the mesh under another address, and the replica's node puts the right one back. Those
- * whose address means something on their node only go as its mesh address, whoever translated them: the engine does
- * for its own bridges. And a node that is led back to itself goes as the stand-in, for it would drop a packet from its
- * own address as a forgery.
+ * Two kinds of client cross the mesh under another address, and the replica's node restores the right one. Clients
+ * whose address is meaningful only on their node use that node's mesh address, even if the engine has already
+ * translated them for its own bridges. A node whose connection is forwarded back to itself uses the stand-in address,
+ * because it would drop a packet from its own address as spoofed.
  */
 export function renderSources(input: MeshSourcesInput, family: AddressFamily): string[] {
   const restore = `${FROM_PEER} ct status dnat snat to ${family.name} saddr map @stands_for`;
@@ -45,12 +46,12 @@ export function renderSources(input: MeshSourcesInput, family: AddressFamily): s
     `    ${restore}`,
     ...renderTowardsPeers(input, family),
     ...renderWithinNode(input, family),
-    // Containers' way out, which is the engine's to translate while nobody has emptied its tables.
+    // Masquerade containers' egress. The engine does this too, unless its tables were flushed.
     ...(family.name === 'ip'
       ? input.gatewaySubnets.map((one) => `    ip saddr ${one} oifname != ${GATEWAYS} masquerade`)
       : []),
     '  }',
-    // Relays are sockets of the node: what comes for them is not routed on.
+    // Relays are local sockets, so their traffic passes the input hook instead of postrouting.
     '  chain nat_in {',
     '    type nat hook input priority 90; policy accept;',
     `    ${restore}`,
@@ -88,15 +89,15 @@ function renderTowardsPeers({ nodeAddress }: MeshSourcesInput, family: AddressFa
   return [
     `    ${toPeer} ${name} saddr . ${name} daddr @led_back snat to ${family.meshAddress(STAND_IN_MESH_INDEX)}`,
     `    ${toPeer} ${name} saddr ${family.loopbackClients} masquerade`,
-    // The peer may have the same one: that of a bridge, or one that a load balancer sends to all nodes.
+    // The peer may have the same address, such as a bridge's, or one that a load balancer uses on all nodes.
     `    ${toPeer} ${isOther}fib saddr type local masquerade`,
   ];
 }
 
 function renderWithinNode(input: MeshSourcesInput, { name, loopbackClients }: AddressFamily): string[] {
   const asNode = input.nodeAddress === undefined ? 'masquerade' : `snat to ${input.nodeAddress}`;
-  // Other containers keep their address where the bridge shows replies to the packet filter, which gives these the
-  // address that was called.
+  // With br_netfilter, bridged replies are translated back, so only a container that reaches itself needs SNAT. Without
+  // it, every local container does.
   const containers = input.seesBridgedFrames
     ? [`${name} saddr . ${name} daddr @itself`]
     : input.gatewaySubnets.map((one) => `${name} saddr ${one} ${name} daddr ${one}`);

@@ -52,7 +52,7 @@ const input: MeshTableInput = {
 describe('renderMeshTable', () => {
   const { body } = renderMeshTable(input);
 
-  it('spreads what comes from outside over local containers and other nodes, by replicas', () => {
+  it('balances external connections over all replicas, local and remote', () => {
     expect(body).toContain(
       '  chain public_tcp_8080 {\n' +
         '    meta l4proto tcp dnat to tcp sport . tcp dport map @reset_here : 80\n' +
@@ -63,13 +63,13 @@ describe('renderMeshTable', () => {
     expect(body).toContain('tcp . 8080 : goto public_tcp_8080, udp . 53 : goto public_udp_53');
   });
 
-  it('passes what comes from a peer to local containers only', () => {
+  it('sends connections from a peer only to local containers', () => {
     expect(body).toContain('numgen inc mod 1 map { 0 : 10.199.0.2 . 80 }');
     expect(body).toContain('  map loc {\n    type inet_proto . inet_service : verdict\n    elements = { tcp . 8080 :');
     expect(body).not.toContain('local_udp_53');
   });
 
-  it('refuses new connections to a port without a replica, and those alone', () => {
+  it('refuses only new connections to a port without a replica', () => {
     expect(body).toContain('priority -145; policy accept;\n    ct state != new accept\n');
     expect(body).toContain('  set dead_pub {\n    type inet_proto . inet_service\n    elements = { tcp . 9090 }\n  }');
     expect(body).not.toContain('public_tcp_9090');
@@ -79,7 +79,7 @@ describe('renderMeshTable', () => {
     );
   });
 
-  it('lets a container of internal networks begin nothing by the gateway, whatever it is for', () => {
+  it('rejects all new connections from a confined container on the gateway bridge', () => {
     expect(body).toContain(
       '    ct state != new accept\n' +
         '    meta iiftype ether @ll,48,16 0x243 iifname { "skep-gw0", "skep-gw6" } reject with ' +
@@ -87,7 +87,7 @@ describe('renderMeshTable', () => {
     );
   });
 
-  it('lets nobody be refused whom a change of the table has kept from a replica', () => {
+  it('drops instead of refusing a SYN that misses translation while the table is replaced', () => {
     const astray = /chain astray \{\n([^}]*)\}/.exec(body)?.[1];
     expect(astray).toContain('type filter hook input');
     expect(astray).toContain('ct status dnat accept\n    ip daddr . meta l4proto . th dport @taken accept\n');
@@ -95,7 +95,7 @@ describe('renderMeshTable', () => {
     expect(body).toContain('  set guarded_pub {\n    type inet_service\n    elements = { 8080 }\n  }');
   });
 
-  it('opens a port on one address or device there and nowhere else', () => {
+  it('opens a port bound to an address or device only there', () => {
     const [port] = input.ports;
     if (port === undefined) throw new Error('no port');
     const at = { ...port, publishedPort: 81, binding: { addresses: ['10.1.0.3'] } };
@@ -116,7 +116,7 @@ describe('renderMeshTable', () => {
     for (const name of ['guarded_pub', 'dead_pub']) expect(elementsOf(name), name).toBe('');
   });
 
-  it('hands a port with a header to its relay, but not to those of other nodes', () => {
+  it('sends a PROXY protocol port to the local relay, and to the published port of other nodes', () => {
     const [port] = input.ports;
     if (port === undefined) throw new Error('no port');
     const relayed = { ...port, relay: { address: '10.199.0.1', port: 40_000 } };
@@ -125,24 +125,24 @@ describe('renderMeshTable', () => {
     expect(text).toContain('map { 0 : 10.199.0.1 . 40000, 1 : 10.198.0.1 . 8080,');
   });
 
-  it('hides a container from a replica of its own node only where it must', () => {
+  it('rewrites the source of a local container only where replies need it', () => {
     expect(body).toContain('elements = { 10.199.0.2 . 10.199.0.2 }');
     expect(body).toContain('ct status dnat ip saddr . ip daddr @itself snat to 10.1.0.3');
     const blind = renderMeshTable({ ...input, seesBridgedFrames: false }).body;
     expect(blind).toContain('ct status dnat ip saddr 10.199.0.0/20 ip daddr 10.199.0.0/20 snat to 10.1.0.3');
   });
 
-  it('tells peers apart by the hardware address inside the tunnel', () => {
+  it('identifies peers by the MAC address inside the tunnel', () => {
     expect(body).toContain('elements = { 02:4d:00:00:00:01 : 0xd000001, 02:4d:00:00:01:2c : 0xd00012c }');
     expect(body).toContain('ct original zone set ether saddr map { 02:4d:00:00:00:01 : 1, 02:4d:00:00:01:2c : 300 }');
   });
 
-  it('resets what would be taken up in the middle of a connection', () => {
+  it('resets mid-stream packets that have no conntrack entry', () => {
     expect(body).toContain('  set guarded_pub {\n    type inet_service\n    elements = { 8080 }\n  }');
     expect(body).toContain('tcp dport @guarded_loc iifname "skep-ing0" reject with tcp reset');
   });
 
-  it('takes nothing from the bridges of overlay networks', () => {
+  it('opens no ports to the bridges of overlay networks', () => {
     expect(body).toContain(
       '    fib daddr type != local accept\n' +
         '    iifname != "skep-ing0" iifname != "skb-*" ip daddr . meta l4proto . th dport vmap @pub_at\n' +
@@ -155,7 +155,7 @@ describe('renderMeshTable', () => {
     expect(body).toContain('elements = { 10.199.0.1 . udp . 53 }');
   });
 
-  it('is a table without zones or elements on a node that is alone', () => {
+  it('has no zones and only the stand-in element on a node without peers or ports', () => {
     const alone = renderMeshTable({
       ...input,
       peers: [],
@@ -190,14 +190,14 @@ describe('renderMeshTable for IPv6', () => {
   };
   const { family, body } = renderMeshTable(ipv6Input, IPV6);
 
-  it('leads to replicas here and to the mesh addresses of other nodes', () => {
+  it('balances over local replicas and the mesh addresses of other nodes', () => {
     expect(family).toBe('ip6');
     expect(body).toContain('dnat ip6 to numgen inc mod 2 map { 0 : fd00::2 . 80, 1 : fd7c:51a4:c09e:c6::12c . 8080 }');
     expect(body).toContain('elements = { 2001:db8::3 . tcp . 8080 }');
     expect(body).not.toMatch(/ipv4_addr|ip daddr|ip saddr/);
   });
 
-  it('leaves nodes without an IPv6 address the addresses that they have in the mesh and on the bridge', () => {
+  it('masquerades for nodes that have no IPv6 address', () => {
     expect(body).toContain('elements = { fd7c:51a4:c09e:c6::1 : 2001:db8::1 }');
     expect(body).toContain('@itself masquerade');
     expect(body).toContain('ct status dnat oifname "skep-ing0" fib saddr type local masquerade');
@@ -207,7 +207,7 @@ describe('renderMeshTable for IPv6', () => {
     expect(body.match(/ip6 daddr \{ fe80::\/10, ::1 \} accept\n {4}fib daddr type != local accept/g)).toHaveLength(2);
   });
 
-  it('leads from the loopback address out of the node and in again, unless the port is on one address alone', () => {
+  it('sends connections to [::1] through the detour, unless the port is bound to one address', () => {
     expect(body).toContain('set on_loopback {\n    type inet_proto . inet_service\n    elements = { tcp . 8080 }');
     expect(body).toContain('ip6 daddr ::1 meta l4proto . th dport @on_loopback dnat to fd7c:51a4:c09e:c8::2');
     expect(body).toContain('iifname "skep-lo1" meta l4proto . th dport vmap @pub');
@@ -217,7 +217,7 @@ describe('renderMeshTable for IPv6', () => {
     );
   });
 
-  it('leaves room for its longer header', () => {
+  it('clamps the MSS for the longer IPv6 header', () => {
     expect(body).toContain('maxseg size set 1390');
   });
 });
@@ -237,7 +237,7 @@ describe('renderIpv6GatewayTable', () => {
     expect(lines.indexOf(out)).toBeGreaterThan(lines.indexOf(pass));
   });
 
-  it('gives containers a way out behind the node', () => {
+  it("masquerades containers' egress", () => {
     expect(body).toContain('ip6 saddr fd7c:51a4:c09e:c7::/64 oifname != "skep-gw6" masquerade');
   });
 });
@@ -250,7 +250,7 @@ describe('renderGuardTable', () => {
     nameAddresses: ['10.199.0.1'],
   };
 
-  it("tracks none of the tunnels' own packets, and everything else", () => {
+  it("exempts only the tunnels' outer packets from conntrack", () => {
     const rules = renderGuardTable(guard).body.match(/^.*notrack$/gm);
     expect(rules).toEqual(['    ip daddr 10.1.0.3 udp dport 7789 notrack', '    udp dport 7789 notrack']);
   });

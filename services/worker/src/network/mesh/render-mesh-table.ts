@@ -20,26 +20,26 @@ import { renderRefusals } from './render-mesh-refusals.ts';
 import { NOTE_RESET, renderResets } from './render-mesh-repeats.ts';
 import { FROM_PEER, type MeshSourcesInput, renderSources } from './render-mesh-sources.ts';
 
-/** Where connections leave towards a replica of this node, and towards one on another node. */
+/** The devices through which connections leave for a local or a remote replica. */
 const TOWARDS_REPLICAS = `{ "${MESH_DEVICE}", "${GATEWAY_BRIDGE}", "${DUAL_GATEWAY_BRIDGE}" }`;
 
 export interface MeshTableInput extends MeshSourcesInput {
   /** MTU of the mesh device. */
   readonly meshMtuBytes: number;
-  /** Addresses with ports that belong to somebody on this node: their traffic is left alone. */
+  /** Addresses and ports that belong to local processes. Their traffic is not translated. */
   readonly specificListeners: readonly SpecificListener[];
 }
 
 /**
- * Published ports on the host. A connection from outside is spread over all replicas in the cluster: to a local
- * container, or to the mesh address of a replica's node, which passes it to one of its own. The client's address stays
- * as it is on the whole way; the reply finds back by the mark its connection got from the peer that sent it.
+ * The host's table for published ports. An external connection is balanced over all replicas in the cluster. It goes to
+ * a local container, or to the mesh address of a replica's node, which passes it to one of its own. The client's
+ * address is preserved throughout. Replies return by the connection mark, which identifies the forwarding peer.
  *
- * Two stages rather than one: the far node sees its own mesh address as the destination, which newer engines' filter
- * rules against direct routing to containers let pass.
+ * There are two stages so that the second node sees its own mesh address as the destination. Newer engines drop packets
+ * that are routed directly to containers.
  *
- * Every packet of the node passes here. So a rule asks first what costs little and is seldom true, and names of devices
- * last: to look one up in a set takes the kernel longer than all else in a rule.
+ * Every packet on the node passes this table, so each rule tests cheap and rarely true conditions first, and device
+ * names last. Looking one up in a set costs more than the rest of a rule.
  */
 export function renderMeshTable(input: MeshTableInput, family: AddressFamily = IPV4): FilterTable {
   const lines = [
@@ -47,7 +47,7 @@ export function renderMeshTable(input: MeshTableInput, family: AddressFamily = I
     ...renderResets(input.ports, family),
     ...input.ports.flatMap((port) => renderPortChains(port, family)),
     ...renderPortMaps(input.ports, family),
-    ...renderWayBack(input, family),
+    ...renderReturnPath(input, family),
     ...renderRefusals(input.ports, family),
     ...renderTranslation(family),
     ...renderSources(input, family),
@@ -59,19 +59,20 @@ export function renderMeshTable(input: MeshTableInput, family: AddressFamily = I
 export interface GuardTableInput {
   readonly nodeAddress: string;
   readonly vxlanPort: number;
-  /** Who may send into the tunnels. */
+  /** The addresses that may send VXLAN packets to this node. */
   readonly peerAddresses: readonly string[];
-  /** Where containers ask for names. */
+  /** The addresses of the containers' DNS server. */
   readonly nameAddresses: readonly string[];
 }
 
 /**
- * Keeps strangers out of the tunnels: VXLAN has no authentication of its own, so only peers may send any. And keeps
- * from containers that nobody listens for their DNS queries: that is so for a moment when the agent is
- * restarted, and a C library that hears of it gives up at once, where one that hears nothing asks again.
+ * The guard table. It accepts VXLAN packets only from peers, because VXLAN has no authentication. It also drops ICMP
+ * port unreachable for DNS queries. Nothing listens for a moment while the agent restarts, and libc gives up at once on
+ * that error, but retries after silence.
  *
- * The tunnels' own packets are not tracked. Their source port stands for the connection inside, and both directions go
- * to the same port: so each connection through a tunnel had two entries on each node, and none ever met a reply.
+ * The tunnels' outer packets are exempt from conntrack. Their source port is a hash of the inner connection and both
+ * directions use the same destination port, so each inner connection would add two entries per node that never see a
+ * reply.
  */
 export function renderGuardTable(input: GuardTableInput): FilterTable {
   const { nodeAddress, vxlanPort, peerAddresses, nameAddresses } = input;
@@ -98,7 +99,7 @@ export function renderGuardTable(input: GuardTableInput): FilterTable {
     '  }',
     '  chain output {',
     '    type filter hook output priority -150; policy accept;',
-    // The port is that of the datagram which the message returns: 8 bytes of ICMP, 20 of IPv4, 2 of source port.
+    // Match the quoted datagram's destination port, after 8 bytes of ICMP, 20 of IPv4 and 2 of source port.
     '    icmp type destination-unreachable icmp code port-unreachable ip saddr @names @th,240,16 53 drop',
     '  }',
   ];
@@ -120,20 +121,20 @@ function renderSets(input: MeshTableInput, family: AddressFamily): string[] {
   ];
 }
 
-/** Ports to which connections to [::1] are led by way of the `LoopbackDetour`. */
+/** The ports for which connections to [::1] take the `LoopbackDetour`. */
 function renderLoopbackPorts(ports: readonly MeshPort[]): string[] {
   const open = ports.filter((port) => port.binding === undefined && hasAnyBackend(port));
   return ['  set on_loopback {', '    type inet_proto . inet_service', ...elements(open.map(portKey)), '  }'];
 }
 
-/** Notes which peer a connection came from, and marks its replies for the route to that peer. Notes resets too. */
-function renderWayBack(input: MeshTableInput, family: AddressFamily): string[] {
+/** Marks each connection with the peer that forwarded it, so that replies are routed back. Also records resets. */
+function renderReturnPath(input: MeshTableInput, family: AddressFamily): string[] {
   const zones = input.peers.map(({ meshIndex }) => `${meshMac(meshIndex)} : ${peerZone(meshIndex)}`);
   const isReplyOfPeer = `ct direction reply ${FROM_PEER}`;
   return [
     '  chain raw_pre {',
     '    type filter hook prerouting priority -300; policy accept;',
-    // The way back to the loopback address is open on these devices; what claims to be it from outside is not.
+    // These devices route loopback addresses for replies to local clients, so drop spoofed ones that arrive on them.
     `    ${family.name} daddr ${family.loopback} iifname ${TOWARDS_REPLICAS} drop`,
     `    ${family.name} saddr ${family.loopback} iifname ${TOWARDS_REPLICAS} drop`,
     ...(zones.length === 0
@@ -153,7 +154,7 @@ function renderWayBack(input: MeshTableInput, family: AddressFamily): string[] {
     '  }',
     '  chain mangle_post {',
     '    type filter hook postrouting priority -150; policy accept;',
-    // The mark outlives the encapsulation: the tunnel's own packets would be routed back into the tunnel.
+    // Clear the mark. It would survive encapsulation, and route the outer packets back into the tunnel.
     `    meta mark != 0 oifname "${MESH_DEVICE}" meta mark set 0`,
     '  }',
   ];
@@ -161,8 +162,8 @@ function renderWayBack(input: MeshTableInput, family: AddressFamily): string[] {
 
 function renderTranslation(family: AddressFamily): string[] {
   const addressed = `${family.name} daddr . meta l4proto . th dport`;
-  // A client that has a link-local address only cannot be reached from another node. From [::1] there is a detour.
-  const notForPorts = [
+  // A link-local client cannot be reached from another node, and [::1] uses the detour instead.
+  const exemptions = [
     ...(family === IPV6 ? ['    ip6 daddr { fe80::/10, ::1 } accept'] : []),
     '    fib daddr type != local accept',
   ];
@@ -172,7 +173,7 @@ function renderTranslation(family: AddressFamily): string[] {
     `    ${addressed} @taken accept`,
     `    iifname "${MESH_DEVICE}" meta l4proto . th dport vmap @loc`,
     ...(family === IPV6 ? [`    iifname "${DETOUR_DEVICES.back}" meta l4proto . th dport vmap @pub`] : []),
-    ...notForPorts,
+    ...exemptions,
     `    ${FROM_OUTSIDE} ${addressed} vmap @pub_at`,
     `    iifname . ${addressed} vmap @pub_on`,
     `    ${FROM_OUTSIDE} meta l4proto . th dport vmap @pub`,
@@ -183,7 +184,7 @@ function renderTranslation(family: AddressFamily): string[] {
     ...(family === IPV6
       ? [`    ip6 daddr ::1 meta l4proto . th dport @on_loopback dnat to ${DETOUR_PORT_ADDRESS}`]
       : []),
-    ...notForPorts,
+    ...exemptions,
     `    ${addressed} vmap @pub_own`,
     '    meta l4proto . th dport vmap @pub',
     '  }',

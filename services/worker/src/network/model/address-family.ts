@@ -1,17 +1,17 @@
 import { DEFAULT_RESERVED_RANGES, formatIpv6, parseIpv6, type ReservedRanges } from '@skep/objects';
 import { DETOUR_CLIENT_ADDRESS, MESH_IPV6_SUBNET, meshAddress, meshIpv6Address } from './data-plane-names.ts';
 
-/** What the packet filter's tables say differently for the two kinds of addresses. */
+/** The parts of the nftables rules that differ between IPv4 and IPv6. */
 export interface AddressFamily {
-  /** Of the table, and of the header that is matched on. */
+  /** The nft name of the table family and of the header. */
   readonly name: 'ip' | 'ip6';
   readonly addressType: 'ipv4_addr' | 'ipv6_addr';
   /** Length of the header without options. */
   readonly headerBytes: number;
   readonly loopback: string;
-  /** Where connections of the node to its own loopback address come from when they leave for a replica. */
+  /** The source address of the node's own loopback connections when they leave for a replica. */
   readonly loopbackClients: string;
-  /** What a socket for all addresses is bound to. */
+  /** The wildcard address. */
   readonly anyAddress: string;
   readonly isLoopback: (address: string) => boolean;
   readonly portUnreachable: string;
@@ -20,7 +20,7 @@ export interface AddressFamily {
   readonly meshAddress: (meshIndex: number) => string;
 }
 
-/** With the default mesh. What names addresses of the mesh needs `ipv4Family`. */
+/** IPv4 with the default mesh range. Code that uses mesh addresses must call `ipv4Family` instead. */
 export const IPV4: AddressFamily = {
   name: 'ip',
   addressType: 'ipv4_addr',
@@ -57,7 +57,7 @@ export const IPV6: AddressFamily = {
   meshAddress: meshIpv6Address,
 };
 
-/** An address as the kernel's tools write it: users may write an IPv6 one in more than one way. */
+/** An address in the form that the kernel's tools print. An IPv6 address can be written in several ways. */
 export function canonicalAddress(address: string): string {
   const ipv6 = parseIpv6(address);
   return ipv6 === undefined ? address : formatIpv6(ipv6);

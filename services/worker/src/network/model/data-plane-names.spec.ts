@@ -15,7 +15,7 @@ import {
 } from './data-plane-names.ts';
 
 describe('names', () => {
-  it('of devices fit the kernel and differ by network and by kind', () => {
+  it("of devices fit the kernel's length limit, and differ by network and kind", () => {
     const id = 'k3j9x0q1w2e3r4t5y6u7i8o9p';
     expect(bridgeName(id)).toBe('skb-k3j9x0q1w2e');
     expect(tunnelName(id)).toBe('skv-k3j9x0q1w2e');
@@ -24,7 +24,7 @@ describe('names', () => {
 });
 
 describe('addresses', () => {
-  it('of hardware follow from an IPv4 address as the engine derives them', () => {
+  it('for MAC are derived from the IPv4 address, as the engine derives them', () => {
     expect(endpointMac('10.0.9.12')).toBe('02:42:0a:00:09:0c');
     expect(endpointMac('255.255.255.255')).toBe('02:42:ff:ff:ff:ff');
   });
@@ -40,7 +40,7 @@ describe('addresses', () => {
     expect(peerRouteTable(index)).toBeLessThan(2 ** 32);
   });
 
-  it('inside the tunnels follow from the index and the slot of the key, and so do device and port', () => {
+  it('in WireGuard tunnels, and device and port, follow from the mesh index and key slot', () => {
     expect([tunnelAddress(1, 0, DEFAULT_RESERVED_RANGES), tunnelAddress(256, 1, DEFAULT_RESERVED_RANGES)]).toEqual([
       '10.196.0.1',
       '10.197.1.0',

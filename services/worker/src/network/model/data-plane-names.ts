@@ -2,8 +2,8 @@ import { assert } from '@skep/base';
 import type { NodeNetwork } from '@skep/contracts';
 import { formatIpv4, parseIpv4, type ReservedRanges } from '@skep/objects';
 
-// What the data plane calls the things it makes on a node. All of it starts with a prefix of ours, so that the agent
-// can tell its own from other people's after a restart, and removes nothing else.
+// The names and numbers of what the data plane creates on a node. Every name has a Skep prefix, so that after a restart
+// the agent recognises its own objects and removes nothing else.
 
 /** The bridge behind the default route of tasks without IPv6, and the engine's network on it. */
 export const GATEWAY_BRIDGE = 'skep-gw0';
@@ -13,7 +13,7 @@ export const GATEWAY_NETWORK = 'skep_gw';
 export const DUAL_GATEWAY_BRIDGE = 'skep-gw6';
 export const DUAL_GATEWAY_NETWORK = 'skep_gw6';
 
-/** A node has two places for keys, so that it can change from one to the other. */
+/** A node has two key slots, so that it can rotate from one key to the next. */
 export const KEY_SLOTS = [0, 1] as const;
 export type KeySlot = (typeof KEY_SLOTS)[number];
 
@@ -21,12 +21,12 @@ export type KeySlot = (typeof KEY_SLOTS)[number];
 export const MESH_DEVICE = 'skep-ing0';
 export const MESH_VNI = 4096;
 export const MESH_PREFIX_LENGTH = 16;
-/** The last place in the mesh, which no node is given: its address means "the node that receives this". */
+/** The last mesh index, which no node gets. Its address stands for the node that receives the packet. */
 export const STAND_IN_MESH_INDEX = 65_534;
 
 /**
- * What nodes have by IPv6 among themselves: a unique local prefix (RFC 4193), drawn once and the same everywhere since
- * nothing of it is seen outside.
+ * The unique local prefix (RFC 4193) for IPv6 between nodes. It was generated once and is the same in every cluster,
+ * since it is never visible outside.
  */
 const IPV6_PREFIX = 'fd7c:51a4:c09e';
 export const MESH_IPV6_PREFIX_LENGTH = 64;
@@ -34,7 +34,7 @@ export const MESH_IPV6_SUBNET = `${IPV6_PREFIX}:c6::/${MESH_IPV6_PREFIX_LENGTH}`
 export const DUAL_GATEWAY_IPV6_SUBNET = `${IPV6_PREFIX}:c7::/64`;
 export const DUAL_GATEWAY_IPV6_ADDRESS = `${IPV6_PREFIX}:c7::1`;
 
-/** The pair of devices by which a node's own `[::1]` leads to published ports, and what its ends are called by. */
+/** The veth pair that connects a node's own `[::1]` to published ports, and the addresses used on it. */
 export const DETOUR_DEVICES = { out: 'skep-lo0', back: 'skep-lo1' } as const;
 export const DETOUR_CLIENT_ADDRESS = `${IPV6_PREFIX}:c8::1`;
 export const DETOUR_PORT_ADDRESS = `${IPV6_PREFIX}:c8::2`;
@@ -42,7 +42,7 @@ export const DETOUR_PORT_ADDRESS = `${IPV6_PREFIX}:c8::2`;
 export const BRIDGE_PREFIX = 'skb-';
 export const TUNNEL_PREFIX = 'skv-';
 
-/** WireGuard devices: this, the key's slot, and as much of the node's id as fits. */
+/** A WireGuard device's name is this prefix, the key slot, and as much of the node's ID as fits. */
 export const WIREGUARD_PREFIX = 'skw';
 
 /** VXLAN over IPv4: outer IP 20, UDP 8, VXLAN 8 and the inner Ethernet header 14. */
@@ -51,7 +51,7 @@ export const VXLAN_OVERHEAD_BYTES = 50;
 /** WireGuard over IPv4: outer IP 20, UDP 8, type, receiver and counter 16, and the authentication tag 16. */
 export const WIREGUARD_OVERHEAD_BYTES = 60;
 
-/** First two bytes of hardware addresses: of those made from IPv4 addresses, and of those who may begin nothing. */
+/** The first two bytes of MAC addresses derived from IPv4 addresses: for ordinary and for confined containers. */
 const ENDPOINT_MAC_PREFIX = 0x0242;
 export const CONFINED_MAC_PREFIX = 0x0243;
 
@@ -70,7 +70,7 @@ export const ENCRYPTION_TABLE = 'skep_encryption';
 export const ISOLATION_TABLE = 'skep_isolation';
 export const MAC_TABLE = 'skep_macs';
 export const VIRTUAL_ADDRESS_TABLE = 'skep';
-/** In both places. */
+/** Exists both on the host and in containers. */
 export const ATTEMPT_TABLE = 'skep_attempts';
 
 /** Start of the comments of our rules in DOCKER-USER. */
@@ -82,8 +82,8 @@ export const MARK_FAMILY_MASK = 0xff000000;
 export const MARK_PEER_MASK = 0xff00ffff;
 
 /**
- * Preferences of the policy rules: `skip` jumps unmarked traffic over the peers' rules, to `end` and no further, so
- * that other people's rules keep their say. All peers share one preference: there are more peers than preferences.
+ * The priorities of the policy rules. `skip` jumps unmarked traffic over the peers' rules to `end` and no further, so
+ * that other software's rules still apply. All peers share one priority, as there are more peers than priorities.
  */
 export const RULE_PREFERENCE = { skip: 96, peer: 97, end: 98 } as const;
 
@@ -93,7 +93,7 @@ export const ROUTE_TABLE_BASE = 0x5ce90000;
 /** Linux cuts interface names at 15 bytes. */
 const INTERFACE_NAME_BYTES_MAX = 15;
 
-/** The bridge of an overlay network on this node. 11 characters of a random id in base 36 do not meet by accident. */
+/** The bridge of an overlay network on this node. 11 base-36 characters of a random ID do not collide in practice. */
 export function bridgeName(networkId: string): string {
   return `${BRIDGE_PREFIX}${networkId}`.slice(0, INTERFACE_NAME_BYTES_MAX);
 }
@@ -111,15 +111,13 @@ export function wireguardDevice(nodeId: string, slot: KeySlot): string {
   return `${WIREGUARD_PREFIX}${slot}-${nodeId}`.slice(0, INTERFACE_NAME_BYTES_MAX);
 }
 
-/**
- * A node's address inside the tunnels, one for each of its keys: packets from an address are taken by one key alone.
- */
+/** A node's address inside the tunnels. Each key has its own, because WireGuard maps an address to only one key. */
 export function tunnelAddress(meshIndex: number, slot: KeySlot, ranges: ReservedRanges): string {
   assertMeshIndex(meshIndex);
   return formatIpv4(ranges.tunnelsBase + slot * 2 ** 16 + meshIndex);
 }
 
-/** The UDP port on which a key is heard: one of the two that follow the tunnels'. */
+/** The UDP port of a key slot: one of the two after the VXLAN port. */
 export function wireguardPort(vxlanPort: number, slot: KeySlot): number {
   return vxlanPort + 1 + slot;
 }
@@ -129,10 +127,7 @@ export function engineNetworkName(networkId: string): string {
   return `skep-${networkId.slice(0, 12)}`;
 }
 
-/**
- * The engine's network for a network of the state. One that containers may join has the name that users know, since
- * they give it to `docker run`.
- */
+/** The engine's network for a cluster network. An attachable one keeps its own name, for use with `docker run`. */
 export function engineNetworkOf(network: Pick<NodeNetwork, 'networkId' | 'name' | 'attachable'>): string {
   return network.attachable ? network.name : engineNetworkName(network.networkId);
 }
@@ -143,10 +138,11 @@ export function endpointMac(address: string): string {
 }
 
 /**
- * The hardware address on the gateway bridge of a task whose networks are all internal, by its address in one of them.
- * The packet filter knows it by that from the first packet on. All others have what the engine gives them: before
- * version 28 the same for the same address there, so that the node's neighbour entries stay right; from then on one
- * that begins with 02:44, which the engine announces.
+ * The MAC address on the gateway bridge of a task with only internal networks, derived from its address in one of them.
+ * nftables recognises such a task by it from the first packet.
+ *
+ * Other containers get their MAC address from the engine. Before version 28 it is derived from the IP address, so the
+ * node's neighbour entries stay valid. From 28 on it starts with 02:44, and the engine announces it.
  */
 export function confinedMac(address: string): string {
   return macOfAddress(CONFINED_MAC_PREFIX, address);
@@ -177,7 +173,7 @@ export function peerMark(meshIndex: number): number {
   return MARK_BASE + meshIndex;
 }
 
-/** The connection-tracking zone of what a peer sends: one client may come over two peers from the same port at once. */
+/** The conntrack zone for a peer's traffic. One client may connect through two peers from the same port at once. */
 export function peerZone(meshIndex: number): number {
   assertMeshIndex(meshIndex);
   return meshIndex;
@@ -188,7 +184,7 @@ export function peerRouteTable(meshIndex: number): number {
   return ROUTE_TABLE_BASE + meshIndex;
 }
 
-/** As nft and iproute2 take it. */
+/** Formats a number as nft and iproute2 expect it. */
 export function hex(value: number): string {
   return `0x${value.toString(16)}`;
 }

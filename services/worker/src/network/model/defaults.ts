@@ -5,7 +5,7 @@ export const NETWORK_AGENT_DEFAULTS = {
   translatedAddress: undefined,
   nodeId: '',
   accelerator: undefined,
-  // What tables in containers hold is compared in every other look, so twice this and the time that a look takes must
-  // stay below the minute that is promised.
+  // The contents of containers' tables are compared on every second resync. Twice this period plus the duration of a
+  // resync must therefore stay below the minute within which drift is promised to be repaired.
   resyncPeriodMs: 25_000,
 };

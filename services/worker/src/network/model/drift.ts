@@ -1,6 +1,6 @@
 /**
- * What was found not to be as it was left. `device`: bridges, tunnels and their addresses; `port`: a container that was
- * not plugged in; `firewall-rule`: our rules in iptables; `accelerator`: its programs and where they lead.
+ * The kinds of drift. `device`: bridges, tunnels and their addresses. `port`: a container detached from its bridge.
+ * `firewall-rule`: Skep's iptables rules. `accelerator`: its programs and map entries.
  */
 export const DRIFT_KINDS = [
   'container-table',

@@ -10,9 +10,8 @@ import {
 } from './data-plane-names.ts';
 
 /**
- * A bridge behind the default route of tasks, with the engine's network on it. There are two on nodes that have tasks
- * with IPv6: the engine gives an address of every kind that a network has to everybody on it, and who did not ask for
- * IPv6 is to see none.
+ * The bridge behind tasks' default route, with the engine's network on it. Nodes with IPv6 tasks have two, because the
+ * engine gives every container an address of each family that its network has, and other tasks must not get IPv6.
  */
 export interface Gateway {
   readonly bridge: string;
@@ -24,7 +23,7 @@ export interface Gateway {
   readonly ipv6?: { readonly subnet: string; readonly gateway: string };
 }
 
-/** Mark the gateways' engine networks among those of the cluster's networks. */
+/** The values of NETWORK_LABEL that identify the gateways' engine networks. */
 const GATEWAY_LABEL_VALUE = 'gateway';
 const DUAL_GATEWAY_LABEL_VALUE = 'gateway6';
 
@@ -65,16 +64,15 @@ export function gatewaysFor(state: NetworkState | undefined, ranges: ReservedRan
   return wantsDualGateway(state) ? [plainGateway(ranges), dualGateway(ranges)] : [plainGateway(ranges)];
 }
 
-/** Where containers ask for names. */
+/** The addresses on which the containers' DNS server listens. */
 export function nameAddressesOf(state: NetworkState | undefined, ranges: ReservedRanges): string[] {
   const gateways = gatewaysFor(state, ranges).map((gateway) => gateway.address);
   return [...gateways, ...(state?.networks ?? []).map((network) => network.gateway)];
 }
 
 /**
- * Lines of `ip` that have the node ask again who has a new container's address on the gateway bridge. Needed where
- * there are internal networks: either this container or whoever had the address before may be one of theirs
- * (confinedMac).
+ * The `ip` lines that flush the neighbour entry for a new container's gateway address. This is needed only with
+ * internal networks, where this container or the address's previous owner may have a `confinedMac`.
  */
 export function formerNeighbour(
   addresses: Readonly<Record<string, string>>,
@@ -88,7 +86,7 @@ export function formerNeighbour(
   });
 }
 
-/** The state for a node whose kernel knows no IPv6: its other half works on. */
+/** The state without IPv6, for a node whose kernel does not support it. IPv4 keeps working. */
 export function withoutIpv6(state: NetworkState): NetworkState {
   return {
     ...state,

@@ -13,7 +13,7 @@ const bound = { protocol: 'tcp', containerPort: 80, hostPort: 8080 } as const;
 describe('the host-mode ports of a task', () => {
   it.each<{ name: string; given: PortConfig; want: unknown }>([
     { name: 'everywhere', given: port, want: [bound] },
-    { name: 'by the mesh', given: { ...port, publishMode: 'ingress' }, want: [] },
+    { name: 'nowhere in ingress mode', given: { ...port, publishMode: 'ingress' }, want: [] },
     {
       name: 'on one address',
       given: { ...port, hostAddress: '10.1.0.3' },
@@ -39,7 +39,7 @@ describe('the host-mode ports of a task', () => {
   it.each([
     [{ hostAddress: '10.9.9.9' }, 'Cannot bind port 8080/tcp: no interface of this node has the address 10.9.9.9.'],
     [{ hostInterface: 'eth7' }, 'Cannot bind port 8080/tcp: this node has no interface eth7 with an IPv4 address.'],
-  ])('are refused where the node has nothing: %j', (given, reason) => {
+  ])('are refused if the node lacks the address or interface: %j', (given, reason) => {
     expect(planHostPorts(aTask({ ports: [{ ...port, ...given }] }), devices)).toEqual({ kind: 'refused', reason });
   });
 });
@@ -48,11 +48,26 @@ describe('the holder of a host-mode port', () => {
   const listener = { protocol: 'tcp', address: '10.1.0.3', port: 8080, inode: 7 } as const;
 
   it.each([
-    ['of every address, by one', [bound], listener, true],
-    ['of one address, by every', [{ ...bound, hostAddress: '10.2.0.3' }], { ...listener, address: '0.0.0.0' }, true],
-    ['of one address, by another', [{ ...bound, hostAddress: '10.2.0.3' }], listener, false],
-    ['of one IPv6 address, by every', [{ ...bound, hostAddress: 'fd00::5' }], { ...listener, address: '::' }, true],
-    ['by another protocol', [bound], { ...listener, protocol: 'udp' }, false],
+    ['a wildcard binding conflicts with a listener on one address', [bound], listener, true],
+    [
+      'a binding to one address conflicts with a wildcard listener',
+      [{ ...bound, hostAddress: '10.2.0.3' }],
+      { ...listener, address: '0.0.0.0' },
+      true,
+    ],
+    [
+      'a binding does not conflict with a listener on another address',
+      [{ ...bound, hostAddress: '10.2.0.3' }],
+      listener,
+      false,
+    ],
+    [
+      'an IPv6 binding conflicts with an IPv6 wildcard listener',
+      [{ ...bound, hostAddress: 'fd00::5' }],
+      { ...listener, address: '::' },
+      true,
+    ],
+    ['a binding does not conflict with another protocol', [bound], { ...listener, protocol: 'udp' }, false],
   ] as const)('%s', (_name, ports, one, isFound) => {
     expect(findHolder(ports, [one]) !== undefined).toBe(isFound);
   });

@@ -3,7 +3,7 @@ import type { PortConfig, Task } from '@skep/contracts';
 import type { ContainerCreation } from '@skep/ports';
 import { canonicalAddress, IPV4, IPV6 } from './address-family.ts';
 
-/** A port of a task that its container has on the node itself. */
+/** A host-mode port binding of a task's container. */
 export type HostPortBinding = ContainerCreation['hostPorts'][number];
 
 /** Where a task's host-mode ports are bound on this node; or why one of them can't be, in one sentence. */
@@ -12,8 +12,8 @@ export type HostPortPlan =
   | { readonly kind: 'refused'; readonly reason: string };
 
 /**
- * Works out the addresses of host-mode ports. One that is to be open where this node has nothing is refused. On devices
- * ports are open by IPv4 alone; `ipv6Addresses` are the node's other ones.
+ * Computes the bindings of a task's host-mode ports. A port is refused if the node lacks its address or interface.
+ * Ports bound to an interface use only IPv4. `ipv6Addresses` are the node's IPv6 addresses.
  */
 export function planHostPorts(
   task: Task,

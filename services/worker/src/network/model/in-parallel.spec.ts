@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { inParallel } from './in-parallel.ts';
 
 describe('inParallel', () => {
-  it('does every item, no more than the limit at once, and returns what failed', async () => {
+  it('runs every item with bounded concurrency, and returns the failures', async () => {
     let underWay = 0;
     let most = 0;
     const done: number[] = [];

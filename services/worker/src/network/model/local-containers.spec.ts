@@ -2,7 +2,7 @@ import type { Clock } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
 import { type LocalContainer, LocalContainers } from './local-containers.ts';
 
-/** A clock that stands still until it is moved, and then wakes whoever is due. */
+/** A fake clock that advances only on request, and then wakes the sleepers that are due. */
 class HandClock implements Clock {
   private nowMs = 0;
   private readonly sleepers = new Set<{ readonly atMs: number; readonly wake: () => void }>();
@@ -41,7 +41,7 @@ const container: LocalContainer = {
 const { signal } = new AbortController();
 
 describe('LocalContainers', () => {
-  it("holds a question until the asker's virtual addresses work", async () => {
+  it('delays a DNS query until the container is programmed', async () => {
     const containers = new LocalContainers(new HandClock());
     const asker = containers.whenProgrammed('10.199.0.2', 2_000, signal);
     containers.put(container);
@@ -50,28 +50,28 @@ describe('LocalContainers', () => {
     expect(await containers.whenProgrammed('10.0.9.11', 2_000, signal)).toEqual(container);
   });
 
-  it('gives up on an asker that nobody knows after a while', async () => {
+  it('times out for an unknown address', async () => {
     const clock = new HandClock();
     const asker = new LocalContainers(clock).whenProgrammed('10.199.0.9', 2_000, signal);
     clock.advance(2_000);
     expect(await asker).toBeUndefined();
   });
 
-  it('takes a container that was started again for a new one, whose namespace is empty', async () => {
+  it('treats a restarted container as new and not yet programmed', async () => {
     const containers = new LocalContainers(new HandClock());
     expect(containers.put(container)).toBe(true);
     containers.noteProgrammed(container);
     expect(containers.put(container)).toBe(false);
     const again = { ...container, pid: 78, namespace: 'net:[2]' };
     expect(containers.put(again)).toBe(true);
-    // Late news of the old one.
+    // A late notification about the old container.
     containers.noteProgrammed(container);
     expect(await containers.whenProgrammed('10.0.9.11', 0, signal)).toBeUndefined();
     containers.noteProgrammed(again);
     expect(await containers.whenProgrammed('10.0.9.11', 0, signal)).toBe(again);
   });
 
-  it('takes one that has joined another network for news, whose tables lack that', () => {
+  it('treats joining another network as a change', () => {
     const containers = new LocalContainers(new HandClock());
     containers.put(container);
     expect(containers.put({ ...container, addresses: { ...container.addresses, back: '10.0.8.11' } })).toBe(true);
@@ -80,7 +80,7 @@ describe('LocalContainers', () => {
     expect(containers.put({ ...container, addresses: { ...others, skep_gw } })).toBe(false);
   });
 
-  it('lets nobody wait for a container that has ended or was forgotten', async () => {
+  it('stops waiting for a container that has ended or was removed', async () => {
     const containers = new LocalContainers(new HandClock());
     containers.put(container);
     const settled = containers.whenSettled('task1', signal);
@@ -91,7 +91,7 @@ describe('LocalContainers', () => {
     await containers.whenSettled('task1', signal);
   });
 
-  it('rejects when whoever waits gives up', async () => {
+  it('rejects when the wait is aborted', async () => {
     const containers = new LocalContainers(new HandClock());
     containers.put(container);
     const giveUp = new AbortController();

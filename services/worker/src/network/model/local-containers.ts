@@ -5,14 +5,14 @@ import type { Clock, ContainerEngine, ContainerInspection, FilterNamespace } fro
 import { DUAL_GATEWAY_NETWORK, engineNetworkOf, GATEWAY_NETWORK, TASK_LABEL } from './data-plane-names.ts';
 
 /**
- * A container of ours that runs on this node, in one life of its network namespace: a container that is started again
- * is another one, since its namespace is new and empty.
+ * A container that runs on this node's cluster networks. A restarted container counts as a different one, because its
+ * network namespace is new and empty.
  */
 export interface LocalContainer {
   readonly taskId: string;
   readonly containerId: string;
   readonly pid: number;
-  /** What tells its namespace from every other. */
+  /** The unique identity of its network namespace. */
   readonly namespace: string;
   /** Engine network name -> IPv4 address. */
   readonly addresses: Readonly<Record<string, string>>;
@@ -31,7 +31,7 @@ function isSameLife(a: LocalContainer, b: LocalContainer): boolean {
   return a.containerId === b.containerId && a.pid === b.pid && a.namespace === b.namespace;
 }
 
-/** With the same endpoints, too. */
+/** Like `isSameLife`, and also with the same addresses. */
 function isSame(a: LocalContainer, b: LocalContainer): boolean {
   const [known, found] = [a, b].map(({ addresses, macAddresses = {} }) =>
     [...Object.entries(addresses), ...Object.entries(macAddresses)].sort().join(),
@@ -47,7 +47,7 @@ export function gatewayIpv6AddressOf(container: LocalContainer): string | undefi
   return container.ipv6Addresses[DUAL_GATEWAY_NETWORK];
 }
 
-/** Its network namespace, as the packet filter is told of it. */
+/** The container's network namespace, in the form that PacketFilter takes. */
 export function namespaceOf({ pid, namespace }: LocalContainer): FilterNamespace {
   return { kind: 'process', pid, namespace };
 }
@@ -57,12 +57,12 @@ export function networksOf(container: LocalContainer, networks: readonly NodeNet
   return networks.filter((network) => (container.addresses[engineNetworkOf(network)] ?? '') !== '');
 }
 
-/** Changes wake those who wait; this only bounds the timer. */
+/** The timer needs a finite duration. Waiters are really woken by changes. */
 const SETTLE_CHECK_MS = 60_000;
 
 interface Entry {
   readonly container: LocalContainer;
-  /** Its namespace carries its tables. */
+  /** Its tables are loaded in its namespace. */
   isProgrammed: boolean;
   hasEnded: boolean;
 }
@@ -72,36 +72,36 @@ function toContainer({ container }: Entry): LocalContainer {
 }
 
 /**
- * The containers of this node by task and by address, and what their namespaces carry. Names are answered to a
- * container only once its virtual addresses work, so that its first connection is not lost.
+ * This node's containers, and whether their namespaces are programmed. A container's DNS queries are answered only once
+ * its virtual IPs work, so that its first connection is not lost.
  */
 export class LocalContainers {
   private readonly byTask = new Map<string, Entry>();
   private readonly waiting = new Set<() => void>();
   private readonly clock: Clock;
-  /** Containers taken on so far: another number means that there are new ones. */
-  takenCount = 0;
+  /** The number of registrations so far. A change means that there are new containers. */
+  registeredCount = 0;
 
   constructor(clock: Clock) {
     this.clock = clock;
   }
 
   /**
-   * Takes a container on. True when it is a change, as when it has joined another network; what the namespace carries
-   * is then unknown.
+   * Registers a container. Returns true if it is new or has changed, as by joining a network. It then counts as not
+   * programmed.
    */
   put(container: LocalContainer): boolean {
     const present = this.byTask.get(container.taskId);
     if (present !== undefined && isSame(present.container, container) && !present.hasEnded) return false;
     this.byTask.set(container.taskId, { container, isProgrammed: false, hasEnded: false });
-    this.takenCount += 1;
+    this.registeredCount += 1;
     this.wakeWaiters();
     return true;
   }
 
   /**
-   * Takes on those of before a restart of the agent that run on: their namespaces carry what they did, so they need not
-   * wait for names until the engine has been asked.
+   * Registers the containers that still run after an agent restart. Their namespaces are still programmed, so their DNS
+   * queries need not wait until the engine has been asked.
    */
   async recall(containers: readonly LocalContainer[], host: Pick<IprouteHost, 'networkNamespace'>): Promise<void> {
     await Promise.all(
@@ -126,7 +126,7 @@ export class LocalContainers {
     return [...this.byTask.values()].filter((entry) => !entry.hasEnded).map(toContainer);
   }
 
-  /** Those whose virtual addresses work. */
+  /** The containers whose virtual IPs work. */
   programmed(): readonly LocalContainer[] {
     return [...this.byTask.values()].filter((entry) => entry.isProgrammed && !entry.hasEnded).map(toContainer);
   }
@@ -200,13 +200,16 @@ export class LocalContainers {
   }
 }
 
-/** Whether it is on an engine's own network alone. In network host its namespace is that of the node: hands off. */
+/**
+ * Whether it is only on the engine's predefined networks. On `host` it shares the node's namespace, which must not be
+ * programmed.
+ */
 function isOutside({ addresses }: ContainerInspection): boolean {
   const names = Object.keys(addresses);
   return names.length > 0 && names.every(isPredefinedNetwork);
 }
 
-/** The tasks' containers that run, whoever started them, and that are on networks of ours. */
+/** The running task containers on cluster networks, including those started by an earlier worker process. */
 export async function findRunningTasks(
   engine: Pick<ContainerEngine, 'listContainers'>,
   host: Pick<IprouteHost, 'networkNamespace'>,

@@ -1,9 +1,9 @@
-/** The data plane of this node cannot be brought to what is asked for. */
+/** This node's data plane cannot be set up as requested. */
 export class NetworkAgentError extends Error {
   override readonly name = 'NetworkAgentError';
   /**
-   * `no-such-address`: the advertised address is on no device. `not-ready`: what a task waits for did not come in time.
-   * `incomplete`: some containers or devices are not as they should be; the agent goes on trying.
+   * `no-such-address`: no device has the advertised address. `not-ready`: a task's networks were not ready in time.
+   * `incomplete`: some containers or devices could not be set up, and the agent keeps retrying.
    */
   readonly code: 'no-such-address' | 'not-ready' | 'no-ipv6' | 'no-encryption' | 'no-isolation' | 'incomplete';
 

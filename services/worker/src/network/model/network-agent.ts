@@ -10,19 +10,17 @@ export interface TaskNetworking {
 }
 
 /**
- * The node's share of the data plane: overlays, virtual addresses, published ports and names. It reconciles the kernel
- * to the newest state it was given, and keeps what is there while it hears nothing.
+ * The node's part of the data plane: overlays, virtual IPs, published ports and DNS. It reconciles the kernel with the
+ * newest state that it was given, and keeps that in place while it gets no updates.
  */
 export interface NetworkAgent {
-  /**
-   * Takes a newer state; the kernel follows on the agent's own loop. Older versions of the same session are ignored.
-   */
+  /** Sets the desired state, which the agent's own loop applies. The last call wins, whatever its version. */
   applyState(state: NetworkState): void;
-  /** The version the kernel carries; called whenever it rises. */
+  /** Registers a listener that is called with the version of each newly applied state. */
   onAcknowledge(listener: (version: number) => void): void;
   /**
-   * Waits until the kernel carries a state that has the task's networks and its own endpoint, makes the engine's
-   * networks and says how to create the container. Rejects when the signal aborts.
+   * Waits until the applied state has the task's networks and its endpoint, and the engine's networks exist. Returns
+   * how to create the container. Rejects when the signal aborts.
    */
   prepareTask(task: Task, signal: AbortSignal): Promise<TaskNetworking>;
   /** Where the task's host-mode ports are bound on this node. */
@@ -30,8 +28,8 @@ export interface NetworkAgent {
   /** A sentence that names what already uses one of the ports; undefined when all are free. */
   findHostPortConflict(task: Task, signal: AbortSignal): Promise<string | undefined>;
   /**
-   * The container runs with a fresh network namespace: program it. Resolves when its virtual addresses work and,
-   * without a health check, when it listens at its ports or has had time to. Idempotent.
+   * Programs the new network namespace of a container that has started. Resolves when its virtual IPs work and, if it
+   * has no health check, when it listens or the wait for that times out. Idempotent.
    */
   taskStarted(task: Task, container: ContainerInspection, signal: AbortSignal): Promise<void>;
   /** The container has ended or is about to be removed. Idempotent. */
@@ -39,17 +37,17 @@ export interface NetworkAgent {
   /** Published ports that are not open on this node as their services ask, as of the last pass. */
   readonly publishFindings: readonly PublishFinding[];
   /**
-   * Before the stop signal. Takes the task out of this node's tables, which still have it when the leader has given up
-   * waiting for them. Resolves once that is done and no connection waits to be taken up by a program of the container,
-   * so that none is refused or reset when its listener closes; or when that takes too long.
+   * Call this before sending the stop signal. It removes the task from this node's tables, which still have it if the
+   * leader stopped waiting for acknowledgements. Resolves once that is done and the container's accept queues are
+   * empty, so that no connection is refused or reset when its listener closes, or on timeout.
    */
   settle(taskId: string, container: ContainerInspection, signal: AbortSignal): Promise<void>;
-  /** The container engine has come back: what it may have changed in the kernel meanwhile is looked at soon. */
+  /** Requests a resync after the container engine has restarted, since it may have changed the kernel's state. */
   resynchronise(): void;
   /**
    * Reconciles until the signal aborts. Leaves the data plane as it is, so that traffic flows while the agent is down.
    */
   run(signal: AbortSignal): Promise<void>;
-  /** Removes everything the agent ever made on this node: for a node that leaves the cluster. */
+  /** Removes everything that the agent has created on this node, when the node leaves the cluster. */
   removeAll(signal: AbortSignal): Promise<void>;
 }

@@ -44,11 +44,11 @@ describe('findStateProblems', () => {
       want: /address "n2.example" of node n2/,
     },
     {
-      name: 'an id that is more than an id',
+      name: 'an ID that contains a command',
       given: withNetwork({ networkId: 'a\nlink del eth0' }),
       want: /network id/,
     },
-    { name: 'a subnet that is none', given: withNetwork({ subnet: '10.0.9.0' }), want: /subnet "10.0.9.0"/ },
+    { name: 'an invalid subnet', given: withNetwork({ subnet: '10.0.9.0' }), want: /subnet "10.0.9.0"/ },
     { name: 'a gateway elsewhere', given: withNetwork({ gateway: '10.0.8.1' }), want: /gateway "10.0.8.1"/ },
     { name: "the mesh's VNI", given: withNetwork({ vni: 4096 }), want: /VNI 4096/ },
     {
@@ -62,7 +62,7 @@ describe('findStateProblems', () => {
       want: /address "10.0.9.1 }"/,
     },
     {
-      name: 'an IPv6 subnet that is none',
+      name: 'an invalid IPv6 subnet',
       given: withNetwork({ ipv6: { subnet: 'fd00::', gateway: 'fd00::1' } }),
       want: /subnet "fd00::" of network/,
     },
@@ -75,7 +75,7 @@ describe('findStateProblems', () => {
       want: /address "fd00:1::b }" in network/,
     },
     {
-      name: 'a peer at an IPv6 address that is none',
+      name: 'a peer with an invalid IPv6 address',
       given: { ...state, peers: [{ nodeId: 'n2', meshIndex: 2, address: '10.1.0.2', ipv6Address: '::1 }' }] },
       want: /address "::1 }" of node n2/,
     },
@@ -84,7 +84,7 @@ describe('findStateProblems', () => {
       given: { ...state, ports: state.ports.map((port) => ({ ...port, publishedPort: 70_000 })) },
       want: /published port 70000/,
     },
-  ])('names $name', ({ given, want }) => {
+  ])('reports $name', ({ given, want }) => {
     const problems = findStateProblems(given);
     expect(problems).toHaveLength(1);
     expect(problems[0]).toMatch(want);

@@ -21,13 +21,13 @@ const PUBLIC_KEY = /^[A-Za-z0-9+/]{43}=$/;
 /** Becomes the name of an engine's network. */
 const NAME = /^[a-zA-Z0-9][a-zA-Z0-9_-]{0,62}$/;
 
-/** No more than 256 addresses: each of them becomes an entry in the kernel. */
+/** At most 256 addresses per block, because each becomes a forwarding entry in the kernel. */
 const BLOCK_PREFIX_MIN = 24;
 
 /**
- * Why a state must not reach the kernel; empty when it may. Everything in it that becomes part of a command or of a
- * table is checked here, once, so that nothing further on has to: a state comes over the network, and may have been on
- * disk for a while.
+ * Validates a state before it is applied. Returns no problems if it is safe. Everything that becomes part of a command
+ * or a table is checked here, so later code need not check it. A state is untrusted, because it comes from the network
+ * or from disk.
  */
 export function findStateProblems(state: NetworkState): string[] {
   const problems: string[] = [];

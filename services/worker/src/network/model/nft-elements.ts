@@ -1,6 +1,6 @@
 import { DUAL_GATEWAY_BRIDGE, GATEWAY_BRIDGE } from './data-plane-names.ts';
 
-/** Where connections come from that a node's containers begin. */
+/** An nft set of the gateway bridges, on which the connections of this node's containers arrive. */
 export const GATEWAYS = `{ "${GATEWAY_BRIDGE}", "${DUAL_GATEWAY_BRIDGE}" }`;
 
 /** The line with the elements of a set or map; none without any, since nft refuses an empty list. */

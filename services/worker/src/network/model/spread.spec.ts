@@ -9,13 +9,13 @@ function targets(...weights: readonly number[]): SpreadTarget[] {
   return weights.map((weight, index) => ({ key: `task${index}`, weight, to: `10.0.9.${index + 1}` }));
 }
 
-/** Who has each slot. */
+/** The target of each hash bucket. */
 function ownersOf(list: readonly SpreadTarget[]): string[] {
   const text = renderSpread(list, sticky);
   const elements = text.slice(text.indexOf('{') + 1, text.lastIndexOf('}')).split(',');
   return elements.flatMap((element) => {
-    const [slots = '', owner = ''] = element.split(' : ').map((part) => part.trim());
-    const [first = 0, last = first] = slots.split('-').map(Number);
+    const [buckets = '', owner = ''] = element.split(' : ').map((part) => part.trim());
+    const [first = 0, last = first] = buckets.split('-').map(Number);
     return Array.from({ length: last - first + 1 }, () => owner);
   });
 }
@@ -39,15 +39,15 @@ describe('connections are spread', () => {
     expect(renderSpread(list, plain)).toBe(want);
   });
 
-  it('in turn where that is asked for', () => {
+  it('round-robin on request', () => {
     expect(renderSpread(targets(1, 1), { ...plain, order: 'inc' })).toMatch(/^numgen inc mod 2 /);
   });
 });
 
-describe('a client stays with its replica', () => {
+describe('session affinity', () => {
   const sizes = fc.integer({ min: 2, max: 12 });
 
-  it('when another one goes or comes', () => {
+  it('keeps a client on its replica when another replica is added or removed', () => {
     fc.assert(
       fc.property(sizes, fc.nat(), (size, which) => {
         const all = targets(...Array.from({ length: size }, () => 1));
@@ -55,25 +55,25 @@ describe('a client stays with its replica', () => {
         const before = ownersOf(all);
         const after = ownersOf(all.filter((target) => target !== gone));
         expect(before).toHaveLength(1024);
-        before.forEach((owner, slot) => {
-          if (owner !== gone?.to) expect(after[slot]).toBe(owner);
+        before.forEach((owner, bucket) => {
+          if (owner !== gone?.to) expect(after[bucket]).toBe(owner);
         });
       }),
       { numRuns: 20 },
     );
   });
 
-  it('also on the node that knows only its own replicas', () => {
+  it('chooses the same replica on a node that knows only its local ones', () => {
     const all = targets(1, 2, 3, 1);
     const whole = ownersOf(all);
     const own = all.slice(1, 3);
     const part = ownersOf(own);
-    whole.forEach((owner, slot) => {
-      if (own.some((target) => target.to === owner)) expect(part[slot]).toBe(owner);
+    whole.forEach((owner, bucket) => {
+      if (own.some((target) => target.to === owner)) expect(part[bucket]).toBe(owner);
     });
   });
 
-  it('and each replica gets its share of the clients by its weight', () => {
+  it('gives each replica a share of the clients according to its weight', () => {
     const owners = ownersOf(targets(1, 1, 2));
     const share = (to: string): number => owners.filter((owner) => owner === to).length / owners.length;
     expect(share('10.0.9.1')).toBeCloseTo(0.25, 1);

@@ -1,26 +1,29 @@
 import type { Balancing } from '@skep/contracts';
 
-/** A place that connections go to. */
+/** A backend that connections can be sent to. */
 export interface SpreadTarget {
-  /** What it is known by on every node: its rank among the others is made from this. */
+  /** An identifier that is the same on every node. It is the input of rendezvous hashing. */
   readonly key: string;
-  /** Share among the weights of all; 0 for none, unless all are 0. */
+  /** The relative weight. A target with 0 gets no connections, unless all have 0. */
   readonly weight: number;
-  /** As nft takes it: "10.0.9.21", "10.199.0.2 . 80". */
+  /** The DNAT target in nft syntax, such as "10.0.9.21" or "10.199.0.2 . 80". */
   readonly to: string;
 }
 
 export interface SpreadOptions {
-  /** Where there is nothing to stay with: at random, or in turn. */
+  /** The order without session affinity: random, or round-robin. */
   readonly order: 'random' | 'inc';
   readonly staysWithClient: boolean;
-  /** What holds the client's address. */
+  /** The nft expression for the client's address. */
   readonly clientAddress: 'ip saddr' | 'ip6 saddr';
 }
 
-/** Clients are spread over so many slots, and slots over replicas: ten of them get their shares to some percent. */
-const AFFINITY_SLOTS = 1_024;
-/** The same on all nodes, so that a client finds its replica by way of any of them. */
+/**
+ * Clients are hashed into this many buckets, which are assigned to replicas. Ten replicas get their shares to within a
+ * few percent.
+ */
+const AFFINITY_BUCKETS = 1_024;
+/** The same on all nodes, so that a client reaches the same replica through any of them. */
 const AFFINITY_SEED = '0x5ce9';
 
 /** The expression that picks one of the targets for a connection, to follow `dnat to`. There must be a target. */
@@ -28,26 +31,26 @@ export function renderSpread(targets: readonly SpreadTarget[], options: SpreadOp
   const weighted = targets.filter((target) => target.weight > 0);
   const candidates = weighted.length > 0 ? weighted : targets.map((target) => ({ ...target, weight: 1 }));
   if (options.staysWithClient) {
-    const owners = Array.from({ length: AFFINITY_SLOTS }, (_, slot) => ownerOf(slot, candidates).to);
-    const pick = `jhash ${options.clientAddress} mod ${AFFINITY_SLOTS} seed ${AFFINITY_SEED}`;
+    const owners = Array.from({ length: AFFINITY_BUCKETS }, (_, bucket) => ownerOf(bucket, candidates).to);
+    const pick = `jhash ${options.clientAddress} mod ${AFFINITY_BUCKETS} seed ${AFFINITY_SEED}`;
     return `${pick} map { ${toRanges(owners).join(', ')} }`;
   }
   const isEven = candidates.every((candidate) => candidate.weight === candidates[0]?.weight);
-  const slots = isEven ? candidates.map((candidate) => ({ ...candidate, weight: 1 })) : candidates;
+  const buckets = isEven ? candidates.map((candidate) => ({ ...candidate, weight: 1 })) : candidates;
   let next = 0;
-  const elements = slots.map(({ weight, to }) => {
+  const elements = buckets.map(({ weight, to }) => {
     const element = `${range(next, next + weight - 1)} : ${to}`;
     next += weight;
     return element;
   });
-  // In turn, a weight would be a burst at one replica.
+  // With round-robin, a weight would send a burst of connections to one replica.
   const order = isEven ? options.order : 'random';
   return `numgen ${order} mod ${next} map { ${elements.join(', ')} }`;
 }
 
 /**
- * The target for one connection, as the kernel would pick it: by rank for the client's address, or at random for a
- * number that is.
+ * Chooses the target for one connection by rendezvous hashing. `pick` is the client's address for session affinity, or
+ * otherwise a random number.
  */
 export function chooseTarget(targets: readonly SpreadTarget[], pick: string | number): SpreadTarget | undefined {
   const weighted = targets.filter((target) => target.weight > 0);
@@ -55,31 +58,31 @@ export function chooseTarget(targets: readonly SpreadTarget[], pick: string | nu
   return candidates.length === 0 ? undefined : ownerOf(pick, candidates);
 }
 
-/** Where one of many that take `count` places in turn begins, by its name: at places that look random. */
+/** A pseudo-random but deterministic starting position for a round-robin over `count` targets. */
 export function firstTurn(name: string, count: number): number {
   return count === 0 ? 0 : hash(name) % count;
 }
 
-/** Places with the weights that a state gives them; without any, all count the same. */
+/** The weight of the backend at `index`. Without weights, all backends have 1. */
 export function weightAt(balancing: Balancing | undefined, index: number): number {
   return balancing?.weights[index] ?? 1;
 }
 
 /**
- * Who of the candidates has the highest rank for a slot (rendezvous hashing): when one goes, only the clients it had
- * move; when one comes, only those move that it gets. And a node that knows but some of the candidates agrees with one
- * that knows all, as long as the winner is among them: so both stages of the mesh pick the same replica.
+ * The candidate with the highest rank for a bucket (rendezvous hashing). When one is removed only its own clients move,
+ * and when one is added only those that it gains. A node that knows only some candidates agrees with one that knows
+ * all, provided the winner is among them, so both stages of the mesh pick the same replica.
  */
-function ownerOf(slot: number | string, candidates: readonly SpreadTarget[]): SpreadTarget {
-  return candidates.reduce((best, candidate) => (rank(slot, candidate) > rank(slot, best) ? candidate : best));
+function ownerOf(bucket: number | string, candidates: readonly SpreadTarget[]): SpreadTarget {
+  return candidates.reduce((best, candidate) => (rank(bucket, candidate) > rank(bucket, best) ? candidate : best));
 }
 
 /** Weighted rendezvous: -weight / ln(uniform). */
-function rank(slot: number | string, { key, weight }: SpreadTarget): number {
-  return -weight / Math.log((hash(`${key}#${slot}`) + 0.5) / 2 ** 32);
+function rank(bucket: number | string, { key, weight }: SpreadTarget): number {
+  return -weight / Math.log((hash(`${key}#${bucket}`) + 0.5) / 2 ** 32);
 }
 
-/** FNV-1a with the finaliser of MurmurHash3, for a number of 32 bits that looks random. */
+/** A well-mixed 32-bit hash: FNV-1a with the finaliser of MurmurHash3. */
 function hash(text: string): number {
   let value = 0x811c9dc5;
   for (let index = 0; index < text.length; index += 1) value = Math.imul(value ^ text.charCodeAt(index), 0x01000193);
@@ -88,14 +91,14 @@ function hash(text: string): number {
   return (value ^ (value >>> 16)) >>> 0;
 }
 
-/** "0-3 : a, 4 : b" from the owner of each slot. */
+/** Compresses the owner of each bucket into ranges, as in "0-3 : a, 4 : b". */
 function toRanges(owners: readonly string[]): string[] {
   const elements: string[] = [];
   let first = 0;
-  owners.forEach((owner, slot) => {
-    if (owner === owners[slot + 1]) return;
-    elements.push(`${range(first, slot)} : ${owner}`);
-    first = slot + 1;
+  owners.forEach((owner, bucket) => {
+    if (owner === owners[bucket + 1]) return;
+    elements.push(`${range(first, bucket)} : ${owner}`);
+    first = bucket + 1;
   });
   return elements;
 }

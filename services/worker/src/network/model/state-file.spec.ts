@@ -19,7 +19,7 @@ afterEach(async () => {
 });
 
 describe('StateFile', () => {
-  it('comes back as it was saved, and leaves nothing else behind', async () => {
+  it('loads what was last saved, and leaves no temporary file', async () => {
     const file = new StateFile(`${directory}/worker/network-state.json`);
     expect(await file.load()).toBeUndefined();
     await file.save(saved);
@@ -28,7 +28,7 @@ describe('StateFile', () => {
     expect(await readdir(`${directory}/worker`)).toEqual(['network-state.json']);
   });
 
-  it.each(['{"format":1,', '{"format":2}'])('is as good as none when it holds %s', async (text) => {
+  it.each(['{"format":1,', '{"format":2}'])('is treated as absent when it holds %s', async (text) => {
     await writeFile(`${directory}/state.json`, text);
     expect(await new StateFile(`${directory}/state.json`).load()).toBeUndefined();
   });

@@ -17,18 +17,18 @@ export interface SavedNetworkState {
   readonly format: 1;
   readonly state: NetworkState;
   readonly tasks: readonly TaskNaming[];
-  /** Those whose virtual addresses worked. Absent in files of older workers. */
+  /** The containers that were programmed. Absent in files of older workers. */
   readonly containers?: readonly LocalContainer[];
-  /** Who was first on published ports. Absent in files of older workers. */
+  /** See PortPrecedence. Absent in files of older workers. */
   readonly precedence?: SavedPrecedence;
 }
 
-/** Published port, as the node has it -> whether it stays open when a process begins to listen on it. */
+/** Published port with its binding -> whether it stays open when a process starts to listen on it. */
 export type SavedPrecedence = Readonly<Record<string, boolean>>;
 
-/** What the agent needs again after a restart, such as the last state that the kernel carried: replaced whole. */
+/** A JSON file, replaced atomically, with what the agent needs after a restart, such as the last applied state. */
 export class StateFile<Saved extends { readonly format: 1 } = SavedNetworkState> {
-  /** As it was last read or written. */
+  /** The contents that were last read or written. */
   latest: Saved | undefined;
   private readonly path: string;
   private readonly shape: Shape;
@@ -38,7 +38,7 @@ export class StateFile<Saved extends { readonly format: 1 } = SavedNetworkState>
     this.path = path;
   }
 
-  /** Undefined when there is none, or what is there is not one. */
+  /** Undefined if the file is missing or invalid. */
   async load(): Promise<Saved | undefined> {
     this.latest = await readSavedState<Saved>(this.path, this.shape);
     return this.latest;
@@ -63,7 +63,7 @@ export class StateFile<Saved extends { readonly format: 1 } = SavedNetworkState>
   }
 }
 
-/** Whether a file that says `saved` need not be written again. */
+/** Whether the file with the contents `saved` need not be rewritten for `present`. */
 export function isUpToDate(saved: SavedNetworkState | undefined, present: SavedNetworkState): boolean {
   return (
     saved?.state === present.state &&

@@ -61,21 +61,24 @@ describe('locateTask', () => {
 
   it.each([
     {
-      networks: 'internal ones only',
+      networks: 'only internal networks',
       internal: true,
       nameserver: '10.0.9.1',
       mac: { macAddress: '02:43:0a:00:09:0b' },
     },
-    { networks: 'one that leads out', internal: false, nameserver: '10.199.0.1', mac: {} },
-  ])('has a task with published ports known on the gateway if it has $networks', ({ internal, nameserver, mac }) => {
-    const publishing = { ...task, ports: [{ name: '', targetPort: 80, publishedPort: 8080 }] };
-    const placement = locateTask(publishing, aState({ internal }));
-    if (placement.kind !== 'ready') throw new Error(placement.missing);
-    expect(nameserverFor(placement, '10.199.0.1')).toBe(nameserver);
-    const [gateway, ...overlays] = containerNetworks(publishing, placement, 'skep_gw');
-    expect(gateway).toEqual({ name: 'skep_gw', address: '', ...mac });
-    expect(overlays).toEqual([{ name: 'skep-front', address: '10.0.9.11' }]);
-  });
+    { networks: 'a network with egress', internal: false, nameserver: '10.199.0.1', mac: {} },
+  ])(
+    'sets the DNS server and gateway MAC of a task with published ports and $networks',
+    ({ internal, nameserver, mac }) => {
+      const publishing = { ...task, ports: [{ name: '', targetPort: 80, publishedPort: 8080 }] };
+      const placement = locateTask(publishing, aState({ internal }));
+      if (placement.kind !== 'ready') throw new Error(placement.missing);
+      expect(nameserverFor(placement, '10.199.0.1')).toBe(nameserver);
+      const [gateway, ...overlays] = containerNetworks(publishing, placement, 'skep_gw');
+      expect(gateway).toEqual({ name: 'skep_gw', address: '', ...mac });
+      expect(overlays).toEqual([{ name: 'skep-front', address: '10.0.9.11' }]);
+    },
+  );
 });
 
 describe('taskResolvConf', () => {
@@ -85,7 +88,7 @@ describe('taskResolvConf', () => {
     { name: "the node's search list by default", own: undefined, want: ['corp.example'] },
     { name: 'its own search list', own: ['a.example'], want: ['a.example'] },
     { name: 'no search list when it says so', own: ['.'], want: [] },
-  ])('has the agent search for a task $name', ({ own, want }) => {
+  ])('searches $name', ({ own, want }) => {
     const dns = own === undefined ? undefined : { nameservers: [], search: own, options: [] };
     expect(searchDomainsOf(dns, host)).toEqual(want);
     expect(taskResolvConf(dns, '10.199.0.1', host)).toEqual({
@@ -95,17 +98,17 @@ describe('taskResolvConf', () => {
     });
   });
 
-  it('takes the dot of a node without search domains for none', () => {
+  it('treats the search domain "." of a node as none', () => {
     expect(searchDomainsOf(undefined, { ...host, search: ['.'] })).toEqual([]);
   });
 
-  it('leaves the search to a task that sets its own dots', () => {
+  it('leaves searching to a task that sets ndots', () => {
     const dns = { nameservers: [], search: ['a.example'], options: ['ndots:2'] };
     expect(searchDomainsOf(dns, host)).toEqual([]);
     expect(taskResolvConf(dns, '10.199.0.1', host).search).toEqual(['a.example']);
   });
 
-  it("keeps the task's own options, and its own dots above all", () => {
+  it("keeps the task's own options, including ndots", () => {
     const dns = { nameservers: ['9.9.9.9'], search: [], options: ['ndots:2', 'timeout:1'] };
     const conf = taskResolvConf(dns, '10.199.0.1', host);
     expect(conf.nameservers).toEqual(['10.199.0.1']);

@@ -4,34 +4,34 @@ import { mustExist } from '@skep/base';
 import type { ContainerNetwork } from '@skep/ports';
 import { confinedMac, engineNetworkOf } from './data-plane-names.ts';
 
-/** What of a task the data plane must remember beyond its container. */
+/** A task's DNS settings, which the DNS server must remember. */
 export interface TaskNaming {
   readonly taskId: string;
-  /** The user's own servers for what the cluster does not know; empty stands for the node's. */
+  /** The user's servers for names outside the cluster. If empty, the node's are used. */
   readonly nameservers: readonly string[];
-  /** Domains in which names are looked for that are neither the cluster's nor known elsewhere as they stand. */
+  /** The domains to search for names that resolve neither in the cluster nor upstream as given. */
   readonly search?: readonly string[];
   /** From `docker run --link`: alias in lower case -> the name that it stands for. */
   readonly links?: Readonly<Record<string, string>>;
 }
 
-/** What must be remembered of the names of a task, or of a container that is none. */
+/** The DNS settings of a task or an attached container. */
 export function namingOf(taskId: string, own: DnsConfig | undefined, host: ResolvConf): TaskNaming {
   return { taskId, nameservers: own?.nameservers ?? [], search: searchDomainsOf(own, host) };
 }
 
-/** What a task waits for, and what it is given once that is there. */
+/** What a task is still waiting for, or its networks once the state has them. */
 export type TaskPlacement =
-  /** The state lacks this. */
+  /** `missing` describes what the state lacks. */
   | { readonly kind: 'waiting'; readonly missing: string }
   | {
       readonly kind: 'ready';
       readonly networks: readonly NodeNetwork[];
       /** Whether it joins the gateway bridge: for its default route, published ports and names. */
       readonly joinsGateway: boolean;
-      /** Whether it has internal networks only: on the gateway bridge it may then answer, and begin nothing. */
+      /** Whether it has only internal networks. On the gateway bridge it may then reply, but not start connections. */
       readonly isConfined: boolean;
-      /** Whether any of its networks has IPv6; it then has the gateway with it. */
+      /** Whether any of its networks has IPv6. It then uses the dual-stack gateway. */
       readonly hasIpv6: boolean;
     };
 
@@ -57,7 +57,7 @@ export function locateTask(task: Task, state: NetworkState | undefined): TaskPla
   return { kind: 'ready', networks, joinsGateway, isConfined, hasIpv6 };
 }
 
-/** Whether who is on these networks is to have no egress. */
+/** Whether a container on these networks must have no egress. */
 export function hasInternalOnly(networks: readonly NodeNetwork[]): boolean {
   return networks.length > 0 && networks.every((network) => network.internal);
 }
@@ -83,11 +83,11 @@ export function containerNetworks(
 }
 
 /**
- * A task's resolv.conf: the agent is its only server, since the engine's own would answer with container names and host
- * names of its neighbours before anybody else is asked.
+ * A task's resolv.conf. The agent is its only server, because the engine's embedded server would first answer with the
+ * container names and host names of local containers.
  *
- * It has no search domains unless the task sets ndots itself. C libraries do not agree on when to use them (busybox's
- * nslookup asks for nothing else, musl never does below ndots), so the agent searches for them; see `searchDomainsOf`.
+ * It has no search domains unless the task sets ndots. C libraries disagree on when to use them (busybox's nslookup
+ * queries nothing else, and musl never does below ndots), so the agent searches them instead. See `searchDomainsOf`.
  */
 export function taskResolvConf(own: DnsConfig | undefined, nameserver: string, host: ResolvConf): ResolvConf {
   const options = own?.options ?? [];
@@ -97,11 +97,11 @@ export function taskResolvConf(own: DnsConfig | undefined, nameserver: string, h
     search: isGiven('ndots') ? wantedSearch(own, host) : [],
     options: [
       ...options,
-      // A single word is a service's name before it is anything in a search domain.
+      // Try a single label as a service name before any search domain.
       ...(isGiven('ndots') ? [] : ['ndots:0']),
-      // The agent is away for a moment when it is restarted: a lookup asks again soon, and often enough. For glibc the
-      // timeout is that of an attempt, and the last one given counts; for musl it is that of all attempts together, and
-      // the first one counts (res_setoptions in resolv/res_init.c, and src/network/resolvconf.c).
+      // The agent is briefly down when it restarts, so lookups must retry soon and often enough. In glibc the timeout
+      // is per attempt and the last one given counts. In musl it is for all attempts together and the first one counts
+      // (res_setoptions in resolv/res_init.c, and src/network/resolvconf.c).
       ...(isGiven('timeout') ? [] : ['timeout:5']),
       ...(isGiven('attempts') ? [] : ['attempts:5']),
       ...(isGiven('timeout') ? [] : ['timeout:1']),
@@ -114,13 +114,13 @@ export function searchDomainsOf(own: DnsConfig | undefined, host: ResolvConf): r
   return (own?.options ?? []).some((option) => option.startsWith('ndots:')) ? [] : wantedSearch(own, host);
 }
 
-/** A dot asks for none: with `docker run --dns-search`, and in the file of a node that has systemd-resolved. */
+/** The domain "." means none, both in `docker run --dns-search` and in the resolv.conf of systemd-resolved. */
 function wantedSearch(own: DnsConfig | undefined, host: ResolvConf): readonly string[] {
   const search = own === undefined || own.search.length === 0 ? host.search : own.search;
   return search.filter((domain) => domain !== '.');
 }
 
-/** Where a confined container finds the agent's name server: on the bridge of its first network. */
+/** The address of the task's DNS server: the gateway's, or for a confined task that of its first network's bridge. */
 export function nameserverFor(placement: Extract<TaskPlacement, { kind: 'ready' }>, gatewayAddress: string): string {
   return placement.isConfined ? mustExist(placement.networks[0], 'a network of the task').gateway : gatewayAddress;
 }

@@ -21,7 +21,7 @@ function balanced(sessionAffinity: Balancing['sessionAffinity'], ...weights: rea
 }
 
 describe('the services of the accelerator', () => {
-  it('are written as the program reads them: whose turn it is, how many replicas, and their addresses', () => {
+  it('are encoded as the BPF program expects: round-robin counter, replica count and addresses', () => {
     const [[key, value] = ['', '']] = computeEntries(stateWith(WEB), 'n1');
     expect(key).toBe('0a 00 09 02');
     const bytes = value.split(' ');
@@ -50,15 +50,19 @@ describe('the map', () => {
   const at = (turn: string, rest: string): string => `${turn} 00 00 00 ${rest}`;
 
   it.each([
-    { name: 'is left alone when only turns have passed', present: [['0a', at('07', '01')]], want: [] },
-    { name: 'gets what is new', present: [], want: [`map update id 5 key hex 0a value hex ${at('00', '01')}`] },
+    { name: 'is left alone when only the round-robin counter differs', present: [['0a', at('07', '01')]], want: [] },
     {
-      name: 'loses what is gone, first',
+      name: 'gets an entry for a new service',
+      present: [],
+      want: [`map update id 5 key hex 0a value hex ${at('00', '01')}`],
+    },
+    {
+      name: 'deletes obsolete entries first',
       present: [['0b', at('00', '01')]],
       want: ['map delete id 5 key hex 0b', `map update id 5 key hex 0a value hex ${at('00', '01')}`],
     },
     {
-      name: 'changes where a service leads',
+      name: 'updates the backends of a service',
       present: [['0a', at('00', '02')]],
       want: [`map update id 5 key hex 0a value hex ${at('00', '01')}`],
     },
@@ -71,15 +75,25 @@ describe('the programs on a cgroup', () => {
   const on = (controlGroup: string, id: number, name = 'skep_connect4') => ({ controlGroup, id, name });
 
   it.each([
-    { name: 'are put there', attached: [on('/b', 7)], wanted: 7, want: ['cgroup attach /a connect4 id 7 multi'] },
-    { name: 'stay', attached: [on('/a', 7)], wanted: 7, want: [] },
     {
-      name: 'take the place of those of an earlier worker, not of others',
+      name: 'are attached if missing',
+      attached: [on('/b', 7)],
+      wanted: 7,
+      want: ['cgroup attach /a connect4 id 7 multi'],
+    },
+    { name: 'stay if already attached', attached: [on('/a', 7)], wanted: 7, want: [] },
+    {
+      name: 'replace those of an earlier worker, but not those of other software',
       attached: [on('/a', 3), on('/a', 4, 'their_connect4')],
       wanted: 7,
       want: ['cgroup detach /a connect4 id 3', 'cgroup attach /a connect4 id 7 multi'],
     },
-    { name: 'are taken away', attached: [on('/a', 7)], wanted: 0, want: ['cgroup detach /a connect4 id 7'] },
+    {
+      name: 'are detached when none are wanted',
+      attached: [on('/a', 7)],
+      wanted: 0,
+      want: ['cgroup detach /a connect4 id 7'],
+    },
   ])('$name', ({ attached, wanted, want }) => {
     const programs = new Map(wanted === 0 ? [] : [['skep_connect4', wanted]]);
     expect(planAttachment('/a', attached, programs)).toEqual(want);

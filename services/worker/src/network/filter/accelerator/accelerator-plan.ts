@@ -14,24 +14,24 @@ export const HOOKS: ReadonlyMap<string, string> = new Map([
   ['skep_getpeer4', 'getpeername4'],
 ]);
 
-/** The map of accelerator.c that says where virtual addresses lead. */
+/** The map in accelerator.c from virtual IPs to their backends. */
 export const SERVICES_MAP = 'services';
 
-/** Bytes of a value that the program counts in: they are not compared. Each is two digits and a blank. */
+/** The length in hex text of a value's round-robin counter. The BPF program changes it, so it is not compared. */
 const TURN_LENGTH = 4 * 3;
 
 /**
- * Where the accelerator leads connections to virtual addresses: an entry of its map for each service that it can place
- * as nftables would. Others have none, and are nftables' alone: those without a replica, which refuses at once, with
- * affinity or weights, and with more replicas than an entry holds.
+ * The entries of the accelerator's map, one for each service that it can balance exactly as nftables would. The others
+ * are left to nftables: services without replicas (which refuse connections at once), with session affinity or weights,
+ * or with more replicas than an entry holds.
  */
 export function computeEntries(state: NetworkState, nodeId: string): Map<string, string> {
   const services = state.networks.flatMap((network) => network.services).filter(isSimple);
   return new Map(
     services.slice(0, SERVICES_MAX).map(({ virtualIp, backends }) => {
       const turn = firstTurn(`${nodeId}#${virtualIp}#${backends.join()}`, backends.length);
-      const places = Array.from({ length: REPLICAS_MAX }, (_, index) => addressBytes(backends[index] ?? '0.0.0.0'));
-      return [addressBytes(virtualIp), [numberBytes(turn), numberBytes(backends.length), ...places].join(' ')];
+      const addresses = Array.from({ length: REPLICAS_MAX }, (_, index) => addressBytes(backends[index] ?? '0.0.0.0'));
+      return [addressBytes(virtualIp), [numberBytes(turn), numberBytes(backends.length), ...addresses].join(' ')];
     }),
   );
 }
@@ -52,15 +52,15 @@ export function planEntries(
     ([key, value]) => value.slice(TURN_LENGTH) !== present.get(key)?.slice(TURN_LENGTH),
   );
   return [
-    // First, so that there is room.
+    // Delete first, to make room in the map.
     ...gone.map((key) => `map delete id ${map} key hex ${key}`),
     ...changed.map(([key, value]) => `map update id ${map} key hex ${key} value hex ${value}`),
   ];
 }
 
 /**
- * bpftool's commands that leave a cgroup with the desired programs of ours, each once; `wanted` is empty for none.
- * Those of an earlier worker are known by their names; programs of others stay.
+ * The bpftool commands that leave exactly the `wanted` Skep programs attached to a cgroup. Programs of an earlier
+ * worker are recognised by name and detached. Other software's programs are left alone.
  */
 export function planAttachment(
   controlGroup: string,
@@ -82,12 +82,12 @@ function command(verb: 'attach' | 'detach', controlGroup: string, program: strin
   return `cgroup ${verb} ${controlGroup} ${HOOKS.get(program)} id ${id}`;
 }
 
-/** As it is on the wire. */
+/** In network byte order. */
 function addressBytes(address: string): string {
   return toHex(address.split('.').map(Number));
 }
 
-/** As processors that BPF is compiled for here have it: the lowest byte first. */
+/** Little-endian, like the processors that the BPF program is compiled for. */
 function numberBytes(value: number): string {
   return toHex([value & 0xff, (value >>> 8) & 0xff, (value >>> 16) & 0xff, value >>> 24]);
 }

@@ -26,7 +26,7 @@ it.each([
     answer: { code: 0, stdout: '', stderr: '' },
     want: 'The program bpftool (Debian package bpftool) is not installed here.',
   },
-])('leaves everything to nftables when $name, and says so once', async ({ answer, want }) => {
+])('falls back to nftables when $name, and logs that once', async ({ answer, want }) => {
   const commands: CommandRunner = {
     run: async ([program]) => {
       if (program === 'bpftool') throw new CommandError('not-found', 'no such program');

@@ -11,12 +11,12 @@ import { computeEntries, HOOKS, planAttachment, planEntries, SERVICES_MAP } from
 
 const NO_PROGRAMS: ReadonlyMap<string, number> = new Map();
 
-/** Another one after each start of the machine, which leaves no program on any container. */
+/** Changes on every boot, after which no container has a program attached. */
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 
 export interface AcceleratorDependencies {
   readonly host: IprouteHost;
-  /** Absent: there never was an accelerator here. */
+  /** Absent if this node has never had an accelerator. */
   readonly bpf?: BpfHost;
   readonly containers: LocalContainers;
   readonly logger: Logger;
@@ -27,7 +27,7 @@ export interface AcceleratorOptions {
   readonly nodeId: string;
   /** Where the worker keeps its state. */
   readonly directory: string;
-  /** Directory of accelerator.c and, in a release, of what was made of it; undefined when it is disabled. */
+  /** The directory with accelerator.c and, in a release, its compiled object. Undefined if disabled. */
   readonly accelerator: string | undefined;
 }
 
@@ -38,45 +38,45 @@ export interface AcceleratorPass {
 }
 
 /**
- * Leads connections of this node's containers to virtual addresses in the socket layer, where the kernel and the
- * machine's programs allow that. It comes on top of the containers' tables, which are complete: what it does not take
- * goes by them, and everything does when there is something that it lacks.
+ * Translates virtual IPs in the socket layer for this node's containers, if the kernel and the installed tools allow
+ * it. It is only an optimisation on top of the containers' nftables rules, which handle every connection that it does
+ * not, and all of them if it cannot run.
  */
 export class Accelerator {
-  private readonly parts: AcceleratorDependencies;
+  private readonly dependencies: AcceleratorDependencies;
   private readonly options: AcceleratorOptions;
-  /** In the file system of BPF. */
+  /** The directory of the pinned objects in the BPF file system. */
   private readonly pins: string;
-  /** Is there while programs of ours may be on containers: they outlive the worker. */
+  /** A marker file that exists while Skep's programs may be attached to containers, since they outlive the worker. */
   private readonly mark: string;
   private loaded: LoadedObject | undefined;
   private entries: ReadonlyMap<string, string> = new Map();
   /** Network namespace of each container that has the programs. */
   private accelerated = new Set<string>();
   private obstacle: string | undefined;
-  private hasSaid = false;
+  private hasLogged = false;
 
-  constructor(parts: AcceleratorDependencies, options: AcceleratorOptions) {
-    this.parts = parts;
+  constructor(dependencies: AcceleratorDependencies, options: AcceleratorOptions) {
+    this.dependencies = dependencies;
     this.options = options;
     this.pins = `/sys/fs/bpf/skep-${options.nodeId}`;
     this.mark = `${options.directory}/accelerated`;
   }
 
-  /** Why connections go by nftables alone although the accelerator is enabled, in a sentence. */
+  /** A sentence that says why the accelerator is not running although it is enabled. */
   get problem(): string | undefined {
     return this.obstacle;
   }
 
   /**
-   * Follows the containers' tables to a state. Rejects only when containers could be led by what is out of date: then
-   * the kernel does not carry the state.
+   * Applies a state, after the containers' tables have it. On failure it removes the programs and falls back to
+   * nftables. It rejects only if that fails too, because containers might then use stale backends.
    */
   async reconcile(pass: AcceleratorPass, signal: AbortSignal): Promise<void> {
-    const { bpf } = this.parts;
+    const { bpf } = this.dependencies;
     const source = this.options.accelerator;
     if (bpf === undefined || source === undefined) return await this.removeAll(signal);
-    // What was missing may be there at a later look.
+    // After a failure, retry only on drift checks, in case the missing piece was installed.
     if (this.obstacle !== undefined && !pass.checksDrift) return;
     try {
       this.loaded ??= await this.load(bpf, source, signal);
@@ -91,9 +91,9 @@ export class Accelerator {
     }
   }
 
-  /** Leaves containers with their tables alone. */
+  /** Detaches and unloads the programs, leaving containers with only their nftables rules. */
   async removeAll(signal: AbortSignal): Promise<void> {
-    const { bpf } = this.parts;
+    const { bpf } = this.dependencies;
     if (bpf === undefined || !(await this.mayBeAttached())) return;
     const attached = await bpf.attached(signal);
     for (const group of (await this.controlGroups(bpf)).keys()) {
@@ -113,7 +113,7 @@ export class Accelerator {
   /** Cgroup of each running container -> its network namespace. */
   private async controlGroups(bpf: BpfHost): Promise<Map<string, string>> {
     const groups = new Map<string, string>();
-    for (const { pid, containerId, namespace } of this.parts.containers.running()) {
+    for (const { pid, containerId, namespace } of this.dependencies.containers.running()) {
       const group = await bpf.controlGroup(pid, containerId);
       if (group !== undefined) groups.set(group, namespace);
     }
@@ -141,7 +141,7 @@ export class Accelerator {
     const map = maps.get(SERVICES_MAP) ?? 0;
     if (checksDrift) {
       const found = await bpf.entries(map, signal);
-      if (planEntries(map, this.entries, found).length > 0) this.parts.onDrift('accelerator');
+      if (planEntries(map, this.entries, found).length > 0) this.dependencies.onDrift('accelerator');
       this.entries = found;
     }
     const wanted = computeEntries(state, this.options.nodeId);
@@ -155,15 +155,15 @@ export class Accelerator {
     checksDrift: boolean,
     signal: AbortSignal,
   ): Promise<void> {
-    const running = this.parts.containers.running();
+    const running = this.dependencies.containers.running();
     if (!checksDrift && running.every(({ namespace }) => this.accelerated.has(namespace))) return;
     const attached = await bpf.attached(signal);
     const groups = await this.controlGroups(bpf);
     for (const [group, namespace] of groups) {
       const hasChanged = await this.attach(bpf, group, attached, programs, signal);
-      if (hasChanged && this.accelerated.has(namespace)) this.parts.onDrift('accelerator');
+      if (hasChanged && this.accelerated.has(namespace)) this.dependencies.onDrift('accelerator');
     }
-    // Containers that have left the cluster's networks, and run on.
+    // Detach from containers that have left the cluster's networks but still run.
     const own = new Set(programs.values());
     const left = attached.filter(({ id, controlGroup }) => own.has(id) && !groups.has(controlGroup));
     for (const group of new Set(left.map(({ controlGroup }) => controlGroup))) {
@@ -172,7 +172,7 @@ export class Accelerator {
     this.accelerated = new Set(running.map(({ namespace }) => namespace));
   }
 
-  /** True when something was to do. A container that ends meanwhile takes its programs along. */
+  /** Returns whether anything had to change. Errors are ignored if the container has ended in the meantime. */
   private async attach(
     bpf: BpfHost,
     controlGroup: string,
@@ -189,22 +189,22 @@ export class Accelerator {
     return commands.length > 0;
   }
 
-  /** Nothing tracks these connections that could be forgotten, as with nftables: their sockets are ended instead. */
+  /** Resets sockets connected to ended backends. Unlike with nftables, there is no conntrack entry to delete. */
   private async resetEnded({ state, before }: AcceleratorPass, signal: AbortSignal): Promise<void> {
     if (before === undefined || before === state) return;
-    for (const container of this.parts.containers.running()) {
+    for (const container of this.dependencies.containers.running()) {
       const ended = endedAddresses(container, before, state).filter((address) => !address.includes(':'));
-      if (ended.length > 0) await this.parts.host.resetConnections(container.pid, ended, signal);
+      if (ended.length > 0) await this.dependencies.host.resetConnections(container.pid, ended, signal);
     }
   }
 
-  /** Says it once. */
+  /** Records the current problem, and logs only when it changes. */
   private note(problem: string | undefined): void {
-    const { logger, containers } = this.parts;
-    const isNews = !this.hasSaid || problem !== this.obstacle;
-    this.hasSaid = true;
+    const { logger, containers } = this.dependencies;
+    const isChanged = !this.hasLogged || problem !== this.obstacle;
+    this.hasLogged = true;
     this.obstacle = problem;
-    if (!isNews) return;
+    if (!isChanged) return;
     if (problem === undefined) logger.info('network.accelerated', { containers: containers.running().length });
     else logger.warn('network.accelerator-unavailable', { problem, instead: 'nftables' });
   }
