@@ -1,5 +1,6 @@
 import { defineConfig } from 'vitest/config';
-import { RetryReporter } from './src/retry-reporter.ts';
+import { SlowestFirst } from './src/slowest-first.ts';
+import { SummaryReporter } from './src/summary-reporter.ts';
 
 // Nx forces colours on its tasks. Where the user has NO_COLOR, every program under test would warn of both on stderr.
 delete process.env['FORCE_COLOR'];
@@ -10,6 +11,8 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['@skep/source'] } },
   test: {
     include: ['src/**/*.spec.ts'],
+    globalSetup: ['src/global-setup.ts'],
+    sequence: { sequencer: SlowestFirst },
     setupFiles: ['src/setup.ts'],
     // Each file has a lab of its own, which shares nothing with others but the kernel and its processors, and waits for
     // something to happen nearly half of the time. Two files at once take half as long as one after the other; more
@@ -22,7 +25,7 @@ export default defineConfig({
     // All pass without on a machine with a load of twenty. A shared one may still stand still for seconds at any time,
     // and what fails twice is ours; the report names what was tried again. `--retry=0` is for work on the tests.
     retry: 1,
-    reporters: ['default', new RetryReporter()],
+    reporters: ['default', new SummaryReporter()],
     watch: false,
   },
 });

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { buildTestImage, ensureDebianPackages, eventually, mustRunCommand } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { buildPackages, CHECKOUT } from './packages.ts';
+import { CHECKOUT, copyDeb } from './packages.ts';
 import { PrivateNetwork, SuiteMachine } from './suite-machine.ts';
 import { suiteRoot } from './suite-root.ts';
 
@@ -47,7 +47,7 @@ beforeAll(async () => {
   await ensureDebianPackages(['systemd-container', 'iproute2', 'busybox-static']);
   directory = mkdtempSync('/var/tmp/skep-tutorial-');
   const shared = `${directory}/shared`;
-  const [deb = ''] = await buildPackages(shared, ['deb-amd64']);
+  const deb = await copyDeb(shared);
   const image = await buildTestImage();
   writeFileSync(`${shared}/image.tar`, image.archive);
   const changes = image.changes.map((change) => `-c '${change}'`).join(' ');

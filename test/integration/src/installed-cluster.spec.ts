@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { buildTestImage, ensureDebianPackages, eventually, mustRunCommand, type WebAnswer } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, beforeEach } from 'vitest';
-import { buildPackages } from './packages.ts';
+import { copyDeb } from './packages.ts';
 import { PrivateNetwork, SuiteMachine } from './suite-machine.ts';
 import { suiteRoot } from './suite-root.ts';
 
@@ -20,7 +20,7 @@ beforeAll(async () => {
   await ensureDebianPackages(['systemd-container', 'iproute2', 'busybox-static']);
   directory = mkdtempSync('/var/tmp/skep-installed-');
   const shared = `${directory}/shared`;
-  const [deb = ''] = await buildPackages(shared, ['deb-amd64']);
+  const deb = await copyDeb(shared);
   const makeNextVersion = `mv "$0" skep.deb; dpkg-deb --raw-extract skep.deb next
     sed -i 's/^Version: .*/&+next/' next/DEBIAN/control; dpkg-deb -Znone --build next next.deb`;
   await mustRunCommand(['sh', '-ec', makeNextVersion, deb], { cwd: shared, timeoutMs: 120_000 });

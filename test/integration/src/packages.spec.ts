@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { ensureDebianPackages, DATA_PLANE_PACKAGES, mustRunCommand } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { MACHINE_PACKAGES } from './booted-machine.ts';
-import { buildPackages, CHECKOUT, VERSION } from './packages.ts';
+import { builtPackages, CHECKOUT, VERSION } from './packages.ts';
 
 const QEMU_PACKAGES = ['qemu-user', 'libc6-arm64-cross', 'libstdc++6-arm64-cross'];
 
@@ -13,8 +13,7 @@ let scripts = 0;
 beforeAll(async () => {
   await ensureDebianPackages([...DATA_PLANE_PACKAGES, ...MACHINE_PACKAGES, ...QEMU_PACKAGES, 'git']);
   directory = mkdtempSync('/var/tmp/skep-packages-');
-  dist = `${directory}/dist`;
-  await buildPackages(dist);
+  dist = await builtPackages();
 }, 900_000);
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -29,7 +28,7 @@ function shell(script: string, { cwd = `${directory}/${(scripts += 1)}`, prefix 
     .split(':')
     .filter((folder) => !folder.includes('node_modules'))
     .join(':');
-  return mustRunCommand([...prefix, 'env', ...unset, 'sh', '-ec', script], { cwd, env: { PATH }, timeoutMs: 380_000 });
+  return mustRunCommand([...prefix, 'env', ...unset, 'sh', '-ec', script], { cwd, env: { PATH }, timeoutMs: 900_000 });
 }
 
 /** The script has a network, a /run and processes of its own, which all end with it. */
@@ -135,29 +134,23 @@ describe("npm, on this machine's own Node.js,", () => {
     expect(await expectWorkingPrograms('PATH=$PWD/bin:$PATH', cwd, signals)).toContain('stopped: 0\nkilled\n');
   });
 
-  describe('from a Git repository', () => {
-    const url = () => `git+file://${directory}/checkout`;
-
-    // A commit of the working tree, so that uncommitted changes are tested too.
-    beforeAll(async () => {
-      const git = `git --git-dir=checkout --work-tree=${CHECKOUT} -c user.name=test -c user.email=`;
-      const commit = `${git} add --all; ${git} commit --quiet --no-verify --no-gpg-sign --message=test`;
-      await shell(`git init --quiet --bare checkout; ${commit}`, { cwd: directory });
-    });
-
-    it('installs into a project', async () => {
-      const cwd = `${directory}/npm-git`;
-      await shell(`echo '{}' > package.json; ${INSTALL} ${url()}`, { cwd });
-      // Without node_modules/.bin on the PATH, where npm links the Node.js that it installed.
-      const setup = `mkdir -p bin; ln -sf "$PWD"/node_modules/.bin/swarmctl "$PWD"/node_modules/.bin/skep-* bin
-        PATH=$PWD/bin:$PATH`;
-      await expectWorkingPrograms(setup, cwd);
-    });
-
-    it('installs globally', async () => {
-      const cwd = `${directory}/npm-git-global`;
-      await shell(`${INSTALL} --global --prefix "$PWD" ${url()}`, { cwd });
-      await expectWorkingPrograms('PATH=$PWD/bin:$PATH', cwd);
-    });
+  it('installs the package into a project', async () => {
+    const cwd = `${directory}/npm-project`;
+    await shell(`echo '{}' > package.json; ${INSTALL} ${dist}/skep-${VERSION}.tgz`, { cwd });
+    // Without node_modules/.bin on the PATH, where npm links the Node.js that it installed.
+    const setup = `mkdir -p bin; ln -sf "$PWD"/node_modules/.bin/swarmctl "$PWD"/node_modules/.bin/skep-* bin
+      PATH=$PWD/bin:$PATH`;
+    await expectWorkingPrograms(setup, cwd);
   });
+
+  // This builds Skep once more. A global installation takes every step of the "prepare" script, so it stands for both.
+  it('installs globally from a Git repository', async () => {
+    // A commit of the working tree, so that uncommitted changes are tested too.
+    const git = `git --git-dir=checkout --work-tree=${CHECKOUT} -c user.name=test -c user.email=`;
+    const commit = `${git} add --all; ${git} commit --quiet --allow-empty --no-verify --no-gpg-sign --message=test`;
+    await shell(`git init --quiet --bare checkout; ${commit}`, { cwd: directory });
+    const cwd = `${directory}/npm-git-global`;
+    await shell(`${INSTALL} --global --prefix "$PWD" git+file://${directory}/checkout`, { cwd });
+    await expectWorkingPrograms('PATH=$PWD/bin:$PATH', cwd);
+  }, 1_200_000);
 });

@@ -11,7 +11,7 @@ import {
 } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { MACHINE_PACKAGES, runOnBootedMachine } from './booted-machine.ts';
-import { buildPackages } from './packages.ts';
+import { copyDeb } from './packages.ts';
 
 const deploy = fileURLToPath(new URL('../../../deploy', import.meta.url));
 
@@ -28,7 +28,7 @@ beforeAll(async () => {
   release = `${directory}/dist/release`;
   mkdirSync(`${directory}/dist`);
   await mustRunCommand([`${deploy}/build-release.sh`, release], { timeoutMs: 60_000 });
-  await buildPackages(directory, ['deb-amd64']);
+  await copyDeb(directory);
 }, 600_000);
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
