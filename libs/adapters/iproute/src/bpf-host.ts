@@ -6,15 +6,15 @@ import { type AttachedProgram, findControlGroup, parseAttached, parseEntries } f
 /** A batch of 1 000 services takes 0.1 s, a compilation 0.2 s. */
 const COMMAND_TIMEOUT_MS = 10_000;
 
-/** Programs and maps of one object file, by name, with the kernel's numbers for them. */
+/** The kernel IDs of one object file's programs and maps, by name. */
 export interface LoadedObject {
   readonly programs: ReadonlyMap<string, number>;
   readonly maps: ReadonlyMap<string, number>;
 }
 
 /**
- * BPF programs on the cgroups of containers, by way of `bpftool`. Needs CAP_SYS_ADMIN and CAP_NET_ADMIN, and cgroup v2,
- * which may stand beside v1. Whatever it can't do is a HostNetworkError that says why in a sentence.
+ * Manages BPF programs on containers' cgroups through `bpftool`. It needs CAP_SYS_ADMIN, CAP_NET_ADMIN and cgroup v2,
+ * which may be mounted alongside v1. Failures are HostNetworkErrors with a one-sentence explanation.
  */
 export class BpfHost {
   private readonly commands: CommandRunner;
@@ -23,16 +23,16 @@ export class BpfHost {
     this.commands = commands;
   }
 
-  /** Runs a script that compiles to the file it is given. */
+  /** Runs a script that compiles the program into the file `object`. */
   async compile(script: string, object: string, signal: AbortSignal): Promise<void> {
     const result = await this.commands.run(['sh', script, object], { timeoutMs: COMMAND_TIMEOUT_MS, signal });
     if (result.code === 0) return;
-    // What a shell says of a program that it can't find.
+    // 127 is the shell's exit code for a program that it cannot find.
     if (result.code !== 127) throw failureOf('clang', result);
     throw new HostNetworkError('refused', 'The program clang (Debian package clang) is not installed here.');
   }
 
-  /** Loads an object file and keeps it in the kernel by a directory of bpffs, which is replaced. */
+  /** Loads an object file and pins it in a bpffs directory, replacing what was pinned there. */
   async load(
     object: string,
     directory: string,
@@ -54,12 +54,12 @@ export class BpfHost {
     return { programs: number(names.programs, 0), maps: number(names.maps, names.programs.length) };
   }
 
-  /** Lets go of what was loaded. Programs that are attached somewhere stay until they are detached. */
+  /** Unpins what was loaded. Programs that are still attached stay until they are detached. */
   async unload(directory: string): Promise<void> {
     await rm(directory, { recursive: true, force: true });
   }
 
-  /** Runs bpftool's commands in their order, and gives the answer of each. The first that fails ends it. */
+  /** Runs bpftool commands in order, and returns the output of each. Stops and rejects at the first failure. */
   async batch(lines: readonly string[], signal: AbortSignal): Promise<unknown[]> {
     if (lines.length === 0) return [];
     const input = `${lines.join('\n')}\n`;
@@ -88,8 +88,7 @@ export class BpfHost {
   }
 
   /**
-   * Directory of the cgroup that a container has for itself; undefined when its process has ended. Never one that it
-   * shares with others.
+   * The directory of a container's own cgroup. Undefined if its process has ended. Rejects if it has only a shared one.
    */
   async controlGroup(pid: number, containerId: string): Promise<string | undefined> {
     const mounts = await readFile('/proc/self/mountinfo', 'utf8');
@@ -105,10 +104,10 @@ export class BpfHost {
   }
 }
 
-/** bpftool says on its standard output in JSON what went wrong; libbpf writes the kernel's words to the other one. */
+/** bpftool reports errors as JSON on stdout, while libbpf writes the kernel's message to stderr. */
 function failureOf(program: string, { code, stdout, stderr }: CommandResult): HostNetworkError {
-  const said = /"error":"([^"]*)"/.exec(stdout)?.[1] ?? '';
+  const reported = /"error":"([^"]*)"/.exec(stdout)?.[1] ?? '';
   const last = stderr.trim().split('\n').at(-1) ?? '';
-  const words = [said, last].filter((one) => one !== '').join('; ') || 'no output';
+  const words = [reported, last].filter((one) => one !== '').join('; ') || 'no output';
   return new HostNetworkError('refused', `${program} exited with code ${code}: ${words.slice(0, 500)}`);
 }

@@ -10,11 +10,11 @@ const LISTING = [
 ].join('\n');
 
 describe('rules of a chain', () => {
-  it('are known by their comments', () => {
+  it('are identified by their comments', () => {
     expect([...commentsIn(LISTING, 'skep-')]).toEqual(['skep-mesh-in', 'skep-published']);
   });
 
-  it('are deleted by their own words, and only ours are', () => {
+  it("are deleted by their own arguments, and only if they are Skep's", () => {
     expect(deletionsFor(LISTING, 'skep-').map((words) => words.join(' '))).toEqual([
       '-D DOCKER-USER -i skep-ing0 -m comment --comment skep-mesh-in -j ACCEPT',
       '-D DOCKER-USER -o skep-gw0 -m comment --comment skep-published -m conntrack --ctstate DNAT -j ACCEPT',

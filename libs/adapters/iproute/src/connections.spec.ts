@@ -19,30 +19,30 @@ const ipv4 = { family: 'ipv4' } as const;
 
 describe('matchesAmong', () => {
   it.each<{ name: string; match: ConnectionMatch; isFound: boolean }>([
-    { name: 'who answers', match: { ...ipv4, replySource: '10.0.9.11' }, isFound: true },
-    { name: 'who would have answered', match: { ...ipv4, replySource: '10.0.9.12' }, isFound: true },
-    { name: 'who answers a ping', match: { ...ipv4, replySource: '10.0.9.13' }, isFound: true },
-    { name: 'who asks, which is not meant', match: { ...ipv4, replySource: '10.0.9.20' }, isFound: false },
+    { name: 'the reply source', match: { ...ipv4, replySource: '10.0.9.11' }, isFound: true },
+    { name: 'the source of an unreplied flow', match: { ...ipv4, replySource: '10.0.9.12' }, isFound: true },
+    { name: 'the reply source of a ping', match: { ...ipv4, replySource: '10.0.9.13' }, isFound: true },
+    { name: 'the original source', match: { ...ipv4, replySource: '10.0.9.20' }, isFound: false },
     { name: 'an address written shorter', match: { family: 'ipv6', replySource: 'fd00:9::11' }, isFound: true },
     { name: 'a port', match: { ...ipv4, protocol: 'udp', originalPort: 53 }, isFound: true },
     { name: 'a port of another protocol', match: { ...ipv4, protocol: 'udp', originalPort: 80 }, isFound: false },
     {
-      name: 'all of it',
+      name: 'all fields',
       match: { ...ipv4, protocol: 'udp', originalDestination: '10.0.9.2', replySource: '10.0.9.12' },
       isFound: true,
     },
     {
-      name: 'all of it but the protocol',
+      name: 'all fields but the protocol',
       match: { ...ipv4, protocol: 'udp', originalDestination: '10.0.9.2', replySource: '10.0.9.11' },
       isFound: false,
     },
-  ])('knows a connection by $name: $isFound', ({ match, isFound }) => {
+  ])('matches a connection by $name: $isFound', ({ match, isFound }) => {
     expect(matchesAmong(LIST, [match])).toEqual(isFound ? [match] : []);
   });
 });
 
 describe('conntrackWords', () => {
-  it('names what is given, and the family where it is not the usual one', () => {
+  it('renders the given fields, and the family only for IPv6', () => {
     const match = {
       protocol: 'udp',
       originalDestination: 'fd00::2',

@@ -1,17 +1,17 @@
 import { parseIpv6 } from '@skep/objects';
 
-/** Which tracked connections are meant: those that all of this is true of. */
+/** Selects the conntrack entries that match all given fields. */
 export interface ConnectionMatch {
   readonly family: 'ipv4' | 'ipv6';
   readonly protocol?: 'tcp' | 'udp';
   /** Where the first packet was sent to, before any translation. */
   readonly originalDestination?: string;
   readonly originalPort?: number;
-  /** Who answers. */
+  /** The source address of replies, which after DNAT is the backend. */
   readonly replySource?: string;
 }
 
-/** As `conntrack` takes it. */
+/** The match as arguments of `conntrack`. */
 export function conntrackWords(match: ConnectionMatch): string[] {
   const { family, protocol, originalDestination, originalPort, replySource } = match;
   return [
@@ -23,21 +23,21 @@ export function conntrackWords(match: ConnectionMatch): string[] {
   ];
 }
 
-/** Those that a connection in the kernel's list (`/proc/net/nf_conntrack`) is meant by. */
+/** Those of `matches` that select at least one entry of `list`, the contents of `/proc/net/nf_conntrack`. */
 export function matchesAmong(list: string, matches: readonly ConnectionMatch[]): ConnectionMatch[] {
-  // Family, protocol, then both directions: who sends the first packet where, and who answers.
+  // Captures the family, the protocol, the original destination and port, and the reply source.
   const entry = /^(\S+) +\d+ (\S+) .*? dst=(\S+) (?:sport=\d+ dport=(\d+))?.*? src=(\S+) /gm;
   const found = new Set<ConnectionMatch>();
   const byReplySource = Map.groupBy(matches, (match) => toKey(match.replySource));
   for (const [, family, protocol, destination, port, replySource] of list.matchAll(entry)) {
     const candidates = [...(byReplySource.get(toKey(replySource)) ?? []), ...(byReplySource.get(undefined) ?? [])];
     for (const match of candidates) {
-      const isMeant =
+      const isMatch =
         match.family === family &&
         (match.protocol ?? protocol) === protocol &&
         (match.originalPort === undefined || match.originalPort === Number(port)) &&
         (match.originalDestination === undefined || toKey(match.originalDestination) === toKey(destination));
-      if (isMeant) found.add(match);
+      if (isMatch) found.add(match);
     }
   }
   return [...found];

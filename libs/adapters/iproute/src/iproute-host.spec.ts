@@ -3,11 +3,11 @@ import { describe, expect, it, vi } from 'vitest';
 import { IprouteHost } from './iproute-host.ts';
 
 const { signal } = new AbortController();
-/** Has no list of connections to read first. */
+/** Has no conntrack list in /proc, so the `conntrack` command always runs. */
 const NOBODY = { kind: 'process', pid: 0 } as const;
 const ENTRY = 'udp      17 29 src=10.0.9.20 dst=10.0.9.2 sport=4 dport=53 src=10.0.9.11 dst=10.0.9.20\n';
 
-/** A host on which `conntrack -D` fails so many times, while `conntrack -L` lists `left`. */
+/** A host on which `conntrack -D` fails `failures` times, while `conntrack -L` lists `left`. */
 function aHost(failures: number, left: string) {
   const deletions: string[] = [];
   const commands: CommandRunner = {

@@ -26,11 +26,11 @@ import {
 } from './parse-observed.ts';
 import { findSocketOwner } from './socket-owner.ts';
 
-/** 1 000 endpoints are programmed in 35 ms and read back in 10; whoever needs this long is stuck on a kernel lock. */
+/** 1,000 endpoints are programmed in 35 ms and read in 10 ms. A command this slow is stuck on a kernel lock. */
 const COMMAND_TIMEOUT_MS = 15_000;
 /**
- * `conntrack -D` reads what there is and then deletes one after the other. When one of them expires before its turn it
- * gives up, with the rest left.
+ * `conntrack -D` lists the entries and then deletes them one by one. If one expires in between, it stops and leaves the
+ * rest, so it is retried.
  */
 const FORGET_ATTEMPTS_MAX = 5;
 
@@ -45,10 +45,10 @@ export interface RuleChain {
   readonly chain: string;
 }
 
-/** The kernel's networking did not do what was asked. */
+/** A network command or kernel setting failed. */
 export class HostNetworkError extends Error {
   override readonly name = 'HostNetworkError';
-  /** The kernel or a program said no. */
+  /** The kernel or a program refused the operation. */
   readonly code: 'refused';
 
   constructor(code: HostNetworkError['code'], message: string, options?: ErrorOptions) {
@@ -58,8 +58,8 @@ export class HostNetworkError extends Error {
 }
 
 /**
- * Devices, addresses, forwarding, neighbours, routes and rules of the network namespace this process runs in, by way of
- * `ip`, `bridge`, `iptables` and `conntrack`. Needs CAP_NET_ADMIN. Decides nothing: callers say what to do.
+ * Reads and changes the devices, addresses, forwarding entries, neighbours, routes and rules of this process's network
+ * namespace, through `ip`, `bridge`, `iptables` and `conntrack`. It needs CAP_NET_ADMIN, and contains no policy.
  */
 export class IprouteHost {
   private readonly commands: CommandRunner;
@@ -112,7 +112,7 @@ export class IprouteHost {
     return parseNeighbours(await this.mustRun(['ip', '-j', 'neighbour', 'show', 'nud', 'permanent'], signal));
   }
 
-  /** The routes of a family through a device, of every table. The device must exist. */
+  /** A family's routes through a device, from all tables. The device must exist. */
   async routes(device: string, signal: AbortSignal, family: IpFamily = 4): Promise<ObservedRoute[]> {
     const argv = ['ip', '-j', `-${family}`, 'route', 'show', 'table', 'all', 'dev', device] as const;
     const routes = await this.mustRun(argv, signal);
@@ -120,7 +120,7 @@ export class IprouteHost {
     return parseRoutes(routes).map((route) => ({ ...route, device }));
   }
 
-  /** The routes of the main table that lead to a range of their own: no default routes. */
+  /** The routes of the main table, except default routes. */
   async mainRoutes(signal: AbortSignal, family: IpFamily = 4): Promise<ObservedRoute[]> {
     const argv = ['ip', '-j', `-${family}`, 'route', 'show', 'table', 'main'] as const;
     const routes = parseRoutes(await this.mustRun(argv, signal));
@@ -132,8 +132,8 @@ export class IprouteHost {
   }
 
   /**
-   * Runs lines of `ip`. A line that fails does not keep the others from running; the error names the first one. The
-   * family is for lines without an address to tell it from: rules, and deletions of default routes.
+   * Runs `ip` commands as a batch. A failed line does not stop the others, and the error names the first failure.
+   * `family` is needed for lines without an address: rules, and deletions of default routes.
    */
   async runIpBatch(lines: readonly string[], signal: AbortSignal, family?: IpFamily): Promise<void> {
     await this.runBatch(['ip', ...(family === undefined ? [] : [`-${family}`])], lines, signal);
@@ -160,8 +160,8 @@ export class IprouteHost {
   }
 
   /**
-   * Does commands of iptables on the filter table, without the program: ["-I", "INPUT", "-j", "ACCEPT"]. All at once or
-   * none, so that nothing is refused between two of them.
+   * Applies iptables commands such as ["-I", "INPUT", "-j", "ACCEPT"] to the filter table. They are applied atomically,
+   * so that no packet meets a partial rule set.
    */
   async changeFilterRules(
     program: RuleChain['program'],
@@ -176,8 +176,8 @@ export class IprouteHost {
   }
 
   /**
-   * Runs firewalld's command; undefined when it is not installed, firewalld does not run, or it says no, which is how
-   * it answers queries too.
+   * Runs `firewall-cmd` and returns its output. Undefined if it is not installed, firewalld is not running, or it exits
+   * with an error, which is also how it answers a query with "no".
    */
   async askFirewalld(args: readonly string[], signal: AbortSignal): Promise<string | undefined> {
     try {
@@ -200,7 +200,7 @@ export class IprouteHost {
     return existsSync('/proc/sys/net/ipv6');
   }
 
-  /** A kernel parameter given as a path below /proc/sys; undefined when there is none such. */
+  /** Reads a kernel parameter, given as a path below /proc/sys. Undefined if it does not exist. */
   async sysctl(path: string): Promise<string | undefined> {
     try {
       return (await readFile(`/proc/sys/${path}`, 'utf8')).trim();
@@ -209,7 +209,7 @@ export class IprouteHost {
     }
   }
 
-  /** Inserts those rules at the head of an iptables chain of the filter table that are not in it. */
+  /** Inserts the missing rules at the head of a chain of the filter table. */
   async ensureChainRules(
     { program, chain }: RuleChain,
     prefix: string,
@@ -224,7 +224,7 @@ export class IprouteHost {
     }
   }
 
-  /** Removes all rules with such a comment from the chain. A missing chain has none. */
+  /** Removes all rules whose comment has this prefix from the chain. A missing chain is not an error. */
   async removeChainRules({ program, chain }: RuleChain, prefix: string, signal: AbortSignal): Promise<void> {
     for (const deletion of deletionsFor(await this.listChain({ program, chain }, signal), prefix)) {
       await this.mustRun([program, '-w', '5', ...deletion], signal);
@@ -237,9 +237,8 @@ export class IprouteHost {
   }
 
   /**
-   * Forgets tracked connections, on the host or in the network namespace of a process. That there are none is fine, and
-   * so is a process that has ended: its connections ended with it. The kernel's own list is read first, since a program
-   * is only worth its start where there is something to forget.
+   * Deletes conntrack entries on the host or in a process's network namespace. It succeeds if there are none, or if the
+   * process has ended. The kernel's list is read first, to avoid starting `conntrack` when nothing matches.
    */
   async forgetConnections(
     where: { readonly kind: 'host' } | { readonly kind: 'process'; readonly pid: number },
@@ -259,7 +258,7 @@ export class IprouteHost {
         const deletion = await conntrack('-D', match);
         if (deletion.code === 0) break;
         if (deletion.code === NSENTER_NOT_FOUND) throw new CommandError('not-found', 'conntrack is not installed.');
-        // It ends with the same code when nothing matched as when it failed: what is left tells them apart.
+        // The exit code is the same for no match and for a failure, so list what is left to tell them apart.
         const left = await conntrack('-L', match);
         if (left.code === 0 && left.stdout.trim() === '') break;
         if (where.kind === 'process' && (await this.hasEnded(where.pid))) return;
@@ -269,7 +268,7 @@ export class IprouteHost {
     }
   }
 
-  /** Ends TCP connections to these addresses in a process's network namespace: whoever has them is told at once. */
+  /** Kills the TCP sockets connected to these addresses in a process's network namespace. Their owners get an error. */
   async resetConnections(pid: number, addresses: readonly string[], signal: AbortSignal): Promise<void> {
     const match = addresses.flatMap((address, index) => (index === 0 ? ['dst', address] : ['or', 'dst', address]));
     const argv = ['nsenter', '-t', String(pid), '-n', 'ss', '--kill', '--tcp', '--numeric', ...match] as const;
@@ -278,7 +277,7 @@ export class IprouteHost {
   }
 
   /**
-   * Sockets of this network namespace that take connections or datagrams in these families. It is expensive: to list a
+   * The listening TCP and UDP sockets of this network namespace in these families. It is expensive: to list a
    * namespace's TCP sockets, the kernel scans a hash table of all namespaces, which grows with the machine's memory.
    */
   async listeners(families: readonly ('ipv4' | 'ipv6')[] = ['ipv4']): Promise<Listener[]> {
@@ -297,15 +296,12 @@ export class IprouteHost {
     return found.flat();
   }
 
-  /** The process that has a listener's socket; undefined when it cannot be told. */
+  /** The process that owns a listening socket. Undefined if it cannot be determined. */
   async ownerOf(listener: Listener): Promise<SocketOwner | undefined> {
     return listener.inode === 0 ? undefined : await findSocketOwner(listener.inode);
   }
 
-  /**
-   * TCP connections to the network namespace of a process that no program there has taken up yet; 0 when the process is
-   * gone.
-   */
+  /** The number of TCP connections in a process's network namespace that are not accepted yet. 0 if it has ended. */
   async waitingConnections(pid: number): Promise<number> {
     const tables = await Promise.all(['tcp', 'tcp6'].map((file) => readOrEmpty(`/proc/${pid}/net/${file}`)));
     return tables.reduce((sum, table) => sum + countWaiting(table), 0);
@@ -317,10 +313,7 @@ export class IprouteHost {
     return countTcpSockets(files.join('\n'));
   }
 
-  /**
-   * Whether a program in the network namespace of a process takes TCP connections from outside of it; undefined when
-   * the process is gone.
-   */
+  /** Whether a process's network namespace has a TCP listener on a non-loopback address. Undefined if it has ended. */
   async isListening(pid: number): Promise<boolean | undefined> {
     const tables = await Promise.all(['tcp', 'tcp6'].map((file) => readOrEmpty(`/proc/${pid}/net/${file}`)));
     if (tables.every((table) => table === '')) return undefined;
@@ -330,7 +323,7 @@ export class IprouteHost {
     );
   }
 
-  /** Whether the kernel can show frames that a bridge forwards to the packet filter: br_netfilter is there. */
+  /** Whether br_netfilter is loaded, so that bridged frames can pass through the packet filter. */
   async filtersBridges(): Promise<boolean> {
     return (await readOrEmpty('/proc/sys/net/bridge/bridge-nf-call-iptables')) !== '';
   }
@@ -340,7 +333,7 @@ export class IprouteHost {
     return (await readOrEmpty('/proc/sys/net/netfilter/nf_conntrack_sctp_timeout_established')) !== '';
   }
 
-  /** What tells a process's network namespace from every other; undefined when there is no such process. */
+  /** The unique identity of a process's network namespace. Undefined if there is no such process. */
   async networkNamespace(pid: number): Promise<string | undefined> {
     try {
       return await readlink(`/proc/${pid}/ns/net`);
@@ -378,8 +371,8 @@ export class IprouteHost {
 }
 
 function failureOf(what: string, result: CommandResult): HostNetworkError {
-  const said = result.stderr.trim().slice(0, 1000) || 'no output';
-  return new HostNetworkError('refused', `"${what}" exited with code ${result.code}: ${said}`);
+  const output = result.stderr.trim().slice(0, 1000) || 'no output';
+  return new HostNetworkError('refused', `"${what}" exited with code ${result.code}: ${output}`);
 }
 
 function messageOf(cause: unknown): string {

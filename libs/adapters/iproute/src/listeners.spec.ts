@@ -18,7 +18,7 @@ describe('parseListeners', () => {
     ]);
   });
 
-  it('takes dual-stack and mapped IPv6 sockets for IPv4, and leaves out those of an IPv6 address', () => {
+  it('counts dual-stack and IPv4-mapped sockets for IPv4, but not those on an IPv6 address', () => {
     const table = [
       HEAD,
       '   0: 00000000000000000000000000000000:0050 00000000000000000000000000000000:0000 0A',
@@ -31,7 +31,7 @@ describe('parseListeners', () => {
     ]);
   });
 
-  it('finds for IPv6 those of every address and of IPv6 ones', () => {
+  it('counts wildcard and IPv6 sockets for IPv6', () => {
     const table = [
       HEAD,
       '   0: 00000000000000000000000000000000:0050 00000000000000000000000000000000:0000 0A',
@@ -47,14 +47,14 @@ describe('parseListeners', () => {
     ]);
   });
 
-  it('counts a UDP socket without a peer as a listener, and one with a peer as none', () => {
+  it('counts only unconnected UDP sockets as listeners', () => {
     const table = ['  0: 00000000:0202 00000000:0000 07 x', '  1: 0100007F:0203 0100007F:0035 01 x'].join('\n');
     expect(parseListeners('udp', table)).toEqual([{ protocol: 'udp', address: '0.0.0.0', port: 514, inode: 0 }]);
   });
 });
 
 describe('countWaiting', () => {
-  it('counts what waits in the queues of listening sockets and what is half open, and nothing else', () => {
+  it('counts only connections in accept queues and handshakes in progress', () => {
     const table = [
       HEAD,
       '   0: 00000000:0050 00000000:0000 0A 00000000:00000003 00:00000000 00000000     0        0 17 1',

@@ -3,15 +3,15 @@ import type { Listener } from './observed.ts';
 
 const TCP_LISTEN = '0A';
 const TCP_SYN_RECEIVED = '03';
-/** A UDP socket without a peer: it takes datagrams from anybody. */
+/** The state of an unconnected UDP socket, which accepts datagrams from any address. */
 const UDP_UNCONNECTED = '07';
 const IPV6_ANY = '0'.repeat(32);
 /** ::ffff:0:0/96 as the kernel prints it: four words, each in the machine's (little-endian) order. */
 const IPV6_MAPPED_PREFIX = '0000000000000000FFFF0000';
 
 /**
- * Reads /proc/net/tcp, tcp6, udp or udp6 (proc_net(5)) for the sockets that take what is sent to addresses of a family.
- * A socket on every IPv6 address counts for both: whether it is for IPv6 only the kernel does not say there.
+ * Parses /proc/net/tcp, tcp6, udp or udp6 (proc_net(5)) for the listening sockets of a family. A socket on the IPv6
+ * wildcard address counts for both families, because the file does not say whether it is IPv6-only.
  */
 export function parseListeners(
   protocol: Listener['protocol'],
@@ -32,8 +32,8 @@ export function parseListeners(
 }
 
 /**
- * How many connections of /proc/net/tcp or tcp6 no program has taken up yet: those that wait in the queue of a
- * listening socket (its rx_queue), and those whose handshake is under way. They are reset when that socket closes.
+ * Counts the connections in /proc/net/tcp or tcp6 that are not accepted yet: those in a listening socket's queue (its
+ * rx_queue), and those whose handshake is in progress. They are reset if that socket closes.
  */
 export function countWaiting(table: string): number {
   let waiting = 0;

@@ -1,7 +1,7 @@
 /** A network device as the kernel has it. */
 export interface ObservedLink {
   readonly name: string;
-  /** The kernel's number of it in its network namespace. */
+  /** Its interface index within its network namespace. */
   readonly index: number;
   /** `bridge`, `vxlan`, `veth`...; empty for a physical device. */
   readonly kind: string;
@@ -17,18 +17,18 @@ export interface ObservedLink {
     readonly learns: boolean;
     readonly proxies: boolean;
   };
-  /** Bridges: whether frames pass iptables whatever the global switch says. */
+  /** For bridges, whether frames pass through iptables regardless of the global sysctl. */
   readonly callsIptables?: boolean;
   /** The same for ip6tables. */
   readonly callsIp6tables?: boolean;
-  /** Ports of a bridge. */
+  /** Set for a port of a bridge. */
   readonly port?: { readonly hairpin: boolean; readonly learns: boolean; readonly isolated: boolean };
 }
 
-/** A device in a container's network namespace whose other end is one of the host's. */
+/** A container's end of a veth pair whose other end is on the host. */
 export interface ContainerDevice {
   readonly name: string;
-  /** Number of its other end among the host's devices. */
+  /** The interface index of its peer on the host. */
   readonly peerIndex: number;
   readonly mtuBytes: number;
   /** IPv4 addresses. */
@@ -37,18 +37,18 @@ export interface ContainerDevice {
 
 export interface ObservedAddress {
   readonly device: string;
-  /** IPv4, or IPv6 of a scope beyond the link. */
+  /** An IPv4 address, or an IPv6 address with global scope. */
   readonly address: string;
   readonly prefixLength: number;
 }
 
-/** An entry of a forwarding database that somebody has set: learnt ones and a device's own are left out. */
+/** A static entry of a forwarding database. Learned entries and a device's own are omitted. */
 export interface ForwardingEntry {
   readonly device: string;
   readonly mac: string;
-  /** `tunnel`: the VXLAN device's own table, with the far end. `bridge`: the table of the bridge it is a port of. */
+  /** `tunnel`: the VXLAN device's own table, which has the remote node. `bridge`: the table of its bridge. */
   readonly table: 'tunnel' | 'bridge';
-  /** The far end's underlay address; empty in the bridge's table. */
+  /** The remote node's underlay address. Empty in the bridge's table. */
   readonly destination: string;
 }
 
@@ -66,19 +66,19 @@ export interface ObservedRoute {
   readonly table: string;
 }
 
-/** A policy rule, in the words of `ip rule add` without the preference: "fwmark 0xd000002/0xff00ffff lookup 4098". */
+/** A policy rule in the syntax of `ip rule add`, with a selector like "fwmark 0xd000002/0xff00ffff lookup 4098". */
 export interface PolicyRule {
   readonly preference: number;
   readonly selector: string;
 }
 
-/** A socket that takes connections or datagrams. */
+/** A listening TCP socket or an unconnected UDP socket. */
 export interface Listener {
   readonly protocol: 'tcp' | 'udp';
-  /** Of the family that was asked for; "0.0.0.0" or "::" for any. */
+  /** An address of the requested family. "0.0.0.0" or "::" is the wildcard. */
   readonly address: string;
   readonly port: number;
-  /** The socket's; 0 when the kernel names none. */
+  /** The socket's inode, or 0 if the kernel reports none. */
   readonly inode: number;
 }
 

@@ -7,19 +7,19 @@ const HYBRID = `${V1}\n36 24 0:33 / /sys/fs/cgroup/unified rw,relatime shared:9 
 describe('the cgroup of a container', () => {
   it.each([
     {
-      name: 'stands beside those of v1',
+      name: 'is found in a hybrid v1 and v2 hierarchy',
       mounts: HYBRID,
       groups: '4:memory:/docker/c1\n0::/docker/c1\n',
       want: { kind: 'found', path: '/sys/fs/cgroup/unified/docker/c1' },
     },
     {
-      name: 'is one that systemd has named',
+      name: 'is found under a systemd scope',
       mounts: '30 24 0:26 / /sys/fs/cgroup rw - cgroup2 cgroup2 rw',
       groups: '0::/system.slice/docker-c1.scope\n',
       want: { kind: 'found', path: '/sys/fs/cgroup/system.slice/docker-c1.scope' },
     },
     {
-      name: 'is not to be had without v2',
+      name: 'is not found without cgroup v2',
       mounts: V1,
       groups: '4:memory:/docker/c1\n',
       want: { kind: 'none', problem: 'No cgroup v2 hierarchy is mounted here.' },
@@ -41,7 +41,7 @@ describe('the cgroup of a container', () => {
   });
 });
 
-it("reads bpftool's answers", () => {
+it("parses bpftool's output", () => {
   const programs = [{ id: 7, attach_type: 'cgroup_inet4_connect', attach_flags: 'multi', name: 'skep_connect4' }];
   expect(parseAttached([{ cgroup: '/sys/fs/cgroup/a', programs }])).toEqual([
     { controlGroup: '/sys/fs/cgroup/a', id: 7, name: 'skep_connect4' },

@@ -35,7 +35,7 @@ export function findControlGroup(mounts: string, groups: string, containerId: st
   const [, , , , mountPoint] = mount?.split(' ') ?? [];
   if (mountPoint === undefined) return { kind: 'none', problem: 'No cgroup v2 hierarchy is mounted here.' };
   const path = /^0::(.*)$/m.exec(groups)?.[1] ?? '/';
-  // An engine on cgroup v1 alone leaves its containers where it is itself, and so may the whole machine be.
+  // An engine that uses only cgroup v1 leaves containers in its own v2 cgroup, which may be the whole machine's.
   if (!path.includes(containerId) || path.includes('..')) {
     return { kind: 'none', problem: `Containers have no cgroup of their own below ${mountPoint}.` };
   }

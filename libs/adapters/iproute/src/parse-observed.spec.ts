@@ -9,7 +9,7 @@ import {
   parseRules,
 } from './parse-observed.ts';
 
-// As iproute2 6.1 prints it, cut to the fields that matter and a few that must not.
+// The fixtures are output of iproute2 6.1, cut down to the fields that matter and a few that must be ignored.
 
 describe('parseLinks', () => {
   it('reads a physical device, a bridge and a VXLAN device that is its port', () => {
@@ -65,8 +65,8 @@ describe('parseLinks', () => {
   });
 });
 
-describe('the other readers', () => {
-  it("read a container's devices that end on the host", () => {
+describe('the other parsers', () => {
+  it("read a container's veth devices", () => {
     const loopback = { ifindex: 1, ifname: 'lo', mtu: 65_536, addr_info: [{ family: 'inet', local: '127.0.0.1' }] };
     const eth1 = {
       ifindex: 28,
@@ -101,7 +101,7 @@ describe('the other readers', () => {
     ]);
   });
 
-  it('read forwarding entries that somebody has set, and none that a device has by itself', () => {
+  it("read static forwarding entries, but not learned ones or a device's own", () => {
     const json = JSON.stringify([
       { mac: '33:33:00:00:00:01', ifname: 'eth0', flags: ['self'], state: 'permanent' },
       { mac: 'ae:41:64:0f:ed:54', ifname: 'skv-abc', flags: [], master: 'skb-abc', state: 'permanent' },
@@ -115,7 +115,7 @@ describe('the other readers', () => {
     ]);
   });
 
-  it('read neighbours, routes and nothing at all', () => {
+  it('read neighbours, routes and empty output', () => {
     const neighbours = [{ dst: '10.0.9.12', dev: 'skv-abc', lladdr: '02:42:0a:00:09:0c', state: ['PERMANENT'] }];
     expect(parseNeighbours(JSON.stringify(neighbours))).toEqual([
       { device: 'skv-abc', address: '10.0.9.12', mac: '02:42:0a:00:09:0c' },
@@ -131,7 +131,7 @@ describe('the other readers', () => {
     expect(parseRoutes('\n')).toEqual([]);
   });
 
-  it('read rules in the words that add them', () => {
+  it('read rules in the syntax of ip rule add', () => {
     const rules = [
       { priority: 0, src: 'all', table: 'local' },
       { priority: 96, not: null, src: 'all', fwmark: '0xd000000', fwmask: '0xff000000', goto: 98 },

@@ -8,7 +8,7 @@ import type {
   PolicyRule,
 } from './observed.ts';
 
-// The JSON of iproute2 leaves out what does not apply, so each reader takes what is there and skips what is not for it.
+// iproute2 omits fields that do not apply, so the parsers tolerate missing fields and skip unrelated entries.
 
 type Json = Record<string, unknown>;
 
@@ -78,7 +78,7 @@ export function parseAddresses(json: string): ObservedAddress[] {
   return parseArray(json).flatMap((link) => {
     const addresses = Array.isArray(link['addr_info']) ? (link['addr_info'] as Json[]) : [];
     return addresses
-      .filter((address) => address['family'] === 'inet' || isBeyondLink(address))
+      .filter((address) => address['family'] === 'inet' || isGlobalIpv6(address))
       .map((address) => ({
         device: textOf(link['ifname']),
         address: textOf(address['local']),
@@ -87,7 +87,7 @@ export function parseAddresses(json: string): ObservedAddress[] {
   });
 }
 
-function isBeyondLink(address: Json): boolean {
+function isGlobalIpv6(address: Json): boolean {
   return address['family'] === 'inet6' && address['scope'] === 'global';
 }
 

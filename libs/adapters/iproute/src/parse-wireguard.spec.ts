@@ -5,7 +5,7 @@ const PEER = 'QuvgNYUlqhGk75fGL3bSRDhbsvMPzNpS6uCJ9nAIzyo=';
 const OTHER = '8ZdbN2xS+5X6dSm6PL6m0+5iGmYnbtKSnPGvAmxgTGs=';
 
 describe('a dump of a WireGuard device', () => {
-  it('names its peers, and keeps the private key to itself', () => {
+  it('lists its peers, and omits the private key', () => {
     const dump = [
       'cHJpdmF0ZQ==\tcHVibGlj\t7790\toff',
       `${PEER}\t(none)\t10.0.0.2:7790\t10.196.0.2/32\t1764000000\t10\t20\t25`,
@@ -24,7 +24,7 @@ describe('a dump of a WireGuard device', () => {
     expect(JSON.stringify(parsed)).not.toContain('cHJpdmF0ZQ');
   });
 
-  it('of a device without a key has an empty one', () => {
+  it('has an empty public key if the device has no key', () => {
     expect(parseWireguardDump('(none)\t(none)\t0\toff\n')).toEqual({ publicKey: '', listenPort: 0, peers: [] });
   });
 });

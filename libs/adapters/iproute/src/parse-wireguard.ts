@@ -14,7 +14,7 @@ export interface ObservedWireguardPeer {
   readonly handshakeAtS: number;
 }
 
-/** Reads `wg show DEVICE dump`. Its first field is the device's private key, which goes no further than here. */
+/** Parses `wg show DEVICE dump`. Its first field is the device's private key, which is discarded here. */
 export function parseWireguardDump(dump: string): ObservedWireguard {
   const [own = '', ...peers] = dump.split('\n').filter((line) => line !== '');
   const [, publicKey = '', listenPort = ''] = own.split('\t');

@@ -8,7 +8,7 @@ describe.each([
   ['ProcessCommandRunner', new ProcessCommandRunner()],
   ['ShellCommandRunner', new ShellCommandRunner()],
 ])('%s', (_name, commands) => {
-  it('passes input and arguments as they are, and returns what the program said', async () => {
+  it('passes input and arguments unchanged, and returns the output', async () => {
     const options = { input: 'two words\n', timeoutMs: 5_000, signal };
     expect(await commands.run(['cat', '-', '/dev/null'], options)).toEqual({
       code: 0,
@@ -27,7 +27,7 @@ describe.each([
     expect(await commands.run(['sh', '-c', 'exit 127'], { timeoutMs: 5_000, signal })).toMatchObject({ code: 127 });
   });
 
-  it('keeps apart what programs say that run at a time, however much', async () => {
+  it('keeps the outputs of concurrent programs apart, whatever their size', async () => {
     const sizes = Array.from({ length: 12 }, (_, index) => index * 20_000);
     const inputs = sizes.map((size, index) => `${index} `.repeat(size / 2).concat('\n'));
     const results = await Promise.all(
@@ -54,7 +54,7 @@ describe.each([
     await expect(late).rejects.toMatchObject({ code: 'timed-out' });
   });
 
-  it('says that a program is not there', async () => {
+  it('rejects with not-found for a missing program', async () => {
     await expect(commands.run(['/no/such/program'], { timeoutMs: 5_000, signal })).rejects.toMatchObject({
       code: 'not-found',
     });
@@ -64,7 +64,7 @@ describe.each([
     await expect(commands.run(['sleep', '60'], { timeoutMs: 20, signal })).rejects.toMatchObject({ code: 'timed-out' });
   });
 
-  it('kills a program when the caller gives up, and starts none after that', async () => {
+  it('kills a program when the signal aborts, and starts none afterwards', async () => {
     const giveUp = new AbortController();
     const run = commands.run(['sleep', '60'], { timeoutMs: 60_000, signal: giveUp.signal });
     giveUp.abort();

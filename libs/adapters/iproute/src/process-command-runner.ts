@@ -44,7 +44,7 @@ export class ProcessCommandRunner implements CommandRunner {
       };
       const stdout = collectText(child.stdout, onTooMuch);
       const stderr = collectText(child.stderr, onTooMuch);
-      // A program need not read its input to the end: its exit code tells the rest.
+      // Write errors are ignored: a program need not read all its input, and its exit code reports any failure.
       child.stdin.end(options.input ?? '');
       const release = (): void => {
         clearTimeout(timer);

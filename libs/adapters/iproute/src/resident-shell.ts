@@ -9,7 +9,7 @@ const NOT_FOUND = -1;
 
 type Outcome = CommandResult | CommandError;
 
-/** One output of the shell while a program runs: what it has said, until the mark. */
+/** Collects one output stream of the shell while a program runs, up to an end marker. */
 class MarkedOutput {
   private readonly mark: string;
   private readonly chunks: string[] = [];
@@ -20,12 +20,12 @@ class MarkedOutput {
     this.mark = mark;
   }
 
-  /** Whether all is said. */
+  /** Whether the end marker has arrived. */
   get isWhole(): boolean {
     return this.end === this.mark;
   }
 
-  hear(text: string): void {
+  receive(text: string): void {
     this.chunks.push(text);
     this.length += text.length;
     this.end = (this.end + text).slice(-this.mark.length);
@@ -37,9 +37,8 @@ class MarkedOutput {
 }
 
 /**
- * One `/bin/sh` that runs one program after the other for us, with arguments that it does not look into. To start a
- * program takes a copy of the process that starts it: a shell's is made in a tenth of the time of ours, and we go on
- * meanwhile.
+ * A long-running `/bin/sh` that runs programs one at a time, with their arguments quoted. Starting a program forks the
+ * parent. Forking a shell takes a tenth of the time of forking this process, and does not block its event loop.
  */
 export class ResidentShell {
   private readonly child: ChildProcessWithoutNullStreams;
@@ -48,22 +47,22 @@ export class ResidentShell {
   private hasEnded = false;
 
   constructor() {
-    // A process group of its own, so that what it runs can be ended with it.
+    // Its own process group, so that killing it also kills the program that it runs.
     this.child = spawnPiped('/bin/sh', [], { detached: true, env: { ...process.env, LC_ALL: 'C' } });
-    this.child.stdout.setEncoding('utf8').on('data', (text: string) => this.hear('stdout', text));
-    this.child.stderr.setEncoding('utf8').on('data', (text: string) => this.hear('stderr', text));
+    this.child.stdout.setEncoding('utf8').on('data', (text: string) => this.receive('stdout', text));
+    this.child.stderr.setEncoding('utf8').on('data', (text: string) => this.receive('stderr', text));
     this.child.stdin.on('error', () => this.end('the shell takes no more commands'));
     this.child.once('error', (error) => this.end(error.message));
     this.child.once('close', () => this.end('the shell has ended'));
     this.keepProcessAlive(false);
   }
 
-  /** Takes no more programs. */
+  /** Whether it accepts no more programs. */
   get isOver(): boolean {
     return this.hasEnded;
   }
 
-  /** As CommandRunner.run, one program at a time. A shell whose program was cut short is over. */
+  /** Like CommandRunner.run, for one program at a time. A timeout or an abort ends the shell too. */
   async run(argv: readonly string[], { input, signal, timeoutMs }: CommandOptions): Promise<CommandResult> {
     const { promise, resolve } = Promise.withResolvers<Outcome>();
     this.settle = resolve;
@@ -71,9 +70,9 @@ export class ResidentShell {
     const mark = randomBytes(16).toString('hex');
     this.outputs = { stdout: new MarkedOutput(`${mark}\n`), stderr: new MarkedOutput(`${mark}\n`) };
     const timer = setTimeout(() => {
-      this.cutShort('timed-out', `${what} timed out after ${timeoutMs} ms.`);
+      this.interrupt('timed-out', `${what} timed out after ${timeoutMs} ms.`);
     }, timeoutMs);
-    const onAbort = (): void => this.cutShort('aborted', `${what} was cancelled.`);
+    const onAbort = (): void => this.interrupt('aborted', `${what} was cancelled.`);
     signal.addEventListener('abort', onAbort, { once: true });
     this.keepProcessAlive(true);
     this.child.stdin.write(scriptOf(argv, input, mark));
@@ -98,20 +97,20 @@ export class ResidentShell {
     }
   }
 
-  private hear(name: 'stdout' | 'stderr', text: string): void {
+  private receive(name: 'stdout' | 'stderr', text: string): void {
     if (this.outputs === undefined) return;
     const { stdout, stderr } = this.outputs;
-    this.outputs[name].hear(text);
+    this.outputs[name].receive(text);
     if (stdout.length + stderr.length > OUTPUT_BYTES_MAX) {
-      return this.cutShort('output-too-large', `A program wrote more than ${OUTPUT_BYTES_MAX} bytes.`);
+      return this.interrupt('output-too-large', `A program wrote more than ${OUTPUT_BYTES_MAX} bytes.`);
     }
     if (!stdout.isWhole || !stderr.isWhole) return;
-    const said = stdout.text();
-    const codeAt = said.lastIndexOf(' ');
-    this.settle({ code: Number(said.slice(codeAt)), stdout: said.slice(0, codeAt), stderr: stderr.text() });
+    const output = stdout.text();
+    const codeAt = output.lastIndexOf(' ');
+    this.settle({ code: Number(output.slice(codeAt)), stdout: output.slice(0, codeAt), stderr: stderr.text() });
   }
 
-  private cutShort(code: CommandError['code'], message: string): void {
+  private interrupt(code: CommandError['code'], message: string): void {
     this.settle(new CommandError(code, message));
     this.close();
   }
@@ -121,10 +120,10 @@ export class ResidentShell {
     this.settle(new CommandError('failed', `A program was interrupted: ${why}.`));
   }
 
-  /** A shell that waits for work keeps nobody from ending. */
+  /** An idle shell must not keep this process from exiting. */
   private keepProcessAlive(isBusy: boolean): void {
     const { stdin, stdout, stderr } = this.child;
-    // Pipes to a child are sockets, which the types do not tell.
+    // Pipes to a child are sockets with `ref` and `unref`, although their types do not say so.
     for (const handle of [this.child, stdin, stdout, stderr] as unknown as NodeJS.RefCounted[]) {
       if (isBusy) handle.ref();
       else handle.unref();
@@ -132,7 +131,7 @@ export class ResidentShell {
   }
 }
 
-/** One program with its input, then its exit code and the mark on the one output, and the mark on the other. */
+/** A script that runs one program, then prints its exit code and the marker to stdout, and the marker to stderr. */
 function scriptOf(argv: readonly string[], input: string | undefined, mark: string): string {
   const command = argv.map(quote).join(' ');
   const from = input === undefined || input === '' ? '</dev/null\n' : `<<'${mark}'\n${withNewline(input)}${mark}\n`;

@@ -2,15 +2,15 @@ import { CommandError, type CommandOptions, type CommandResult, type CommandRunn
 import { ProcessCommandRunner } from './process-command-runner.ts';
 import { ResidentShell } from './resident-shell.ts';
 
-/** Shells that are kept for the next programs. More are started when more is asked for at a time. */
+/** The number of idle shells kept for reuse. More are started when commands run concurrently. */
 const IDLE_SHELLS_MAX = 4;
 
-/** A shell reads its input letter by letter: for more than this, a process of one's own is faster. */
+/** A shell reads its input one character at a time, so for longer input a separate process is faster. */
 const INPUT_CHARACTERS_MAX = 64 * 1024;
 
 /**
- * Runs many short programs, by way of shells that stay. Not for programs that leave something running: that ends when
- * a later program of the same shell is cut short.
+ * Runs many short programs through a pool of long-running shells. Do not use it for programs that leave a process
+ * behind, which is killed when a later program in the same shell times out or is aborted.
  */
 export class ShellCommandRunner implements CommandRunner {
   private readonly idle: ResidentShell[] = [];

@@ -1,10 +1,10 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import type { SocketOwner } from './observed.ts';
 
-/** Descriptors looked through for one socket: a machine with more has other worries than a name. */
+/** The most file descriptors scanned for one socket. Naming its owner is not worth a longer search. */
 const DESCRIPTORS_MAX = 200_000;
 
-/** Who has a socket open, by proc_pid_fd(5); undefined when nobody that this process may look into. */
+/** The process that has a socket open, from proc_pid_fd(5). Undefined if none that this process may inspect does. */
 export async function findSocketOwner(inode: number): Promise<SocketOwner | undefined> {
   const wanted = `socket:[${inode}]`;
   let seen = 0;

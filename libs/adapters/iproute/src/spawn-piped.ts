@@ -17,7 +17,7 @@ export function spawnPiped(
     throw new CommandError('failed', `Cannot run "${program}": ${String(cause)}.`, { cause });
   }
   child.on('error', () => undefined);
-  // After EMFILE and ENFILE the child has no pipes, whatever its type says.
+  // After EMFILE or ENFILE the child has no pipes, despite its type.
   if (!(child.stdin as unknown)) {
     throw new CommandError('failed', `Cannot run "${program}": too many open files. Raise the limit (ulimit -n).`);
   }

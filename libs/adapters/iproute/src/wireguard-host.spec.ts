@@ -22,7 +22,7 @@ it('gives wg a private key on its input, so that it opens no file', async () => 
   ]);
 });
 
-it('tries the kernel without making a device on the host', async () => {
+it('probes kernel support without creating a device on the host', async () => {
   const { run, host } = aHost();
   expect(await host.support(signal)).toEqual({ kind: 'kernel' });
   expect(run.mock.calls.map(([argv]) => argv.slice(0, 2).join(' '))).toEqual(['wg --version', 'unshare --net']);

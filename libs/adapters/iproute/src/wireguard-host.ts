@@ -6,27 +6,27 @@ import { CommandError, type CommandResult, type CommandRunner } from '@skep/port
 import { HostNetworkError } from './iproute-host.ts';
 import { type ObservedWireguard, parseWireguardDump } from './parse-wireguard.ts';
 
-/** `wg` asks a kernel or a process of this machine; whoever needs this long is stuck. */
+/** `wg` talks only to the local kernel or a local process, so a command this slow is stuck. */
 const COMMAND_TIMEOUT_MS = 10_000;
 
-/** How long userspace WireGuard may take to make its device. It takes some 50 ms. */
+/** How long userspace WireGuard may take to create its device. It normally takes about 50 ms. */
 const START_TIMEOUT_MS = 5_000;
 const START_CHECK_MS = 20;
 
-/** Succeeds when the kernel has WireGuard. The device ends with its namespace, however the command ends. */
-const KERNEL_TRIAL = ['unshare', '--net', 'ip', 'link', 'add', 'trial', 'type', 'wireguard'] as const;
+/** Succeeds if the kernel has WireGuard. The device is in a temporary namespace, so it is never left behind. */
+const KERNEL_PROBE = ['unshare', '--net', 'ip', 'link', 'add', 'trial', 'type', 'wireguard'] as const;
 
-/** How WireGuard can be had on this machine. */
+/** Which WireGuard implementation this machine has. */
 export type WireguardSupport =
   | { readonly kind: 'kernel' }
-  /** By the process `wireguard-go`, one for each device. */
+  /** One `wireguard-go` process per device. */
   | { readonly kind: 'userspace' }
-  /** One sentence. */
+  /** `problem` says in one sentence what is missing. */
   | { readonly kind: 'none'; readonly problem: string };
 
 /**
- * WireGuard devices of the network namespace this process runs in: the kernel's own, or those of `wireguard-go`; `wg`
- * sets up both alike. Needs CAP_NET_ADMIN. Private keys are never in an argument, an error or a log.
+ * Manages the WireGuard devices of this process's network namespace, in the kernel or through `wireguard-go`. `wg`
+ * configures both alike. It needs CAP_NET_ADMIN. Private keys never appear in an argument, an error or a log.
  */
 export class WireguardHost {
   private readonly commands: CommandRunner;
@@ -48,7 +48,7 @@ export class WireguardHost {
     return { kind: 'none', problem: 'The kernel here has no WireGuard, and no /dev/net/tun for wireguard-go.' };
   }
 
-  /** Makes a device that is not there. A process for it is nobody's child for long: it outlives this one. */
+  /** Creates a device. A `wireguard-go` process is detached, so that it outlives this one. */
   async create(device: string, kind: 'kernel' | 'userspace', signal: AbortSignal): Promise<void> {
     if (kind === 'kernel') {
       const result = await this.run(['ip', 'link', 'add', device, 'type', 'wireguard'], signal);
@@ -79,7 +79,7 @@ export class WireguardHost {
     throw new HostNetworkError('refused', `Cannot start wireguard-go for ${device}: ${why}.`);
   }
 
-  /** How a device is set up; undefined when it is not there or is nobody's. */
+  /** A device's configuration. Undefined if it does not exist, or its userspace process does not respond. */
   async show(device: string, signal: AbortSignal): Promise<ObservedWireguard | undefined> {
     const result = await this.run(['wg', 'show', device, 'dump'], signal);
     return result.code === 0 ? parseWireguardDump(result.stdout) : undefined;
@@ -101,7 +101,7 @@ export class WireguardHost {
   }
 
   private async isInKernel(signal: AbortSignal): Promise<boolean> {
-    return (await this.run(KERNEL_TRIAL, signal)).code === 0;
+    return (await this.run(KERNEL_PROBE, signal)).code === 0;
   }
 
   private async hasProgram(program: string, signal: AbortSignal): Promise<boolean> {
@@ -120,6 +120,6 @@ export class WireguardHost {
 }
 
 function failureOf(what: string, result: CommandResult): HostNetworkError {
-  const said = result.stderr.trim().slice(0, 1000) || 'no output';
-  return new HostNetworkError('refused', `"${what}" exited with code ${result.code}: ${said}`);
+  const output = result.stderr.trim().slice(0, 1000) || 'no output';
+  return new HostNetworkError('refused', `"${what}" exited with code ${result.code}: ${output}`);
 }

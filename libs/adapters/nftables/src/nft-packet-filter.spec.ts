@@ -27,7 +27,7 @@ const LISTING = `table ip t {
 }
 `;
 
-/** Stands for the machine's programs: remembers what it was given and answers with one result. */
+/** A fake command runner that records its calls, and always returns the same result. */
 class OneAnswer implements CommandRunner {
   readonly given: { readonly argv: readonly string[]; readonly input: string | undefined }[] = [];
   private readonly result: CommandResult;
@@ -65,7 +65,7 @@ describe('NftPacketFilter', () => {
     expect(commands.given).toEqual([]);
   });
 
-  it('repeats what nft said when it refuses', async () => {
+  it("includes nft's error output when it refuses", async () => {
     const filter = new NftPacketFilter(new OneAnswer({ code: 1, stderr: 'Error: syntax error' }));
     await expect(filter.replaceTables({ kind: 'host' }, [table], signal)).rejects.toMatchObject({
       name: 'PacketFilterError',
@@ -74,7 +74,7 @@ describe('NftPacketFilter', () => {
     });
   });
 
-  it('tells a namespace that is gone from a refusal', async () => {
+  it('distinguishes a namespace that is gone from a refusal', async () => {
     const filter = new NftPacketFilter(new OneAnswer({ code: 1, stderr: 'whatever it says' }));
     await expect(filter.replaceTables(RUNNING, [table], signal)).rejects.toMatchObject({ code: 'refused' });
     const where = { kind: 'process', pid: 77, namespace: 'net:[1]' } as const;
@@ -83,7 +83,7 @@ describe('NftPacketFilter', () => {
     await expect(filter.tableContents(where, table, signal)).rejects.toMatchObject({ code: 'namespace-gone' });
   });
 
-  it('tells a table that is absent from one that nft cannot list', async () => {
+  it('distinguishes an absent table from one that nft cannot list', async () => {
     const rulesWith = (tables: string) => {
       const run = async (argv: readonly string[]) =>
         argv.includes('tables') ? { code: 0, stdout: tables, stderr: '' } : { code: 1, stdout: '', stderr: 'no' };
@@ -93,7 +93,7 @@ describe('NftPacketFilter', () => {
     await expect(rulesWith('table ip skep\n')).rejects.toMatchObject({ code: 'refused' });
   });
 
-  it('lists the parts of a table however nft breaks its lines, and none of an unmarked table', async () => {
+  it("parses a table's contents regardless of line breaks, and returns none without the revision mark", async () => {
     const contentsOf = async (result: Partial<CommandResult>): Promise<unknown> =>
       new NftPacketFilter(new OneAnswer(result)).tableContents(RUNNING, table, signal);
     const rest =
@@ -110,7 +110,7 @@ describe('NftPacketFilter', () => {
     expect(await contentsOf({ code: 1, stderr: 'Error: No such file or directory' })).toBeUndefined();
   });
 
-  it('changes a table in one transaction that needs the old mark', async () => {
+  it('changes a table in one transaction that requires the old revision mark', async () => {
     const commands = new OneAnswer({});
     const to = { ...table, body: 'other' };
     const changes = [
@@ -128,12 +128,12 @@ describe('NftPacketFilter', () => {
     { name: 'is drifted when a rule has gone', after: 'table ip t {\n\tchain a {\n\t}\n}\n', want: 'drifted' },
     { name: 'is current when nothing has changed', after: LISTING, want: 'current' },
     {
-      name: 'is current when packets have taught it something',
+      name: 'is current when traffic has added dynamic elements',
       after: LISTING.replace('1.1.1.1 : 2.2.2.2', '1.1.1.1 : 2.2.2.2, 3.3.3.3 : 2.2.2.2'),
       want: 'current',
     },
     {
-      name: 'is current when it has forgotten all that packets taught it',
+      name: 'is current when all its dynamic elements have expired',
       after: LISTING.replace('\t\telements = { 1.1.1.1 : 2.2.2.2 }\n', ''),
       want: 'current',
     },
@@ -156,7 +156,7 @@ describe('NftPacketFilter', () => {
       result: { code: 1, stderr: 'Error: No such file or directory\nlist chain ip skep rev_0' },
       want: 'drifted',
     },
-  ])('calls a table $name', async ({ result, want }) => {
+  ])('reports a table as $name', async ({ result, want }) => {
     const commands = new OneAnswer(result);
     expect(await new NftPacketFilter(commands).tableRevision({ kind: 'host' }, table, signal)).toBe(want);
     expect(commands.given[0]?.argv).toEqual(['nft', 'list', 'chain', 'ip', 'skep', revisionChain(table)]);

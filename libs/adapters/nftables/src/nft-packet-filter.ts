@@ -13,32 +13,27 @@ import { hasEnded, ResidentNfts } from './resident-nfts.ts';
 import { renderChange, renderRemoval, renderReplacement, revisionChain } from './transaction-text.ts';
 
 /**
- * A table of 1 000 services takes 0.2 s of a processor. A starting worker loads 16 of them at a time, and on a machine
- * that is busy with other things they have been seen to take more than 10 s.
+ * Loading a table of 1,000 services takes 0.2 s of CPU. A starting worker loads 16 at a time, which has taken more than
+ * 10 s on a busy machine.
  */
 const NFT_TIMEOUT_MS = 30_000;
 
-/**
- * A resident reads its lines a character at a time; what is longer than this is sooner done by a process of its own.
- */
+/** Interactive nft reads one character at a time, so a longer line is faster in a separate process. */
 const RESIDENT_LINE_CHARACTERS_MAX = 8_000;
 
 const HOST = { kind: 'host' } as const;
 
 /**
- * The packet filter by way of the `nft` program, with the text on its standard input. Enters the network namespace of a
- * process with `nsenter`, so this process never leaves its own. Needs CAP_NET_ADMIN and CAP_SYS_ADMIN.
+ * The packet filter that runs `nft`, with rules on its standard input. It enters other network namespaces with
+ * `nsenter`, so this process never leaves its own. It needs CAP_NET_ADMIN and CAP_SYS_ADMIN.
  *
- * With `residents` an `nft` stays in the namespace of each process it is asked about, for what is small: changes,
- * and looks at what is there.
+ * With `residents`, a long-running `nft` is kept in each process's namespace for small changes and listings.
  */
 export class NftPacketFilter implements PacketFilter {
   private readonly commands: CommandRunner;
-  /**
-   * What the host's tables looked like right after they were loaded: table -> its mark and the digest of its listing.
-   */
+  /** The baseline of each host table: its revision mark, and the digest of its listing right after it was loaded. */
   private readonly loaded = new Map<string, { readonly mark: string; readonly digest: string }>();
-  /** Those of which that is not known yet. */
+  /** The host tables that have no baseline yet. */
   private readonly justLoaded = new Map<string, FilterTable>();
   private readonly residents: ResidentNfts | undefined;
 
@@ -50,7 +45,7 @@ export class NftPacketFilter implements PacketFilter {
   async replaceTables(where: FilterNamespace, tables: readonly FilterTable[], signal: AbortSignal): Promise<void> {
     if (tables.length === 0) return;
     await this.mustRun(where, renderReplacement(tables), signal);
-    // On the host firewalls and operators come by.
+    // Host tables get a baseline, because firewalls and operators may modify them.
     if (where.kind === 'host') for (const table of tables) this.justLoaded.set(keyOf(table), table);
   }
 
@@ -58,7 +53,7 @@ export class NftPacketFilter implements PacketFilter {
     for (const [key, table] of [...this.justLoaded]) {
       if (signal.aborted) return;
       const listing = await this.listTable(HOST, table, signal);
-      // Another one may have been loaded meanwhile.
+      // The table may have been replaced while it was listed.
       if (this.justLoaded.get(key) !== table) continue;
       this.justLoaded.delete(key);
       if (listing !== undefined) this.loaded.set(key, { mark: revisionChain(table), digest: digestOf(listing) });
@@ -72,9 +67,9 @@ export class NftPacketFilter implements PacketFilter {
   ): Promise<void> {
     const line = renderChange(changes);
     if (line === '') return;
-    const told = await this.askResident(where, line, false, signal);
-    // A resident that ended may have done it: then the old marks are gone, and this is refused.
-    const result = told ?? (await this.runNft(where, ['-f', '-'], signal, `${line}\n`));
+    const answer = await this.askResident(where, line, false, signal);
+    // A resident that died may have applied the change already. The old marks are then gone, and the retry is refused.
+    const result = answer ?? (await this.runNft(where, ['-f', '-'], signal, `${line}\n`));
     await mustSucceed(where, result);
   }
 
@@ -97,8 +92,8 @@ export class NftPacketFilter implements PacketFilter {
       return digestOf((await this.listTable(where, table, signal)) ?? '') === noted.digest ? 'current' : 'drifted';
     }
     const words = ['list', 'chain', table.family, table.name, revisionChain(table)];
-    const told = await this.askResident(where, words.join(' '), true, signal);
-    const result = told ?? (await this.runNft(where, words, signal));
+    const answer = await this.askResident(where, words.join(' '), true, signal);
+    const result = answer ?? (await this.runNft(where, words, signal));
     if (result.code === 0) return 'current';
     await throwIfGone(where);
     // If the cause is not a missing mark, the replacement that follows fails too, and reports it.
@@ -126,21 +121,21 @@ export class NftPacketFilter implements PacketFilter {
     throw refusalOf(HOST, result);
   }
 
-  /** A table as nft prints it, without what packets have put there; undefined when it is not there. */
+  /** A table's listing without dynamic elements and counters. Undefined if it does not exist. */
   private async listTable(
     where: FilterNamespace,
     table: FilterTable,
     signal: AbortSignal,
   ): Promise<string | undefined> {
     const words = ['list', 'table', table.family, table.name];
-    const told = await this.askResident(where, words.join(' '), true, signal);
-    const result = told ?? (await this.runNft(where, ['-s', ...words], signal));
+    const answer = await this.askResident(where, words.join(' '), true, signal);
+    const result = answer ?? (await this.runNft(where, ['-s', ...words], signal));
     if (result.code === 0) return withoutLearned(result.stdout);
     await throwIfGone(where);
     return undefined;
   }
 
-  /** Undefined when there is no resident to be had for this, it ended over it, or nobody waits for it any more. */
+  /** Runs a line in the namespace's resident nft. Undefined if there is none, it died, or the signal aborted. */
   private async askResident(
     where: FilterNamespace,
     line: string,
@@ -182,7 +177,7 @@ function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 32);
 }
 
-/** What each chain, set and map of a listing holds, by its first line: "chain a". */
+/** The contents of each chain, set and map of a listing, keyed by its kind and name, as in "chain a". */
 function blocksOf(listing: string): Map<string, string> {
   const blocks = listing.matchAll(/^\t((?:set|map|chain) \S+) \{\n([^]*?)^\t\}\n/gm);
   return new Map([...blocks].map(([, name = '', content = '']) => [name, inOneLine(content)]));
@@ -194,7 +189,7 @@ function inOneLine(content: string): string {
   return line.replace(/ elements = \{ (.*) \}$/, (_, elements: string) => ` elements = { ${sorted(elements)} }`);
 }
 
-/** A listing without what packets have put there: elements of sets and maps that forget by themselves, and counts. */
+/** A listing without what traffic changes: the elements and counts of dynamic or expiring sets and maps. */
 function withoutLearned(listing: string): string {
   const blocks = listing.split(/^(?=\t(?:set|map|chain) )/m);
   return blocks
@@ -219,7 +214,7 @@ async function throwIfGone(where: FilterNamespace): Promise<void> {
 }
 
 function refusalOf(where: FilterNamespace, result: CommandResult): PacketFilterError {
-  const said = result.stderr.trim().slice(0, 2000) || 'no output';
-  const place = where.kind === 'host' ? 'the host' : `the namespace of process ${where.pid}`;
-  return new PacketFilterError('refused', `nft exited with code ${result.code} for ${place}: ${said}`);
+  const output = result.stderr.trim().slice(0, 2000) || 'no output';
+  const location = where.kind === 'host' ? 'the host' : `the namespace of process ${where.pid}`;
+  return new PacketFilterError('refused', `nft exited with code ${result.code} for ${location}: ${output}`);
 }

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { ResidentNft } from './resident-nft.ts';
 
-// Answers as nft does in its interactive mode: in silence, but for listings and errors. $1 is how it words an error.
+// A fake interactive nft, which prints only listings and errors. $1 is its error format.
 const STAND_IN = `
 format=$1
 complain() { printf "$format" "$1" "$2" >&2; }
@@ -50,7 +50,7 @@ describe('ResidentNft', () => {
   it.each([
     { name: 'ends', line: 'die' },
     { name: 'says nothing for too long', line: 'hang' },
-  ])('gives no answer, and takes no more lines, when nft $name', async ({ line }) => {
+  ])('returns no result, and accepts no more lines, when nft $name', async ({ line }) => {
     const nft = await start(200);
     const [answer, next] = await Promise.all([nft.run(line, false), nft.run('add rule', false)]);
     expect([answer, next]).toEqual([undefined, undefined]);

@@ -1,21 +1,21 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { CommandResult } from '@skep/ports';
 
-/** nft remembers each line it was given, so one that has had this many makes room for a new one. */
+/** nft keeps every line in its history, so it is replaced after this many. */
 const LINES_MAX = 5_000;
 
 /** Far above the longest listing: that of a table with 1 000 services takes 0.3 MB. */
 const OUTPUT_CHARACTERS_MAX = 64 * 1024 * 1024;
 
-/** nft has its history in the home directory: nobody should find our lines in theirs. */
+/** nft writes its history to the home directory, which must not fill with Skep's commands. */
 const ENVIRONMENT = { PATH: process.env['PATH'], HOME: '/dev/null', LC_ALL: 'C' };
 
 /** Not a command: nft rejects it, and quotes it on a line of its own. */
 const MARK = 'end_of_line';
 
 /**
- * A long-running `nft -i`: it is given a line, runs it as one transaction, and waits for the next. Starting a program
- * costs twenty times what a small change does, and many containers have to follow each change.
+ * A long-running `nft -i`, which runs each line that it is given as one transaction. Starting a program costs twenty
+ * times as much as a small change, and each change must be applied to many containers.
  *
  * nft prints nothing on success, so each line is followed by MARK, whose quotation ends the answer. The wording around
  * the quotation differs between versions and is never interpreted: `handshake` records what this nft prints between two
@@ -33,15 +33,15 @@ export class ResidentNft {
   private turn: Promise<unknown> = Promise.resolve();
   private hasEnded = false;
 
-  /** `argv` starts nft in its interactive mode, wherever it is to work. Throws when no process can be made. */
+  /** `argv` starts interactive nft in the target namespace. Throws if no process can be created. */
   constructor(argv: readonly [program: string, ...args: string[]], timeoutMs: number) {
     const [program, ...args] = argv;
     this.timeoutMs = timeoutMs;
     this.child = spawn(program, args, { stdio: 'pipe', env: ENVIRONMENT });
-    // First: after EMFILE the child has no pipes, so the next line throws, and the 'error' event still follows.
+    // Attach this first. After EMFILE the child has no pipes, so the next line throws, and 'error' is still emitted.
     this.child.on('error', () => this.close());
-    this.child.stdout.setEncoding('utf8').on('data', (text: string) => this.hear({ stdout: text }));
-    this.child.stderr.setEncoding('utf8').on('data', (text: string) => this.hear({ stderr: text }));
+    this.child.stdout.setEncoding('utf8').on('data', (text: string) => this.receive({ stdout: text }));
+    this.child.stderr.setEncoding('utf8').on('data', (text: string) => this.receive({ stderr: text }));
     for (const pipe of [this.child.stdin, this.child.stdout, this.child.stderr]) pipe.on('error', () => this.close());
     this.child.once('close', () => this.close());
   }
@@ -52,16 +52,16 @@ export class ResidentNft {
   }
 
   /** Error output that belongs to no answer; for a program that has ended, the reason. */
-  get lastWords(): string {
+  get pendingErrorOutput(): string {
     return this.stderr;
   }
 
-  /** Takes no more lines. */
+  /** Whether it accepts no more lines. */
   get isOver(): boolean {
     return this.hasEnded || this.lines >= LINES_MAX;
   }
 
-  /** Call once, before `run`. False when nft does not answer as this class expects; it has ended then. */
+  /** Call once, before `run`. Returns false, and ends nft, if it does not answer as this class expects. */
   async handshake(timeoutMs: number): Promise<boolean> {
     const exchange = (): Promise<string | undefined> => this.exchange('', timeoutMs, () => this.takeUpToMark());
     await exchange();
@@ -72,8 +72,8 @@ export class ResidentNft {
   }
 
   /**
-   * Runs one line, after those before it. Undefined when nft gave no answer: it has ended then, and whether the line
-   * was run is not known. `wantsListing`: the line lists one table, which is in the answer.
+   * Runs one line after those already queued. Undefined if nft gave no answer: it has then ended, and the line may or
+   * may not have run. With `wantsListing`, the line must list one table, which is returned as `stdout`.
    */
   run(line: string, wantsListing: boolean): Promise<CommandResult | undefined> {
     const answer = this.turn.then(() => this.ask(line, wantsListing));
@@ -96,7 +96,7 @@ export class ResidentNft {
       errors ??= this.takeUpToMark();
       if (errors === undefined) return undefined;
       if (errors !== this.betweenMarks) return { code: 1, stdout: '', stderr: insertedInto(this.betweenMarks, errors) };
-      // The two outputs are read independently: the rest of the listing may still be on its way.
+      // stdout and stderr are read independently, so the rest of the listing may not have arrived yet.
       const listing = wantsListing ? /^table [^\n]* \{\n[^]*?^\}\n/m.exec(this.stdout)?.[0] : '';
       return listing === undefined ? undefined : { code: 0, stdout: listing, stderr: '' };
     });
@@ -128,7 +128,7 @@ export class ResidentNft {
     return before;
   }
 
-  private hear({ stdout = '', stderr = '' }: { readonly stdout?: string; readonly stderr?: string }): void {
+  private receive({ stdout = '', stderr = '' }: { readonly stdout?: string; readonly stderr?: string }): void {
     this.stdout += stdout;
     this.stderr += stderr;
     if (this.stdout.length + this.stderr.length > OUTPUT_CHARACTERS_MAX) this.close();
@@ -136,7 +136,7 @@ export class ResidentNft {
   }
 }
 
-/** The lines that `text` has in the middle of those of `frame`. */
+/** The lines that were inserted into `frame` to give `text`. */
 function insertedInto(frame: string, text: string): string {
   const [outer, lines] = [frame.split('\n'), text.split('\n')];
   const differsAt = outer.findIndex((line, index) => line !== lines[index]);

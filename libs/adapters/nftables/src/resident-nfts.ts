@@ -2,18 +2,18 @@ import { readlink } from 'node:fs/promises';
 import type { CommandResult, FilterNamespace, Logger } from '@skep/ports';
 import { ResidentNft } from './resident-nft.ts';
 
-/** A resident takes 1.4 MB, 4 MB where a table has 1 000 services. Containers beyond these do without. */
+/** Each resident nft takes 1.4 MB, or 4 MB with 1,000 services. Further containers use one process per command. */
 const RESIDENTS_MAX = 128;
 
 /** An nft that works answers within milliseconds. */
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 
-/** How long no resident is started after one has failed. The cause may pass, as an overload does. */
+/** How long no resident is started after one has failed. The cause may be temporary, such as overload. */
 const PAUSE_MS = 10 * 60_000;
 
 type ProcessNamespace = Extract<FilterNamespace, { kind: 'process' }>;
 
-/** The residents in the network namespaces of processes, one for each, from the first use on. */
+/** One resident nft per network namespace, started on first use. */
 export class ResidentNfts {
   private readonly byNamespace = new Map<string, Promise<ResidentNft | undefined>>();
   private readonly timeoutMs: number;
@@ -25,13 +25,13 @@ export class ResidentNfts {
     this.logger = logger;
   }
 
-  /** As `ResidentNft.run`. Undefined also when there is no resident: a process of its own has to run the line. */
+  /** Like `ResidentNft.run`. Also undefined if there is no resident, and the caller must then run nft itself. */
   async run(where: ProcessNamespace, line: string, wantsListing: boolean): Promise<CommandResult | undefined> {
     const resident = await this.of(where);
     if (resident === undefined) return undefined;
     const started = this.byNamespace.get(where.namespace);
     const result = await resident.run(line, wantsListing);
-    // One that `keep` has ended is no longer listed, and has not failed.
+    // A resident that `keep` closed is no longer in the map, and does not count as a failure.
     if (result === undefined && this.byNamespace.get(where.namespace) === started) await this.pause(where, resident);
     return result;
   }
@@ -41,7 +41,7 @@ export class ResidentNfts {
     const known = this.byNamespace.get(namespace);
     const resident = await known;
     if (resident?.isOver === false) return resident;
-    // Else somebody has begun the next one meanwhile.
+    // Otherwise a concurrent call has already started a replacement.
     if (this.byNamespace.get(namespace) === known) {
       this.end(namespace);
       if (performance.now() < this.pausedUntilMs || this.byNamespace.size >= RESIDENTS_MAX) return undefined;
@@ -50,7 +50,7 @@ export class ResidentNfts {
     return await this.byNamespace.get(namespace);
   }
 
-  /** Ends those of all other namespaces. */
+  /** Closes the residents of all other namespaces. */
   keep(namespaces: ReadonlySet<string>): void {
     for (const namespace of [...this.byNamespace.keys()]) if (!namespaces.has(namespace)) this.end(namespace);
   }
@@ -73,17 +73,17 @@ export class ResidentNfts {
       await this.pause(where, resident);
       return undefined;
     }
-    // The process may have ended since it was last seen, and another one may have its number.
+    // The process may have ended since it was last seen, and its PID may have been reused.
     if ((await namespaceOf(resident.pid)) === where.namespace) return resident;
     resident.close();
     return undefined;
   }
 
-  /** After a resident gave no answer, as when nft was built without its interactive mode. */
+  /** Suspends the start of residents after one gave no answer, as when nft was built without interactive mode. */
   private async pause(where: ProcessNamespace, resident: ResidentNft): Promise<void> {
     if ((await hasEnded(where)) || performance.now() < this.pausedUntilMs) return;
     this.pausedUntilMs = performance.now() + PAUSE_MS;
-    this.logger.warn('network.nft-interactive-failed', { output: resident.lastWords.slice(0, 500), pauseMs: PAUSE_MS });
+    this.logger.warn('network.nft-interactive-failed', { output: resident.pendingErrorOutput.slice(0, 500), pauseMs: PAUSE_MS });
   }
 }
 

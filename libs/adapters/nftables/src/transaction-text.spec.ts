@@ -21,18 +21,18 @@ describe('renderReplacement', () => {
     );
   });
 
-  it('puts all tables into the one text', () => {
+  it('puts all tables into one transaction', () => {
     const text = renderReplacement([table, { ...table, name: 'other' }]);
     expect(text.match(/^delete table/gm)).toHaveLength(2);
   });
 
-  it('ends the last line of a body that does not end itself', () => {
+  it('adds a newline after a body that lacks one', () => {
     expect(renderReplacement([{ ...table, body: '  chain a {\n  }' }])).toContain('  }\n  chain rev_');
   });
 });
 
 describe('revisionChain', () => {
-  it('is the same for the same table and another for any difference', () => {
+  it('is equal for equal tables, and changes with the body, name or family', () => {
     const others: FilterTable[] = [
       { ...table, body: `${table.body} ` },
       { ...table, name: 'skep2' },

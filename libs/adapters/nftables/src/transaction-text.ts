@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import type { FilterTable, FilterTableChange } from '@skep/ports';
 
 /**
- * The name of the empty chain that marks which text a table was loaded from. Table comments would say it better, but
- * nft 1.0 does not list them as JSON, and looking up one chain by name costs the kernel nothing.
+ * The name of the empty chain that marks which text a table was loaded from. A table comment would be more natural, but
+ * nft 1.0 does not list those as JSON, and looking up one chain by name is cheap.
  */
 export function revisionChain(table: FilterTable): string {
   const digest = createHash('sha256')
@@ -13,8 +13,8 @@ export function revisionChain(table: FilterTable): string {
 }
 
 /**
- * One nftables transaction that puts the tables in place of those of the same names, whether or not these exist: `add`
- * makes the `delete` valid, and nft commits the file as a whole or not at all.
+ * One nftables transaction that replaces the tables, whether or not they exist. Declaring each table first makes its
+ * `delete` valid, and nft commits the file atomically.
  */
 export function renderReplacement(tables: readonly FilterTable[]): string {
   return tables
@@ -28,8 +28,8 @@ export function renderReplacement(tables: readonly FilterTable[]): string {
 }
 
 /**
- * One line, so one transaction, that carries tables to their next bodies. Without the old mark there is nothing to
- * delete, so that nft refuses all of it: nothing is changed that is not what the change was made for.
+ * One line, and so one transaction, that updates tables incrementally. It deletes the old revision mark, so nft refuses
+ * the whole change if a table is not at the revision that the change was computed from.
  */
 export function renderChange(changes: readonly FilterTableChange[]): string {
   return changes
