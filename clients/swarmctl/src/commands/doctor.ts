@@ -12,7 +12,7 @@ import { accept } from '../spec/flag-reader.ts';
 import { repeatable } from '../spec/service-flags.ts';
 import type { Terminal } from '../cli/terminal.ts';
 
-/** Beyond three times the duration of the probes, by which the leader has answered. */
+/** The call's deadline is DEADLINE_FACTOR times the probe duration plus this margin, so that the leader can answer. */
 const GRACE_MS = 15_000;
 const DEADLINE_FACTOR = 3;
 

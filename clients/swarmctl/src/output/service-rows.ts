@@ -28,7 +28,7 @@ export function describeUpdate({ service, status }: ListedService): string {
   return status.updatedTasks === undefined ? state : `${state} (${status.updatedTasks}/${status.desiredTasks} updated)`;
 }
 
-/** What runs of what should; of a job, what has completed of what its latest run wants. */
+/** Running out of desired tasks, as in "2/3". For a job, completed out of desired tasks of its latest run. */
 function describeReplicas({ runningTasks, desiredTasks, completedTasks }: ServiceStatus): string {
   if (completedTasks === undefined) return `${runningTasks}/${desiredTasks}`;
   return `${completedTasks}/${desiredTasks} (completed)`;

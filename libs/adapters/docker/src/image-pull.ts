@@ -137,7 +137,7 @@ function parseLine(line: string): ProgressLine {
   }
 }
 
-/** The engine's words for a status other than 200. One that is itself away is told as such. */
+/** The engine's message for a failed pull. Throws instead on a temporary failure, or if the image is not available. */
 function refusedWith(status: number, text: string, image: string): string {
   const failure = toEngineError({ status, text }, `pull image "${image}"`);
   if (failure.retry === 'temporary') throw failure;

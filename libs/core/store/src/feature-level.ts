@@ -73,7 +73,7 @@ export const LEVEL_OF_FORMER_CREDENTIALS = 9;
 /** From this level on the leader moves back stored times that a wrong clock put in the future. */
 export const LEVEL_OF_TIME_REPAIR = 9;
 
-/** What a member supports that says nothing about it: those of the first level did not. */
+/** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
 
 /** The level in use; before the cluster has its object, the first. */

@@ -154,7 +154,7 @@ interface NodeChange {
   readonly deadlineMs: number | undefined;
   readonly add: readonly (readonly [name: string, value: string])[];
   readonly remove: readonly string[];
-  /** For what is said of images. */
+  /** The source of the image collection flags. */
   readonly flags: FlagReader;
 }
 
