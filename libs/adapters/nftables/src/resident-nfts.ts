@@ -83,7 +83,10 @@ export class ResidentNfts {
   private async pause(where: ProcessNamespace, resident: ResidentNft): Promise<void> {
     if ((await hasEnded(where)) || performance.now() < this.pausedUntilMs) return;
     this.pausedUntilMs = performance.now() + PAUSE_MS;
-    this.logger.warn('network.nft-interactive-failed', { output: resident.pendingErrorOutput.slice(0, 500), pauseMs: PAUSE_MS });
+    this.logger.warn('network.nft-interactive-failed', {
+      output: resident.pendingErrorOutput.slice(0, 500),
+      pauseMs: PAUSE_MS,
+    });
   }
 }
 

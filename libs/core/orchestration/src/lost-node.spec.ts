@@ -43,7 +43,7 @@ describe('a task on a node that is down', () => {
       want: ['a: shutdown', 'slot 1: create running'],
     },
     {
-      name: 'stays for ever when its service says so',
+      name: 'stays forever when its service says so',
       given: { service: never, nodes: downFor(48 * 60 * MINUTE), tasks: one },
       want: [],
     },

@@ -167,7 +167,7 @@ describe('a stalled update', () => {
       want: ['b: shutdown', 'slot 2: create ready'],
     },
     {
-      name: 'waits for ever without a deadline',
+      name: 'waits forever without a deadline',
       given: { service: service({ progressDeadlineMs: 0 }, {}), tasks: stuck },
       want: [],
     },

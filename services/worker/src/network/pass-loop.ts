@@ -42,7 +42,7 @@ export class PassLoop {
     this.request();
   }
 
-  /** Resolves at the end of the pass that is under way, or of the next; or when the signal aborts. */
+  /** Resolves at the end of the current pass, or of the next if none is running, or when the signal aborts. */
   async next(signal: AbortSignal): Promise<void> {
     const aborted = Promise.withResolvers<void>();
     const onAbort = (): void => aborted.resolve();

@@ -337,12 +337,12 @@ describe('runs of a job with a schedule', () => {
     );
   check([
     {
-      name: 'are not begun by creating it',
+      name: 'are not started by creating it',
       given: { service: job({ schedule }), nodes },
       want: ['runs: '],
     },
     {
-      name: 'are not begun by changing it, and those under way keep their spec',
+      name: 'are not started by changing it, and active ones keep their spec',
       given: {
         service: job({ schedule, status: settledAt(statusOf(run(1))), specVersion: 2 }),
         nodes,

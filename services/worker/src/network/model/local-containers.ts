@@ -149,7 +149,7 @@ export class LocalContainers {
 
   /**
    * The container that has this address, once its virtual addresses work; undefined when that takes longer than
-   * `timeoutMs`, or nobody has it.
+   * `timeoutMs`, or no container has the address.
    */
   async whenProgrammed(address: string, timeoutMs: number, signal: AbortSignal): Promise<LocalContainer | undefined> {
     const deadlineMs = this.clock.monotonicMs() + timeoutMs;
