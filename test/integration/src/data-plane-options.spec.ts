@@ -128,10 +128,12 @@ describe('connections', () => {
     const inside = await probeOf(client);
     const outside = lab.host('oc').probe();
     const port = `http://${nodes[1].host.address}:8080`;
-    const begun = [inside.get(`http://${VIP}/cgi-bin/slow?1500`), outside.get(`${port}/cgi-bin/slow?1500`)];
+    // They last until the test ends their sleep.
+    const [slow, patient] = ['cgi-bin/slow?300000', { timeoutMs: 300_000 }];
+    const begun = [inside.get(`http://${VIP}/${slow}`, patient), outside.get(`${port}/${slow}`, patient)];
     // Both have been taken up when the replicas say that they serve somebody.
     await eventually(async () => expect(await runningSlowly()).toBe(2), {
-      timeoutMs: 5_000,
+      timeoutMs: 60_000,
       what: 'two slow requests',
     });
     for (const { task } of web) cluster.active.delete(task.id);
@@ -140,6 +142,7 @@ describe('connections', () => {
     for (const outcome of refused) expect(outcome).toMatchObject({ error: 'ECONNREFUSED' });
     const datagram = [nodeBinary(), '-e', ASK_BY_UDP, nodes[1].host.address, '8080'];
     expect((await lab.host('oc').exec(datagram)).stdout.trim()).toBe('ECONNREFUSED');
+    for (const placement of web) await placement.node.host.engine.exec(containerOf(placement), ['killall', 'usleep']);
     for (const answer of await Promise.all(begun)) expect(answer.status).toBe(200);
     for (const { task } of web) cluster.active.add(task.id);
     cluster.ports = [PORT];
