@@ -392,7 +392,7 @@ describe('init and join', () => {
       code: 0,
       out:
         `Node ${anId('manager1')} left the cluster.\n` +
-        `To remove it from the node list, run "swarmctl node rm --force ${anId('manager1')}" on a manager.\n`,
+        `If the cluster has other managers, run "swarmctl node rm --force ${anId('manager1')}" on one of them.\n`,
     });
   });
 

@@ -34,11 +34,11 @@ Examples:
     await withConnection(siblingSocket(given, 'worker') ?? given, async ({ localNode }) => {
       const left = await localNode.leave({ force: force === true }, { deadlineMs: LEAVE_DEADLINE_MS });
       printLine(terminal.out, `Node ${left.nodeId} left the cluster.`);
-      const flag = left.role === 'manager' ? '--force ' : '';
-      printLine(
-        terminal.out,
-        `To remove it from the node list, run "swarmctl node rm ${flag}${left.nodeId}" on a manager.`,
-      );
+      const advice =
+        left.role === 'manager'
+          ? `If the cluster has other managers, run "swarmctl node rm --force ${left.nodeId}" on one of them.`
+          : `To remove it from the node list, run "swarmctl node rm ${left.nodeId}" on a manager.`;
+      printLine(terminal.out, advice);
     });
   });
 }
