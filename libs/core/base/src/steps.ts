@@ -14,6 +14,18 @@ export function* inSteps<T>(items: Iterable<T>, visit: (item: T) => void): Steps
   }
 }
 
+/** As `Array.prototype.map`, and may be interrupted as `inSteps` may. */
+export function* mapInSteps<T, U>(items: Iterable<T>, map: (item: T) => U): Steps<U[]> {
+  const mapped: U[] = [];
+  yield* inSteps(items, (item) => mapped.push(map(item)));
+  return mapped;
+}
+
+/** Yields once if a pass over this many items is worth a pause. */
+export function* pauseAfter({ length }: { readonly length: number }): Steps<void> {
+  if (length >= ITEMS_PER_STEP) yield;
+}
+
 /** Does all of the work, for callers that nobody waits behind. */
 export function atOnce<T>(steps: Steps<T>): T {
   for (;;) {

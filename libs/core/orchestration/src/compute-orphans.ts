@@ -2,7 +2,7 @@ import { assert, atOnce, inSteps, type Steps } from '@skep/base';
 import type { Node, Service, Task } from '@skep/contracts';
 import { compareTaskStates, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { computeService } from './compute-service.ts';
+import { computeServiceInSteps } from './compute-service.ts';
 import { replacementDueAtMs } from './lost-node.ts';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from './plan.ts';
 import { isOrderedToStop } from './task-condition.ts';
@@ -22,10 +22,15 @@ export const ORPHAN_AFTER_MS = 24 * 60 * 60 * 1000;
  * removed or goes down, and at `requeueAtMs`.
  */
 export function computeOrphans(view: StoreView, now: number, ownerIds = atOnce(findLostOwners(view))): ServicePlan {
+  return atOnce(computeOrphansInSteps(view, now, ownerIds));
+}
+
+/** The same in steps; see computeServiceInSteps. */
+export function* computeOrphansInSteps(view: StoreView, now: number, ownerIds: readonly string[]): Steps<ServicePlan> {
   const plan = new PlanBuilder();
   for (const id of ownerIds) {
     if (view.get('service', id) === undefined && view.tasksOfService(id).length > 0) {
-      const { changes, facts } = computeService(view, id, now, neverNewId);
+      const { changes, facts } = yield* computeServiceInSteps(view, id, now, neverNewId);
       plan.addAll(changes, facts);
     }
     for (const task of view.tasksOnNode(id)) {

@@ -2,7 +2,7 @@ import type { RestartPolicy, TaskState } from '@skep/contracts';
 import { describe, expect, it } from 'vitest';
 import { type Given, type GivenTask, NOW, planFor, storeOf, summarise } from '../testing/plan-summary.ts';
 import { computeOrphans, ORPHAN_AFTER_MS } from './compute-orphans.ts';
-import { computeService } from './compute-service.ts';
+import { computeService, computeServiceInSteps } from './compute-service.ts';
 import { PREDECESSOR_WAIT_MAX_MS } from './slot-step.ts';
 
 function replicas(count: number): NonNullable<Given['service']> {
@@ -374,5 +374,21 @@ describe('orphaned tasks', () => {
     const plan = computeOrphans(store, NOW);
     expect(summarise(plan)).toEqual(['a: orphaned', 'c: orphaned']);
     expect(plan.requeueAtMs).toBe(NOW + 5);
+  });
+});
+
+describe('a large service', () => {
+  it('is planned in steps that each create at most a thousand tasks', () => {
+    let made = 0;
+    const newId = () => `t${(made += 1)}`;
+    const store = storeOf({ service: replicas(5_500), nodes });
+    const steps = computeServiceInSteps(store, store.list('service')[0].id, NOW, newId);
+    const madeByStep = [];
+    for (let isDone = false; !isDone; ) {
+      const before = made;
+      isDone = steps.next().done;
+      madeByStep.push(made - before);
+    }
+    expect([made, Math.max(...madeByStep)]).toEqual([5_500, 1_000]);
   });
 });

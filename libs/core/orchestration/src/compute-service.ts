@@ -1,11 +1,10 @@
-import { assert, assertNever } from '@skep/base';
+import { atOnce, inSteps, mapInSteps, pauseAfter, type Steps } from '@skep/base';
 import { isJob, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { computeDependencyHold } from './dependency.ts';
 import { globalSlots } from './global.ts';
 import { computeJob } from './jobs/compute-job.ts';
 import { stepMoves } from './move.ts';
-import type { Slot } from './slot.ts';
 import { type SlotCondition, stepSlot } from './slot-step.ts';
 import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, PlanBuilder, type ServicePlan } from './plan.ts';
 import { reap } from './reaper.ts';
@@ -24,70 +23,67 @@ import { stepUpdate } from './update.ts';
  * `newId` must return IDs that no object has ever had.
  */
 export function computeService(view: StoreView, serviceId: string, now: number, newId: () => string): ServicePlan {
+  return atOnce(computeServiceInSteps(view, serviceId, now, newId));
+}
+
+/**
+ * The same in steps, of which a service with fewer than a thousand tasks takes one. The store may change between steps:
+ * the preconditions then reject what was decided on an outdated object, as they do for a plan that arrives late.
+ */
+export function* computeServiceInSteps(
+  view: StoreView,
+  serviceId: string,
+  now: number,
+  newId: () => string,
+): Steps<ServicePlan> {
   const service = view.get('service', serviceId);
-  if (service === undefined) return computeRemovedService(view, serviceId);
+  if (service === undefined) return yield* computeRemovedService(view, serviceId);
   const context = new ServiceContext(view, service, now, newId, computeDependencyHold(view, service));
-  const plan = isJob(service.spec.mode) ? computeJob(context) : computeSlots(context);
+  const plan = yield* isJob(service.spec.mode) ? computeJob(context) : computeSlots(context);
   const { wakeAtMs } = context;
   if (wakeAtMs === undefined) return plan;
   return { ...plan, requeueAtMs: Math.min(plan.requeueAtMs ?? wakeAtMs, wakeAtMs) };
 }
 
-function computeSlots(context: ServiceContext): ServicePlan {
+function* computeSlots(context: ServiceContext): Steps<ServicePlan> {
   const plan = new PlanBuilder();
-  const slots = slotsOf(context);
-  const conditions = slots.map((slot) => stepSlot(context, slot));
-  const serviceDraft = stepUpdate(context, conditions, plan);
+  const slots = context.service.spec.mode.kind === 'global' ? globalSlots(context) : yield* replicatedSlots(context);
+  const conditions = yield* mapInSteps(slots, (slot) => stepSlot(context, slot));
+  const serviceDraft = yield* stepUpdate(context, conditions, plan);
+  yield* pauseAfter(slots);
   if (serviceDraft !== undefined) plan.add(serviceDraft);
   if (serviceDraft === undefined) stepMoves(context, conditions, plan);
-  addSlotDrafts(conditions, serviceDraft !== undefined, plan);
+  yield* addSlotDrafts(conditions, serviceDraft !== undefined, plan);
   // The reaper skips every task that a draft touches, even a postponed draft. A later run reaps it.
-  const touched = new Set(
-    slots.flatMap((slot, index) =>
-      slot.tasks.filter((task) => conditions[index]?.draft.touches(task.id)).map((task) => task.id),
-    ),
-  );
-  reap(context, slots, touched, plan);
+  const touched = new Set<string>();
+  yield* inSteps(conditions, ({ slot, draft }) => {
+    for (const { id } of slot.tasks) if (draft.touches(id)) touched.add(id);
+  });
+  yield* reap(context, slots, touched, plan);
   return plan.build();
 }
 
-function slotsOf(context: ServiceContext): Slot[] {
-  const { mode } = context.service.spec;
-  switch (mode.kind) {
-    case 'replicated':
-      return replicatedSlots(context);
-    case 'global':
-      return globalSlots(context);
-    case 'replicated-job':
-    case 'global-job':
-      assert(false, 'a job has runs rather than slots');
-      break;
-    default:
-      return assertNever(mode, 'service mode');
-  }
-}
-
 /** Adds the slots' drafts to the plan. Drafts for empty slots are batched. Every other slot gets its own change. */
-function addSlotDrafts(conditions: readonly SlotCondition[], serviceChanges: boolean, plan: PlanBuilder): void {
+function* addSlotDrafts(conditions: readonly SlotCondition[], serviceChanges: boolean, plan: PlanBuilder): Steps<void> {
   let fresh = new ChangeDraft();
-  for (const { slot, draft, requeueAtMs } of conditions) {
+  yield* inSteps(conditions, ({ slot, draft, requeueAtMs }) => {
     if (requeueAtMs !== undefined) plan.requeueAt(requeueAtMs);
-    if (draft.isEmpty || (serviceChanges && draft.dependsOnService)) continue;
+    if (draft.isEmpty || (serviceChanges && draft.dependsOnService)) return;
     if (slot.tasks.length > 0) {
       plan.add(draft);
-      continue;
+      return;
     }
     fresh.absorb(draft);
-    if (fresh.actionCount < NEW_TASKS_PER_CHANGE_MAX) continue;
+    if (fresh.actionCount < NEW_TASKS_PER_CHANGE_MAX) return;
     plan.add(fresh);
     fresh = new ChangeDraft();
-  }
+  });
   plan.add(fresh);
 }
 
-function computeRemovedService(view: StoreView, serviceId: string): ServicePlan {
+function* computeRemovedService(view: StoreView, serviceId: string): Steps<ServicePlan> {
   const plan = new PlanBuilder();
-  for (const task of view.tasksOfService(serviceId)) {
+  yield* inSteps(view.tasksOfService(serviceId), (task) => {
     const draft = new ChangeDraft();
     const node = task.nodeId === '' ? undefined : view.get('node', task.nodeId);
     const lost = task.nodeId !== '' && (node === undefined || node.status.state === 'down');
@@ -95,6 +91,6 @@ function computeRemovedService(view: StoreView, serviceId: string): ServicePlan 
     if (isTerminal(task.status.state) || lost) draft.delete(task, reason);
     else if (task.desiredState !== 'remove') draft.forget(task, reason);
     plan.add(draft);
-  }
+  });
   return plan.build();
 }

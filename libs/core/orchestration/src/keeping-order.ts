@@ -1,4 +1,4 @@
-import { compareText } from '@skep/base';
+import { compareText, inSteps, type Steps } from '@skep/base';
 import type { Node, Task } from '@skep/contracts';
 import { spreadValueOf } from '@skep/objects';
 import { nodeAffinity, nodeFullnessPermille, type PlacementPreferences, preferencesOf } from '@skep/scheduling';
@@ -18,21 +18,21 @@ interface Replica {
  * placed: by spread labels, then node affinity, then strategy. (Docker Swarm considers only the number of tasks per
  * node.) Ties remove the highest slot.
  */
-export function inKeepingOrder(
+export function* inKeepingOrder(
   context: ServiceContext,
   slots: readonly { readonly slot: number; readonly tasks: readonly Task[] }[],
-): readonly number[] {
+): Steps<readonly number[]> {
   const replicas: Replica[] = [];
   const leaving: number[] = [];
   const idle: number[] = [];
-  for (const { slot, tasks } of slots) {
+  yield* inSteps(slots, ({ slot, tasks }) => {
     const running = tasks.find(isRunning);
     const node = running === undefined ? undefined : context.nodeOf(running);
     if (running === undefined) idle.push(slot);
     else if (node === undefined || node.status.state === 'down' || context.departureOf(running) !== undefined) {
       leaving.push(slot);
     } else replicas.push({ slot, node });
-  }
+  });
   const preferences = preferencesOf({ spec: context.service.spec.task }, context.view);
   const kept = balanceOverLabels(replicas, preferences, 0, (group) =>
     byAffinityAndStrategy(context, group, preferences),

@@ -201,8 +201,9 @@ export class PlanBuilder {
   }
 
   addAll(changes: readonly Change[], facts: readonly OrchestrationFact[]): void {
-    this.changes.push(...changes);
-    this.facts.push(...facts);
+    // Spreading 100,000 arguments can overflow the stack.
+    for (const change of changes) this.changes.push(change);
+    for (const fact of facts) this.facts.push(fact);
   }
 
   /** Requests another reconciliation at this time at the latest. */

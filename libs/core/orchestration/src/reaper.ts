@@ -1,3 +1,4 @@
+import { inSteps, type Steps } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import { DEFAULT_TASK_HISTORY_LIMIT, isTerminal } from '@skep/objects';
 import type { Slot } from './slot.ts';
@@ -16,14 +17,14 @@ import { isFailure } from './rollout.ts';
  * - As many tasks as the restart policy needs to count attempts.
  * - One task that failed in the current update.
  */
-export function reap(
+export function* reap(
   context: ServiceContext,
   slots: readonly Slot[],
   touched: ReadonlySet<string>,
   plan: PlanBuilder,
-): void {
+): Steps<void> {
   let draft = new ChangeDraft();
-  for (const slot of slots) {
+  yield* inSteps(slots, (slot) => {
     for (const { task, reason } of reapable(context, slot)) {
       if (touched.has(task.id)) continue;
       draft.delete(task, reason);
@@ -31,7 +32,7 @@ export function reap(
       plan.add(draft);
       draft = new ChangeDraft();
     }
-  }
+  });
   plan.add(draft);
 }
 

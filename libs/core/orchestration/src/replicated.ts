@@ -1,3 +1,4 @@
+import { inSteps, pauseAfter, type Steps } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import { resolveReplicas } from '@skep/objects';
 import { inKeepingOrder } from './keeping-order.ts';
@@ -8,27 +9,29 @@ import { compareNewestFirst, type ServiceContext } from './task-condition.ts';
  * The slots of a replicated service, one per replica. A new slot takes the lowest free number; when there are too many,
  * those least worth keeping are removed.
  */
-export function replicatedSlots(context: ServiceContext): Slot[] {
+export function* replicatedSlots(context: ServiceContext): Steps<Slot[]> {
   const replicas = resolveReplicas(context.service.spec.mode) ?? 0;
   const bySlot = new Map<number, Task[]>();
-  for (const task of context.view.tasksOfService(context.service.id)) {
+  yield* inSteps(context.view.tasksOfService(context.service.id), (task) => {
     const tasks = bySlot.get(task.slot);
     if (tasks === undefined) bySlot.set(task.slot, [task]);
     else tasks.push(task);
-  }
-  for (const tasks of bySlot.values()) tasks.sort(compareNewestFirst);
+  });
+  yield* inSteps(bySlot.values(), (tasks) => tasks.sort(compareNewestFirst));
   // A slot whose tasks are all marked for removal is free, and its number may be reused.
   const present = [...bySlot.entries()]
     .filter(([, tasks]) => tasks.some((task) => task.desiredState !== 'remove'))
     .map(([number]) => number)
     .sort((a, b) => a - b);
+  yield* pauseAfter(present);
   const wanted =
     present.length <= replicas
       ? present
-      : inKeepingOrder(
+      : (yield* inKeepingOrder(
           context,
           present.map((number) => ({ slot: number, tasks: bySlot.get(number) ?? [] })),
-        ).slice(0, replicas);
+        )).slice(0, replicas);
+  yield* pauseAfter(present);
   const filledSlots = new Set([...wanted, ...lowestFreeSlots(new Set(present), replicas - present.length)]);
   // Surplus slots, and slots removed earlier that still have tasks to stop or delete.
   const unwanted = [...bySlot.keys()].filter((number) => !filledSlots.has(number));

@@ -1,3 +1,4 @@
+import { inSteps, pauseAfter, type Steps } from '@skep/base';
 import { hasHoldCode } from './hold.ts';
 import { makeTask } from './new-task.ts';
 import { OverlapRoom } from './overlap-room.ts';
@@ -27,11 +28,11 @@ import { failUpdate, inProgressMessage, moveUpdate, startUpdate } from './update
  * Returns a draft if the service itself changes. Other changes that depend on the service would conflict with it, so
  * they wait for the next run. Otherwise the update adds to the slots' own drafts.
  */
-export function stepUpdate(
+export function* stepUpdate(
   context: ServiceContext,
   conditions: readonly SlotCondition[],
   plan: PlanBuilder,
-): ChangeDraft | undefined {
+): Steps<ChangeDraft | undefined> {
   const { service, now } = context;
   if (context.isPaused) return undefined;
   const filled = conditions.filter(({ slot }) => slot.purpose === 'fill');
@@ -49,6 +50,7 @@ export function stepUpdate(
   if (state === 'updating' && status.prepulling === true) return stepPrepull(context, rollout, plan);
   const stall = rollout.stall();
   if (stall !== undefined) return failUpdate(service, now, config.failureAction === 'rollback', stall);
+  yield* pauseAfter(filled);
   if (rollout.room > 0) {
     // A rollback does not wait for dependencies, because it returns to a spec that has run before.
     const hold = (isRollback ? undefined : context.dependencyHold) ?? rollout.volumeHold;
@@ -57,7 +59,7 @@ export function stepUpdate(
       return moveUpdate(service, now, state, hold ?? inProgressMessage(service));
     }
     if (hold !== undefined) return undefined;
-    replaceSome(context, rollout);
+    yield* replaceSome(context, rollout);
     return undefined;
   }
   if (!rollout.hasMonitorPeriodEnded()) return undefined;
@@ -73,15 +75,15 @@ function updatingMessage(context: ServiceContext): string {
   return context.dependencyHold ?? inProgressMessage(context.service);
 }
 
-function replaceSome(context: ServiceContext, rollout: Rollout): void {
+function* replaceSome(context: ServiceContext, rollout: Rollout): Steps<void> {
   const { config, due, room } = rollout;
   const free = config.parallelism === 0 ? room : Math.min(room, config.parallelism - rollout.unsettledCount());
   const overlapRoom = config.order === 'start-first' ? new OverlapRoom(context) : undefined;
-  for (const condition of inUpdateOrder(context, due).slice(0, Math.max(0, free))) {
+  yield* inSteps(inUpdateOrder(context, due).slice(0, Math.max(0, free)), (condition) => {
     // A slot that already has a change in this run is handled in the next.
-    if (!condition.draft.isEmpty) continue;
+    if (!condition.draft.isEmpty) return;
     replace(context, condition, overlapRoom?.canOverlap(condition) === true);
-  }
+  });
 }
 
 /** Slots without a running task come first, since replacing them costs nothing. Then those whose task must move. */

@@ -1,7 +1,7 @@
 import type { NodeDescription, TaskSpec } from '@skep/contracts';
 import {
-  computeOrphans,
-  computeService,
+  computeOrphansInSteps,
+  computeServiceInSteps,
   findLostOwners,
   isStepOfFirstStart,
   servicesLosingVolume,
@@ -82,7 +82,7 @@ function orchestrator(newId: () => string): KeyedDecision {
       globals.fill(view);
       return view.list('service').map((service) => service.id);
     },
-    compute: (view, serviceId, nowMs) => computeService(view, serviceId, nowMs, newId),
+    compute: (view, serviceId, nowMs) => computeServiceInSteps(view, serviceId, nowMs, newId),
   };
 }
 
@@ -158,7 +158,7 @@ function orphanReaper(): KeyedDecision {
     },
     allKeys: () => [],
     initialSync: findLostOwners,
-    compute: (view, ownerId, nowMs) => computeOrphans(view, nowMs, [ownerId]),
+    compute: (view, ownerId, nowMs) => computeOrphansInSteps(view, nowMs, [ownerId]),
   };
 }
 

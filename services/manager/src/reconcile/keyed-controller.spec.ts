@@ -67,6 +67,32 @@ describe('a controller', () => {
     expect(store.subscriberCount).toBe(0);
   });
 
+  it('lets others work during a long decision, and decides again if they change its object', async () => {
+    const store = new MemoryReplicatedStore();
+    const labeller = new Labeller();
+    let nowMs = 0;
+    const clock = Object.assign(LoopClock.inMemory(), { monotonicMs: () => (nowMs += STRETCH_MS) });
+    const touch = () => store.seed({ action: 'update', kind: 'service', object: store.view.get('service', anId('a')) });
+    const decision: KeyedDecision = {
+      name: 'long',
+      keysOf: () => [],
+      allKeys: (view) => labeller.allKeys(view),
+      *compute(view, key) {
+        const plan = labeller.compute(view, key);
+        if (labeller.looks.get(key) === 1) setImmediate(touch);
+        const { versionIndex } = view;
+        while (labeller.looks.get(key) === 1 && view.versionIndex === versionIndex && nowMs < 1e6) yield;
+        expect(nowMs).toBeLessThan(1e6);
+        return plan;
+      },
+    };
+    store.seed(create('a'));
+    await whileRunning(new KeyedController({ store, decision, clock, logger }), () =>
+      eventually(() => seen(store, anId('a')), { timeoutMs: 60_000, what: 'the service is seen' }),
+    );
+    expect(labeller.looks.get(anId('a'))).toBe(2);
+  });
+
   it('lets others work during a long survey, and tells the decision afterwards what they did', async () => {
     const store = new MemoryReplicatedStore();
     const heard: string[] = [];

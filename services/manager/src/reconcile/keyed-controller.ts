@@ -34,7 +34,14 @@ export interface KeyedDecision {
    * event since the first step.
    */
   initialSync?(view: StoreView): Steps<readonly string[]>;
-  compute(view: StoreView, key: string, nowMs: number): KeyedPlan;
+  /** Returns steps if one key can take long. The store keeps changing between them. */
+  compute(view: StoreView, key: string, nowMs: number): KeyedPlan | Steps<KeyedPlan>;
+}
+
+/** The plan for one key, whether or not the decision works in steps. */
+export function* planOf(decision: KeyedDecision, view: StoreView, key: string, nowMs: number): Steps<KeyedPlan> {
+  const plan = decision.compute(view, key, nowMs);
+  return 'changes' in plan ? plan : yield* plan;
 }
 
 /** What was decided in one turn of the event loop. */
@@ -163,7 +170,8 @@ export class KeyedController implements Runnable {
     const inFlight: Promise<void>[] = [];
     let actionCount = 0;
     for (let next = keys.next(); next.done !== true && !signal.aborted; next = keys.next()) {
-      const stretch = this.decide(next.value, keys);
+      const stretch = await timeSliced(this.decide(next.value, keys), { clock: this.clock, signal });
+      if (stretch === undefined) break;
       if (stretch.isFull) await nextTurn();
       const proposing = this.propose(stretch, signal);
       // A failure is thrown below, where it is waited for.
@@ -178,7 +186,7 @@ export class KeyedController implements Runnable {
   }
 
   /** Decides on the first key, and on as many of the others as there is time for in one stretch. */
-  private decide(first: string, others: Iterator<string, undefined>): Stretch {
+  private *decide(first: string, others: Iterator<string, undefined>): Steps<Stretch> {
     const nowMs = this.clock.wallTimeMs();
     const startedAtMs = this.clock.monotonicMs();
     const endsAtMs = startedAtMs + STRETCH_MS;
@@ -186,7 +194,7 @@ export class KeyedController implements Runnable {
     const keys: string[] = [];
     for (let key: string | undefined = first; key !== undefined; ) {
       keys.push(key);
-      const plan = this.decision.compute(this.store.view, key, nowMs);
+      const plan = yield* planOf(this.decision, this.store.view, key, nowMs);
       for (const change of plan.changes) changes.push(change);
       const waitMs = plan.requeueAtMs === undefined ? undefined : Math.min(plan.requeueAtMs - nowMs, REQUEUE_MS_MAX);
       if (waitMs !== undefined) this.dueAtMs.set(key, startedAtMs + waitMs);

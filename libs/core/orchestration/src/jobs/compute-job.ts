@@ -1,3 +1,4 @@
+import { inSteps, type Steps } from '@skep/base';
 import type { JobRun, JobStatus, Task } from '@skep/contracts';
 import { deepEqual, isTerminal } from '@skep/objects';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
@@ -37,11 +38,11 @@ const REQUEUE_MS_MAX = 60_000;
  * created for a run that is not in the store. Each task carries its run's number. Tasks of runs that are no longer
  * retained are stopped and deleted.
  */
-export function computeJob(context: ServiceContext): ServicePlan {
+export function* computeJob(context: ServiceContext): Steps<ServicePlan> {
   const plan = new PlanBuilder();
   const { service } = context;
   const before = service.jobStatus ?? NO_RUNS;
-  const summaries = summariseRuns(context, before);
+  const summaries = yield* summariseRuns(context, before);
   const status = stepStatus(context, summaries, plan);
   if (!deepEqual(status, service.jobStatus)) {
     plan.add(new ChangeDraft().updateService(service, { ...service, jobStatus: status }, describeStep(before, status)));
@@ -56,9 +57,9 @@ export function computeJob(context: ServiceContext): ServicePlan {
   const isHeldUp = waitsForFormerRuns(context, status);
   for (const summary of summaries) {
     const mayStart = !isHeldUp && !isHeldBack(context, summary);
-    if (isActive(summary.run)) stepRun(context, summary, { mayStart }, plan);
+    if (isActive(summary.run)) yield* stepRun(context, summary, { mayStart }, plan);
   }
-  retireRuns(context, status, plan);
+  yield* retireRuns(context, status, plan);
   return plan.build();
 }
 
@@ -71,11 +72,14 @@ function removalTime({ service }: ServiceContext, status: JobStatus): number | u
 }
 
 /** Summarises the active runs and the latest run, which may be reopened after it has ended. */
-function summariseRuns(context: ServiceContext, status: JobStatus): readonly RunSummary[] {
+function* summariseRuns(context: ServiceContext, status: JobStatus): Steps<readonly RunSummary[]> {
   const latest = latestRun(status);
-  return status.runs
-    .filter((run) => isActive(run) || (run === latest && run.state !== 'replaced'))
-    .map((run) => summariseRun(context, run));
+  const summaries: RunSummary[] = [];
+  for (const run of status.runs) {
+    if (isActive(run) || (run === latest && run.state !== 'replaced'))
+      summaries.push(yield* summariseRun(context, run));
+  }
+  return summaries;
 }
 
 /** The job's next status: runs are ended, reopened or started as needed, and old ones are pruned. */
@@ -141,15 +145,15 @@ function waitsForFormerRuns(context: ServiceContext, status: JobStatus): boolean
 }
 
 /** Stops the tasks of ended runs. Tasks of runs that are no longer retained are also deleted. */
-function retireRuns(context: ServiceContext, status: JobStatus, plan: PlanBuilder): void {
+function* retireRuns(context: ServiceContext, status: JobStatus, plan: PlanBuilder): Steps<void> {
   const runs = new Map<number | undefined, JobRun>(status.runs.map((run) => [run.iteration, run]));
-  for (const task of context.view.tasksOfService(context.service.id)) {
+  yield* inSteps(context.view.tasksOfService(context.service.id), (task) => {
     const run = runs.get(task.jobIteration);
     const draft = new ChangeDraft();
     if (run === undefined) forget(context, task, draft);
     else if (!isActive(run)) settle(context, task, draft);
     if (!draft.isEmpty) plan.add(draft.requireService(context.service));
-  }
+  });
 }
 
 function forget(context: ServiceContext, task: Task, draft: ChangeDraft): void {

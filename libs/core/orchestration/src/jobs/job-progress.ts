@@ -1,3 +1,4 @@
+import { atOnce } from '@skep/base';
 import type { Service } from '@skep/contracts';
 import type { StoreView } from '@skep/store';
 import { ServiceContext } from '../task-condition.ts';
@@ -14,6 +15,6 @@ export function jobProgress(
   if (run === undefined) return { completedTasks: 0, desiredTasks: 0 };
   if (!isActive(run)) return { completedTasks: run.completedTasks, desiredTasks: run.desiredTasks };
   // Summarising creates no tasks, so it needs no ID generator.
-  const { completedTasks, desiredTasks } = summariseRun(new ServiceContext(view, service, now, () => ''), run);
+  const { completedTasks, desiredTasks } = atOnce(summariseRun(new ServiceContext(view, service, now, () => ''), run));
   return { completedTasks, desiredTasks };
 }

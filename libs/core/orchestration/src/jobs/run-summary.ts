@@ -1,3 +1,4 @@
+import { mapInSteps, pauseAfter, type Steps } from '@skep/base';
 import type { JobRun, Task } from '@skep/contracts';
 import { resolveReplicatedJob } from '@skep/objects';
 import { purposeOf } from '../global.ts';
@@ -45,15 +46,15 @@ export interface RunSummary {
 }
 
 /** Summarises a run from its tasks alone, so that every leader gets the same result. */
-export function summariseRun(context: ServiceContext, run: JobRun): RunSummary {
+export function* summariseRun(context: ServiceContext, run: JobRun): Steps<RunSummary> {
   const tasks = context.view
     .tasksOfService(context.service.id)
     .filter((task) => task.jobIteration === run.iteration)
     .sort(compareNewestFirst);
   const job = resolveReplicatedJob(context.service.spec.mode);
-  const slots = (job === undefined ? nodeSlots(context, tasks) : numberedSlots(tasks, job.totalCompletions)).map(
-    (slot) => classifySlot(context, slot),
-  );
+  yield* pauseAfter(tasks);
+  const all = job === undefined ? nodeSlots(context, tasks) : numberedSlots(tasks, job.totalCompletions);
+  const slots = yield* mapInSteps(all, (slot) => classifySlot(context, slot));
   const count = (kind: SlotState['kind']): number => slots.filter(({ state }) => state.kind === kind).length;
   const failed = slots.flatMap(({ state }) => (state.kind === 'failed' ? [state.task] : []));
   const busyTasks = tasks.filter((task) => mayRun(context, task)).length;
@@ -70,7 +71,7 @@ export function summariseRun(context: ServiceContext, run: JobRun): RunSummary {
 }
 
 function numberedSlots(tasks: readonly Task[], count: number): Slot[] {
-  const bySlot = groupBy(tasks, (task) => task.slot);
+  const bySlot = Map.groupBy(tasks, (task) => task.slot);
   const slots: Slot[] = [];
   for (let number = 1; number <= count; number += 1) {
     const own = bySlot.get(number) ?? [];
@@ -85,7 +86,7 @@ function numberedSlots(tasks: readonly Task[], count: number): Slot[] {
 }
 
 function nodeSlots(context: ServiceContext, tasks: readonly Task[]): Slot[] {
-  const byNode = groupBy(tasks, (task) => task.nodeId);
+  const byNode = Map.groupBy(tasks, (task) => task.nodeId);
   const slots = context.view.list('node').map((node): Slot => {
     const own = byNode.get(node.id) ?? [];
     byNode.delete(node.id);
@@ -96,17 +97,6 @@ function nodeSlots(context: ServiceContext, tasks: readonly Task[]): Slot[] {
     slots.push({ number: 0, nodeId, tasks: own, purpose: 'forget', reason, updatable: false });
   }
   return slots;
-}
-
-function groupBy<K>(tasks: readonly Task[], keyOf: (task: Task) => K): Map<K, Task[]> {
-  const groups = new Map<K, Task[]>();
-  for (const task of tasks) {
-    const key = keyOf(task);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [task]);
-    else group.push(task);
-  }
-  return groups;
 }
 
 function classifySlot(context: ServiceContext, slot: Slot): RunSlot {

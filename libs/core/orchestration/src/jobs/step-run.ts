@@ -1,3 +1,4 @@
+import { inSteps, type Steps } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import { DEFAULT_TASK_HISTORY_LIMIT, isTerminal } from '@skep/objects';
 import { makeTask, type NewTaskOptions } from '../new-task.ts';
@@ -13,14 +14,14 @@ import type { SlotState, RunSlot, RunSummary } from './run-summary.ts';
  * Tasks are never prepared in advance. They would hold a node's resources during the restart delay, and a slot is open
  * only once nothing runs in it.
  */
-export function stepRun(
+export function* stepRun(
   context: ServiceContext,
   summary: RunSummary,
   options: { readonly mayStart: boolean },
   plan: PlanBuilder,
-): void {
-  for (const runSlot of summary.slots) reconcileTasks(context, runSlot, plan);
-  startOpen(context, summary, options.mayStart ? summary.maxConcurrent - summary.busyTasks : 0, plan);
+): Steps<void> {
+  yield* inSteps(summary.slots, (runSlot) => reconcileTasks(context, runSlot, plan));
+  yield* startOpen(context, summary, options.mayStart ? summary.maxConcurrent - summary.busyTasks : 0, plan);
 }
 
 function reconcileTasks(context: ServiceContext, { slot, state, live }: RunSlot, plan: PlanBuilder): void {
@@ -72,18 +73,18 @@ function reapAttempts(context: ServiceContext, history: readonly Task[], plan: P
   }
 }
 
-function startOpen(context: ServiceContext, summary: RunSummary, free: number, plan: PlanBuilder): void {
+function* startOpen(context: ServiceContext, summary: RunSummary, free: number, plan: PlanBuilder): Steps<void> {
   let draft = new ChangeDraft();
   let started = 0;
   const spec = specOf(context, summary);
-  for (const { slot, state } of summary.slots) {
-    if (state.kind !== 'open') continue;
+  yield* inSteps(summary.slots, ({ slot, state }) => {
+    if (state.kind !== 'open') return;
     const { verdict } = state;
     if (verdict.notBeforeMs > context.now) {
       plan.requeueAt(verdict.notBeforeMs);
-      continue;
+      return;
     }
-    if (started >= free) continue;
+    if (started >= free) return;
     const [newest] = slot.tasks;
     const options: NewTaskOptions = { slot, desiredState: 'running', spec, restarts: verdict.restarts };
     const task = makeTask(context, newest === undefined ? options : { ...options, replaces: newest });
@@ -95,10 +96,10 @@ function startOpen(context: ServiceContext, summary: RunSummary, free: number, p
     if (slot.nodeId !== '') draft.requireNode(slot.nodeId, context.view.get('node', slot.nodeId));
     draft.create({ ...task, jobIteration: summary.run.iteration }, verdict.reason);
     started += 1;
-    if (draft.actionCount < NEW_TASKS_PER_CHANGE_MAX) continue;
+    if (draft.actionCount < NEW_TASKS_PER_CHANGE_MAX) return;
     plan.add(draft);
     draft = new ChangeDraft();
-  }
+  });
   plan.add(draft);
 }
 

@@ -1,4 +1,4 @@
-import type { Steps } from '@skep/base';
+import { inSteps, type Steps } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import { isTerminal, TASK_STATE_RANK } from '@skep/objects';
 import {
@@ -11,10 +11,10 @@ import {
   type StoreView,
 } from '@skep/store';
 import { createDecisions } from '../../controllers/controllers.ts';
-import type { KeyedDecision } from '../../reconcile/keyed-controller.ts';
+import { type KeyedDecision, planOf } from '../../reconcile/keyed-controller.ts';
 
 /**
- * How long the cluster of a rehearsal may do nothing before it counts as having come to rest. Longer than the delays of
+ * How long the cluster of a dry run may do nothing before it counts as having come to rest. Longer than the delays of
  * most updates, shorter than the times that matter to nobody now (a node that stays down for a day).
  */
 const QUIET_MS = 10 * 60_000;
@@ -36,7 +36,7 @@ export class DryRun {
   private lastChangeAtMs: number;
   private idsGiven = 0;
 
-  /** `store` is the rehearsal's own from here on. */
+  /** `store` is the dry run's own from here on. */
   constructor(store: Store, nowMs: number) {
     this.store = store;
     this.nowMs = nowMs;
@@ -44,7 +44,6 @@ export class DryRun {
     this.decisions = createDecisions(() => this.newId());
     this.dirty = this.decisions.map((decision) => new Set(decision.allKeys(this.store)));
     this.dueAtMs = this.decisions.map(() => new Map<string, number>());
-    for (const task of this.store.list('task')) this.unsettled.add(task.id);
   }
 
   /** An id that no object has: they are only ever seen in a plan. */
@@ -63,6 +62,7 @@ export class DryRun {
    * caller may do something else for a while.
    */
   *run(stepsMax: number): Steps<boolean> {
+    yield* inSteps(this.store.capture('task'), ({ id }) => this.unsettled.add(id));
     for (const [at, decision] of this.decisions.entries()) {
       if (decision.initialSync !== undefined)
         for (const key of yield* decision.initialSync(this.store)) this.dirty[at]?.add(key);
@@ -81,7 +81,7 @@ export class DryRun {
   private *step(): Steps<boolean> {
     let changed = false;
     for (const [at, decision] of this.decisions.entries()) if (yield* this.decide(decision, at)) changed = true;
-    if (changed || this.work()) {
+    if (changed || (yield* this.work())) {
       this.lastChangeAtMs = this.nowMs;
       return true;
     }
@@ -98,12 +98,13 @@ export class DryRun {
     for (const key of keys) {
       yield;
       due.delete(key);
-      const plan = decision.compute(this.store, key, this.nowMs);
-      for (const { taskId, reason } of plan.facts ?? []) this.reasons.set(taskId, reason);
+      const plan = yield* planOf(decision, this.store, key, this.nowMs);
+      yield* inSteps(plan.facts ?? [], ({ taskId, reason }) => this.reasons.set(taskId, reason));
       // Asked for as a whole before any change is made, as on the leader.
       for (const change of plan.changes) {
         if (this.apply(change)) changed = true;
         else dirty.add(key);
+        yield;
       }
       if (plan.requeueAtMs !== undefined && !this.isScheduledJob(key)) due.set(key, plan.requeueAtMs);
     }
@@ -115,13 +116,13 @@ export class DryRun {
     return this.store.get('service', key)?.spec.schedule !== undefined;
   }
 
-  private work(): boolean {
+  private *work(): Steps<boolean> {
     const actions: StoreAction[] = [];
-    for (const id of this.unsettled) {
+    yield* inSteps(this.unsettled, (id) => {
       const task = this.store.get('task', id);
       const next = task && this.nextState(task);
       this.unsettled.delete(id);
-      if (task === undefined || next === undefined) continue;
+      if (task === undefined || next === undefined) return;
       const status: Task['status'] = {
         state: next,
         timestampMs: this.nowMs,
@@ -131,8 +132,9 @@ export class DryRun {
         ...(next === 'running' ? { runningSinceMs: this.nowMs } : {}),
       };
       actions.push({ action: 'update', kind: 'task', object: { ...task, status } });
-    }
-    return actions.length > 0 && this.apply({ preconditions: [], actions });
+    });
+    yield* inSteps(actions, (action) => this.apply({ preconditions: [], actions: [action] }));
+    return actions.length > 0;
   }
 
   /** What a worker that does as it is told makes of the task; undefined when that is nothing new. */

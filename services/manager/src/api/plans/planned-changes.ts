@@ -1,4 +1,4 @@
-import { compareText } from '@skep/base';
+import { compareText, inSteps, type Steps } from '@skep/base';
 import type {
   Config,
   FileReference,
@@ -25,7 +25,7 @@ import {
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
-/** Places listed for one service; all are counted. */
+/** Slots listed for one service; all are counted. */
 const TASKS_LISTED_MAX = 1_000;
 
 /** Networks that a dry run made, and those whose spec it changed. */
@@ -69,18 +69,21 @@ function inOrder<T extends { readonly name: string }>(planned: readonly T[]): re
 }
 
 /** Services of which anything differs between the store and what a dry run made of it. */
-export function plannedServices(
+export function* plannedServices(
   before: StoreView,
   after: StoreView,
   reasons: ReadonlyMap<string, string>,
-): readonly PlannedService[] {
+): Steps<readonly PlannedService[]> {
   const ids = new Set([...before.list('service'), ...after.list('service')].map((service) => service.id));
   // Tasks whose service was gone before have nothing to do with the plan.
-  const planned = [...ids].flatMap((id) => {
-    const places = plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons);
-    const named = (spec: ServiceSpec): ServiceSpec => withNames(spec, after);
-    return plannedService(before.get('service', id), after.get('service', id), places, named) ?? [];
-  });
+  const named = (spec: ServiceSpec): ServiceSpec => withNames(spec, after);
+  const planned: PlannedService[] = [];
+  for (const id of ids) {
+    const slots = yield* plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons);
+    const service = plannedService(before.get('service', id), after.get('service', id), slots, named);
+    if (service !== undefined) planned.push(service);
+    yield;
+  }
   return inOrder(planned);
 }
 
@@ -100,7 +103,7 @@ function withNames(spec: ServiceSpec, view: StoreView): ServiceSpec {
 function plannedService(
   before: Service | undefined,
   after: Service | undefined,
-  places: readonly PlannedTask[],
+  slots: readonly PlannedTask[],
   named: (spec: ServiceSpec) => ServiceSpec,
 ): PlannedService | undefined {
   const service = after ?? before;
@@ -108,35 +111,35 @@ function plannedService(
   const isChanged = before !== undefined && after !== undefined && !deepEqual(before.spec, after.spec);
   const deed: PlannedDeed =
     before === undefined ? 'create' : after === undefined ? 'remove' : isChanged ? 'update' : 'affect';
-  if (deed === 'affect' && places.length === 0) return undefined;
-  const restartCount = places.filter((place) => place.deed === 'update' || place.deed === 'move').length;
+  if (deed === 'affect' && slots.length === 0) return undefined;
+  const restartCount = slots.filter((slot) => slot.deed === 'update' || slot.deed === 'move').length;
   return {
     serviceId: before?.id ?? '',
     name: service.spec.annotations.name,
     deed,
     fields: isChanged ? changedFields(named(before.spec), named(after.spec)) : [],
-    tasks: places.slice(0, TASKS_LISTED_MAX),
-    taskCount: places.length,
+    tasks: slots.slice(0, TASKS_LISTED_MAX),
+    taskCount: slots.length,
     ...(restartCount === 0 ? {} : { restartCount }),
   };
 }
 
-function plannedTasks(
+function* plannedTasks(
   before: readonly Task[],
   after: readonly Task[],
   reasons: ReadonlyMap<string, string>,
-): readonly PlannedTask[] {
+): Steps<readonly PlannedTask[]> {
   const stoppedFor = new Map(
     after.flatMap(({ id, stopReason }) => (stopReason === undefined ? [] : [[id, stopReason]])),
   );
-  const was = liveByPlace(before);
-  const is = liveByPlace(after);
+  const was = yield* liveBySlot(before);
+  const is = yield* liveBySlot(after);
   const planned: PlannedTask[] = [];
-  for (const place of new Set([...was.keys(), ...is.keys()])) {
-    const old = was.get(place);
-    const present = is.get(place);
+  yield* inSteps(new Set([...was.keys(), ...is.keys()]), (slot) => {
+    const old = was.get(slot);
+    const present = is.get(slot);
     const deed = deedOf(old, present);
-    if (deed === undefined) continue;
+    if (deed === undefined) return;
     const stopReason = old === undefined ? undefined : (stoppedFor.get(old.id) ?? reasons.get(old.id));
     planned.push({
       deed,
@@ -146,7 +149,7 @@ function plannedTasks(
       taskId: old?.id ?? '',
       reason: deed === 'wait' ? waitReason(present) : (stopReason ?? reasons.get(present?.id ?? '') ?? ''),
     });
-  }
+  });
   return planned.sort((a, b) => a.slot - b.slot || compareText(nodeOf(a), nodeOf(b)));
 }
 
@@ -158,7 +161,7 @@ function waitReason(task: Task | undefined): string {
   return task?.status.error || task?.holdReason || 'it is waiting to be scheduled';
 }
 
-/** Undefined when nothing becomes of the place. */
+/** Undefined when nothing becomes of the slot. */
 function deedOf(old: Task | undefined, present: Task | undefined): PlannedDeed | undefined {
   if (present === undefined) return old === undefined ? undefined : 'stop';
   if (isWaiting(present)) return old !== undefined && isWaiting(old) ? undefined : 'wait';
@@ -171,16 +174,14 @@ function isWaiting(task: Task): boolean {
   return TASK_STATE_RANK[task.status.state] < TASK_STATE_RANK.assigned;
 }
 
-/**
- * The task that counts in each place: a slot of a replicated service, a slot of a job's run, a node of a global one.
- */
-function liveByPlace(tasks: readonly Task[]): ReadonlyMap<string, Task> {
-  const byPlace = new Map<string, Task>();
-  for (const task of tasks) {
-    if (isTerminal(task.status.state) || TASK_STATE_RANK[task.desiredState] > TASK_STATE_RANK.complete) continue;
-    const place = `${task.slot} ${task.slot === 0 ? task.nodeId : ''} ${task.jobIteration ?? ''}`;
-    const rival = byPlace.get(place);
-    if (rival === undefined || compareTaskStates(task.status.state, rival.status.state) > 0) byPlace.set(place, task);
-  }
-  return byPlace;
+/** The live task of each slot. A global service has one slot on each node, and a job has its own for each run. */
+function* liveBySlot(tasks: readonly Task[]): Steps<ReadonlyMap<string, Task>> {
+  const bySlot = new Map<string, Task>();
+  yield* inSteps(tasks, (task) => {
+    if (isTerminal(task.status.state) || TASK_STATE_RANK[task.desiredState] > TASK_STATE_RANK.complete) return;
+    const slot = `${task.slot} ${task.slot === 0 ? task.nodeId : ''} ${task.jobIteration ?? ''}`;
+    const rival = bySlot.get(slot);
+    if (rival === undefined || compareTaskStates(task.status.state, rival.status.state) > 0) bySlot.set(slot, task);
+  });
+  return bySlot;
 }

@@ -37,7 +37,7 @@ import { newVolume, planUpdate as planVolumeUpdate } from '../volumes/volumes.ts
 const CHANGES_MAX = 1_000;
 /** Changes in a plan that lists its refusals, which must cover a whole stack. */
 const CHECKED_CHANGES_MAX = 10_000;
-/** Steps of one rehearsal: an update of a thousand replicas, one by one, takes about three for each. */
+/** Steps of one dry run: an update of a thousand replicas, one by one, takes about three for each. */
 const STEPS_MAX = 10_000;
 /** A plan that has taken this long is given as far as it has come. */
 const PLAN_MS_MAX = 10_000;
@@ -70,20 +70,24 @@ export function planHandlers(
       refuseNewerStore(view, checkIndex);
       const { versionIndex } = view;
       const limit = { clock, endsAtMs: clock.monotonicMs() + PLAN_MS_MAX, signal: context.signal };
-      // Both of this version: the store goes on while they are made, and while the rehearsal runs.
+      // Both of this version: the store goes on while they are made, and while the dry run runs.
       const copies = [copyOf(view), copyOf(view)] as const;
       const before = await timeSliced(copies[0], limit);
       const store = await timeSliced(copies[1], limit);
       if (before === undefined || store === undefined) throw tooBusy();
-      const rehearsal = new DryRun(store, clock.wallTimeMs());
+      const dryRun = new DryRun(store, clock.wallTimeMs());
       const circumstances = { selfNodeId, nowMs: clock.wallTimeMs(), listRefusals, review: context.review };
-      const items = await timeSliced(performAll(rehearsal, changes, circumstances), limit);
+      const items = await timeSliced(performAll(dryRun, changes, circumstances), limit);
       if (items === undefined) throw tooBusy();
       const refusals = listRefusals ? { refusals: { items } } : {};
       const incomplete =
-        !validateOnly && items.length === 0 && (await timeSliced(rehearsal.run(STEPS_MAX), limit)) !== true;
-      const after = rehearsal.store;
-      const services = plannedServices(before, after, rehearsal.reasons);
+        !validateOnly && items.length === 0 && (await timeSliced(dryRun.run(STEPS_MAX), limit)) !== true;
+      const after = dryRun.store;
+      const services = await timeSliced(plannedServices(before, after, dryRun.reasons), {
+        clock,
+        signal: context.signal,
+      });
+      if (services === undefined) throw tooBusy();
       const waiting = services.flatMap(({ tasks }) => tasks.filter(({ deed }) => deed === 'wait'));
       const networks = plannedNetworks(before, after);
       const nodes = plannedNodes(before, after);
@@ -123,14 +127,14 @@ function* performAll(
   return refusals;
 }
 
-/** Makes the change on the rehearsal's store as the API would on the real one; refuses what the API would refuse. */
-function perform(rehearsal: DryRun, change: HypotheticalChange, circumstances: Circumstances): void {
-  const planned = storeChange(rehearsal, change, circumstances);
+/** Makes the change on the dry run's store as the API would on the real one; refuses what the API would refuse. */
+function perform(dryRun: DryRun, change: HypotheticalChange, circumstances: Circumstances): void {
+  const planned = storeChange(dryRun, change, circumstances);
   if (planned === undefined) return;
   // What a drain, a lost node or a rebalance would do may be asked by those who could not cause it.
   const isAboutNodes = ['node-availability', 'node-loss', 'rebalancing'].includes(change.kind);
-  if (!isAboutNodes) circumstances.review?.authorise(rehearsal.store, planned);
-  if (!rehearsal.change(planned)) {
+  if (!isAboutNodes) circumstances.review?.authorise(dryRun.store, planned);
+  if (!dryRun.change(planned)) {
     throw new RpcError(
       'failed-precondition',
       'Two of the changes conflict. Give changes that can be applied one after the other.',
@@ -138,18 +142,18 @@ function perform(rehearsal: DryRun, change: HypotheticalChange, circumstances: C
   }
 }
 
-function storeChange(rehearsal: DryRun, change: HypotheticalChange, circumstances: Circumstances): Change | undefined {
-  const { store } = rehearsal;
+function storeChange(dryRun: DryRun, change: HypotheticalChange, circumstances: Circumstances): Change | undefined {
+  const { store } = dryRun;
   switch (change.kind) {
     case 'service':
-      return changeOf(wantedService(rehearsal, change.spec, circumstances.nowMs));
+      return changeOf(wantedService(dryRun, change.spec, circumstances.nowMs));
     case 'network':
-      return changeOf(wantedNetwork(rehearsal, change.spec));
+      return changeOf(wantedNetwork(dryRun, change.spec));
     case 'secret':
     case 'config':
-      return changeOf(wantedFile(rehearsal, change.kind, change.spec.annotations));
+      return changeOf(wantedFile(dryRun, change.kind, change.spec.annotations));
     case 'volume':
-      return wantedVolume(rehearsal, change.spec);
+      return wantedVolume(dryRun, change.spec);
     case 'service-removal': {
       const { id } = resolveService(store, change.reference);
       return { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] };
@@ -157,7 +161,7 @@ function storeChange(rehearsal: DryRun, change: HypotheticalChange, circumstance
     case 'service-scaling': {
       const { spec } = resolveService(store, change.reference);
       const scaled: ServiceSpec = { ...spec, mode: scaledMode(spec.mode, change.replicas) };
-      return changeOf(wantedService(rehearsal, scaled, circumstances.nowMs));
+      return changeOf(wantedService(dryRun, scaled, circumstances.nowMs));
     }
     case 'node-availability': {
       const node = resolveNode(store, change.reference, circumstances.selfNodeId);
@@ -186,22 +190,22 @@ function scaledMode(mode: ServiceMode, replicas: number): ServiceMode {
   );
 }
 
-function wantedNetwork(rehearsal: DryRun, spec: NetworkSpec): WritePlan<unknown> {
-  const { store } = rehearsal;
+function wantedNetwork(dryRun: DryRun, spec: NetworkSpec): WritePlan<unknown> {
+  const { store } = dryRun;
   const before = store.byName('network', spec.annotations.name);
-  if (before === undefined) return planNetwork(store, spec, rehearsal.newId());
+  if (before === undefined) return planNetwork(store, spec, dryRun.newId());
   const annotations = { ...spec.annotations, name: before.spec.annotations.name };
   const request = { networkId: before.id, versionIndex: before.meta.versionIndex, spec: { ...spec, annotations } };
   return planLabels(store, request);
 }
 
 /** A new volume is one that its plugin has made, where it was to: else all tasks that want it would wait. */
-function wantedVolume(rehearsal: DryRun, spec: VolumeSpec): Change | undefined {
-  const { store } = rehearsal;
+function wantedVolume(dryRun: DryRun, spec: VolumeSpec): Change | undefined {
+  const { store } = dryRun;
   const before = store.byName('volume', spec.annotations.name);
   if (before === undefined) {
     const pluginVolume = { handle: '', capacityBytes: 0, context: {}, accessibleTopologies: spec.requiredTopologies };
-    const object = { ...newVolume(store, spec, rehearsal.newId()), creating: true, pluginVolume };
+    const object = { ...newVolume(store, spec, dryRun.newId()), creating: true, pluginVolume };
     return { preconditions: [], actions: [{ action: 'create', kind: 'volume', object }] };
   }
   const annotations = { ...spec.annotations, name: before.spec.annotations.name };
@@ -210,22 +214,22 @@ function wantedVolume(rehearsal: DryRun, spec: VolumeSpec): Change | undefined {
 }
 
 /** What it holds is not asked for, and plays no part. */
-function wantedFile(rehearsal: DryRun, kind: FileKind, annotations: Annotations): WritePlan<unknown> {
-  const { store } = rehearsal;
+function wantedFile(dryRun: DryRun, kind: FileKind, annotations: Annotations): WritePlan<unknown> {
+  const { store } = dryRun;
   const before = store.byName(kind, annotations.name);
   const spec = { annotations, data: '' };
   if (before === undefined) {
     refuseProblems(validateFileAnnotations(annotations));
-    return planFileCreate(store, { kind, id: rehearsal.newId(), spec });
+    return planFileCreate(store, { kind, id: dryRun.newId(), spec });
   }
   const named = { ...spec, annotations: { ...annotations, name: before.spec.annotations.name } };
   return planFileUpdate(store, { kind, id: before.id, versionIndex: before.meta.versionIndex, spec: named });
 }
 
-function wantedService(rehearsal: DryRun, spec: ServiceSpec, nowMs: number): WritePlan<unknown> {
-  const { store } = rehearsal;
+function wantedService(dryRun: DryRun, spec: ServiceSpec, nowMs: number): WritePlan<unknown> {
+  const { store } = dryRun;
   const before = store.byName('service', spec.annotations.name);
-  if (before === undefined) return planCreate(store, { spec, id: rehearsal.newId(), registryCredentials: undefined });
+  if (before === undefined) return planCreate(store, { spec, id: dryRun.newId(), registryCredentials: undefined });
   // As apply does it: the name as it is, and what counts replacements by force is not the file's to say.
   const kept: ServiceSpec = {
     ...spec,
