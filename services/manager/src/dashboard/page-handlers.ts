@@ -17,7 +17,7 @@ type AnyPageHandler = (request: unknown, call: PageCall) => Promise<void>;
 const OWN_HANDLERS: { readonly [M in Exclude<keyof OwnCalls, 'logOut'>]: PageHandler<M> } = {
   live,
   terminal,
-  // The Compose reader is large.
+  // Most pages never deploy.
   planStack: async (...call) => (await import('./stack-files.ts')).plan(...call),
   deployStack: async (...call) => (await import('./stack-files.ts')).deploy(...call),
 
