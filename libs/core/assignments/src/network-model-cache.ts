@@ -11,7 +11,7 @@ import type {
   Task,
 } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
-import type { ChangeEvent, StoreView } from '@skep/store';
+import { type EventOf, followKinds, type StoreView } from '@skep/store';
 import { forwardedPorts, withContainerPorts } from './container-ports.ts';
 import type { Exposures, ExposureStage, ExposureStep } from './exposure.ts';
 import { diffOrdered, type KeyOf, patchOrdered } from './ordered-lists.ts';
@@ -101,37 +101,17 @@ export class NetworkModelCache {
   }
 
   /** Notes what a change is about. To be called for every event of the store, in order; `view` is as of the event. */
-  follow(event: ChangeEvent, view: StoreView): void {
-    switch (event.kind) {
-      case 'task':
-        this.followTask(event);
-        return;
-      case 'service':
-        if (affectsNetworkModel(event)) this.followService(event, view);
-        return;
-      case 'node':
-        this.followNode(event, view);
-        return;
-      case 'network':
-        this.dirtyNetworks.set(event.object.id, EVERYTHING);
-        return;
-      case 'cluster':
-        this.isClusterDirty = true;
-        return;
-      case 'container':
-        this.followStandalone(event);
-        return;
-      case 'pin':
-      case 'user':
-      case 'audit':
-      case 'session':
-      case 'secret':
-      case 'config':
-      case 'image':
-      case 'volume':
-        return;
-    }
-  }
+  readonly follow = followKinds<void, [StoreView]>(
+    {
+      task: (event) => this.followTask(event),
+      service: (event, view) => void (affectsNetworkModel(event) && this.followService(event, view)),
+      node: (event, view) => this.followNode(event, view),
+      network: ({ object }) => void this.dirtyNetworks.set(object.id, EVERYTHING),
+      cluster: () => void (this.isClusterDirty = true),
+      container: (event) => this.followStandalone(event),
+    },
+    undefined,
+  );
 
   /** Notes where the ways in and out have gone on. */
   followExposures(steps: readonly ExposureStep[], view: StoreView): void {
@@ -169,12 +149,12 @@ export class NetworkModelCache {
     return { everyone, nodeIds };
   }
 
-  private followStandalone(event: Extract<ChangeEvent, { kind: 'container' }>): void {
+  private followStandalone(event: EventOf<'container'>): void {
     const before = event.action === 'updated' ? forwardedPorts(event.previous) : [];
     if (!deepEqual(before, forwardedPorts(event.object))) this.dirtyServices.add(event.object.id);
   }
 
-  private followTask(event: Extract<ChangeEvent, { kind: 'task' }>): void {
+  private followTask(event: EventOf<'task'>): void {
     const before = event.action === 'updated' ? event.previous : undefined;
     if (event.action === 'removed') this.countTask(event.object, -1);
     else if (before === undefined) this.countTask(event.object, 1);
@@ -200,7 +180,7 @@ export class NetworkModelCache {
     if (this.portsOfService.has(serviceId)) this.dirtyServices.add(serviceId);
   }
 
-  private followService(event: Extract<ChangeEvent, { kind: 'service' }>, view: StoreView): void {
+  private followService(event: EventOf<'service'>, view: StoreView): void {
     if (event.action === 'updated') this.leaveService(event.previous);
     if (event.action === 'removed') this.leaveService(event.object);
     else this.enterService(event.object);
@@ -234,7 +214,7 @@ export class NetworkModelCache {
     else if (dirty !== EVERYTHING) dirty.add(serviceId);
   }
 
-  private followNode(event: Extract<ChangeEvent, { kind: 'node' }>, view: StoreView): void {
+  private followNode(event: EventOf<'node'>, view: StoreView): void {
     const { object: after } = event;
     const before = event.action === 'updated' ? event.previous : undefined;
     if (before === undefined || !isSamePeer(before, after)) this.isMeshDirty = true;

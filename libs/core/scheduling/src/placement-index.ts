@@ -1,7 +1,7 @@
 import { atOnce, compareText, inSteps, raise, type Steps } from '@skep/base';
 import type { Node, StandaloneContainer, Task } from '@skep/contracts';
 import { isTerminal, TASK_STATE_RANK } from '@skep/objects';
-import type { ChangeEvent, StoreView } from '@skep/store';
+import type { ChangeEvent, EventOf, StoreView } from '@skep/store';
 import { NodeAddresses } from './node-addresses.ts';
 import { NodeClasses } from './node-classes.ts';
 import { type Candidate, countTask, emptyUsage, type NodeUsage } from './node-usage.ts';
@@ -144,7 +144,7 @@ export class PlacementIndex {
     } else this.countIn(event.object, event.action === 'created' ? 1 : -1);
   }
 
-  private followWaiting(event: Extract<ChangeEvent, { kind: 'task' }>): void {
+  private followWaiting(event: EventOf<'task'>): void {
     const before = event.action === 'updated' ? event.previous : event.object;
     if (event.action !== 'created' && waits(before)) this.waiting.leave(before);
     if (event.action !== 'removed' && waits(event.object)) this.waiting.enter(event.object);
@@ -155,7 +155,7 @@ export class PlacementIndex {
     this.hold(candidate.node.id, task, sign, true);
   }
 
-  private followNode(event: Extract<ChangeEvent, { kind: 'node' }>): void {
+  private followNode(event: EventOf<'node'>): void {
     const { object } = event;
     if (event.action === 'removed') this.nodes.delete(object.id);
     else this.nodes.set(object.id, object);

@@ -1,6 +1,7 @@
 import type { Node, Task } from '@skep/contracts';
 import { GroupedObjects } from './grouped-objects.ts';
-import { hasVolumes, hostnameOf, isStopping, isWaiting } from './object-facts.ts';
+import { KIND_TRAITS } from './kinds.ts';
+import { hasVolumes, hostnameKeyOf, isStopping, isWaiting } from './object-facts.ts';
 import { ObjectTable } from './object-table.ts';
 import { SelectedObjects } from './selected-objects.ts';
 import { TaskInterner } from './task-interner.ts';
@@ -21,29 +22,18 @@ export interface Contents {
 export type Tables = { readonly [K in ObjectKind]: ObjectTable<StoredObjects[K]> };
 
 export function emptyContents(): Contents {
+  const tables = Object.entries(KIND_TRAITS).map(([kind, { hasUniqueName, nameOf }]) => [
+    kind,
+    new ObjectTable<never>(hasUniqueName ? nameOf : undefined),
+  ]);
   return {
-    tables: {
-      node: new ObjectTable<Node>(),
-      service: new ObjectTable((service) => service.spec.annotations.name),
-      task: new ObjectTable<Task>(),
-      network: new ObjectTable((network) => network.spec.annotations.name),
-      cluster: new ObjectTable((cluster) => cluster.spec.annotations.name),
-      secret: new ObjectTable((secret) => secret.spec.annotations.name),
-      config: new ObjectTable((config) => config.spec.annotations.name),
-      volume: new ObjectTable((volume) => volume.spec.annotations.name),
-      image: new ObjectTable(),
-      container: new ObjectTable(),
-      pin: new ObjectTable(),
-      user: new ObjectTable((user) => user.spec.annotations.name),
-      audit: new ObjectTable(),
-      session: new ObjectTable(),
-    },
+    tables: Object.fromEntries(tables) as Tables,
     tasksByService: new GroupedObjects<Task>((task) => task.serviceId),
     tasksByNode: new GroupedObjects<Task>((task) => (task.nodeId === '' ? undefined : task.nodeId)),
     tasksWaiting: new SelectedObjects<Task>(isWaiting),
     tasksStopping: new SelectedObjects<Task>(isStopping),
     tasksWithVolumes: new SelectedObjects<Task>(hasVolumes),
-    nodesByName: new GroupedObjects<Node>(hostnameOf),
+    nodesByName: new GroupedObjects<Node>(hostnameKeyOf),
     taskInterner: new TaskInterner(),
   };
 }

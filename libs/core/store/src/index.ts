@@ -24,8 +24,7 @@ export {
   mustSupportLevel,
 } from './feature-level.ts';
 export { parseJsonObject, StoreFormatError } from './format-error.ts';
-export { isObjectKind, OBJECT_KINDS } from './kinds.ts';
-export { labelsOf, nameOf } from './object-facts.ts';
+export { type EventOf, followKinds, isObjectKind, KIND_TRAITS, labelsOf, nameOf, OBJECT_KINDS } from './kinds.ts';
 export { ObjectSizes } from './object-sizes.ts';
 export { PastView } from './past-view.ts';
 export { toTransaction } from './patches.ts';

@@ -1,6 +1,5 @@
 import type { Node, Task } from '@skep/contracts';
-import { compareTaskStates, STACK_LABEL } from '@skep/objects';
-import type { StoredObject } from './types.ts';
+import { compareTaskStates } from '@skep/objects';
 
 /** Whether the task waits for addresses or for a node. */
 export function isWaiting(task: Task): boolean {
@@ -18,57 +17,6 @@ export function hasVolumes(task: Task): boolean {
 }
 
 /** The host name that a node is called by, in lower case. */
-export function hostnameOf(node: Node): string | undefined {
+export function hostnameKeyOf(node: Node): string | undefined {
   return node.description?.hostname.toLowerCase();
-}
-
-/** What people call an object: a node by its host name, a task by its service's name. Empty when it has none. */
-export function nameOf({ kind, object }: StoredObject): string {
-  switch (kind) {
-    case 'node':
-      return object.description?.hostname ?? '';
-    case 'task':
-      return object.serviceName;
-    case 'container':
-      return object.name;
-    case 'image':
-    case 'pin':
-    case 'audit':
-    case 'session':
-      return object.id;
-    case 'service':
-    case 'network':
-    case 'volume':
-    case 'cluster':
-    case 'secret':
-    case 'config':
-    case 'user':
-      return object.spec.annotations.name;
-  }
-}
-
-/** An object's labels; a task has those of its container. */
-export function labelsOf({ kind, object }: StoredObject): Readonly<Record<string, string>> {
-  switch (kind) {
-    case 'node':
-      return object.spec.labels;
-    case 'task':
-      return object.spec.container.labels;
-    case 'container':
-      return object.spec.labels;
-    case 'pin':
-      return object.stack === undefined ? {} : { [STACK_LABEL]: object.stack };
-    case 'image':
-    case 'audit':
-    case 'session':
-      return {};
-    case 'service':
-    case 'network':
-    case 'volume':
-    case 'cluster':
-    case 'secret':
-    case 'config':
-    case 'user':
-      return object.spec.annotations.labels;
-  }
 }

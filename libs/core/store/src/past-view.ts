@@ -1,7 +1,7 @@
 import { compareText } from '@skep/base';
 import type { Cluster, Node, Task } from '@skep/contracts';
-import { OBJECT_KINDS } from './kinds.ts';
-import { hasVolumes, hostnameOf, isStopping, isWaiting, nameOf } from './object-facts.ts';
+import { nameOf, OBJECT_KINDS } from './kinds.ts';
+import { hasVolumes, hostnameKeyOf, isStopping, isWaiting } from './object-facts.ts';
 import type {
   ChangeEvent,
   CommitEvent,
@@ -74,7 +74,7 @@ export class PastView implements StoreView {
 
   nodesByHostname(hostname: string): readonly Node[] {
     const wanted = hostname.toLowerCase();
-    return this.asTheyWere('node', this.present.nodesByHostname(hostname), (node) => hostnameOf(node) === wanted);
+    return this.asTheyWere('node', this.present.nodesByHostname(hostname), (node) => hostnameKeyOf(node) === wanted);
   }
 
   byIdPrefix<K extends ObjectKind>(kind: K, prefix: string, limit: number): readonly StoredObjects[K][] {

@@ -1,4 +1,4 @@
-import { labelsOf, nameOf } from './object-facts.ts';
+import { labelsOf, nameOf } from './kinds.ts';
 import type { ChangeEvent, ObjectKind, StoredObject } from './types.ts';
 
 /** Which changes a watcher wants; each part narrows, and an empty one narrows nothing. */

@@ -1,23 +1,25 @@
 import type { Service } from '@skep/contracts';
 import { deepEqual, isTerminal } from '@skep/objects';
-import type { ChangeEvent } from '@skep/store';
+import { type ChangeEvent, followKinds } from '@skep/store';
 
 /** New objects need allocations, removed and ended ones free them, and a changed spec may do either. */
-export function affectsAllocation(event: ChangeEvent): boolean {
-  // What becomes of a task between its addresses and its end gives it none, and frees none.
-  if (event.kind === 'task') return event.action !== 'updated' || hasEnded(event);
-  if (event.kind === 'volume' || event.kind === 'image' || event.kind === 'pin') return false;
-  if (event.kind === 'user' || event.kind === 'audit' || event.kind === 'session') return false;
-  // A service may be waiting for the port of a container that stops.
-  if (event.kind === 'container') {
-    const before = event.action === 'updated' ? event.previous : event.object;
-    return before.state === 'running' && before.spec.ports.length > 0;
-  }
-  // Routes that went may leave room for a network that waits.
-  if (event.kind === 'node') return event.action !== 'updated' || routesChanged(event);
-  if (event.kind === 'service' && event.action === 'updated') return allocationChanged(event.object, event.previous);
-  return true;
-}
+export const affectsAllocation = followKinds<boolean>(
+  {
+    // A task needs no addresses and frees none between its creation and its end.
+    task: (event) => event.action !== 'updated' || hasEnded(event),
+    // A service may be waiting for the port of a container that stops.
+    container: (event) => {
+      const before = event.action === 'updated' ? event.previous : event.object;
+      return before.state === 'running' && before.spec.ports.length > 0;
+    },
+    // A removed route may leave room for a network that waits.
+    node: (event) => event.action !== 'updated' || routesChanged(event),
+    service: (event) => event.action !== 'updated' || allocationChanged(event.object, event.previous),
+    network: () => true,
+    cluster: () => true,
+  },
+  false,
+);
 
 function hasEnded({ object, previous }: Extract<ChangeEvent, { kind: 'task'; action: 'updated' }>): boolean {
   return isTerminal(object.status.state) && !isTerminal(previous.status.state);

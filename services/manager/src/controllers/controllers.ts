@@ -10,7 +10,7 @@ import {
 import { deepEqual, isLocalVolume } from '@skep/objects';
 import type { Clock, Logger, Random, Runnable } from '@skep/ports';
 import { computePins } from '@skep/scheduling';
-import type { ChangeEvent, StoreView } from '@skep/store';
+import { type ChangeEvent, type EventOf, followKinds, type StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { auditReaper } from './audit-reaper.ts';
 import { Dependents } from './dependents.ts';
@@ -86,35 +86,21 @@ function orchestrator(newId: () => string): KeyedDecision {
   };
 }
 
-function servicesConcerned(event: ChangeEvent, view: StoreView, globals: GlobalServices): readonly string[] {
-  switch (event.kind) {
-    case 'service':
-      return [event.object.id];
-    case 'task':
-      return [event.object.serviceId];
-    case 'node':
+const servicesConcerned = followKinds<Iterable<string>, [StoreView, GlobalServices]>(
+  {
+    service: ({ object }) => [object.id],
+    task: ({ object }) => [object.serviceId],
+    node: (event, view, globals) => {
       if (nodeMattersToTasks(event)) return servicesOfNode(event.object.id, view, globals);
-      // They alone wait for a node to be ready. After an election all nodes leave that state, and come back to it.
-      return event.action === 'updated' && event.object.status.state !== event.previous.status.state
-        ? [...globals.ids]
-        : [];
-    case 'cluster':
-      return view.list('service').map((service) => service.id);
-    case 'network':
-    case 'secret':
-    case 'config':
-    case 'image':
-    case 'container':
-    case 'user':
-    case 'audit':
-    case 'session':
-      return [];
-    case 'volume':
-      return [...servicesLosingVolume(view, event)];
-    case 'pin':
-      return [...servicesOfPin(view, event)];
-  }
-}
+      // Only global services wait for a node to be ready. After an election all nodes leave that state and return.
+      return event.action === 'updated' && event.object.status.state !== event.previous.status.state ? globals.ids : [];
+    },
+    cluster: (_event, view) => view.list('service').map((service) => service.id),
+    volume: (event, view) => servicesLosingVolume(view, event),
+    pin: (event, view) => servicesOfPin(view, event),
+  },
+  [],
+);
 
 /** Services that may have waited for what has just happened to another. */
 function dependentsConcerned(event: ChangeEvent, dependents: Dependents): readonly string[] {
@@ -169,7 +155,7 @@ function leavesTasksBehind(event: ChangeEvent): boolean {
 }
 
 /** Its service may have let the node keep the task for ever; an order to stop ends that. */
-function isOrderedOnDownNode(event: Extract<ChangeEvent, { kind: 'task' }>, view: StoreView): boolean {
+function isOrderedOnDownNode(event: EventOf<'task'>, view: StoreView): boolean {
   const { object } = event;
   if (event.action !== 'updated' || event.previous.desiredState === object.desiredState) return false;
   return view.get('node', object.nodeId)?.status.state === 'down';
@@ -198,7 +184,7 @@ function featureLevel(store: ReplicatedStore): KeyedDecision {
   );
 }
 
-function stateChanged(event: Extract<ChangeEvent, { kind: 'task' }>): boolean {
+function stateChanged(event: EventOf<'task'>): boolean {
   return (
     event.action !== 'updated' ||
     event.object.status.state !== event.previous.status.state ||
@@ -207,7 +193,7 @@ function stateChanged(event: Extract<ChangeEvent, { kind: 'task' }>): boolean {
 }
 
 /** False for changes that leave its tasks where they are: whether it has a session, which part it has in consensus. */
-function nodeMattersToTasks(event: Extract<ChangeEvent, { kind: 'node' }>): boolean {
+function nodeMattersToTasks(event: EventOf<'node'>): boolean {
   if (event.action !== 'updated') return true;
   const { object, previous } = event;
   return (

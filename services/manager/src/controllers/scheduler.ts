@@ -9,7 +9,7 @@ import {
   placeAllocated,
   PlacementIndex,
 } from '@skep/scheduling';
-import type { ChangeEvent, StoreView } from '@skep/store';
+import { type ChangeEvent, type EventOf, followKinds, type StoreView } from '@skep/store';
 import { affectsAllocation } from './allocation-triggers.ts';
 import type { KeyedDecision, KeyedPlan } from '../reconcile/keyed-controller.ts';
 
@@ -75,56 +75,28 @@ export class SchedulerDecision implements KeyedDecision {
  * Whether a task may have come to be better off elsewhere, or a move under way may have ended. Room that tasks leave is
  * found at the next regular look.
  */
-function concernsRunningTasks(event: ChangeEvent): boolean {
-  switch (event.kind) {
-    case 'task':
-      return event.action === 'updated' && event.object.relocation !== undefined && taskMoved(event);
-    case 'node':
-      return event.action !== 'updated' || nodeChanged(event);
-    case 'service':
-      return event.action !== 'updated' || serviceChanged(event);
-    case 'cluster':
-      return true;
-    case 'network':
-    case 'secret':
-    case 'config':
-    case 'image':
-    case 'volume':
-    case 'container':
-    case 'pin':
-    case 'user':
-    case 'audit':
-    case 'session':
-      return false;
-  }
-}
+const concernsRunningTasks = followKinds<boolean>(
+  {
+    task: (event) => event.action === 'updated' && event.object.relocation !== undefined && taskMoved(event),
+    node: (event) => event.action !== 'updated' || nodeChanged(event),
+    service: (event) => event.action !== 'updated' || serviceChanged(event),
+    cluster: () => true,
+  },
+  false,
+);
 
 /** Whether it may give a task a node, or make one wait that would not have waited. */
-function concernsWaitingTasks(event: ChangeEvent): boolean {
-  switch (event.kind) {
-    case 'task':
-      return event.action !== 'updated' || taskMoved(event);
-    case 'node':
-      return event.action !== 'updated' || nodeChanged(event);
-    case 'service':
-      return (event.action === 'updated' && mayGiveWay(event)) || mayChangePinning(event);
-    case 'volume':
-      return event.action !== 'updated' || volumeChanged(event);
-    case 'container':
-      return event.action !== 'updated' || containerChanged(event);
-    case 'pin':
-      return true;
-    case 'user':
-    case 'audit':
-    case 'session':
-    case 'cluster':
-    case 'network':
-    case 'secret':
-    case 'config':
-    case 'image':
-      return false;
-  }
-}
+const concernsWaitingTasks = followKinds<boolean>(
+  {
+    task: (event) => event.action !== 'updated' || taskMoved(event),
+    node: (event) => event.action !== 'updated' || nodeChanged(event),
+    service: (event) => (event.action === 'updated' && mayGiveWay(event)) || mayChangePinning(event),
+    volume: (event) => event.action !== 'updated' || volumeChanged(event),
+    container: (event) => event.action !== 'updated' || containerChanged(event),
+    pin: () => true,
+  },
+  false,
+);
 
 /** Whether its running tasks may now have to make room where they did not have to before. */
 function mayGiveWay({ object, previous }: Extract<ChangeEvent, { kind: 'service'; action: 'updated' }>): boolean {
@@ -133,7 +105,7 @@ function mayGiveWay({ object, previous }: Extract<ChangeEvent, { kind: 'service'
 }
 
 /** Whether a task follows a pin depends on every service that mounts the volume. */
-function mayChangePinning(event: Extract<ChangeEvent, { kind: 'service' }>): boolean {
+function mayChangePinning(event: EventOf<'service'>): boolean {
   if (event.action === 'updated' && event.object.spec === event.previous.spec) return false;
   const versions = event.action === 'updated' ? [event.object, event.previous] : [event.object];
   return versions.some(({ spec }) => spec.task.container.mounts.some(isLocalVolume));

@@ -9,7 +9,7 @@ import type {
   VolumeAttachment,
 } from '@skep/contracts';
 import { type CallContext, type Clock, type Logger, type Random, RpcError, type Runnable } from '@skep/ports';
-import type { Change, ChangeEvent, CommitEvent } from '@skep/store';
+import type { Change, ChangeEvent, CommitEvent, EventOf } from '@skep/store';
 import { removalMessage } from '../api/access-rules.ts';
 import type { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
 import { timeSliced } from '../reconcile/time-slice.ts';
@@ -404,7 +404,7 @@ export class Dispatcher implements Runnable {
 }
 
 /** The volume's attachments both before and after the event. */
-function attachmentsIn(event: Extract<ChangeEvent, { kind: 'volume' }>): readonly VolumeAttachment[] {
+function attachmentsIn(event: EventOf<'volume'>): readonly VolumeAttachment[] {
   return [...event.object.attachments, ...(event.action === 'updated' ? event.previous.attachments : [])];
 }
 
@@ -416,14 +416,14 @@ function callerNode(context: CallContext): string {
 }
 
 /** The nodes whose assignments a task event may affect. */
-function nodesOfTaskEvent(event: Extract<ChangeEvent, { kind: 'task' }>): readonly string[] {
+function nodesOfTaskEvent(event: EventOf<'task'>): readonly string[] {
   if (event.action !== 'updated') return event.object.nodeId === '' ? [] : [event.object.nodeId];
   if (!affectsAssignments(event.previous, event.object)) return [];
   return [...new Set([event.object.nodeId, event.previous.nodeId])].filter((nodeId) => nodeId !== '');
 }
 
 /** Whether a manager was added or removed, or changed its address. */
-function membershipChanged(event: Extract<ChangeEvent, { kind: 'node' }>): boolean {
+function membershipChanged(event: EventOf<'node'>): boolean {
   const before = event.action === 'updated' ? event.previous.manager?.address : undefined;
   return before !== event.object.manager?.address;
 }

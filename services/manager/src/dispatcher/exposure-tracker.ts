@@ -8,7 +8,7 @@ import {
   type TaskChange,
 } from '@skep/assignments';
 import type { Clock, Logger, Runnable } from '@skep/ports';
-import type { ChangeEvent, CommitEvent } from '@skep/store';
+import type { CommitEvent, EventOf } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 
 /** The minimum interval between passes. Thousands of nodes acknowledge one by one, and each pass checks them all. */
@@ -134,7 +134,7 @@ export class ExposureTracker implements Runnable {
   }
 }
 
-function versionsOf(event: Extract<ChangeEvent, { kind: 'task' }>): TaskChange {
+function versionsOf(event: EventOf<'task'>): TaskChange {
   switch (event.action) {
     case 'created':
       return { before: undefined, after: event.object };

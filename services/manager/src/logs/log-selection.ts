@@ -1,8 +1,7 @@
-import { assertNever } from '@skep/base';
 import type { SubscribeLogsRequest, Task } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import type { ChangeEvent, StoreView } from '@skep/store';
+import { followKinds, type StoreView } from '@skep/store';
 import { resolveService, resolveTask } from '../api/base/references.ts';
 
 /** The services and tasks whose logs a client requested. Invariant: at least one set is not empty. */
@@ -57,27 +56,11 @@ export function isSilent(view: StoreView, taskId: string): boolean {
 }
 
 /** Whether the change may alter which nodes have logs for the selection. */
-export function affectsSelection(event: ChangeEvent, selection: LogSelection): boolean {
-  switch (event.kind) {
-    case 'task':
-      return selection.serviceIds.has(event.object.serviceId) || selection.taskIds.has(event.object.id);
-    case 'service':
-      return selection.serviceIds.has(event.object.id);
-    case 'node':
-      return true;
-    case 'network':
-    case 'volume':
-    case 'container':
-    case 'pin':
-    case 'user':
-    case 'audit':
-    case 'session':
-    case 'cluster':
-    case 'secret':
-    case 'config':
-    case 'image':
-      return false;
-    default:
-      return assertNever(event, 'change event');
-  }
-}
+export const affectsSelection = followKinds<boolean, [LogSelection]>(
+  {
+    task: ({ object }, { serviceIds, taskIds }) => serviceIds.has(object.serviceId) || taskIds.has(object.id),
+    service: ({ object }, { serviceIds }) => serviceIds.has(object.id),
+    node: () => true,
+  },
+  false,
+);

@@ -62,9 +62,8 @@ function estimateBytes(view: StoreView, action: StoreAction): number {
     const task = action.kind === 'task' ? view.get('task', action.id) : undefined;
     return task === undefined ? 0 : estimateTaskBytes(task);
   }
-  if (action.kind === 'image' || action.kind === 'pin' || action.kind === 'audit' || action.kind === 'session')
-    return 0;
-  return action.kind === 'task' ? estimateTaskBytes(action.object) : sharedBytesOf(action.object.spec);
+  if (action.kind === 'task') return estimateTaskBytes(action.object);
+  return 'spec' in action.object ? sharedBytesOf(action.object.spec) : 0;
 }
 
 /** One transaction of several changes. What more than one of them is based on is named once. */

@@ -1,5 +1,5 @@
 import type { Task } from '@skep/contracts';
-import type { ChangeEvent, StoreView } from '@skep/store';
+import type { EventOf, StoreView } from '@skep/store';
 
 /** Why a task must give up its cluster volumes. Undefined if it may keep them. */
 export function lostVolumeReason(view: StoreView, { volumes }: Task): string | undefined {
@@ -15,7 +15,7 @@ export function lostVolumeReason(view: StoreView, { volumes }: Task): string | u
  * The services with a task that loses a volume through this event. It scans all tasks with volumes, which is acceptable
  * because volumes are rarely drained or removed.
  */
-export function servicesLosingVolume(view: StoreView, event: Extract<ChangeEvent, { kind: 'volume' }>): Set<string> {
+export function servicesLosingVolume(view: StoreView, event: EventOf<'volume'>): Set<string> {
   const isLost = event.action === 'removed' || event.object.spec.availability === 'drain';
   const isChanged = event.action !== 'updated' || event.previous.spec.availability !== event.object.spec.availability;
   if (!isLost || !isChanged) return new Set();

@@ -1,7 +1,7 @@
 import type { Task, VolumePin } from '@skep/contracts';
 import { compareTaskStates, isTerminal, localVolumesOf } from '@skep/objects';
 import { servicesMounting, tasksMounting, VolumeNeeds } from '@skep/scheduling';
-import type { ChangeEvent, StoreView } from '@skep/store';
+import type { EventOf, StoreView } from '@skep/store';
 
 /**
  * Why a task must stop using a local volume, or undefined if it may continue. A task that merely runs on a node other
@@ -24,7 +24,7 @@ export function pinnedVolumeReason(view: StoreView, task: Task): string | undefi
 }
 
 /** The services that a change of a pin may affect, by stopping their tasks or unblocking their update. */
-export function servicesOfPin(view: StoreView, { object: pin }: Extract<ChangeEvent, { kind: 'pin' }>): Set<string> {
+export function servicesOfPin(view: StoreView, { object: pin }: EventOf<'pin'>): Set<string> {
   return new Set([
     ...servicesMounting(view, pin.id).map(({ service }) => service.id),
     ...nodesOf(pin).flatMap((nodeId) => tasksMounting(view, pin.id, nodeId).map(({ serviceId }) => serviceId)),

@@ -1,7 +1,15 @@
 import { mustExist } from '@skep/base';
 import type { StaleRead } from '@skep/contracts';
 import { type CallContext, type Clock, RpcError } from '@skep/ports';
-import type { Change, CommitEvent, ObjectKind, StoreAction, StoredObjects, StoreView } from '@skep/store';
+import {
+  type Change,
+  type CommitEvent,
+  KIND_TRAITS,
+  type ObjectKind,
+  type StoreAction,
+  type StoredObjects,
+  type StoreView,
+} from '@skep/store';
 import { type ReplicatedStore, ReplicationError } from '../../replicated-store.ts';
 import { fromRefusal, fromReplicationError } from './errors.ts';
 import { PagedView, type PageRequest } from './paging.ts';
@@ -158,9 +166,8 @@ async function mapped<T>(work: Promise<T>): Promise<T> {
 /** Throws RpcError when the store has moved past the index that the caller has seen; absent: it did not say. */
 export function refuseNewerStore(view: StoreView, checkIndex: number | undefined): void {
   if (checkIndex === undefined || view.versionIndex <= checkIndex) return;
-  // Audit records and logins change no plan.
   const since = view.changes.after(checkIndex, Number.POSITIVE_INFINITY);
-  if (since?.every(({ events }) => events.every(({ kind }) => kind === 'audit' || kind === 'session'))) return;
+  if (since?.every(({ events }) => events.every(({ kind }) => KIND_TRAITS[kind].isBookkeeping))) return;
   throw new RpcError(
     'aborted',
     `The cluster changed after the plan was made (index ${checkIndex}, now ${view.versionIndex}). Plan again.`,

@@ -4,10 +4,11 @@ import { isTerminal, TASK_STATE_RANK } from '@skep/objects';
 import {
   type Change,
   type ChangeEvent,
+  KIND_TRAITS,
   OBJECT_KINDS,
-  type StoredObject,
   Store,
   type StoreAction,
+  type StoredObject,
   type StoreView,
 } from '@skep/store';
 import { createDecisions } from '../../controllers/controllers.ts';
@@ -177,7 +178,10 @@ export class DryRun {
  * shared, since they are never changed.
  */
 export function copyOf(view: StoreView): Steps<Store> {
-  const lists = OBJECT_KINDS.filter((kind) => kind !== 'audit').map((kind) => ({ kind, objects: view.list(kind) }));
+  const lists = OBJECT_KINDS.filter((kind) => !KIND_TRAITS[kind].isBookkeeping).map((kind) => ({
+    kind,
+    objects: view.list(kind),
+  }));
   function* all(): Generator<StoredObject> {
     for (const { kind, objects } of lists) for (const object of objects) yield { kind, object } as StoredObject;
   }
