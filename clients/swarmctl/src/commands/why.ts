@@ -136,15 +136,17 @@ async function explain({ control }: Connection, reference: string): Promise<Expl
   try {
     return await control.explainTask({ reference }, READ);
   } catch (error) {
-    const place = /^(.+)\.([^.]+)$/.exec(reference);
-    if (!failedWith(error, 'not-found') || place === null) throw error;
-    const task = newestIn(await listTasks(control, { services: [place[1] ?? ''] }), place[2] ?? '');
+    const match = /^(.+)\.([^.]+)$/.exec(reference);
+    if (!failedWith(error, 'not-found') || match === null) throw error;
+    const task = newestIn(await listTasks(control, { services: [match[1] ?? ''] }), match[2] ?? '');
     if (task === undefined) throw error;
     return control.explainTask({ reference: task.id }, READ);
   }
 }
 
 /** The newest task of a slot; of a global service, of the node. */
-function newestIn(tasks: readonly Task[], place: string): Task | undefined {
-  return sortTasks(tasks).find(({ slot, nodeId }) => (slot === 0 ? nodeId.startsWith(place) : String(slot) === place));
+function newestIn(tasks: readonly Task[], slotKey: string): Task | undefined {
+  return sortTasks(tasks).find(({ slot, nodeId }) =>
+    slot === 0 ? nodeId.startsWith(slotKey) : String(slot) === slotKey,
+  );
 }

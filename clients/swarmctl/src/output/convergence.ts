@@ -25,7 +25,7 @@ export interface SlotProgress {
   readonly error: string;
   /** It runs the desired spec, or has ended as its restart policy lets it. */
   readonly isSettled: boolean;
-  /** Set while only a task of an earlier spec occupies the place: that task's state. */
+  /** Set while only a task of an earlier spec occupies the slot: that task's state. */
   readonly previousState?: TaskState;
 }
 
@@ -63,7 +63,7 @@ export function measureProgress(snapshot: ServiceSnapshot): ServiceProgress {
   const isUpdated = updatedTaskTest(snapshot);
   const slots = wantedKeys.map(({ key, label }) => {
     const own = tasksAt(tasks, key);
-    const progress = placeProgress({ key, label, condition }, own.filter(isPresent));
+    const progress = slotProgress({ key, label, condition }, own.filter(isPresent));
     const previous = own.some(isUpdated) ? undefined : own.find(isWanted);
     return previous === undefined ? progress : { ...progress, previousState: previous.status.state };
   });
@@ -71,7 +71,7 @@ export function measureProgress(snapshot: ServiceSnapshot): ServiceProgress {
   const surplusCount = tasks.filter(
     (task) => isWanted(task) && !isTerminal(task.status.state) && (!isPresent(task) || !kept.has(slotKey(task))),
   ).length;
-  const settledCount = slots.filter((place) => place.isSettled).length;
+  const settledCount = slots.filter((slot) => slot.isSettled).length;
   const desiredCount = replicas ?? slots.length;
   return {
     kind: 'service',
@@ -122,7 +122,7 @@ function updatedTaskTest({ service, tasks, nodes }: ServiceSnapshot): (task: Tas
   return (task) => spec.isServedBy(task);
 }
 
-/** A place by which progress is told. */
+/** A slot by which progress is told. */
 interface Slot {
   readonly key: string;
   readonly label: string;
@@ -176,13 +176,13 @@ function tasksAt(tasks: readonly Task[], key: string): readonly Task[] {
     .toSorted((a, b) => b.meta.createdAtMs - a.meta.createdAtMs || compareText(b.id, a.id));
 }
 
-function placeProgress(place: Slot & { readonly condition: RestartCondition }, current: readonly Task[]): SlotProgress {
-  const { key, label } = place;
+function slotProgress(slot: Slot & { readonly condition: RestartCondition }, current: readonly Task[]): SlotProgress {
+  const { key, label } = slot;
   const wanted = current.find((task) => isWanted(task) && !isTerminal(task.status.state));
   const ended = current.find((task) => isTerminal(task.status.state));
   const earlierError = ended?.status.error ?? '';
   if (wanted === undefined) {
-    const isOver = ended !== undefined && isOverFor(ended.status.state, place.condition);
+    const isOver = ended !== undefined && isOverFor(ended.status.state, slot.condition);
     return {
       key,
       label,
@@ -213,10 +213,10 @@ export class MovementMeter {
     let better = progress.surplusCount < this.leastSurplus || prepulled > this.mostPrepulled;
     this.mostPrepulled = Math.max(this.mostPrepulled, prepulled);
     this.leastSurplus = Math.min(this.leastSurplus, progress.surplusCount);
-    for (const place of progress.slots) {
-      const rank = isTerminal(place.state) ? 0 : TASK_STATE_RANK[place.state];
-      if (rank <= (this.bestRanks.get(place.key) ?? -1)) continue;
-      this.bestRanks.set(place.key, rank);
+    for (const slot of progress.slots) {
+      const rank = isTerminal(slot.state) ? 0 : TASK_STATE_RANK[slot.state];
+      if (rank <= (this.bestRanks.get(slot.key) ?? -1)) continue;
+      this.bestRanks.set(slot.key, rank);
       better = true;
     }
     return better;

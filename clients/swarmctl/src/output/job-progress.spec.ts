@@ -36,7 +36,7 @@ describe('the run that a command waits for', () => {
 });
 
 describe('the progress of a job', () => {
-  it('counts what has completed, and says why a place has not', () => {
+  it('counts what has completed, and says why a slot has not', () => {
     const tasks = [
       task(1, 'complete', { desiredState: 'complete' }),
       task(1, 'failed', { desiredState: 'shutdown', status: { state: 'failed', error: 'task: non-zero exit (1)' } }),

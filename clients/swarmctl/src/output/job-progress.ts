@@ -25,12 +25,12 @@ export function measureJobProgress(snapshot: ServiceSnapshot, run: JobRun | unde
       : Array.from({ length: job.totalCompletions }, (_, index) => {
           return { key: String(index + 1), label: `${index + 1}/${job.totalCompletions}` };
         });
-  const slots = wanted.map((place) => ({
-    ...place,
-    ...standingOf(tasks.filter((task) => slotKey(task) === place.key)),
+  const slots = wanted.map((slot) => ({
+    ...slot,
+    ...standingOf(tasks.filter((task) => slotKey(task) === slot.key)),
   }));
   const isOver = run !== undefined && run.state !== 'running';
-  const settledCount = isOver ? run.completedTasks : slots.filter((place) => place.isSettled).length;
+  const settledCount = isOver ? run.completedTasks : slots.filter((slot) => slot.isSettled).length;
   const desiredCount = isOver ? run.desiredTasks : slots.length;
   const isConverged = run?.state === 'succeeded';
   // What a run that goes on says of itself is what it waits for.

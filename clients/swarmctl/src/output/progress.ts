@@ -4,7 +4,7 @@ import { printLine, type TextSink } from '../cli/terminal.ts';
 import { escapeLine } from '../cli/escape.ts';
 import { truncate } from './format.ts';
 
-/** More places than this are summed up in one line: they would not fit on a screen. Docker's figure. */
+/** More slots than this are summed up in one line: they would not fit on a screen. Docker's figure. */
 const SLOTS_SHOWN_MAX = 20;
 const REASONS_SHOWN_MAX = 2;
 const REASON_LINES_MAX = 10;
@@ -41,14 +41,14 @@ class TtyDisplay implements ProgressDisplay {
   show(progress: ServiceProgress): void {
     const lines = [overallLine(progress)];
     if (progress.slots.length <= SLOTS_SHOWN_MAX) {
-      lines.push(...progress.slots.map((place) => placeLine(place, progress.kind)));
+      lines.push(...progress.slots.map((slot) => slotLine(slot, progress.kind)));
     }
     const width = Math.max(1, this.#sink.columns - 1);
-    const isCut = (place: SlotProgress): boolean =>
-      progress.slots.length > SLOTS_SHOWN_MAX || escapeLine(placeLine(place, progress.kind)).length > width;
+    const isCut = (slot: SlotProgress): boolean =>
+      progress.slots.length > SLOTS_SHOWN_MAX || escapeLine(slotLine(slot, progress.kind)).length > width;
     // A reason ends with its remedy, so one that has no room in its line is repeated in full.
     const reasons = new Set(
-      progress.slots.filter((place) => place.error !== '' && isCut(place)).map(({ error }) => error),
+      progress.slots.filter((slot) => slot.error !== '' && isCut(slot)).map(({ error }) => error),
     );
     if (progress.remark !== '' && escapeLine(overallLine(progress)).length > width) reasons.add(progress.remark);
     this.#replace([
@@ -81,8 +81,8 @@ class PlainDisplay implements ProgressDisplay {
   }
 
   show(progress: ServiceProgress): void {
-    for (const place of progress.slots) {
-      this.#print(place.key, `${place.label}: ${describeState(place)}${place.error === '' ? '' : ` (${place.error})`}`);
+    for (const slot of progress.slots) {
+      this.#print(slot.key, `${slot.label}: ${describeState(slot)}${slot.error === '' ? '' : ` (${slot.error})`}`);
     }
     this.#print('', overallLine(progress));
   }
@@ -115,15 +115,15 @@ function overallLine(progress: ServiceProgress): string {
   return `overall progress: ${progress.settledCount} out of ${progress.desiredCount} tasks${leaving}${remark}`;
 }
 
-function placeLine(place: SlotProgress, kind: ServiceProgress['kind']): string {
-  if (place.error !== '') return `${place.label}: ${place.error}`;
-  if (place.previousState !== undefined) return `${place.label}: ${describeState(place)}`;
-  return `${place.label}: ${place.state.padEnd(STATE_WIDTH)} ${bar(place, kind)}`;
+function slotLine(slot: SlotProgress, kind: ServiceProgress['kind']): string {
+  if (slot.error !== '') return `${slot.label}: ${slot.error}`;
+  if (slot.previousState !== undefined) return `${slot.label}: ${describeState(slot)}`;
+  return `${slot.label}: ${slot.state.padEnd(STATE_WIDTH)} ${bar(slot, kind)}`;
 }
 
-function bar(place: SlotProgress, kind: ServiceProgress['kind']): string {
+function bar(slot: SlotProgress, kind: ServiceProgress['kind']): string {
   const goal = TASK_STATE_RANK[kind === 'job' ? 'complete' : 'running'];
-  const share = place.isSettled ? 1 : Math.min(1, TASK_STATE_RANK[place.state] / goal);
+  const share = slot.isSettled ? 1 : Math.min(1, TASK_STATE_RANK[slot.state] / goal);
   const length = Math.max(1, Math.round(share * BAR_WIDTH));
   return `[${`${'='.repeat(length - 1)}>`.padEnd(BAR_WIDTH)}]`;
 }

@@ -202,7 +202,7 @@ class Waiting {
     const progress = measureJobProgress(snapshot, run);
     this.progress = progress;
     // A task that runs may take its time: what does not move is what does not even run.
-    const runs = progress.slots.some((place) => place.state === 'running');
+    const runs = progress.slots.some((slot) => slot.state === 'running');
     if (this.meter.moved(progress) || runs) this.movedAtMs = nowMs;
     this.options.display.show(progress);
     if (run === undefined) {
@@ -311,15 +311,15 @@ function isSameUpdate(a: UpdateStatus, b: UpdateStatus | undefined): boolean {
   return b !== undefined && a.startedAtMs === b.startedAtMs && a.state === b.state;
 }
 
-/** The places that lack a running task, each with its reason; the first few of them. */
+/** The slots that lack a running task, each with its reason; the first few of them. */
 function describeLack(progress: ServiceProgress | undefined): string {
   const REASONS_MAX = 3;
   if (progress === undefined) return '';
-  const lacking = progress.slots.filter((place) => !place.isSettled);
+  const lacking = progress.slots.filter((slot) => !slot.isSettled);
   // An update that a volume blocks has no waiting task that could say so.
   const held = progress.remark.startsWith('volume: ') ? [progress.remark] : [];
   const reasons = [
-    ...new Set([...held, ...lacking.map((place) => place.error || `${place.label} is ${describeState(place)}`)]),
+    ...new Set([...held, ...lacking.map((slot) => slot.error || `${slot.label} is ${describeState(slot)}`)]),
   ];
   const shown = reasons.slice(0, REASONS_MAX).map((reason) => `; ${reason.replace(/\.$/, '')}`);
   const more = reasons.length > REASONS_MAX ? `; and ${reasons.length - REASONS_MAX} more` : '';

@@ -131,9 +131,10 @@ interface Grant {
 function grantsOf(question: Question, service: Service): readonly Grant[] {
   const { view, principal, ownPorts } = question;
   const { spec } = service;
+  // The options of a log driver say what it reaches.
+  const logOptions = Object.entries(spec.task.logDriver?.options ?? {}).sort(([a], [b]) => compareText(a, b));
   const settings = findIn({ fields: SERVICE_FIELDS }, 'admin', spec).map((phrase) => ({
-    // The options of a log driver say what it reaches.
-    key: `${phrase} ${JSON.stringify(Object.entries(spec.task.logDriver?.options ?? {}).sort(([a], [b]) => compareText(a, b)))}`,
+    key: `${phrase} ${JSON.stringify(logOptions)}`,
     denial: () => roleDenial(principal, 'admin', `Giving the service "${spec.annotations.name}" ${phrase}`),
   }));
   const ports = (spec.endpoint?.ports ?? []).map(resolvePort).map((port) => ({

@@ -101,17 +101,17 @@ describe('networks', () => {
     ]);
   });
 
-  it('never overlap, whatever pools and wishes there are', () => {
-    const aWish = fc.option(fc.tuple(fc.integer({ min: 0, max: 63 }), fc.integer({ min: 20, max: 26 })), {
+  it('never overlap, whatever pools and requests there are', () => {
+    const aRequest = fc.option(fc.tuple(fc.integer({ min: 0, max: 63 }), fc.integer({ min: 20, max: 26 })), {
       nil: undefined,
     });
     fc.assert(
-      fc.property(fc.array(aWish, { maxLength: 20 }), fc.integer({ min: 22, max: 26 }), (wishes, prefixLength) => {
+      fc.property(fc.array(aRequest, { maxLength: 20 }), fc.integer({ min: 22, max: 26 }), (requests, prefixLength) => {
         const cluster = aCluster({
           spec: { addressPools: ['10.0.0.0/20', '10.0.48.0/22'], subnetPrefixLength: prefixLength },
         });
-        const networks = wishes.map((wish, index) => {
-          const subnet = wish && `10.0.${wish[0]}.0/${wish[1]}`;
+        const networks = requests.map((request, index) => {
+          const subnet = request && `10.0.${request[0]}.0/${request[1]}`;
           return network(`n${index}`, { spec: { annotations: { name: `n${index}` }, subnet } });
         });
         const world = new World({ action: 'create', kind: 'cluster', object: cluster }, ...networks).settle();

@@ -75,14 +75,14 @@ describe('Progress', () => {
   }
 
   const updates = [
-    { name: 'news raises match and next', index: 12, match: 12, next: 13, isNews: true },
-    { name: 'news behind what is sent leaves next', index: 7, match: 7, next: 10, isNews: true },
-    { name: 'an old answer changes nothing', index: 5, match: 5, next: 10, isNews: false },
+    { name: 'a newer answer raises match and next', index: 12, match: 12, next: 13, hasAdvanced: true },
+    { name: 'an answer behind what was sent leaves next', index: 7, match: 7, next: 10, hasAdvanced: true },
+    { name: 'an old answer changes nothing', index: 5, match: 5, next: 10, hasAdvanced: false },
   ];
-  for (const { name, index, match, next, isNews } of updates) {
+  for (const { name, index, match, next, hasAdvanced } of updates) {
     it(name, () => {
       const progress = aProgress('replicate', 5, 10);
-      expect(progress.maybeUpdate(index)).toBe(isNews);
+      expect(progress.maybeUpdate(index)).toBe(hasAdvanced);
       expect(progress).toMatchObject({ match, next });
     });
   }

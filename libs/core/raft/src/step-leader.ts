@@ -50,12 +50,12 @@ function appendRejected(raft: Raft, progress: Progress, message: AppendResponse)
 function appendAccepted(raft: Raft, progress: Progress, message: AppendResponse): void {
   // A follower cannot hold what we never sent.
   if (message.index > raft.log.lastIndex()) return;
-  const isNews = progress.maybeUpdate(message.index);
-  if (progress.state === 'probe' && (isNews || message.index === progress.match)) progress.becomeReplicate();
+  const hasAdvanced = progress.maybeUpdate(message.index);
+  if (progress.state === 'probe' && (hasAdvanced || message.index === progress.match)) progress.becomeReplicate();
   // Caught up to the log again, by the snapshot or otherwise: no need to wait for the driver's report.
   if (progress.state === 'snapshot' && progress.match + 1 >= raft.log.firstIndex()) progress.becomeReplicate();
   if (progress.state === 'replicate') progress.inflight.freeTo(message.index);
-  if (!isNews) return;
+  if (!hasAdvanced) return;
   advanceCommit(raft);
   if (message.from === raft.transferee && progress.match === raft.log.lastIndex()) sendTimeoutNow(raft);
 }

@@ -93,11 +93,11 @@ export class VolumeController implements Runnable {
     if (event.kind === 'volume') return [event.object.id];
     if (event.kind === 'task') return this.uses.follow(event);
     if (event.kind !== 'node') return [];
-    const isNews =
+    const isRelevant =
       event.action !== 'updated' ||
       event.object.status.state !== event.previous.status.state ||
       event.object.description?.volumePlugins !== event.previous.description?.volumePlugins;
-    return isNews ? this.dependencies.store.view.list('volume').map(({ id }) => id) : [];
+    return isRelevant ? this.dependencies.store.view.list('volume').map(({ id }) => id) : [];
   }
 
   private begin(signal: AbortSignal): void {

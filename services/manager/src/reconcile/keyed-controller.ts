@@ -86,7 +86,7 @@ export class KeyedController implements Runnable {
   private readonly clock: Clock;
   private readonly logger: Logger;
   private readonly dirty = new DirtyKeys();
-  private readonly atLeisure = new DirtyKeys();
+  private readonly deferred = new DirtyKeys();
   /** Of monotonic time: a clock that is set back must not put off what is due. */
   private readonly dueAtMs = new Map<string, number>();
   /** What the last look took, without the wait for its proposals. */
@@ -135,15 +135,15 @@ export class KeyedController implements Runnable {
     const { view } = this.store;
     const keys = this.decision.keysOf(event, view);
     if (keys.length === 0) return;
-    const marked = this.decision.isUrgent?.(event, view) === false ? this.atLeisure : this.dirty;
+    const marked = this.decision.isUrgent?.(event, view) === false ? this.deferred : this.dirty;
     for (const key of keys) marked.mark(key);
   }
 
   private async gatherAtLeisure(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await this.atLeisure.wait(undefined, signal);
+      await this.deferred.wait(undefined, signal);
       await this.clock.sleep(LEISURE_MS, signal);
-      for (const key of this.atLeisure.take()) this.dirty.mark(key);
+      for (const key of this.deferred.take()) this.dirty.mark(key);
     }
   }
 
@@ -222,7 +222,7 @@ export class KeyedController implements Runnable {
     }
     for (const key of keys) {
       this.dueAtMs.delete(key);
-      this.atLeisure.forget(key);
+      this.deferred.forget(key);
     }
     return keys;
   }

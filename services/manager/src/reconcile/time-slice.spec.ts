@@ -37,7 +37,7 @@ describe('long work in turns', () => {
   });
 });
 
-describe('a rehearsal', () => {
+describe('time-sliced work', () => {
   it('can be interrupted between services, and while the store is copied', () => {
     const store = new Store();
     const ids = Array.from({ length: 2_000 }, (_, at) => anId(`s${at}x`));

@@ -119,7 +119,7 @@ export class Session {
   private readonly answers: NodeAnswer[] = [];
   private openQuestions = 0;
   private areContainersNews = false;
-  private description: { readonly value: NodeDescription; readonly isNews: boolean };
+  private description: { readonly value: NodeDescription; readonly isUnsent: boolean };
 
   constructor(parts: SessionDependencies, stream: DispatcherStream, registration: Registration) {
     this.parts = parts;
@@ -129,7 +129,7 @@ export class Session {
     const held = registration.heldNetworkState === undefined ? undefined : parts.versions.newestState;
     this.network = held === undefined ? undefined : { ...held, version: REGISTERED_VERSION };
     this.receivedAtMs = parts.clock.monotonicMs();
-    this.description = { value: registration.description, isNews: false };
+    this.description = { value: registration.description, isUnsent: false };
   }
 
   /** The kernel carries this network state of the session. */
@@ -141,7 +141,7 @@ export class Session {
   /** Reports the node's description, unless the leader already has it. */
   describeAs(value: NodeDescription): void {
     if (JSON.stringify(value) === JSON.stringify(this.description.value)) return;
-    this.description = { value, isNews: true };
+    this.description = { value, isUnsent: true };
     this.outbox.raise();
   }
 
@@ -347,9 +347,9 @@ export class Session {
       await this.stream.write({ kind: 'resource-usage', usages });
     }
     for (const answer of this.answers.splice(0)) await this.stream.write({ kind: 'node-answer', ...answer });
-    if (this.description.isNews) {
+    if (this.description.isUnsent) {
       const description = this.description.value;
-      this.description = { value: description, isNews: false };
+      this.description = { value: description, isUnsent: false };
       await this.stream.write({ kind: 'description-changed', description });
     }
   }

@@ -17,7 +17,7 @@ const OBEDIENCE_MS = 20_000;
 const SURPLUS_MS_MAX = 5_000;
 
 /**
- * Judges what really runs on the engines, wherever that is, against what each service allows: one container in a place,
+ * Judges what really runs on the engines, wherever that is, against what each service allows: one container in a slot,
  * two where updates start the new one first or a task is moved to another node. A container counts until it ends, but
  * for those that the managers can only give up: of tasks that were told to stop, and whose node has been down since or
  * whose engine is stuck.
@@ -29,7 +29,7 @@ export class ContainerChecker {
   private readonly nowMs: () => number;
   private readonly isWellSince: (nodeId: string, atMs: number) => boolean;
   /** Of every task there ever was, for containers that outlive theirs. */
-  private readonly places = new Map<string, string>();
+  private readonly slots = new Map<string, string>();
   /** When tasks were told to stop, or forgotten. */
   private readonly orderedAtMs = new Map<string, number>();
   /** Tasks whose node has been down, or removed, while they were on it. */
@@ -80,31 +80,31 @@ export class ContainerChecker {
     if (count > 1) this.findings.report('control-plane', `task ${taskId} has ${count} containers`);
   }
 
-  /** To be told of every container that starts: only then can there be one too many in a place. */
+  /** To be told of every container that starts: only then can there be one too many in a slot. */
   started(taskId: string): void {
-    const place = this.places.get(taskId);
-    const serviceId = place?.split(' ')[0] ?? '';
+    const slot = this.slots.get(taskId);
+    const serviceId = slot?.split(' ')[0] ?? '';
     const service = this.view().get('service', serviceId);
     if (service === undefined) return;
     this.checkConcurrency(service, this.view().get('task', taskId)?.jobIteration);
     this.checkLimit(taskId);
-    const inPlace = this.running().filter((id) => this.places.get(id) === place && !this.isGivenUp(id));
-    const mayOverlap = service.spec.update?.order === 'start-first' || inPlace.some((id) => this.leaving.has(id));
-    if (inPlace.length <= (mayOverlap ? 2 : 1)) return;
-    const told = inPlace.map((id) => describe(id, this.view().get('task', id)));
-    this.findings.report('control-plane', `${inPlace.length} containers run in place ${place}: ${told.join(', ')}`);
+    const inSlot = this.running().filter((id) => this.slots.get(id) === slot && !this.isGivenUp(id));
+    const mayOverlap = service.spec.update?.order === 'start-first' || inSlot.some((id) => this.leaving.has(id));
+    if (inSlot.length <= (mayOverlap ? 2 : 1)) return;
+    const told = inSlot.map((id) => describe(id, this.view().get('task', id)));
+    this.findings.report('control-plane', `${inSlot.length} containers run in slot ${slot}: ${told.join(', ')}`);
   }
 
   /**
-   * Where tasks have a limit for nodes that are cut off there are never two in a place, also when the managers have
+   * Where tasks have a limit for nodes that are cut off there are never two in a slot, also when the managers have
    * given up a node: its own worker has to stop the task in time, if it is there and its engine obeys.
    */
   private checkLimit(taskId: string): void {
     if (!this.limited.has(taskId)) return;
-    const place = this.places.get(taskId);
+    const slot = this.slots.get(taskId);
     for (const [nodeId, containers] of this.containers()) {
       for (const other of containers) {
-        if (!other.isRunning || other.taskId === taskId || this.places.get(other.taskId) !== place) continue;
+        if (!other.isRunning || other.taskId === taskId || this.slots.get(other.taskId) !== slot) continue;
         if (!this.limited.has(other.taskId) || !this.isWellSince(nodeId, this.nowMs() - OBEDIENCE_MS)) continue;
         const told = describe(other.taskId, this.view().get('task', other.taskId));
         this.findings.report('control-plane', `${taskId} starts while ${told} still runs on ${nodeId}, with a limit`);
@@ -116,8 +116,8 @@ export class ContainerChecker {
   private checkConcurrency({ id, spec }: Service, run: number | undefined): void {
     if (spec.mode.kind !== 'replicated-job' || (spec.mode.maxConcurrent ?? 0) === 0) return;
     const count = this.running().filter((taskId) => {
-      const place = this.places.get(taskId);
-      return place?.startsWith(id) === true && place.endsWith(`of run ${run}`) && !this.isGivenUp(taskId);
+      const slot = this.slots.get(taskId);
+      return slot?.startsWith(id) === true && slot.endsWith(`of run ${run}`) && !this.isGivenUp(taskId);
     }).length;
     if (count <= (spec.mode.maxConcurrent ?? 0)) return;
     this.findings.report('control-plane', `job ${id} runs ${count} containers of ${spec.mode.maxConcurrent} at a time`);
@@ -149,7 +149,7 @@ export class ContainerChecker {
   private noteTask({ action, object }: Extract<ChangeEvent, { kind: 'task' }>): void {
     const { id, serviceId } = object;
     if (object.spec.fenceAfterMs !== undefined) this.limited.add(id);
-    if (action === 'created') this.places.set(id, `${serviceId} ${slotOf(object)}`);
+    if (action === 'created') this.slots.set(id, `${serviceId} ${slotOf(object)}`);
     if (object.relocation !== undefined) this.leaving.add(id);
     if ((action === 'removed' || !isMeantToRun(object)) && !this.orderedAtMs.has(id)) {
       this.orderedAtMs.set(id, this.nowMs());

@@ -80,7 +80,7 @@ export class PlaneChecker {
     this.require(JSON.stringify(a.spec) === JSON.stringify(b.spec), `the spec of task ${b.id} changed`);
   }
 
-  /** No place is meant to run more tasks than its policy allows; what does run there is ContainerChecker's. */
+  /** No slot is meant to run more tasks than its policy allows; what does run there is ContainerChecker's. */
   private checkSlots(serviceId: string): void {
     const service = this.view().get('service', serviceId);
     if (service === undefined) return;
@@ -88,14 +88,11 @@ export class PlaneChecker {
     const wanted = new Map<string, number>();
     for (const task of this.view().tasksOfService(serviceId)) {
       if (task.desiredState !== 'running' || isTerminal(task.status.state)) continue;
-      const place = slotOf(task);
-      wanted.set(place, (wanted.get(place) ?? 0) + 1);
+      const slot = slotOf(task);
+      wanted.set(slot, (wanted.get(slot) ?? 0) + 1);
     }
-    for (const [place, count] of wanted) {
-      this.require(
-        count <= copiesMax,
-        `place ${place} of ${serviceId} has ${count} tasks to run, ${copiesMax} allowed`,
-      );
+    for (const [slot, count] of wanted) {
+      this.require(count <= copiesMax, `slot ${slot} of ${serviceId} has ${count} tasks to run, ${copiesMax} allowed`);
     }
   }
 
@@ -155,10 +152,10 @@ export class PlaneChecker {
   }
 }
 
-/** The node, for a service with a task on each. Runs of a job have places of their own. */
+/** The node, for a service with a task on each. Runs of a job have slots of their own. */
 export function slotOf({ slot, nodeId, jobIteration }: Task): string {
-  const place = slot === 0 ? nodeId : String(slot);
-  return jobIteration === undefined ? place : `${place} of run ${jobIteration}`;
+  const key = slot === 0 ? nodeId : String(slot);
+  return jobIteration === undefined ? key : `${key} of run ${jobIteration}`;
 }
 
 type TaskUpdate = Extract<ChangeEvent, { kind: 'task'; action: 'updated' }>;

@@ -28,7 +28,7 @@ export function findMissing(view: StoreView, containers: Containers, load: SimLo
       return `${slot}: v${specVersion} ${status.state}/${desiredState} ${status.error} ${holdReason}`.trimEnd();
     });
     const { id, specVersion, updateStatus } = service;
-    return `service ${id} v${specVersion} (${updateStatus?.state ?? ''}) is to have ${wantedPlaces(service, view)} \
+    return `service ${id} v${specVersion} (${updateStatus?.state ?? ''}) is to have ${wantedSlots(service, view)} \
 replicas; its tasks: ${told.join(', ')}`;
   }
   return findStray(view, containers);
@@ -81,9 +81,9 @@ function isAsAsked(service: Service, live: readonly Task[], view: StoreView, con
     const isDone = run?.state === 'succeeded' && run.specVersion === service.specVersion && live.length === 0;
     return isDone || (live.length > 0 && live.every((task) => hasNowhereToGo(task, view)));
   }
-  const wanted = wantedPlaces(service, view);
-  const places = new Set(live.map(({ slot, nodeId }) => (slot === 0 ? nodeId : slot)));
-  if (places.size !== wanted) return false;
+  const wanted = wantedSlots(service, view);
+  const slots = new Set(live.map(({ slot, nodeId }) => (slot === 0 ? nodeId : slot)));
+  if (slots.size !== wanted) return false;
   const waiting = live.filter((task) => !isServing(task));
   // An update waits with the first task that finds no room, and leaves the others as they are.
   if (waiting.length > 0) return waiting.every((task) => hasNowhereToGo(task, view));
@@ -92,7 +92,7 @@ function isAsAsked(service: Service, live: readonly Task[], view: StoreView, con
   return live.length === wanted && live.every((task) => JSON.stringify(task.spec) === spec);
 }
 
-function wantedPlaces({ spec }: Service, view: StoreView): number {
+function wantedSlots({ spec }: Service, view: StoreView): number {
   const constraints = spec.task.placement?.constraints ?? [];
   return resolveReplicas(spec.mode) ?? view.list('node').filter((node) => meetsAll(node, constraints)).length;
 }

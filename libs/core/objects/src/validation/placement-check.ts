@@ -8,7 +8,7 @@ const COUNT_MAX = 0xffff_ffff;
 export const PRIORITY_MAX = 1000;
 /** Weights of affinities run from minus this to this. */
 export const AFFINITY_WEIGHT_MAX = 100;
-/** More wishes than this contradict each other, and each is asked of every node. */
+/** More affinities than this contradict each other, and each is evaluated for every node. */
 const AFFINITIES_MAX = 50;
 /** Every constraint is asked of every node. */
 const CONSTRAINTS_MAX = 100;

@@ -143,8 +143,8 @@ export class Autoscaler implements Runnable {
     if (decision !== undefined) {
       observer.observeAutoscaling(decision.outcome);
       const { outcome, replicas, reason } = decision;
-      const isNews = outcome === 'scaled-up' || outcome === 'scaled-down';
-      if (isNews) logger.info('service-autoscaled', { serviceId, outcome, replicas, reason });
+      const hasScaled = outcome === 'scaled-up' || outcome === 'scaled-down';
+      if (hasScaled) logger.info('service-autoscaled', { serviceId, outcome, replicas, reason });
     }
     return periodMs;
   }
