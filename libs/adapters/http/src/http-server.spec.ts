@@ -27,20 +27,20 @@ describe('the HTTP side of a process', () => {
       reason = 'no leader';
       const unhealthy = await fetch(`http://127.0.0.1:${port}/healthz`);
       expect(unhealthy.status).toBe(503);
-      expect(await unhealthy.text()).toContain('no leader');
+      expect(await unhealthy.json()).toEqual({ message: 'no leader', error: 'Service Unavailable', statusCode: 503 });
     } finally {
       await server.close();
     }
   });
 
-  it('answers concurrent first requests, and refuses a port that is taken', async () => {
+  it('answers each path with its status, and refuses a port that is taken', async () => {
     const port = await freePort();
-    const parts = { metrics: { metrics: () => Promise.resolve('') }, health: () => '' };
+    const parts = { metrics: { metrics: () => Promise.reject(new Error('broken')) }, health: () => '' };
     const server = await startHttpServer(`localhost:${port}`, parts);
     try {
-      const paths = ['healthz', 'metrics', 'other'];
+      const paths = ['healthz?probe=1', 'metrics', 'other'];
       const answers = await Promise.all(paths.map((path) => fetch(`http://127.0.0.1:${port}/${path}`)));
-      expect(answers.map(({ status }) => status)).toEqual([200, 200, 404]);
+      expect(answers.map(({ status }) => status)).toEqual([200, 500, 404]);
       await expect(startHttpServer(`127.0.0.1:${port}`, parts)).rejects.toThrow('EADDRINUSE');
     } finally {
       await server.close();

@@ -1,32 +1,35 @@
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
-import { createServer, type RequestListener, type Server } from 'node:http';
-import type { HealthReport, MetricsSource } from './tokens.ts';
+import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
 
 /** Longer than the usual scrape intervals, so that a scraper keeps its connection. */
 const KEEP_ALIVE_TIMEOUT_MS = 72_000;
 
 export interface HttpServerDependencies {
-  readonly metrics: MetricsSource;
-  readonly health: HealthReport;
+  /** Gives all series in Prometheus' text format. */
+  readonly metrics: { metrics(): Promise<string> };
+  /** Empty when the process can do its work, and otherwise the reason in one sentence. */
+  readonly health: () => string | Promise<string>;
 }
 
 export interface HttpServer {
   close(): Promise<void>;
 }
 
-/**
- * Serves `/metrics` and `/healthz` of a process on host:port. Rejects when the address is taken. Nest is loaded by the
- * first request, so a process that nobody monitors does not spend the memory.
- */
+interface Reply {
+  readonly status: number;
+  readonly type: string;
+  readonly body: string;
+}
+
+/** Serves `/metrics` and `/healthz` of a process on host:port. Rejects when the address is taken. */
 export async function startHttpServer(address: string, parts: HttpServerDependencies): Promise<HttpServer> {
-  let routes: Promise<RequestListener> | undefined;
   const answer: RequestListener = (request, response) => {
-    routes ??= import('./routes.ts').then(({ createRoutes }) => createRoutes(parts.metrics, parts.health));
-    routes.then(
-      (route) => route(request, response),
-      (error: unknown) => response.writeHead(500).end(`Cannot load the HTTP routes: ${String(error)}\n`),
-    );
+    void route(request, parts)
+      .catch(() => json(500, { statusCode: 500, message: 'Internal server error' }))
+      .then(({ status, type, body }) => {
+        response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(body) }).end(body);
+      });
   };
   const colon = address.lastIndexOf(':');
   const [host, port] = [address.slice(0, colon), Number(address.slice(colon + 1))];
@@ -37,6 +40,25 @@ export async function startHttpServer(address: string, parts: HttpServerDependen
     if (server !== undefined) servers.push(server);
   }
   return { close: async () => void (await Promise.all(servers.map(close))) };
+}
+
+async function route(
+  { method, url = '' }: IncomingMessage,
+  { metrics, health }: HttpServerDependencies,
+): Promise<Reply> {
+  const path = method === 'GET' || method === 'HEAD' ? URL.parse(url, 'http://localhost')?.pathname : undefined;
+  if (path === '/metrics')
+    return { status: 200, type: 'text/plain; version=0.0.4; charset=utf-8', body: await metrics.metrics() };
+  if (path !== '/healthz')
+    return json(404, { message: `Cannot ${method} ${url}`, error: 'Not Found', statusCode: 404 });
+  const message = await health();
+  return message === ''
+    ? json(200, { status: 'ok' })
+    : json(503, { message, error: 'Service Unavailable', statusCode: 503 });
+}
+
+function json(status: number, body: object): Reply {
+  return { status, type: 'application/json; charset=utf-8', body: JSON.stringify(body) };
 }
 
 async function listen(host: string, port: number, answer: RequestListener): Promise<Server> {
