@@ -1,5 +1,5 @@
 import type { SegmentedLogStore } from '@skep/adapter-log-store';
-import { SimulatedDisk } from '@skep/adapter-log-store/simulated-disk';
+import { SimulatedDisk } from '@skep/adapter-log-store/testing';
 import { nextTurn } from '@skep/adapter-system';
 import { SeededRandom } from '@skep/base';
 import type { RaftTransportEvents } from '@skep/ports';

@@ -4,7 +4,7 @@ import { EMPTY_HARD_STATE, type Entry, type HardState, type SnapshotMeta } from 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SegmentedLogStore } from './segmented-log-store.ts';
-import { SimulatedDisk } from './simulated-disk.ts';
+import { SimulatedDisk } from './testing/simulated-disk.ts';
 
 /** What the disk should hold, as plainly as can be said. */
 interface LogState {

@@ -6,7 +6,7 @@ import { DATA_KEY_FILE, readDataKeys, writeDataKeys } from './data-key-file.ts';
 import { listSealedFiles } from './sealed-files.ts';
 import { keyCheckOf } from './sealing.ts';
 import { SegmentedLogStore } from './segmented-log-store.ts';
-import { SimulatedDisk } from './simulated-disk.ts';
+import { SimulatedDisk } from './testing/simulated-disk.ts';
 
 const RAFT = '/raft';
 const LOG = '/raft/log';

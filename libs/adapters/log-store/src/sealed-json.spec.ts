@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { readWholeFile, replaceFile } from './file-system.ts';
 import { KeyRing } from './key-ring.ts';
 import { readSealedJson, writeSealedJson } from './sealed-json.ts';
-import { SimulatedDisk } from './simulated-disk.ts';
+import { SimulatedDisk } from './testing/simulated-disk.ts';
 
 const PATH = '/raft/member.json';
 const VALUE = { address: '10.0.0.1:2377' };

@@ -7,7 +7,7 @@ import { EMPTY_HARD_STATE, type Entry, type SnapshotMeta } from '@skep/raft';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { LogStoreOptions } from './log-store-options.ts';
 import { SegmentedLogStore } from './segmented-log-store.ts';
-import { SimulatedDisk } from './simulated-disk.ts';
+import { SimulatedDisk } from './testing/simulated-disk.ts';
 
 const DATA_KEY = new Uint8Array(32).fill(7);
 const DIRECTORY = '/raft';

@@ -30,7 +30,6 @@ export {
   computeNetworkState,
   type NetworkSelection,
   isSameSelection,
-  sameNetworkState,
   selectForNode,
   toNetworkState,
   type UnversionedNetworkState,

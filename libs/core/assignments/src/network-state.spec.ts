@@ -12,7 +12,7 @@ import {
 import { Store, type StoreAction } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { computeNetworkModel, affectsNetworkModel } from './network-model.ts';
-import { computeNetworkState, sameNetworkState, type UnversionedNetworkState } from './network-state.ts';
+import { computeNetworkState, type UnversionedNetworkState } from './network-state.ts';
 
 const WEB = anId('web');
 const NETWORK = anId('network');
@@ -264,8 +264,8 @@ describe('the network state of a node', () => {
   it('is the same when nothing that matters has changed', () => {
     const before = stateOf('n1', { tasks: two });
     const moved = { ...two, b: { ...two.b, status: { message: 'still running', timestampMs: 99 } } };
-    expect(sameNetworkState(before, stateOf('n1', { tasks: moved }))).toBe(true);
-    expect(sameNetworkState(before, stateOf('n1', { tasks: { a: two.a } }))).toBe(false);
+    expect(stateOf('n1', { tasks: moved })).toEqual(before);
+    expect(stateOf('n1', { tasks: { a: two.a } })).not.toEqual(before);
   });
 
   it('shares with an earlier model what has not changed', () => {

@@ -58,8 +58,3 @@ export function isSameSelection(a: NetworkSelection, b: NetworkSelection): boole
     (a.peers === b.peers || deepEqual(toNetworkState(a).peers, toNetworkState(b).peers))
   );
 }
-
-/** Whether the node need not be told again. */
-export function sameNetworkState(a: UnversionedNetworkState, b: UnversionedNetworkState): boolean {
-  return deepEqual(a, b);
-}

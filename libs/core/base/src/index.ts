@@ -1,5 +1,4 @@
 export { AssertionError, assert, assertNever, mustExist } from './assert.ts';
-export { BoundedQueue } from './bounded-queue.ts';
 export { raise } from './counts.ts';
 export { messageOf } from './error-message.ts';
 export { evictOldest } from './evict-oldest.ts';

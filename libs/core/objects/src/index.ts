@@ -208,7 +208,6 @@ export {
   isDesirable,
   isObservable,
   isTerminal,
-  managerMayWrite,
   TASK_STATE_RANK,
   TASK_STATES,
 } from './task-state.ts';

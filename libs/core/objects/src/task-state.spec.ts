@@ -5,7 +5,6 @@ import {
   canRaiseDesired,
   compareTaskStates,
   isTerminal,
-  managerMayWrite,
   TASK_STATE_RANK,
   TASK_STATES,
 } from './task-state.ts';
@@ -32,7 +31,7 @@ describe('task states', () => {
     expect(canAdvance('running', 'orphaned')).toBe(true);
   });
 
-  it('are written by managers up to the node and after the node is lost, by agents in between', () => {
+  it('are written by agents from the moment a node accepts the task', () => {
     expect(TASK_STATES.filter(agentMayWrite)).toEqual([
       'accepted',
       'preparing',
@@ -44,7 +43,6 @@ describe('task states', () => {
       'failed',
       'rejected',
     ]);
-    expect(TASK_STATES.filter(managerMayWrite)).toEqual(['new', 'pending', 'assigned', 'rejected', 'orphaned']);
   });
 
   it('as orders only rise, so that a stopped task is never told to run', () => {

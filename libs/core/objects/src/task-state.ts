@@ -68,14 +68,6 @@ export function agentMayWrite(state: TaskState): boolean {
   return isObservable(state) && compareTaskStates(state, 'accepted') >= 0 && compareTaskStates(state, 'rejected') <= 0;
 }
 
-/**
- * What managers may write as observed state: the steps up to a node, `orphaned` when the node is gone for good, and
- * `rejected` when an enforcer finds that the node no longer suits.
- */
-export function managerMayWrite(state: TaskState): boolean {
-  return compareTaskStates(state, 'assigned') <= 0 || state === 'rejected' || state === 'orphaned';
-}
-
 /** The orders a manager gives: prepare and wait, run, run to the end, stop, stop and forget. */
 export type DesiredTaskState = 'ready' | 'running' | 'complete' | 'shutdown' | 'remove';
 

@@ -1,4 +1,4 @@
-import { LabError } from './lab-error.ts';
+import { Header, type HeaderData, Pax } from 'tar';
 
 /** One member of an archive. Everything belongs to root and carries the same time, so equal input gives equal bytes. */
 export type TarMember =
@@ -7,8 +7,9 @@ export type TarMember =
   | { readonly kind: 'symlink'; readonly path: string; readonly target: string };
 
 const BLOCK_BYTES = 512;
+const OWNER = { uid: 0, gid: 0, uname: 'root', gname: 'root' };
 
-/** Writes a tar archive in the ustar format of POSIX.1-1988. Paths have at most 100 bytes, no leading slash. */
+/** Writes a tar archive in memory. Paths have no leading slash. */
 export function writeTar(members: readonly TarMember[]): Uint8Array {
   const blocks: Uint8Array[] = [];
   for (const member of members) {
@@ -19,31 +20,16 @@ export function writeTar(members: readonly TarMember[]): Uint8Array {
   return Buffer.concat(blocks);
 }
 
-function header(member: TarMember, sizeBytes: number): Uint8Array {
+function header(member: TarMember, size: number): Uint8Array {
   const block = Buffer.alloc(BLOCK_BYTES);
-  const path = member.kind === 'directory' ? `${member.path}/` : member.path;
-  const target = member.kind === 'symlink' ? member.target : '';
-  for (const name of [path, target]) {
-    if (Buffer.byteLength(name) > 100)
-      throw new LabError('bad-request', `Cannot archive "${name}": want at most 100 bytes.`);
-  }
-  const mode = member.kind === 'symlink' ? 0o777 : (member.mode ?? (member.kind === 'directory' ? 0o755 : 0o644));
-  const octal = (value: number, width: number): string => `${value.toString(8).padStart(width - 1, '0')}\0`;
-  block.write(path, 0);
-  block.write(octal(mode, 8), 100);
-  block.write(octal(0, 8), 108);
-  block.write(octal(0, 8), 116);
-  block.write(octal(sizeBytes, 12), 124);
-  block.write(octal(0, 12), 136);
-  block.write(' '.repeat(8), 148); // The checksum counts its own field as spaces.
-  block.write({ file: '0', symlink: '2', directory: '5' }[member.kind], 156);
-  block.write(target, 157);
-  block.write('ustar\u000000', 257);
-  block.write('root', 265);
-  block.write('root', 297);
-  const sum = block.reduce((total, byte) => total + byte, 0);
-  block.write(`${sum.toString(8).padStart(6, '0')}\0 `, 148);
-  return block;
+  const entry: HeaderData =
+    member.kind === 'symlink'
+      ? { type: 'SymbolicLink', path: member.path, linkpath: member.target, mode: 0o777 }
+      : member.kind === 'directory'
+        ? { type: 'Directory', path: `${member.path}/`, mode: member.mode ?? 0o755 }
+        : { type: 'File', path: member.path, mode: member.mode ?? 0o644 };
+  const needsPax = new Header({ ...entry, ...OWNER, size, mtime: new Date(0) }).encode(block);
+  return needsPax ? Buffer.concat([new Pax(entry).encode(), block]) : block;
 }
 
 function paddingFor(sizeBytes: number): number {

@@ -1,5 +1,5 @@
 import { NodeCredentials, RpcChannel, RpcServer } from '@skep/adapter-grpc';
-import type { SimulatedDisk } from '@skep/adapter-log-store/simulated-disk';
+import type { SimulatedDisk } from '@skep/adapter-log-store/testing';
 import { encodeMember } from '@skep/adapter-manager-state';
 import { X509Signer } from '@skep/adapter-x509';
 import { mustExist } from '@skep/base';

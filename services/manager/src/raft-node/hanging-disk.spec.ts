@@ -1,5 +1,5 @@
 import type { OpenFile } from '@skep/adapter-log-store';
-import { SimulatedDisk } from '@skep/adapter-log-store/simulated-disk';
+import { SimulatedDisk } from '@skep/adapter-log-store/testing';
 import { SeededRandom } from '@skep/base';
 import { aNode } from '@skep/objects/testing';
 import type { Change } from '@skep/store';

@@ -11,7 +11,6 @@ export type ContactMark = BootMoment;
 export class Contact {
   private readonly clock: BootClock;
   private last: BootMoment | undefined;
-  private listener: () => void = () => {};
 
   constructor(clock: BootClock) {
     this.clock = clock;
@@ -26,11 +25,6 @@ export class Contact {
     this.last ??= record;
   }
 
-  /** Calls back at each contact. One listener. */
-  onContact(listener: () => void): void {
-    this.listener = listener;
-  }
-
   /** To be taken before a message is sent. */
   mark(): ContactMark {
     return { bootId: this.clock.bootId, sinceBootMs: this.clock.sinceBootMs() };
@@ -38,9 +32,7 @@ export class Contact {
 
   /** A manager has answered the message before which the mark was taken. */
   confirm(mark: ContactMark): void {
-    if (partitionedForMs(this.last, mark) === 0) return;
-    this.last = mark;
-    this.listener();
+    if (partitionedForMs(this.last, mark) !== 0) this.last = mark;
   }
 
   partitionedMs(): number {

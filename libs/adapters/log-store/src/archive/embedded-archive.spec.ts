@@ -7,7 +7,7 @@ import { checkParser, malformedBytes } from '@skep/testing/malformed';
 import { afterAll, describe, expect, it } from 'vitest';
 import { KeyRing } from '../key-ring.ts';
 import { NodeFileSystem } from '../node-file-system.ts';
-import { SimulatedDisk } from '../simulated-disk.ts';
+import { SimulatedDisk } from '../testing/simulated-disk.ts';
 import { EmbeddedArchive } from './embedded-archive.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'skep-archive-'));

@@ -1,5 +1,5 @@
 import type { RandomSource } from '@skep/raft';
-import type { FileSystem, OpenFile, Unlock } from './file-system.ts';
+import type { FileSystem, OpenFile, Unlock } from '../file-system.ts';
 
 /** A disk writes sectors as a whole; between two syncs it writes them in any order. */
 const SECTOR_BYTES = 512;
