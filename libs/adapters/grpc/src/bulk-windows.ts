@@ -1,8 +1,23 @@
 import { subscribe } from 'node:diagnostics_channel';
 import type { Http2Session, Http2Stream, IncomingHttpHeaders } from 'node:http2';
+import { mustExist } from '@skep/base';
+import {
+  type DockerApiMethods,
+  type EnginesMethods,
+  type RaftMethods,
+  services,
+  type TaskApiMethods,
+  type TunnelsMethods,
+} from '@skep/contracts';
 
 /** The calls that carry byte streams, or Raft's entries and snapshots. */
-const BULK_PATHS = new Set(['/skep.v1.Tunnels/AttachTunnel', '/skep.v1.Engines/DialNode', '/skep.v1.Raft/Deliver']);
+const BULK_PATHS: ReadonlySet<string> = new Set([
+  pathOf<TunnelsMethods>('Tunnels', 'attachTunnel'),
+  pathOf<EnginesMethods>('Engines', 'dialNode'),
+  pathOf<DockerApiMethods>('DockerApi', 'dialDockerApi'),
+  pathOf<TaskApiMethods>('TaskApi', 'dialTaskApi'),
+  pathOf<RaftMethods>('Raft', 'deliver'),
+]);
 
 /** HTTP/2's default. It allows 6 MB/s at a round trip of 10 ms. */
 const WINDOW_BYTES_MIN = 65_535;
@@ -44,4 +59,8 @@ function tune(session: Http2Session): void {
     if (next !== windowBytes) session.setLocalWindowSize(next);
     windowBytes = next;
   }, PERIOD_MS).unref();
+}
+
+function pathOf<Methods>(service: string, method: keyof Methods & string): string {
+  return mustExist(services[service]?.[method], `${service}.${method}`).path;
 }
