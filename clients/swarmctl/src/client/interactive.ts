@@ -1,11 +1,9 @@
 import { once } from 'node:events';
 import type { Duplex, Writable } from 'node:stream';
+import { readFrames, STDOUT_STREAM } from '@skep/docker-api/stream-frames';
 import { CliError } from '../cli/cli-error.ts';
 import type { RawStreams } from '../cli/terminal.ts';
 import { type EngineClient, rethrowAsLost } from './node-engine.ts';
-
-const FRAME_HEADER_BYTES = 8;
-const STDOUT = 1;
 
 export interface InteractiveFlags {
   readonly interactive?: boolean;
@@ -27,7 +25,8 @@ export async function relayStreams(socket: Duplex, flags: InteractiveFlags, stre
   try {
     const chunks = socket as AsyncIterable<Buffer>;
     if (flags.tty === true) for await (const chunk of chunks) await write(out, chunk);
-    else for await (const { stream, data } of readFrames(chunks)) await write(stream === STDOUT ? out : err, data);
+    else
+      for await (const { stream, data } of readFrames(chunks)) await write(stream === STDOUT_STREAM ? out : err, data);
   } catch (error) {
     rethrowAsLost(error);
   } finally {
@@ -47,30 +46,6 @@ export function followSize(engine: EngineClient, path: string, { out }: RawStrea
   resize();
   out.on('resize', resize);
   return () => out.off('resize', resize);
-}
-
-/** Splits the engine's multiplexed stream. A large frame is passed on in pieces. */
-export async function* readFrames(
-  chunks: AsyncIterable<Buffer>,
-): AsyncGenerator<{ readonly stream: number; readonly data: Buffer }> {
-  let pending: Buffer = Buffer.alloc(0);
-  let stream = STDOUT;
-  let leftBytes = 0;
-  for await (const chunk of chunks) {
-    pending = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
-    while (pending.length >= (leftBytes === 0 ? FRAME_HEADER_BYTES : 1)) {
-      if (leftBytes === 0) {
-        stream = pending.readUInt8(0);
-        leftBytes = pending.readUInt32BE(4);
-        pending = pending.subarray(FRAME_HEADER_BYTES);
-        continue;
-      }
-      const data = pending.subarray(0, leftBytes);
-      pending = pending.subarray(data.length);
-      leftBytes -= data.length;
-      yield { stream, data };
-    }
-  }
 }
 
 async function write(to: Writable, data: Buffer): Promise<void> {

@@ -1,5 +1,5 @@
 import { joinCluster, type JoinError } from '@skep/adapter-grpc';
-import { type NodeSettings, type NodeState, parseAddressChoice } from '@skep/adapter-state-dir';
+import { type NodeSettings, type NodeState, setAddress } from '@skep/adapter-state-dir';
 import { parseJoinToken, rootDigest, splitBundle } from '@skep/adapter-x509';
 import type {
   InitRequest,
@@ -13,7 +13,7 @@ import type {
   SetAddressRequest,
   SetAddressResponse,
 } from '@skep/contracts';
-import { asNetwork, findReservedOverlap, toReservedRanges } from '@skep/objects';
+import { asNetwork } from '@skep/objects';
 import { type Clock, type Random, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
 import type { Change } from '@skep/store';
 import { createUnlockHandlers, type UnlockDependencies } from '../autolock/unlock-handlers.ts';
@@ -207,18 +207,7 @@ class NodeSetup {
 
   /** Only stores the address: each process of the machine follows what is stored. */
   async setAddress({ address }: SetAddressRequest): Promise<SetAddressResponse> {
-    const { stateDirectory, localAddresses } = this.dependencies;
-    const settings = await stateDirectory.loadSettings();
-    if (settings === undefined) {
-      throw new RpcError('failed-precondition', 'Cannot set the address: this machine is not part of a cluster.');
-    }
-    const choice = parseAddressChoice(address, localAddresses());
-    if (typeof choice === 'string') throw new RpcError('invalid-argument', choice);
-    const overlap = findReservedOverlap(toReservedRanges(settings.reservedRange), [asNetwork(choice.host)]);
-    if (overlap !== undefined)
-      throw new RpcError('invalid-argument', `Cannot set the address: ${overlap}. Use another.`);
-    const { nodeId, role, advertiseAddress } = await stateDirectory.saveAddress(choice);
-    return { nodeId, role, advertiseAddress, translated: choice.isAddressTranslated === true };
+    return setAddress(this.dependencies.stateDirectory, address, this.dependencies.localAddresses());
   }
 
   /** Behind a NAT, the advertised address is not among the machine's. */

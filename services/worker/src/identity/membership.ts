@@ -8,12 +8,12 @@ import {
   type NodeSettings,
   type NodeState,
   originOf,
-  parseAddressChoice,
+  setAddress,
   type StateDirectory,
 } from '@skep/adapter-state-dir';
 import { messageOf } from '@skep/base';
 import type { JoinRequest, NodeRole, NodeRoute, SetAddressResponse } from '@skep/contracts';
-import { asNetwork, findReservedOverlap, toReservedRanges } from '@skep/objects';
+import { asNetwork } from '@skep/objects';
 import { RpcError, type Signer } from '@skep/ports';
 import { hostOf, portOf, sourceAddressTowards, withPort } from './advertise-address.ts';
 
@@ -113,22 +113,7 @@ export class Membership {
 
   /** Only stores the address: each process of the machine follows what is stored. Rejects with RpcError. */
   async setAddress(address: string): Promise<SetAddressResponse> {
-    const { state, localAddresses, advertiseAddress: fixed } = this.parts;
-    const cannot = 'Cannot set the address';
-    const settings = await state.loadSettings();
-    if (settings === undefined) {
-      throw new RpcError('failed-precondition', `${cannot}: this machine is not part of a cluster.`);
-    }
-    const choice = parseAddressChoice(address, localAddresses());
-    if (typeof choice === 'string') throw new RpcError('invalid-argument', choice);
-    if (fixed !== '' && fixed !== address) {
-      const remedy = 'Change or remove that setting (SKEP_ADVERTISE_ADDRESS), and restart the worker.';
-      throw new RpcError('failed-precondition', `${cannot}: the worker has --advertise-address ${fixed}. ${remedy}`);
-    }
-    const overlap = findReservedOverlap(toReservedRanges(settings.reservedRange), [asNetwork(choice.host)]);
-    if (overlap !== undefined) throw new RpcError('invalid-argument', `${cannot}: ${overlap}. Use another.`);
-    const { nodeId, role, advertiseAddress } = await state.saveAddress(choice);
-    return { nodeId, role, advertiseAddress, translated: choice.isAddressTranslated === true };
+    return setAddress(this.parts.state, address, this.parts.localAddresses(), this.parts.advertiseAddress);
   }
 
   private async joinOnce(request: JoinRequest, deadlineMs: number, signal: AbortSignal): Promise<NodeState> {

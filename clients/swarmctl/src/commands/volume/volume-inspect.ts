@@ -29,7 +29,7 @@ export function addVolumeInspect(parent: Command, terminal: Terminal): void {
     const { format = 'json', local = false } = flags;
     await withConnection(addressFor(command, terminal), async (connection) => {
       const { control } = connection;
-      const nameOf = nodeNamer((await listNodes(control)).nodes);
+      const nameOf = nodeNamer(local ? [] : (await listNodes(control)).nodes);
       const fallsBack = command.getOptionValueSource('format') === 'default';
       const clustered = await Promise.all(
         references.map(async (reference) => (local ? undefined : findClusterVolume(connection, reference, fallsBack))),

@@ -60,14 +60,13 @@ export function addVolumeLs(parent: Command, terminal: Terminal): void {
     const request = { names: [], withSizes: flags.quiet !== true, ...(wantsStale(command) && { stale: true }) };
     await withConnection(addressFor(command, terminal), async (connection) => {
       const { control } = connection;
-      const { nodes } = await listNodes(control);
       if (flags.local === true) {
         const { volumes, warnings } = await connection.volumePins.listLocalVolumes(request, READ);
         printListing(terminal.out, flags, localListing(volumes));
         return warn(terminal, ...warnings);
       }
       const volumes = sortAnnotated((await listVolumes(control)).filter(isSelected));
-      const nameOf = nodeNamer(nodes);
+      const nameOf = nodeNamer((await listNodes(control)).nodes);
       const rows = volumes.map((volume) => volumeRow(volume, nameOf));
       const cluster = { header: VOLUME_HEADER, rows, objects: volumes, ids: volumes.map(({ id }) => id) };
       if (flags.quiet === true || flags.format !== undefined) return printListing(terminal.out, flags, cluster);

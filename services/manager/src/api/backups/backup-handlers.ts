@@ -2,12 +2,12 @@ import { isInScope, volumeScopeDenial } from '@skep/access';
 import type { BackupSettings, BackupsMethods, Node, VolumeOperation } from '@skep/contracts';
 import { repositoryDirectoryOf } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 import { volumesWithPolicies } from '../../backups/volume-policies.ts';
 import { OperationFailure } from '../../volume-data/operation-errors.ts';
 import { VolumeNode } from '../../volume-data/volume-node.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { deny } from '../base/errors.ts';
+import { deny, refuseBelowLevel } from '../base/errors.ts';
 import { resolveNode } from '../base/references.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
@@ -28,7 +28,7 @@ export function backupHandlers(
     <Request, Response>(run: (request: Request, context: CallContext, view: StoreView) => Promise<Response>) =>
     async (request: Request, context: CallContext): Promise<Response> => {
       const view = await access.read(context);
-      refuseEarlyLevel(view);
+      refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'use backups');
       try {
         return await run(request, context, view);
       } catch (error) {
@@ -103,14 +103,6 @@ export function backupHandlers(
       });
     }),
   };
-}
-
-function refuseEarlyLevel(view: StoreView): void {
-  if (featureLevelOf(view.cluster()) >= LEVEL_OF_TASK_PINS) return;
-  throw new RpcError(
-    'failed-precondition',
-    'Cannot use backups: a manager runs a version without them. Upgrade every manager.',
-  );
 }
 
 function settingsWarnings(

@@ -1,8 +1,9 @@
 import { formatUnlockKey, UNLOCK_KEY_BYTES } from '@skep/adapter-state-dir';
 import type { Autolock, AutolockAction, ControlMethods, GetUnlockKeyResponse } from '@skep/contracts';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_AUTOLOCK, type StoreView } from '@skep/store';
+import { LEVEL_OF_AUTOLOCK, type StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 import { mustHaveCluster } from './cluster.ts';
 
@@ -68,12 +69,7 @@ function plan(
   const { autolock: before, ...cluster } = mustHaveCluster(view);
   const autolock = compute(before);
   if (autolock === before) return { kind: 'unchanged', result: newestKey(before) };
-  if (featureLevelOf(cluster) < LEVEL_OF_AUTOLOCK) {
-    throw new RpcError(
-      'failed-precondition',
-      'Cannot turn autolock on: a manager runs a version without it. Upgrade every manager.',
-    );
-  }
+  refuseBelowLevel(view, LEVEL_OF_AUTOLOCK, 'turn autolock on');
   return {
     kind: 'change',
     change: {

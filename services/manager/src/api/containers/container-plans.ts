@@ -11,8 +11,9 @@ import { EMPTY_META, hostnameIn } from '@skep/objects';
 import { containerUpdateOf, holderOfName } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import { placeContainer, type PlacementIndex } from '@skep/scheduling';
-import { type Change, featureLevelOf, LEVEL_OF_CONTAINERS, type StoreView } from '@skep/store';
+import { type Change, LEVEL_OF_CONTAINERS, type StoreView } from '@skep/store';
 import { joinChanges } from '../../reconcile/propose-changes.ts';
+import { refuseBelowLevel } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
 import { objectIn, type WritePlan } from '../base/store-access.ts';
 import { pinForContainer, planVolumeUse, volumeRequirement } from './container-volumes.ts';
@@ -114,11 +115,7 @@ export function recordOf(view: StoreView, id: string): StandaloneContainer {
 }
 
 export function refuseOldCluster(view: StoreView): void {
-  if (featureLevelOf(view.cluster()) >= LEVEL_OF_CONTAINERS) return;
-  throw new RpcError(
-    'failed-precondition',
-    'Cannot create containers or volumes: a manager runs a version without them. Upgrade every manager.',
-  );
+  refuseBelowLevel(view, LEVEL_OF_CONTAINERS, 'create containers or volumes');
 }
 
 /** Clients match the engine's wording of this error. */

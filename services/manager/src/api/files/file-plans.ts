@@ -10,9 +10,9 @@ import {
   validateFileAnnotations,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_FILES, type StoredObjects, type StoreView } from '@skep/store';
+import { LEVEL_OF_FILES, type StoredObjects, type StoreView } from '@skep/store';
 import { servicesReturningToFile, servicesWithFile } from './container-files.ts';
-import { refuseProblems, versionMismatch } from '../base/errors.ts';
+import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
 import { objectIn, type WritePlan } from '../base/store-access.ts';
 
 /** In an error, more names would help nobody. */
@@ -36,14 +36,7 @@ export function planFileCreate<K extends FileKind>(
   file: { readonly kind: K; readonly id: string; readonly spec: File<K>['spec'] },
 ): WritePlan<File<K>> {
   const { kind, id, spec } = file;
-  const level = featureLevelOf(view.cluster());
-  if (level < LEVEL_OF_FILES) {
-    throw new RpcError(
-      'failed-precondition',
-      `Cannot create a ${kind}: the cluster is at feature level ${level}, and level ${LEVEL_OF_FILES} is required. ` +
-        'Upgrade every manager; the level then rises automatically.',
-    );
-  }
+  refuseBelowLevel(view, LEVEL_OF_FILES, `create a ${kind}`);
   const { name } = spec.annotations;
   const holder = view.byName(kind, name);
   if (holder !== undefined) {

@@ -1,7 +1,8 @@
 import type { ImageName, ImagesMethods } from '@skep/contracts';
 import { deepEqual, EMPTY_META, listedImageName } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_IMAGE_NAMES, type StoreAction, type StoreView } from '@skep/store';
+import { LEVEL_OF_IMAGE_NAMES, type StoreAction, type StoreView } from '@skep/store';
+import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 
 /** All of them fit into one response. */
@@ -59,10 +60,7 @@ function planName(view: StoreView, id: string, meaning: Meaning | undefined): Wr
     if (deepEqual(object, known)) return { kind: 'unchanged', result: {} };
     return change({ action: 'update', kind: 'image', object });
   }
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_NAMES) {
-    const problem = `Cannot record the image name ${id}: a manager runs a version without image names.`;
-    throw new RpcError('failed-precondition', `${problem} Upgrade every manager.`);
-  }
+  refuseBelowLevel(view, LEVEL_OF_IMAGE_NAMES, `record the image name ${id}`);
   if (view.count('image') >= IMAGE_NAMES_MAX) {
     const problem = `Cannot record the image name ${id}: the pool has ${IMAGE_NAMES_MAX} names, which is the limit.`;
     throw new RpcError('resource-exhausted', `${problem} Run "docker image prune --all".`);

@@ -12,9 +12,9 @@ import {
   withoutUnmountedPolicies,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_API_SOCKETS, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { LEVEL_OF_API_SOCKETS, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
-import { refuseProblems } from '../base/errors.ts';
+import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
 import { dependenciesOf } from './service-dependencies.ts';
 import { refuseOversizedService, refuseOversizedTask } from './service-size.ts';
@@ -35,8 +35,8 @@ export function prepareSpec(view: StoreView, given: ServiceSpec, serviceId: stri
   const spec = normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId));
   refuseTakenPorts(view, spec, serviceId);
   refusePrivileged(view, spec);
-  refuseEarlyApiSocket(view, spec);
-  refuseEarlyBackups(view, spec);
+  if (asksForApiSocket(spec.task.container)) refuseBelowLevel(view, LEVEL_OF_API_SOCKETS, 'give tasks an API socket');
+  if (spec.backups !== undefined) refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'use a backup policy');
   refuseBackupSecrets(view, spec);
   const dependsOn = dependenciesOf(view, spec);
   const networks = attachmentsOf(view, spec);
@@ -97,22 +97,6 @@ function refusePrivileged(view: StoreView, spec: ServiceSpec): void {
     'failed-precondition',
     'task.container.privileged: this cluster does not allow privileged services. ' +
       'Run "swarmctl cluster update --allow-privileged" to allow them.',
-  );
-}
-
-function refuseEarlyApiSocket(view: StoreView, { task }: ServiceSpec): void {
-  if (!asksForApiSocket(task.container) || featureLevelOf(view.cluster()) >= LEVEL_OF_API_SOCKETS) return;
-  throw new RpcError(
-    'failed-precondition',
-    `task.container.labels: an API socket needs feature level ${LEVEL_OF_API_SOCKETS}. Upgrade every manager first.`,
-  );
-}
-
-function refuseEarlyBackups(view: StoreView, { backups }: ServiceSpec): void {
-  if (backups === undefined || featureLevelOf(view.cluster()) >= LEVEL_OF_TASK_PINS) return;
-  throw new RpcError(
-    'failed-precondition',
-    `backups: a backup policy needs feature level ${LEVEL_OF_TASK_PINS}. Upgrade every manager first.`,
   );
 }
 

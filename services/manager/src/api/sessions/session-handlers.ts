@@ -2,7 +2,8 @@ import type { DashboardMethods, DashboardSession, ReplaceSessionRequest } from '
 import { BASE_PATH } from '@skep/dashboard-model';
 import { EMPTY_META } from '@skep/objects';
 import { type Clock, RpcError, type RpcHandlers } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_USERS, type StoreAction, type StoreView } from '@skep/store';
+import { LEVEL_OF_USERS, type StoreAction, type StoreView } from '@skep/store';
+import { refuseBelowLevel } from '../base/errors.ts';
 import { createSessionToken } from '../base/session-tokens.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 
@@ -26,12 +27,7 @@ export function sessionHandlers(access: StoreAccess, dependencies: SessionDepend
       if (caller.kind !== 'user' && caller.kind !== 'local') {
         throw new RpcError('permission-denied', "A login link needs a user's bundle or a manager's local socket.");
       }
-      if (featureLevelOf((await access.read(context)).cluster()) < LEVEL_OF_USERS) {
-        throw new RpcError(
-          'failed-precondition',
-          'A manager runs a version without the dashboard. Upgrade every manager.',
-        );
-      }
+      refuseBelowLevel(await access.read(context), LEVEL_OF_USERS, 'open the dashboard');
       const address = await dependencies.openDashboardPort();
       const { token, id } = createSessionToken();
       const added: DashboardSession = {

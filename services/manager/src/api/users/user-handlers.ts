@@ -4,10 +4,10 @@ import { compareText, mustExist } from '@skep/base';
 import type { User, UserCredentials, UserSpec, UsersMethods } from '@skep/contracts';
 import { EMPTY_META } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_USERS, type StoreView } from '@skep/store';
+import { LEVEL_OF_USERS, type StoreView } from '@skep/store';
 import { bundleRootsOf, signingRootOf } from '../../ca/trust.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { versionMismatch } from '../base/errors.ts';
+import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
 import { resolveUser } from '../base/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 import { principalOf } from '../identity.ts';
@@ -113,9 +113,7 @@ function refuseInvalid(spec: UserSpec): void {
 }
 
 function refuseNewUser(view: StoreView): void {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_USERS) {
-    throw new RpcError('failed-precondition', 'A manager runs a version without users. Upgrade every manager.');
-  }
+  refuseBelowLevel(view, LEVEL_OF_USERS, 'create a user');
   if (view.count('user') >= USERS_MAX) {
     throw new RpcError('resource-exhausted', `The cluster has ${USERS_MAX} users, which is the limit. Remove some.`);
   }

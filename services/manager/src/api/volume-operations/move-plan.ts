@@ -2,9 +2,10 @@ import type { Principal } from '@skep/access';
 import type { MoveVolumeRequest, MoveVolumeResponse } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
 import type { PlacementIndex } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 import { computeMove } from '../../volume-data/moves/compute-move.ts';
 import { startOperation } from '../../volume-data/operations/operation-records.ts';
+import { refuseBelowLevel } from '../base/errors.ts';
 import { resolveNode } from '../base/references.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from './resolve-pin.ts';
@@ -23,12 +24,7 @@ export function planMove(
   { name, node }: MoveVolumeRequest,
   { principal, id, nowMs, selfNodeId, index }: MoveFacts,
 ): WritePlan<MoveVolumeResponse> {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) {
-    throw new RpcError(
-      'failed-precondition',
-      'Cannot move a volume: a manager runs a version without volume moves. Upgrade every manager.',
-    );
-  }
+  refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'move a volume');
   const pin = resolvePin(view, principal, name);
   const decision = computeMove(view, pin, node === '' ? undefined : resolveNode(view, node, selfNodeId), index);
   if (decision.kind === 'refused') throw new RpcError('failed-precondition', decision.problem);

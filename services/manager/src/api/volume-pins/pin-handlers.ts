@@ -1,8 +1,9 @@
 import { volumeMountDenial } from '@skep/access';
 import type { VolumePinsMethods } from '@skep/contracts';
 import { RpcError, type RpcHandlers } from '@skep/ports';
+import { LEVEL_OF_TASK_PINS } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { deny } from '../base/errors.ts';
+import { deny, refuseBelowLevel } from '../base/errors.ts';
 import { resolveNode } from '../base/references.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
@@ -10,7 +11,7 @@ import type { PipelineDependencies } from '../pipeline/pipeline.ts';
 import { removeCopy } from './copy-removal.ts';
 import { listLocalVolumes } from './list-local-volumes.ts';
 import { mustFindCopy, rethrowEngineError } from './node-copies.ts';
-import { changeablePin, planAdoption, planRelease, refuseOldLevel } from './pin-plans.ts';
+import { changeablePin, planAdoption, planRelease } from './pin-plans.ts';
 
 /** What the engines have is not in the store, so these handlers apply the caller's rights to it themselves. */
 export function volumePinHandlers(
@@ -30,7 +31,7 @@ export function volumePinHandlers(
         const action = `adopt volume "${name}"`;
         const caller = guard.principalOf(context);
         const before = await access.read(context);
-        refuseOldLevel(before, action);
+        refuseBelowLevel(before, LEVEL_OF_TASK_PINS, action);
         changeablePin(before, caller, name);
         const node = resolveNode(before, reference, selfNodeId);
         const copy = await mustFindCopy(pool, node, name, context.signal).catch(rethrowEngineError(action));

@@ -12,14 +12,14 @@ import {
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { holdersOf, pinAt, pinWrite, placeOfPin, servicesMounting, tasksMounting } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
-import { deny } from '../base/errors.ts';
+import { LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { deny, refuseBelowLevel } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 
 const USERS_NAMED_MAX = 3;
 
 export function planRelease(view: StoreView, caller: Principal, name: string): WritePlan<ReleaseVolumeResponse> {
-  refuseOldLevel(view, `release volume "${name}"`);
+  refuseBelowLevel(view, LEVEL_OF_TASK_PINS, `release volume "${name}"`);
   const pin = changeablePin(view, caller, name);
   const holders = holdersOf(view, name).map(hostnameOf);
   if (pin === undefined && holders.length === 0) {
@@ -50,14 +50,6 @@ export function planAdoption(
   // No other copy is in use, so the pin binds every user from now on.
   const { perNode: _, ...adopted } = pinAt(view, name, node.id, { created: true, stack });
   return { kind: 'change', change: pinWrite(adopted), result: () => result };
-}
-
-export function refuseOldLevel(view: StoreView, action: string): void {
-  if (featureLevelOf(view.cluster()) >= LEVEL_OF_TASK_PINS) return;
-  throw new RpcError(
-    'failed-precondition',
-    `Cannot ${action}: a manager runs a version that does not pin the volumes of services. Upgrade every manager.`,
-  );
 }
 
 /** A volume's pin, if it has one. Throws RpcError if it is out of the caller's reach, or an operation holds it. */

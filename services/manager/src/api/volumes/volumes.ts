@@ -2,9 +2,9 @@ import { isUtf8 } from 'node:buffer';
 import type { ControlMethods, UpdateVolumeRequest, Volume, VolumeSpec } from '@skep/contracts';
 import { deepEqual, EMPTY_META, isTerminal, validateVolumeSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_VOLUMES, type Precondition, type StoreView } from '@skep/store';
+import { LEVEL_OF_VOLUMES, type Precondition, type StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseProblems, versionMismatch } from '../base/errors.ts';
+import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
 import { resolveSecret, resolveVolume } from '../base/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
@@ -62,12 +62,7 @@ function planCreate(view: StoreView, spec: VolumeSpec, id: string): WritePlan<{ 
 /** A volume that no plugin knows of yet. Throws what creating it is refused with. */
 export function newVolume(view: StoreView, spec: VolumeSpec, id: string): Volume {
   refuseProblems(validateVolumeSpec(spec));
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_VOLUMES) {
-    throw new RpcError(
-      'failed-precondition',
-      'Cannot create a volume: a manager runs a version without cluster volumes. Upgrade every manager.',
-    );
-  }
+  refuseBelowLevel(view, LEVEL_OF_VOLUMES, 'create a volume');
   const { name } = spec.annotations;
   const holder = view.byName('volume', name);
   if (holder !== undefined) {

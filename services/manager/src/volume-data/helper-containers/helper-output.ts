@@ -1,9 +1,8 @@
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
+import { readFrames, STDOUT_STREAM } from '@skep/docker-api/stream-frames';
 
-const FRAME_HEADER_BYTES = 8;
-const STDOUT = 1;
 const LINE_LENGTH_MAX = 4_096;
 const KEPT_LINES_MAX = 20;
 
@@ -42,24 +41,9 @@ export async function demultiplex(
   to: { readonly stdout: Writable; readonly stderr: ErrorLines },
   signal: AbortSignal,
 ): Promise<void> {
-  let pending: Buffer = Buffer.alloc(0);
-  let stream = STDOUT;
-  let leftBytes = 0;
-  for await (const chunk of chunks) {
-    pending = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
-    while (pending.length >= (leftBytes === 0 ? FRAME_HEADER_BYTES : 1)) {
-      if (leftBytes === 0) {
-        stream = pending.readUInt8(0);
-        leftBytes = pending.readUInt32BE(4);
-        pending = pending.subarray(FRAME_HEADER_BYTES);
-        continue;
-      }
-      const data = pending.subarray(0, leftBytes);
-      pending = pending.subarray(data.length);
-      leftBytes -= data.length;
-      if (stream === STDOUT) to.stdout.write(data);
-      else to.stderr.write(data);
-    }
+  for await (const { stream, data } of readFrames(chunks)) {
+    if (stream === STDOUT_STREAM) to.stdout.write(data);
+    else to.stderr.write(data);
     if (to.stdout.writableNeedDrain) await once(to.stdout, 'drain', { signal });
   }
 }

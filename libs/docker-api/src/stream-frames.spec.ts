@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { readFrames } from './interactive.ts';
+import { readFrames } from './stream-frames.ts';
 
 it('separates the two output streams wherever the bytes are cut', async () => {
   const frames = fc.array(fc.tuple(fc.constantFrom(1, 2), fc.string()));
