@@ -1,5 +1,5 @@
 import type { HypotheticalChange, PlanChangesResponse, Service } from '@skep/contracts';
-import { emptyNetworkSpec, resolveDependencies } from '@skep/objects';
+import { emptyNetworkSpec } from '@skep/objects';
 import {
   findForeignObjects,
   findMissingObjects,
@@ -106,16 +106,9 @@ function standInFor({ kind, name }: MissingObject): readonly HypotheticalChange[
 }
 
 function refusalsOf({ refusals }: PlanChangesResponse, changes: readonly HypotheticalChange[]): readonly Problem[] {
-  const refusedServices = new Set<string>();
-  return (refusals?.items ?? []).flatMap(({ changeIndex, message }) => {
+  return (refusals?.items ?? []).map(({ changeIndex, message }) => {
     const change = changes[changeIndex];
-    if (change === undefined || !('spec' in change)) return [refused(message)];
-    if (change.kind === 'service') {
-      const needsRefused = resolveDependencies(change.spec).some(({ service }) => refusedServices.has(service));
-      refusedServices.add(nameOf(change));
-      // Its dependency is missing only because that was refused.
-      if (needsRefused && message.startsWith('dependsOn.')) return [];
-    }
-    return [refused(`${change.kind} ${nameOf(change)}: ${message}`)];
+    if (change === undefined || !('spec' in change)) return refused(message);
+    return refused(`${change.kind} ${nameOf(change)}: ${message}`);
   });
 }

@@ -55,7 +55,7 @@ function* compose(text: string, lines: LineCounter, locate: Locate): Generator<D
   const onError = (at: number | readonly number[] | CST.Token, code: string, message: string): void => {
     if (code === 'TAG_RESOLVE_FAILED' || code === 'BAD_COLLECTION_TYPE') return;
     // Docker accepts a comment directly after a closing quote or bracket.
-    if (message.startsWith('Comments must be separated')) return;
+    if (code === 'MISSING_CHAR' && typeof at === 'object' && 'type' in at && at.type === 'comment') return;
     first ??= { offset: typeof at === 'number' ? at : 'offset' in at ? at.offset : (at[0] ?? 0), message };
   };
   for (const document of Object.assign<Composer, object>(composer, { onError }).compose(parse(text, lines, locate))) {

@@ -115,16 +115,25 @@ function* performAll(
   circumstances: Circumstances,
 ): Steps<readonly PlanRefusal[]> {
   const refusals: PlanRefusal[] = [];
+  const refusedServices = new Set<string>();
   for (const [changeIndex, change] of changes.entries()) {
     try {
-      perform(dryRun, change, circumstances);
+      perform(dryRun, withoutDependencies(change, refusedServices), circumstances);
     } catch (error) {
       if (!circumstances.listRefusals || !(error instanceof RpcError)) throw error;
       refusals.push({ changeIndex, message: error.message });
+      if (change.kind === 'service') refusedServices.add(change.spec.annotations.name);
     }
     yield;
   }
   return refusals;
+}
+
+/** A service must not be refused only because one that it depends on was. */
+function withoutDependencies(change: HypotheticalChange, names: ReadonlySet<string>): HypotheticalChange {
+  if (change.kind !== 'service' || change.spec.dependsOn === undefined) return change;
+  const services = change.spec.dependsOn.services.filter(({ service }) => !names.has(service));
+  return { ...change, spec: { ...change.spec, dependsOn: { services } } };
 }
 
 /** Makes the change on the dry run's store as the API would on the real one; refuses what the API would refuse. */
