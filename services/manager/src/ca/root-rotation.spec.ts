@@ -19,7 +19,7 @@ import { eventually, SimRandom, VirtualClock } from '@skep/testing';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
-import { redactCluster } from '../api/base/presentation.ts';
+import { redactCluster } from '../presentation.ts';
 import { createClusterObjects } from './bootstrap.ts';
 import { createCaHandlers } from './ca-handlers.ts';
 import { certify } from './certify.ts';

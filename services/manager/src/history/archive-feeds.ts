@@ -11,7 +11,7 @@ import {
   type Logger,
 } from '@skep/ports';
 import { type ChangeEvent, type CommitEvent, labelsOf, nameOf, type StoredObject } from '@skep/store';
-import { presentObject } from '../api/base/presentation.ts';
+import { presentObject } from '../presentation.ts';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { inPieces } from '../reconcile/time-slice.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';

@@ -4,10 +4,10 @@ import type { Cluster, ControlMethods, JoinTokens, NodeRole, UpdateClusterReques
 import { deepEqual, validateClusterSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { FEATURE_LEVEL_SUPPORTED, featureLevelOf, LEVEL_OF_ROOT_ROTATION, type StoreView } from '@skep/store';
+import { redactCluster } from '../../presentation.ts';
 import { memberOfNode } from '../../raft-node/member-choice.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseProblems, versionMismatch } from '../base/errors.ts';
-import { redactCluster } from '../base/presentation.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
 type ClusterMethod =

@@ -2,11 +2,11 @@ import type { ControlMethods, Node, NodeRole } from '@skep/contracts';
 import { hostnameIn, hostnameOf } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
+import { presentNode } from '../../presentation.ts';
 import { memberOfNode, missingWithout } from '../../raft-node/member-choice.ts';
 import { ReplicationError } from '../../replicated-store.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { fromReplicationError } from '../base/errors.ts';
-import { presentNode } from '../base/presentation.ts';
 import { resolveNode, resolveNodeToRemove } from '../base/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 

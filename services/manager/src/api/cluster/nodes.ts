@@ -3,9 +3,9 @@ import type { ControlMethods, Node, NodeSpec, UpdateNodeRequest } from '@skep/co
 import { deepEqual, validateNodeSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
+import { presentNode } from '../../presentation.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseProblems, versionMismatch } from '../base/errors.ts';
-import { presentNode } from '../base/presentation.ts';
 import { resolveNode } from '../base/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 

@@ -2,8 +2,8 @@ import type { Cluster, ControlMethods, RootRotation } from '@skep/contracts';
 import { hasOutdatedWorker, hostnameOf } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_ROOT_ROTATION, type StoreView } from '@skep/store';
+import { redactCluster } from '../../presentation.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { redactCluster } from '../base/presentation.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 import { mustHaveCluster } from './cluster.ts';
 

@@ -4,10 +4,10 @@ import { type ChangeEvent, type CommitEvent, estimateTaskBytes, sharedBytesOf, w
 import { estimateTime } from '../../history/entry-codecs.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
 import { PastEvents } from '../../history/past-events.ts';
+import { presentObject } from '../../presentation.ts';
 import { inPieces } from '../../reconcile/time-slice.ts';
 import type { ReplicatedStore } from '../../replicated-store.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { presentObject } from '../base/presentation.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 
 /** Commits looked at before a watcher that none of them concerns may be told how far it is. */

@@ -1,11 +1,11 @@
 import type { ControlMethods } from '@skep/contracts';
 import { validateSecretSpec } from '@skep/objects';
 import type { RpcHandlers } from '@skep/ports';
+import { withoutData } from '../../presentation.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { servicesWithFile } from './container-files.ts';
 import { refuseProblems } from '../base/errors.ts';
 import { planFileCreate, planFileRemoval, planFileUpdate, refuseUnknownPlaceholders } from './file-plans.ts';
-import { withoutData } from '../base/presentation.ts';
 import { resolveSecret } from '../base/references.ts';
 import { mapResult, type StoreAccess } from '../base/store-access.ts';
 

@@ -3,8 +3,8 @@ import { isJob } from '@skep/objects';
 import { startRun } from '@skep/orchestration';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
+import { redactService } from '../../presentation.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { redactService } from '../base/presentation.ts';
 import { resolveService } from '../base/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 

@@ -3,7 +3,7 @@ import { emptyServiceSpec } from '@skep/objects';
 import { aCluster, anId, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf } from '../../../testing/control-fixture.ts';
-import { presentObject } from '../base/presentation.ts';
+import { presentObject } from '../../presentation.ts';
 
 const call = aCall();
 

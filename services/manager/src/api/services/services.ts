@@ -10,12 +10,12 @@ import {
 import { isRolledOut, withSpec } from '@skep/orchestration';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { featureLevelOf, labelFilterOf, LEVEL_OF_FORMER_CREDENTIALS, type StoreView } from '@skep/store';
+import { redactService } from '../../presentation.ts';
 import { filesPresent } from '../files/container-files.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { versionMismatch } from '../base/errors.ts';
 import { mergeById } from '../base/paging.ts';
 import { resolveService } from '../base/references.ts';
-import { redactService } from '../base/presentation.ts';
 import { prepareSpec } from './service-draft.ts';
 import { serviceStatus } from '../base/service-status.ts';
 import { objectIn, refuseNewerStore, type StoreAccess, type WritePlan } from '../base/store-access.ts';

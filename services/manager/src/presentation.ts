@@ -1,7 +1,7 @@
 import type { AnyObject, Cluster, Config, ManagerStatus, Node, Secret, Service } from '@skep/contracts';
 import type { StoredObject } from '@skep/store';
-import { memberOfNode } from '../../raft-node/member-choice.ts';
-import type { ManagerMember, ReplicatedStore } from '../../replicated-store.ts';
+import { memberOfNode } from './raft-node/member-choice.ts';
+import type { ManagerMember, ReplicatedStore } from './replicated-store.ts';
 
 /** The cluster as callers may see it: without its keys and join tokens. */
 export function redactCluster(cluster: Cluster): Cluster {
