@@ -32,18 +32,22 @@ export function resolveContainerPorts(
     ...requested.map(({ protocol, hostPort }) => `${protocol}/${Number(hostPort)}`),
   ]);
   const ports: StandalonePort[] = [];
+  // Where the last search of each range ended. Without this, many ports would take quadratic time.
+  const searched = new Map<string, number>();
   for (const port of requested) {
     const range = rangeOf(port.hostPort ?? '');
     if (range === undefined) return { kind: 'invalid', problem: `invalid port specification: "${port.hostPort}"` };
     const { first, last } = range;
     const count = last - first + 1;
-    const start = range === DYNAMIC_RANGE ? offset + ports.length : 0;
+    const key = `${port.protocol}/${port.hostPort}`;
+    const start = Math.max(range === DYNAMIC_RANGE ? offset + ports.length : 0, searched.get(key) ?? 0);
     const numberAt = (step: number): number => first + ((start + step) % count);
     let step = 0;
     while (count > 1 && step < count && taken.has(`${port.protocol}/${numberAt(step)}`)) step += 1;
     if (step === count) {
       return { kind: 'exhausted', problem: `no free ${port.protocol} port from ${first} to ${last}` };
     }
+    searched.set(key, start + step);
     const resolved = { ...port, publishedPort: numberAt(step) };
     taken.add(keyOf(resolved));
     ports.push(resolved);
