@@ -33,12 +33,42 @@ module.exports = {
     },
     {
       name: 'http-is-an-edge',
-      comment: 'A route maps JSON and calls the operator API or the engine pool. Only access checks read the store.',
+      comment:
+        'A route maps JSON and calls the operator API, an operation or an engine. Only access checks read the store.',
       severity: 'error',
       from: { path: '^services/manager/src/http/(?!access/|backend\\.ts)', pathNot: '\\.spec\\.ts$' },
       to: {
         path: '^(libs/core/store|services/manager/src)/',
-        pathNot: '^services/manager/src/(http/|pool/|api/operator-api\\.ts)',
+        pathNot: '^services/manager/src/(http/|pool/|engine-operations/)',
+      },
+    },
+    {
+      name: 'routes-decide-no-access',
+      comment: 'A route gets its objects from the scope of its operation, already found and checked.',
+      severity: 'error',
+      from: {
+        path: '^services/manager/src/(http/(?!access/)[^/]+/|http/proxy\\.ts|engine-operations/)',
+        pathNot: '\\.spec\\.ts$',
+      },
+      to: {
+        path: '^services/manager/src/(http/(access/|backend\\.ts)|pool/engine-access\\.ts)|/container-locator\\.ts$',
+      },
+    },
+    {
+      name: 'only-operations-act-as-the-manager',
+      comment: 'That context has all rights. It is for the records that an authorised operation keeps.',
+      severity: 'error',
+      from: { pathNot: '^services/manager/src/engine-operations/' },
+      to: { path: '^services/manager/src/engine-operations/as-manager\\.ts$' },
+    },
+    {
+      name: 'engine-operations-know-no-edge',
+      comment: 'Operations run in unit tests without HTTP, and read the store only through the operator API.',
+      severity: 'error',
+      from: { path: '^services/manager/src/engine-operations/', pathNot: '\\.spec\\.ts$' },
+      to: {
+        path: '^(libs/core/store|services/manager/src)/|^(node:)?http2?$',
+        pathNot: '^services/manager/src/(engine-operations/|pool/|api/operator-api\\.ts)',
       },
     },
     ...NETWORK_LAYERS.map((layer, index) => ({

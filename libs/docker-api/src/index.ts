@@ -2,7 +2,8 @@ export { API_MINOR_MAX, API_MINOR_MIN, parseApiVersion, servedVersion, splitVers
 export { withDockerSocket } from './containers/docker-socket.ts';
 export { DockerError, statusOfCode } from './docker-error.ts';
 export { CLUSTER_EVENT_TYPES, ClusterEvents, type EventLine, needsEngineEvents } from './events/cluster-events.ts';
-export { type EngineEvent, formatTimestamp, parseTimestamp, toPoolEvent } from './events/engine-events.ts';
+export { type EngineEvent, formatTimestamp, parseTimestamp, toClusterEvent } from './events/engine-events.ts';
+export { checkJsonLimits, JSON_VALUES_MAX } from './json-limits.ts';
 export { type Filters, formatFilters, matchesLabels, parseFilters, parseFlag } from './query.ts';
 export {
   type ImageCopy,
@@ -57,13 +58,13 @@ export {
   withGeneratedName,
 } from './swarm/service.ts';
 export { parseServiceSpec, parseServiceUpdate } from './swarm/service-spec.ts';
-export { filterTasks, formatTask, TASK_FILTERS } from './swarm/task.ts';
+export { formatTask, TASK_FILTERS, taskFilter } from './swarm/task.ts';
 export { BodyFields } from './containers/body-fields.ts';
 export {
   CONTAINER_FILTERS,
   CreationOrder,
   isSilentListed,
-  POOL_FILTERS,
+  CLUSTER_FILTERS,
   summaryFilter,
 } from './containers/container-list.ts';
 export {
@@ -81,6 +82,6 @@ export { presentInspection, presentSummary, silentInspection, silentSummary } fr
 export { CreateRequest, parseContainerName, reservationsOf } from './containers/create-request.ts';
 export type { ContainerInspection, ContainerSummary, VolumeJson } from './containers/engine-json.ts';
 export { containerPruneFilter, isPlainVolume, volumePruneFilter } from './containers/prune.ts';
-export { DISK_USAGE_TYPES, type DiskUsage, poolDiskUsage } from './images/disk-usage.ts';
+export { DISK_USAGE_TYPES, type DiskUsage, clusterDiskUsage } from './images/disk-usage.ts';
 export { type ImageUser, isLastName, refuseDeletion } from './images/image-removal.ts';
 export { type IssuerOf, rootOfNode } from './swarm/tls-info.ts';

@@ -6,7 +6,7 @@ import { BodyFields } from './containers/body-fields.ts';
 import { CreateRequest, parseContainerName } from './containers/create-request.ts';
 import { requestedPorts } from './containers/port-bindings.ts';
 import { DockerError } from './docker-error.ts';
-import { parseTimestamp, toPoolEvent } from './events/engine-events.ts';
+import { parseTimestamp, toClusterEvent } from './events/engine-events.ts';
 import { parseUntil } from './images/until.ts';
 import { parseFilters } from './query.ts';
 import { parseClusterUpdate, parseSwarmInit, parseSwarmJoin, parseSwarmUnlock } from './swarm/cluster.ts';
@@ -74,6 +74,6 @@ it.each([
   [
     'engine event',
     malformedJson({ Type: 'network', Action: 'create', Actor: { ID: 'a', Attributes: { name: 'n' } }, timeNano: 1 }),
-    (line) => toPoolEvent(line, { nodeId: 'n', nodeName: 'n', networks: new Map() }),
+    (line) => toClusterEvent(line, { nodeId: 'n', nodeName: 'n', networks: new Map() }),
   ],
 ])('reads any %s, or throws a DockerError', (_name, inputs, parse) => checkParser(inputs, parse, DockerError));

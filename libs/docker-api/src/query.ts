@@ -1,4 +1,8 @@
 import { DockerError } from './docker-error.ts';
+import { checkJsonLimits } from './json-limits.ts';
+
+/** Each value is compared with every object of a list. */
+const FILTER_VALUES_MAX = 1_000;
 
 /** The `filters` parameter. The values of one key are alternatives, and all keys must match. */
 export type Filters = ReadonlyMap<string, readonly string[]>;
@@ -42,6 +46,7 @@ export function parseFlag(text: string | null): boolean {
 
 function parseObject(text: string | null): object {
   if (text === null || text === '') return {};
+  checkJsonLimits(text, 'The "filters" parameter', FILTER_VALUES_MAX);
   let value: unknown;
   try {
     value = JSON.parse(text);

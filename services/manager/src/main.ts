@@ -54,7 +54,7 @@ async function run(settings: ManagerSettings): Promise<void> {
   const docker = manager.dockerApi;
   // Managers that share a socket directory also share the default path, and must still start.
   await Promise.all([
-    docker.listenUnix(settings.dockerApiSocketPath, 'pool'),
+    docker.listenUnix(settings.dockerApiSocketPath, 'cluster'),
     docker.listenUnix(taskSocketBeside(settings.socketPath), 'node'),
   ]).catch((error: unknown) => {
     logger.error('docker-api-not-served', { error, remedy: 'Set --docker-api-socket to a free path.' });

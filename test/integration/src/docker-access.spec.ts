@@ -157,7 +157,7 @@ describe.skipIf(DOCKER === undefined)('users of the Docker API', () => {
     const statuses = await statusesOf(
       routes.flatMap((route) => Object.values(callers).map((caller) => ({ ...requestOf(route), ...caller }))),
     );
-    const rows = Object.entries(ROUTE_RULES).map(([route, { role, action, isPoolWide }]) => {
+    const rows = Object.entries(ROUTE_RULES).map(([route, { role, action, scope }]) => {
       const cells = statuses
         .slice(routes.indexOf(route) * names.length)
         .slice(0, names.length)
@@ -166,7 +166,7 @@ describe.skipIf(DOCKER === undefined)('users of the Docker API', () => {
         /^\w+ \/((containers|exec|volumes|services|tasks|secrets|configs)\/\{id\}|commit|\w+\/create)/;
       const isOfShop =
         (namesObject.test(route) && !route.includes('images')) || /^(POST|DELETE) \/networks/.test(route);
-      const other = role !== 'admin' && !isPoolWide && !isOfShop;
+      const other = role !== 'admin' && !scope.includes('cluster') && !isOfShop;
       expect.soft(cells, route).toEqual([false, false, false, role === 'viewer', other, role !== 'admin', true]);
       return `| \`${route}\` | \`${action}\` | ${cells.map((cell) => (cell ? 'yes' : 'no')).join(' | ')} |\n`;
     });

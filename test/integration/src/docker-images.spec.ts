@@ -367,7 +367,7 @@ describe.skipIf(DOCKER === undefined || BUILDX === undefined)('images in the poo
 
     await must(['tag', await build('fresh', 'new'), 'rebuilt']);
     await must(['rmi', 'removed']);
-    const unreachable = /only:1 \(\w+\) was built or loaded in the pool, and no node that answers has it \(node w3/;
+    const unreachable = /only:1 \(\w+\) was built or loaded in the cluster, and no node that answers has it \(node w3/;
     expect((await run(['image', 'inspect', only])).stderr).toMatch(unreachable);
     expect((await run(['build', contextOf({ Dockerfile: `FROM ${only}` })])).stderr).toMatch(unreachable);
     expect((await run(['build', contextOf({ Dockerfile: `FROM ${only}` })], { env: CLASSIC })).stderr).toMatch(

@@ -22,10 +22,10 @@ export class CreationOrder {
   }
 }
 
-/** Filters that an engine cannot evaluate: it knows neither the pool's network IDs, its tasks, nor other nodes. */
-export const POOL_FILTERS: readonly string[] = ['network', 'is-task', 'before', 'since'];
+/** Filters that an engine cannot evaluate: it knows neither the cluster's network IDs, its tasks, nor other nodes. */
+export const CLUSTER_FILTERS: readonly string[] = ['network', 'is-task', 'before', 'since'];
 
-/** The `network` and `is-task` filters, for entries with the pool's network names and IDs. Throws DockerError. */
+/** The `network` and `is-task` filters, for entries with the cluster's network names and IDs. Throws DockerError. */
 export function summaryFilter(filters: Filters): (summary: ContainerSummary) => boolean {
   const [task, ...more] = filters.get('is-task') ?? [];
   if (more.length > 0 || !['true', '1', 'false', '0', undefined].includes(task)) {
@@ -53,6 +53,6 @@ export function isSilentListed(record: StandaloneContainer, filters: Filters, al
     if (key === 'label') return matchesLabels(record.spec.labels, values);
     if (key === 'id') return values.some((prefix) => record.containerId.startsWith(prefix));
     if (key === 'name') return values.some((part) => `^${record.name}$ ^/${record.name}$`.includes(part));
-    return POOL_FILTERS.includes(key);
+    return CLUSTER_FILTERS.includes(key);
   });
 }

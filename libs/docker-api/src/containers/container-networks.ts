@@ -65,7 +65,7 @@ export function needsGateway(networks: readonly (Network | undefined)[]): boolea
   return networks.some((network) => network?.spec.internal === false);
 }
 
-/** Turns engines' networks into the pool's, so that a network has one name and ID whichever node reports it. */
+/** Turns engines' networks into the cluster's, so that a network has one name and ID whichever node reports it. */
 export class NetworkNames {
   private readonly byEngineName: ReadonlyMap<string, Network>;
 

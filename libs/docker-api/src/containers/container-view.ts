@@ -15,7 +15,7 @@ export function presentSummary(summary: ContainerSummary, names: NetworkNames): 
   return settings ? { ...summary, NetworkSettings: names.present(settings) } : summary;
 }
 
-/** An engine's inspection as clients see it: without what the pool added, and with `Node` as in classic Swarm. */
+/** An engine's inspection as clients see it: without what the cluster added, and with `Node` as in classic Swarm. */
 export function presentInspection(
   inspection: ContainerInspection,
   context: { readonly node: Node; readonly record: StandaloneContainer | undefined; readonly names: NetworkNames },

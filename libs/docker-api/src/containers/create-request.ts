@@ -10,6 +10,11 @@ const NAME = /^\/?([a-zA-Z0-9][a-zA-Z0-9_.-]+)$/;
 const PLACEMENT_VARIABLE = /^(constraint|affinity):(.*)$/s;
 /** From this API version on, a MAC address belongs to an endpoint and not to the container. */
 const ENDPOINT_MAC_API = 44;
+/** Each is searched for a free port. */
+const HOST_RANGES_MAX = 32;
+const LABELS_MAX = 10_000;
+/** Of mounts, networks, constraints and other containers. Each is looked up on every node. */
+const REFERENCES_MAX = 256;
 
 /** A container's name without its slash. Throws DockerError with the engine's text. */
 export function parseContainerName(text: string): string {
@@ -50,11 +55,14 @@ export class CreateRequest {
     if (this.image === '') throw new DockerError(400, 'invalid request: Image is required to create a container');
     const mode = readEndpoint(networks, this.hostConfig.text('NetworkMode'), new BodyFields({}));
     this.mode = mode;
-    this.endpoints = endpointsOf(this.body.object('NetworkingConfig').object('EndpointsConfig'), mode, networks);
+    const configs = this.body.object('NetworkingConfig').object('EndpointsConfig');
+    limit(this.body.object('Labels').keys, 'labels', LABELS_MAX);
+    limit(configs.keys, 'networks');
+    this.endpoints = endpointsOf(configs, mode, networks);
     const { constraints, affinities } = placementOf(this.body.texts('Env'));
-    this.constraints = constraints;
-    this.neighbours = [...new Set([...affinities, ...neighboursOf(this.hostConfig)])];
-    const mounts = mountsOf(this.hostConfig);
+    this.constraints = limit(constraints, 'constraints');
+    this.neighbours = limit([...new Set([...affinities, ...neighboursOf(this.hostConfig)])], 'links to containers');
+    const mounts = limit(mountsOf(this.hostConfig), 'mounts');
     this.volumes = [
       ...new Set(mounts.flatMap(({ type, source }) => (type === 'volume' && source !== '' ? [source] : []))),
     ];
@@ -70,10 +78,15 @@ export class CreateRequest {
 
   spec(exposedByImage: readonly string[]): StandaloneSpec {
     const amounts = ['NanoCpus', 'Memory', 'MemoryReservation'].map((key) => [key, this.hostConfig.integer(key)]);
+    const ports = requestedPorts(this.body, exposedByImage);
+    const ranges = ports.flatMap(({ protocol, hostPort }) =>
+      hostPort?.includes('-') ? `${protocol} ${hostPort}` : [],
+    );
+    limit([...new Set(ranges)], 'ranges from which to choose a host port', HOST_RANGES_MAX);
     return {
       image: this.image,
       labels: this.labels,
-      ports: requestedPorts(this.body, exposedByImage),
+      ports,
       volumes: this.volumes,
       ...reservationsOf(Object.fromEntries(amounts) as HostConfigJson),
     };
@@ -109,6 +122,11 @@ export class CreateRequest {
     const dns = withStartupDns({ nameservers, search, options }, gateway);
     return { Dns: dns.nameservers, DnsSearch: dns.search, DnsOptions: dns.options };
   }
+}
+
+function limit<T>(items: readonly T[], what: string, countMax = REFERENCES_MAX): readonly T[] {
+  if (items.length <= countMax) return items;
+  throw new DockerError(400, `invalid request: the container has more than ${countMax} ${what}. Give it fewer.`);
 }
 
 function endpointsOf(configs: BodyFields, mode: Endpoint, networks: readonly Network[]): Endpoint[] {

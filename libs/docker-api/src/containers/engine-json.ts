@@ -1,4 +1,4 @@
-// The parts of the engine's replies that the pool reads. Everything else passes through unchanged.
+// The parts of the engine's replies that the cluster reads. Everything else passes through unchanged.
 
 export interface EndpointJson {
   readonly NetworkID?: string;

@@ -33,16 +33,20 @@ export function requestedPorts(body: BodyFields, exposedByImage: readonly string
 /** `HostConfig.PortBindings` with the numbers that the cluster chose. */
 export function engineBindings(hostConfig: BodyFields, ports: readonly StandalonePort[]): PortBindings {
   const given = hostConfig.object('PortBindings');
-  const bindings: PortBindings = {};
-  for (const port of ports) {
-    const list = (bindings[keyOf(port)] ??= []);
-    // "0.0.0.0" and "" differ for the engine: the second includes IPv6.
-    const written = given.objects(keyOf(port))[list.length];
-    const HostIp =
-      written !== undefined && hostAddressOf(written) === port.hostAddress ? written.text('HostIp') : port.hostAddress;
-    list.push({ HostIp, HostPort: String(port.publishedPort) });
-  }
-  return bindings;
+  const entries = [...Map.groupBy(ports, keyOf)].map(([key, own]) => {
+    const asked = given.objects(key);
+    const list = own.map((port, index) => {
+      // "0.0.0.0" and "" differ for the engine: the second includes IPv6.
+      const written = asked[index];
+      const HostIp =
+        written !== undefined && hostAddressOf(written) === port.hostAddress
+          ? written.text('HostIp')
+          : port.hostAddress;
+      return { HostIp, HostPort: String(port.publishedPort) };
+    });
+    return [key, list] as const;
+  });
+  return Object.fromEntries(entries);
 }
 
 /** The reverse, for inspect: clients compare `HostConfig.PortBindings` with what they asked for. */
@@ -50,9 +54,10 @@ export function clientBindings(
   bindings: HostConfigJson['PortBindings'],
   ports: readonly StandalonePort[],
 ): PortBindings {
+  const byNumber = Map.groupBy(ports, (port) => `${keyOf(port)} ${port.publishedPort}`);
   const entries = Object.entries(bindings ?? {}).map(([key, list]) => {
     const restored = (list ?? []).flatMap((binding) => {
-      const port = ports.find((one) => keyOf(one) === key && String(one.publishedPort) === binding.HostPort);
+      const port = byNumber.get(`${key} ${binding.HostPort}`)?.[0];
       if (port === undefined) return [binding];
       return port.hostPort === undefined ? [] : [{ ...binding, HostPort: port.hostPort }];
     });

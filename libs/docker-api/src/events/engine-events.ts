@@ -28,11 +28,11 @@ function parseLine(line: string): (EngineEvent & { readonly timeNano: number }) 
 }
 
 /**
- * An engine's event as the pool reports it: with its node, as classic Swarm did, and with a network as clients know it.
+ * An engine's event as the cluster reports it: with its node, as classic Swarm did, and with a network as clients know it.
  * Undefined for a gateway network, a node's copy of a cluster network coming or going, and a line that is not an event.
  * `present` can change the event, or drop it.
  */
-export function toPoolEvent(
+export function toClusterEvent(
   line: string,
   origin: EventOrigin,
   present = (event: EngineEvent): EngineEvent | undefined => event,

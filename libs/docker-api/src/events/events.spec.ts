@@ -2,7 +2,7 @@ import { aNetwork, aService, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { parseFilters } from '../query.ts';
 import { ClusterEvents, needsEngineEvents } from './cluster-events.ts';
-import { formatTimestamp, parseTimestamp, toPoolEvent } from './engine-events.ts';
+import { formatTimestamp, parseTimestamp, toClusterEvent } from './engine-events.ts';
 
 const web = (replicas: number) => ({
   kind: 'service' as const,
@@ -40,17 +40,17 @@ describe("an engine's event", () => {
     `{"Type":"network","Action":"${action}","Actor":{"ID":"own","Attributes":{"name":"${name}"}},` +
     '"timeNano":1795214355154825327}';
 
-  it("names its node and the pool's network, and keeps every digit of its time", () => {
-    expect(toPoolEvent(line('connect', 'skep-pool-id'), origin)?.text).toBe(
+  it("names its node and the cluster's network, and keeps every digit of its time", () => {
+    expect(toClusterEvent(line('connect', 'skep-pool-id'), origin)?.text).toBe(
       '{"Type":"network","Action":"connect","Actor":{"ID":"pool-id","Attributes":' +
         '{"name":"front","node.id":"n1","node.name":"w1"}},"timeNano":1795214355154825327}\n',
     );
   });
 
   it("is dropped when it is about a gateway network, or a node's copy of a cluster network", () => {
-    expect(toPoolEvent(line('create', 'skep-pool-id'), origin)).toBeUndefined();
-    expect(toPoolEvent(line('connect', 'skep_gw'), origin)).toBeUndefined();
-    expect(toPoolEvent(line('create', 'local'), origin)).toBeDefined();
+    expect(toClusterEvent(line('create', 'skep-pool-id'), origin)).toBeUndefined();
+    expect(toClusterEvent(line('connect', 'skep_gw'), origin)).toBeUndefined();
+    expect(toClusterEvent(line('create', 'local'), origin)).toBeDefined();
   });
 });
 

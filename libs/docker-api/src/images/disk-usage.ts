@@ -14,10 +14,10 @@ export interface DiskUsage {
 export const DISK_USAGE_TYPES = ['container', 'image', 'volume', 'build-cache'];
 
 /**
- * The pool's /system/df. An image is listed once, with the size of all its copies, because clients compute the
+ * The cluster's /system/df. An image is listed once, with the size of all its copies, because clients compute the
  * reclaimable space by subtracting the images in use from `LayersSize`. `types` is empty for all.
  */
-export function poolDiskUsage(
+export function clusterDiskUsage(
   nodes: readonly DiskUsage[],
   inventory: ImageInventory,
   { types, apiMinor }: { readonly types: readonly string[]; readonly apiMinor: number },

@@ -24,12 +24,12 @@ export interface NodeImages {
 /** An image on one node. */
 export interface ImageCopy {
   readonly nodeId: string;
-  /** The engine's own, which may mean other images in the pool. */
+  /** The engine's own, which may mean other images in the cluster. */
   readonly tags: readonly string[];
   readonly summary: ImageSummary;
 }
 
-/** An image with its names in the pool, and every node that has it. */
+/** An image with its names in the cluster, and every node that has it. */
 export interface InventoryImage {
   readonly id: string;
   readonly tags: readonly string[];
@@ -88,7 +88,7 @@ export class ImageInventory {
     throw new DockerError(400, `"${reference}" is a prefix of several image IDs. Give more digits.`);
   }
 
-  /** The reference as engines list it, if it is a name in the pool. */
+  /** The reference as engines list it, if it is a name in the cluster. */
   nameIn(reference: string): string | undefined {
     const name = listedImageName(reference);
     return name !== undefined && this.idsByName.has(name) ? name : undefined;
@@ -99,7 +99,7 @@ export class ImageInventory {
     return this.parentIds.has(id);
   }
 
-  /** Every copy that has the name on its own node, whatever the pool means by it. */
+  /** Every copy that has the name on its own node, whatever the cluster means by it. */
   copiesTagged(name: string): readonly { readonly image: InventoryImage; readonly copy: ImageCopy }[] {
     return this.images.flatMap((image) =>
       image.copies.filter(({ tags }) => tags.includes(name)).map((copy) => ({ image, copy })),

@@ -40,7 +40,7 @@ export function listImages(inventory: ImageInventory, request: ImageListRequest)
   });
 }
 
-/** The engine's entry with the pool's names, and the containers of all nodes. */
+/** The engine's entry with the cluster's names, and the containers of all nodes. */
 export function summaryOf({ tags, digests, copies }: InventoryImage, apiMinor: number): ImageSummary {
   const counts = copies.map(({ summary }) => summary.Containers ?? -1);
   const isPlaceholder = apiMinor < 43 && tags.length + digests.length === 0;

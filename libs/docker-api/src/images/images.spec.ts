@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { poolDiskUsage } from './disk-usage.ts';
+import { clusterDiskUsage } from './disk-usage.ts';
 import { ImageInventory, type ImageSummary } from './image-inventory.ts';
 import { listImages } from './image-list.ts';
 import { pulledReference, targetName } from './image-parameters.ts';
@@ -153,7 +153,7 @@ it('reads the names in parameters as engines do', () => {
 it('lists an image once in the disk usage, with the size and containers of all copies', () => {
   const Images = [image('1', 1, ['app:1'], { Size: 10, SharedSize: 4, Containers: 1 })];
   const node = { LayersSize: 10, Images, Volumes: [{}] };
-  const usage = poolDiskUsage([node, node], inventoryOf({ n1: Images, n2: Images }), {
+  const usage = clusterDiskUsage([node, node], inventoryOf({ n1: Images, n2: Images }), {
     types: ['image'],
     apiMinor: 47,
   });

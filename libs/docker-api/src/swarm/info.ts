@@ -15,7 +15,7 @@ const SUMMED = [
   'MemTotal',
 ];
 
-/** The pool as one host: the sums of all engines, and the first one's word for everything else. */
+/** The cluster as one host: the sums of all engines, and the first one's word for everything else. */
 export function sumEngineInfo(engines: readonly { readonly name: string; readonly info: EngineInfo }[]): EngineInfo & {
   readonly Warnings: readonly string[];
 } {

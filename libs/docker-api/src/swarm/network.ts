@@ -72,7 +72,7 @@ export class NetworkIndex {
   }
 }
 
-/** Every engine has its own ids for bridge, host and none. The pool has one for each. */
+/** Every engine has its own ids for bridge, host and none. The cluster has one for each. */
 export function predefinedNetworkId(name: PredefinedNetwork): string {
   return name.padEnd(OBJECT_ID_LENGTH, '0');
 }

@@ -9,7 +9,7 @@ import { formatLogLines, parseLogOptions } from './logs.ts';
 import { formatNetwork, NetworkIndex, networkFilter, parseNetworkSpec, pruneFilter } from './network.ts';
 import { formatNode, nodeFilter, parseNodeUpdate } from './node.ts';
 import { awaitsEndpoint, formatService, parseRegistryAuth } from './service.ts';
-import { filterTasks, formatTask } from './task.ts';
+import { formatTask, taskFilter } from './task.ts';
 
 const RAFT = { SnapshotInterval: 10_000, KeepOldSnapshots: 1, ElectionTick: 10, HeartbeatTick: 1 };
 const filters = (given: object) => parseFilters(JSON.stringify(given));
@@ -87,7 +87,7 @@ describe('jobs', () => {
 describe('filters', () => {
   it('select tasks by the labels and the spec of their service', () => {
     const count = (given: object, services = [service]) =>
-      filterTasks([task], filters(given), { services, nodes: [] }).length;
+      [task].filter(taskFilter([task], filters(given), { services, nodes: [] })).length;
     expect([count({ label: ['stack=shop'] }), count({ label: ['stack=other'] })]).toEqual([1, 0]);
     expect([count({ name: [`${task.serviceName}.1`] }), count({ name: [`${task.serviceName}.2`] })]).toEqual([1, 0]);
     const changed = aService({ specVersion: 2, spec: { task: { forceUpdate: 1 } } });

@@ -10,6 +10,7 @@ import {
   resolvePort,
 } from '@skep/objects';
 import { DockerError } from '../docker-error.ts';
+import { checkJsonLimits } from '../json-limits.ts';
 import type { Filters } from '../query.ts';
 import { omitEmpty, timestamp } from './go-json.ts';
 import { checkFilterValues, formatMeta, matchesAny, matchesCommon } from './meta.ts';
@@ -103,6 +104,7 @@ export function withGeneratedName(spec: ServiceSpec, suffix: string): ServiceSpe
 export function parseRegistryAuth(header: unknown, image: string): RegistryCredentials | undefined {
   if (typeof header !== 'string' || header === '') return undefined;
   const bytes = Buffer.from(header, 'base64url');
+  checkJsonLimits(bytes.toString(), 'The X-Registry-Auth header');
   let values: unknown[];
   try {
     values = Object.values((JSON.parse(bytes.toString()) as object | null) ?? {});

@@ -60,16 +60,15 @@ function desiredStateOf({ desiredState, jobIteration }: Task): TaskState {
  * The filters of GET /tasks, except `service` and `node`. `services` are needed for `label` and `_up-to-date`, and
  * `nodes` for the latter. Throws DockerError for a bad value.
  */
-export function filterTasks(
+export function taskFilter(
   tasks: readonly Task[],
   filters: Filters,
   related: { readonly services: readonly Service[]; readonly nodes: readonly Node[] },
-): readonly Task[] {
+): (task: Task) => boolean {
   checkFilterValues(filters, 'desired-state', TASK_STATES);
-  if (filters.size === 0) return tasks;
   const services = new Map(related.services.map((service) => [service.id, service]));
   const isUpToDate = filters.has('_up-to-date') ? upToDateTest(tasks, services, related.nodes) : () => true;
-  return tasks.filter((task) => {
+  return (task) => {
     const name = `${task.serviceName}.${slotOf(task) || task.nodeId}.${task.id}`;
     // Swarm matches the service's labels. "docker stack rm" still looks for tasks when their service is gone.
     const labels = services.get(task.serviceId)?.spec.annotations.labels ?? task.serviceLabels?.items;
@@ -79,7 +78,7 @@ export function filterTasks(
       matchesCommon(filters, task.id, { name, labels: labels ?? task.spec.container.labels }) &&
       isUpToDate(task)
     );
-  });
+  };
 }
 
 function upToDateTest(

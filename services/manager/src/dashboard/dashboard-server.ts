@@ -4,8 +4,6 @@ import type { Backend } from '../http/backend.ts';
 import type { DockerServer } from '../http/docker-server.ts';
 import { type Edge, listenOn, remoteAddressOf, serveEdge, type TlsListener } from '../http/listener.ts';
 
-/** Anyone on the network can open these connections. */
-const CONNECTIONS_MAX = 1_024;
 const REQUEST_DEADLINE_MS = 30_000;
 
 /** The dashboard's port. It asks for no client certificate, because browsers then cancel a WebSocket. */
@@ -23,7 +21,6 @@ export class DashboardServer {
   listenTls(address: string, context: SecureContextOptions): Promise<TlsListener> {
     const deadlines = { handshakeTimeout: REQUEST_DEADLINE_MS, requestTimeout: REQUEST_DEADLINE_MS };
     const server = createServer({ ...context, ...deadlines, headersTimeout: REQUEST_DEADLINE_MS });
-    server.maxConnections = CONNECTIONS_MAX;
     serveEdge(server, () => (this.edge ??= this.loadEdge()), remoteAddressOf, this.backend.process.logger);
     return listenOn(server, address);
   }

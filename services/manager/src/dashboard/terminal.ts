@@ -1,9 +1,8 @@
-import { type IncomingMessage, request as httpRequest } from 'node:http';
-import type { Duplex } from 'node:stream';
-import { json } from 'node:stream/consumers';
 import { parseShellWords } from '@skep/compose/values';
+import { DockerError } from '@skep/docker-api';
 import { RpcError } from '@skep/ports';
-import type { PageCall, PageHandler } from './page-call.ts';
+import { NodeEngine } from '../pool/node-engine.ts';
+import type { PageHandler } from './page-call.ts';
 
 /** Typed text that the command has not read yet. More ends the terminal. */
 const INPUT_BYTES_MAX = 4 * 1024 * 1024;
@@ -18,20 +17,26 @@ export const terminal: PageHandler<'terminal'> = async ({ taskId, command }, cal
   if (task.status.state !== 'running' || containerId === undefined) {
     throw new RpcError('failed-precondition', `The task is ${task.status.state}. Choose one that is running.`);
   }
-  const engine = new ExecClient(call, task.nodeId);
-  const streams = { AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true };
-  const create = { Cmd, Env: ['TERM=xterm-256color'], ...streams };
-  const { Id } = await engine.json<{ Id: string }>(
-    'POST',
-    `/containers/${encodeURIComponent(containerId)}/exec`,
-    create,
-  );
-  const socket = await engine.upgrade(`/exec/${Id}/start`, { Tty: true });
+  const { node } = await api.Control.getNode({ reference: task.nodeId, stale: true }, context);
+  // Each request has a connection of its own to this manager's Docker API, which ends with the call.
+  const engine = new NodeEngine(node, async () => call.dialDockerApi());
+  const common = { method: 'POST', headers: { 'x-skep-node': node.id, connection: 'close' }, signal: context.signal };
+  const json = {
+    Cmd,
+    Env: ['TERM=xterm-256color'],
+    AttachStdin: true,
+    AttachStdout: true,
+    AttachStderr: true,
+    Tty: true,
+  };
+  const path = `/containers/${encodeURIComponent(containerId)}/exec`;
+  const { Id } = await engine.json<{ Id: string }>({ ...common, path, json }).catch(rethrow);
+  const socket = await engine.upgrade({ ...common, path: `/exec/${Id}/start`, json: { Tty: true } }).catch(rethrow);
   onInput((input) => {
     if (socket.writableLength > INPUT_BYTES_MAX) socket.destroy();
     else if ('text' in input) socket.write(input.text);
     // A resize fails once the command has ended.
-    else engine.json('POST', `/exec/${Id}/resize?h=${input.rows}&w=${input.columns}`).catch(() => undefined);
+    else engine.json({ ...common, path: `/exec/${Id}/resize?h=${input.rows}&w=${input.columns}` }).catch(() => {});
   });
   await send({ output: '' });
   try {
@@ -39,7 +44,8 @@ export const terminal: PageHandler<'terminal'> = async ({ taskId, command }, cal
   } catch (cause) {
     throw lost(cause);
   }
-  const { ExitCode } = await engine.json<{ ExitCode: number | null }>('GET', `/exec/${Id}/json`);
+  const inspection = { ...common, method: 'GET', path: `/exec/${Id}/json` };
+  const { ExitCode } = await engine.json<{ ExitCode: number | null }>(inspection).catch(rethrow);
   if (ExitCode === null) throw lost(undefined);
   await send({ output: '', exitCode: ExitCode });
 };
@@ -54,53 +60,8 @@ function lost(cause: unknown): RpcError {
   return new RpcError('unavailable', 'The connection to the container was lost.', { cause });
 }
 
-/** Requests to this manager's Docker API, each on a connection of its own that ends with the call. */
-class ExecClient {
-  private readonly call: Pick<PageCall, 'dialDockerApi'>;
-  private readonly nodeId: string;
-
-  constructor(call: Pick<PageCall, 'dialDockerApi'>, nodeId: string) {
-    this.call = call;
-    this.nodeId = nodeId;
-  }
-
-  async json<T>(method: string, path: string, body?: object): Promise<T> {
-    return bodyOf<T>((await this.send(method, path, body, {})).response);
-  }
-
-  async upgrade(path: string, body: object): Promise<Duplex> {
-    const { response, socket } = await this.send('POST', path, body, { connection: 'Upgrade', upgrade: 'tcp' });
-    if (response.statusCode !== 101) await bodyOf(response);
-    return socket;
-  }
-
-  private send(
-    method: string,
-    path: string,
-    body: object | undefined,
-    extra: Readonly<Record<string, string>>,
-  ): Promise<{ readonly response: IncomingMessage; readonly socket: Duplex }> {
-    const socket = this.call.dialDockerApi();
-    const headers = { 'content-type': 'application/json', 'x-skep-node': this.nodeId, connection: 'close', ...extra };
-    return new Promise((resolve, reject) => {
-      httpRequest({ method, path, headers, createConnection: () => socket })
-        .on('error', (cause) => reject(lost(cause)))
-        .on('response', (response) => resolve({ response, socket }))
-        .on('upgrade', (response, _socket, head) => {
-          if (head.length > 0) socket.unshift(head);
-          resolve({ response, socket });
-        })
-        .end(body && JSON.stringify(body));
-    });
-  }
-}
-
-async function bodyOf<T>(response: IncomingMessage): Promise<T> {
-  const body = (await json(response).catch(() => ({}))) as T & { readonly message?: string };
-  const { statusCode = 500 } = response;
-  if (statusCode < 400) return body;
-  throw new RpcError(
-    statusCode === 403 ? 'permission-denied' : 'failed-precondition',
-    body.message ?? `Status ${statusCode}`,
-  );
+function rethrow(error: unknown): never {
+  if (!(error instanceof DockerError)) throw error;
+  if (error.status === 503) throw new RpcError('unavailable', error.message);
+  throw new RpcError(error.status === 403 ? 'permission-denied' : 'failed-precondition', error.message);
 }

@@ -4,16 +4,10 @@ import type { Clock, Logger, RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { AccessGuard } from '../api/access.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
-import type { OperatorApi } from '../api/operator-api.ts';
-import type { EnginePool } from '../pool/engine-pool.ts';
-import type { ImageSupply } from '../pool/image-supply.ts';
+import type { ClusterParts } from '../engine-operations/operation-call.ts';
 
 /** What exists while this manager is active in a cluster. */
-export interface ActiveCluster {
-  readonly nodeId: string;
-  readonly api: OperatorApi;
-  readonly pool: EnginePool;
-  readonly images: ImageSupply;
+export interface ActiveCluster extends ClusterParts {
   readonly guard: AccessGuard;
   readonly audit: AuditLog;
   readonly store: { readonly view: StoreView };
@@ -39,7 +33,7 @@ export interface BackendDependencies {
   readonly logger: Logger;
 }
 
-/** Everything that routes may use. Nest receives it as a finished value. */
+/** What the edges need of the manager. Routes see only the part that a DockerCall exposes. */
 export class Backend {
   readonly process: BackendDependencies;
 
@@ -58,16 +52,8 @@ export class Backend {
     throw new DockerError(503, `This node is not a swarm manager. ${remedy}`);
   }
 
-  get api(): OperatorApi {
-    return this.cluster.api;
-  }
-
   /** This manager's replica, for access decisions. */
   get view(): StoreView {
     return this.cluster.store.view;
-  }
-
-  get pool(): EnginePool {
-    return this.cluster.pool;
   }
 }

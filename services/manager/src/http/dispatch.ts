@@ -6,21 +6,24 @@ import { Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { API_MINOR_MAX, DockerError } from '@skep/docker-api';
-import { auditCall } from './access/call-audit.ts';
+import { auditCall, recordResult } from './access/call-audit.ts';
+import { AccessDenied } from './access/denial.ts';
 import { OpenCalls } from './access/open-calls.ts';
 import { RouteGuard } from './access/route-guard.ts';
-import { Backend } from './backend.ts';
+import type { Backend } from './backend.ts';
 import { bodyTooLarge, DockerCall, JSON_BODY_BYTES_MAX, type Upgrade } from './docker-call.ts';
 import { ErrorFilter } from './error-filter.ts';
+import { relayProgress } from './images/progress-relay.ts';
 import type { Edge } from './listener.ts';
 import { isForOwnEngine } from './node-scope.ts';
-import { proxy } from './proxy.ts';
+import { forward, relay } from './proxy.ts';
 import { CONTROLLERS, PROVIDERS } from './routes.ts';
 
 const UPGRADE_BODY_DEADLINE_MS = 60_000;
 
 /** Image names contain slashes, which must not split the route's parameter. */
 const IMAGE_PATH = /^\/(images|distribution)\/(.+?)(\/(?:json|history|push|tag|get))?$/;
+const PROGRESS_PATH = /^\/(build|images\/(create|load|.+\/push))$/;
 const INSPECTED_PATHS = [
   /^\/(containers|plugins)\/(.+)(\/json)$/,
   /^\/(services|tasks)\/(.+)(\/logs)$/,
@@ -45,7 +48,11 @@ export async function createDispatch(backend: Backend): Promise<Edge> {
     else {
       const { guard } = backend.cluster;
       call.admit(await guard.authenticate(call.context));
-      openCalls.add(guard, call);
+      const refusal = openCalls.add(guard, call);
+      if (refusal !== undefined) {
+        recordResult(backend, call, 'api.call', new AccessDenied(refusal));
+        throw new DockerError(429, refusal);
+      }
     }
     response.setHeader('Server', `Skep/${backend.process.productVersion} (linux)`);
     if (upgraded !== undefined) call.acceptUpgrade(await readUpgrade(request, upgraded));
@@ -56,16 +63,18 @@ export async function createDispatch(backend: Backend): Promise<Edge> {
     route(request, response);
   };
   return (request, response, origin, upgraded) => {
-    const call = new DockerCall(request, response, origin);
+    const call = new DockerCall(request, response, origin, backend);
     dispatch(call, upgraded).catch((error: unknown) => errors.answer(call, error));
   };
 }
 
-function proxyToOwnEngine(backend: Backend, call: DockerCall): Promise<void> {
+async function proxyToOwnEngine(backend: Backend, call: DockerCall): Promise<void> {
   call.objectName = `${call.method} ${call.path}`;
   if (call.method !== 'GET' && call.method !== 'HEAD')
-    auditCall(backend, call, { action: 'engine.write', isAudited: true });
-  return proxy(call, backend.pool.engine(backend.cluster.nodeId));
+    auditCall(backend, call, { action: 'engine.write', audit: 'all' });
+  const engine = call.cluster.pool.engine(call.cluster.nodeId);
+  const response = await forward(call, engine);
+  return PROGRESS_PATH.test(call.path) ? relayProgress(call, engine, response, {}) : relay(call, response);
 }
 
 /** Nest and Fastify only route. Bodies and responses are the DockerCall's, because many of them are streams. */
@@ -78,7 +87,7 @@ async function createRouter(
     {
       module: DockerApiModule,
       controllers: [...CONTROLLERS],
-      providers: [{ provide: Backend, useValue: backend }, ...PROVIDERS],
+      providers: [...PROVIDERS],
     },
     adapter,
     { logger: false, bodyParser: false, abortOnError: false },

@@ -3,14 +3,28 @@ import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:
 import type { Duplex, Readable } from 'node:stream';
 import { createParamDecorator, type ExecutionContext } from '@nestjs/common';
 import type { Principal } from '@skep/access';
-import { mustExist } from '@skep/base';
-import { DockerError, type Filters, parseFilters, parseFlag, servedVersion, splitVersion } from '@skep/docker-api';
+import { assert, messageOf, mustExist } from '@skep/base';
+import {
+  checkJsonLimits,
+  DockerError,
+  type Filters,
+  JSON_VALUES_MAX,
+  parseFilters,
+  parseFlag,
+  servedVersion,
+  splitVersion,
+} from '@skep/docker-api';
 import type { CallContext } from '@skep/ports';
+import type { ClusterParts, OperationCall } from '../engine-operations/operation-call.ts';
+import type { Backend, BackendDependencies } from './backend.ts';
+import type { Targets } from './targets.ts';
 
 /** For JSON bodies. The largest valid one is a config of 1,024,000 bytes in base64. */
 export const JSON_BODY_BYTES_MAX = 4 * 1024 * 1024;
 /** A client that stops in the middle of a JSON body must not keep it in memory. */
 const JSON_BODY_DEADLINE_MS = 60_000;
+/** Of a query parameter that can be repeated. */
+const PARAMETER_VALUES_MAX = 1_000;
 
 /** The connection of a request with an Upgrade header, and the body that came before its stream. */
 export interface Upgrade {
@@ -18,9 +32,9 @@ export interface Upgrade {
   readonly body: Buffer;
 }
 
-/** Who is calling, and what they see: the whole pool, or the cluster and one node's engine as under Swarm. */
+/** Who is calling, and what they see: the engines of all nodes, or one node's as under Swarm. */
 export interface CallOrigin extends Pick<CallContext, 'caller' | 'remoteAddress'> {
-  readonly scope: 'pool' | 'node';
+  readonly scope: 'cluster' | 'node';
 }
 
 /** How a call ended: with a status, an error, an error in its progress stream, or the loss of its client. */
@@ -29,7 +43,8 @@ export type CallResult = number | DockerError | 'failed' | 'interrupted';
 const CALLS = new WeakMap<IncomingMessage, DockerCall>();
 
 /** One request of the Engine API and its response. Routes answer through it; what they return is ignored. */
-export class DockerCall {
+export class DockerCall implements OperationCall {
+  readonly process: Omit<BackendDependencies, 'active'>;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   upgrade: Upgrade | undefined;
@@ -41,14 +56,17 @@ export class DockerCall {
   readonly query: URLSearchParams;
   /** What the request names, for the audit log. */
   objectName = '';
-  /** Whether the route runs code in the containers that it looks up, changes them or reads their files. */
-  entersContainer = false;
+  bodyLimits = { bytesMax: JSON_BODY_BYTES_MAX, valuesMax: JSON_VALUES_MAX };
+  private readonly backend: Backend;
+  private readonly targets: Partial<Targets> = {};
+  private filter: ((answer: unknown) => unknown) | undefined;
   private readonly ending = Promise.withResolvers<CallResult>();
   private admitted: Principal | undefined;
   private readonly version: string | undefined;
   private bytesRead: Promise<Buffer> | undefined;
 
-  constructor(request: IncomingMessage, response: ServerResponse, { caller, remoteAddress, scope }: CallOrigin) {
+  constructor(request: IncomingMessage, response: ServerResponse, origin: CallOrigin, backend: Backend) {
+    const { caller, remoteAddress, scope } = origin;
     const { version, url } = splitVersion(request.url ?? '/');
     const mark = url.includes('?') ? url.indexOf('?') : url.length;
     const ended = new AbortController();
@@ -56,6 +74,8 @@ export class DockerCall {
       this.conclude(response.writableEnded ? response.statusCode : 'interrupted');
       ended.abort();
     });
+    this.backend = backend;
+    this.process = backend.process;
     this.request = request;
     this.response = response;
     this.scope = scope;
@@ -93,9 +113,21 @@ export class DockerCall {
     return mustExist(this.admitted, 'the rights of an authenticated caller');
   }
 
-  /** For the manager's own bookkeeping, once the call is authorised. */
-  get internal(): CallContext {
-    return { ...this.context, caller: { kind: 'internal' } };
+  get isInCluster(): boolean {
+    return this.backend.process.active() !== undefined;
+  }
+
+  /** Throws DockerError when this manager is not active in a cluster. */
+  get cluster(): ClusterParts {
+    return this.backend.cluster;
+  }
+
+  get api(): ClusterParts['api'] {
+    return this.cluster.api;
+  }
+
+  get isFiltered(): boolean {
+    return this.filter !== undefined;
   }
 
   get result(): Promise<CallResult> {
@@ -111,12 +143,36 @@ export class DockerCall {
     this.admitted = principal;
   }
 
+  addTargets(targets: Partial<Targets>): void {
+    Object.assign(this.targets, targets);
+  }
+
+  /** An object that the scope of the route's operation has found and checked. */
+  target<K extends keyof Targets>(kind: K): Targets[K] {
+    assert(kind in this.targets, `the scope of ${this.method} ${this.path} gives no ${kind}`);
+    return this.targets[kind] as Targets[K];
+  }
+
+  filterWith(filter: (answer: unknown) => unknown): void {
+    this.filter = filter;
+  }
+
+  /** An answer after the response filter of the route's operation. `reply` applies that too. */
+  visible<T>(answer: T): T {
+    return this.filter === undefined ? answer : (this.filter(answer) as T);
+  }
+
+  /** Whether this manager's replica still has the task. */
+  hasTask(id: string): boolean {
+    return this.backend.view.get('task', id) !== undefined;
+  }
+
   acceptUpgrade(upgrade: Upgrade): void {
     this.upgrade = upgrade;
     this.bytesRead = Promise.resolve(upgrade.body);
   }
 
-  /** The first result counts. A stream has one as soon as it has begun. */
+  /** The first result counts. */
   conclude(result: CallResult): void {
     this.ending.resolve(result);
   }
@@ -128,6 +184,12 @@ export class DockerCall {
 
   flag(name: string): boolean {
     return parseFlag(this.query.get(name));
+  }
+
+  queryList(name: string): string[] {
+    const values = this.query.getAll(name);
+    if (values.length <= PARAMETER_VALUES_MAX) return values;
+    throw new DockerError(400, `The parameter "${name}" has more than ${PARAMETER_VALUES_MAX} values. Give fewer.`);
   }
 
   filters(accepted?: readonly string[]): Filters {
@@ -144,20 +206,24 @@ export class DockerCall {
   /** The parsed body; undefined when it is empty. Throws DockerError when it is too large or not JSON. */
   async json(): Promise<unknown> {
     this.bytesRead ??= this.readBytes();
-    const text = (await this.bytesRead).toString();
+    const bytes = await this.bytesRead;
+    if (bytes.length > this.bodyLimits.bytesMax) throw bodyTooLarge(this.bodyLimits.bytesMax);
+    const text = bytes.toString();
     if (text.trim() === '') return undefined;
+    checkJsonLimits(text, 'The request body', this.bodyLimits.valuesMax);
     try {
       return JSON.parse(text);
     } catch (cause) {
-      throw new DockerError(400, `invalid JSON: ${(cause as Error).message}`, { cause });
+      throw new DockerError(400, `invalid JSON: ${messageOf(cause)}`, { cause });
     }
   }
 
   /** Answers with a JSON value, or with no body. */
   reply(status: number, value?: unknown): void {
+    const shown = value === undefined || status >= 400 ? value : this.visible(value);
     this.conclude(status);
-    if (value === undefined) this.response.writeHead(status, status === 204 ? {} : { 'content-length': 0 }).end();
-    else this.replyText(status, 'application/json', `${JSON.stringify(value)}\n`);
+    if (shown === undefined) this.response.writeHead(status, status === 204 ? {} : { 'content-length': 0 }).end();
+    else this.replyText(status, 'application/json', `${JSON.stringify(shown)}\n`);
   }
 
   replyText(status: number, contentType: string, text: string | Buffer): void {
@@ -165,10 +231,10 @@ export class DockerCall {
     this.response.end(text);
   }
 
-  /** Adds a Warning header for each sentence, for answers whose body has no place for one. */
+  /** Adds a Warning header for each sentence, unless the response has begun. */
   warn(warnings: readonly string[]): void {
     const quoted = warnings.slice(0, 16).map((text) => text.slice(0, 400).replace(/[^ -~]|["\\]/g, "'"));
-    if (quoted.length > 0)
+    if (quoted.length > 0 && !this.response.headersSent)
       this.response.setHeader(
         'Warning',
         quoted.map((text) => `299 skep "${text}"`),
@@ -204,8 +270,8 @@ export class DockerCall {
   }
 }
 
-export function bodyTooLarge(): DockerError {
-  return new DockerError(413, `The request body exceeds the limit of ${JSON_BODY_BYTES_MAX} bytes.`);
+export function bodyTooLarge(bytesMax = JSON_BODY_BYTES_MAX): DockerError {
+  return new DockerError(413, `The request body exceeds the limit of ${bytesMax} bytes.`);
 }
 
 /** Injects the DockerCall into a route. */

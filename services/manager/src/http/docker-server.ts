@@ -17,7 +17,6 @@ const HEADER_DEADLINE_MS = 60_000;
 const CONNECTIONS_MAX = 4_096;
 /** Anyone on the network can open these connections. */
 const TLS_HEADER_BYTES_MAX = 128 * 1024;
-const TLS_CONNECTIONS_MAX = 1_024;
 const TLS_HANDSHAKE_DEADLINE_MS = 10_000;
 const TLS_IDLE_MS = 120_000;
 
@@ -75,14 +74,16 @@ export class DockerServer {
       keepAlive: true,
       keepAliveInitialDelay: TLS_IDLE_MS,
     });
-    server.maxConnections = TLS_CONNECTIONS_MAX;
     this.serve(server, (socket) => tlsOrigin(socket as TLSSocket, clusterId));
-    return listenOn(server, address);
+    return listenOn(server, address, (socket) => {
+      const { caller } = tlsOrigin(socket, clusterId);
+      return caller.kind === 'user' ? caller.userId : undefined;
+    });
   }
 
   /** Serves a connection that arrived inside an RPC, for the caller of that RPC. */
   accept(stream: Duplex, { caller, remoteAddress }: CallContext): void {
-    this.streamOrigins.set(stream, { caller, remoteAddress, scope: 'pool' });
+    this.streamOrigins.set(stream, { caller, remoteAddress, scope: 'cluster' });
     this.streamServer.emit('connection', stream);
   }
 
@@ -112,5 +113,5 @@ function tlsOrigin(socket: TLSSocket, clusterId: string): CallOrigin {
   const remoteAddress = remoteAddressOf(socket);
   const certificate = socket.authorized ? socket.getPeerCertificate() : undefined;
   const user = certificate?.subject && userOfCertificate(certificate, clusterId, remoteAddress);
-  return { caller: user ?? { kind: 'anonymous' }, remoteAddress, scope: 'pool' };
+  return { caller: user ?? { kind: 'anonymous' }, remoteAddress, scope: 'cluster' };
 }

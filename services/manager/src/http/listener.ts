@@ -3,9 +3,13 @@ import { type IncomingMessage, type Server, ServerResponse } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { SecureContextOptions } from 'node:tls';
+import type { SecureContextOptions, TLSSocket } from 'node:tls';
 import type { Logger } from '@skep/ports';
+import { ConnectionShares } from './connection-shares.ts';
 import type { CallOrigin } from './docker-call.ts';
+
+/** Of one TLS port. Anyone on the network can open them. */
+const TLS_CONNECTIONS_MAX = 1_024;
 
 /** Answers one request. `upgraded` is the connection of a request with an Upgrade header. */
 export type Edge<Origin = CallOrigin> = (
@@ -45,8 +49,15 @@ export function serveEdge<Origin>(
   });
 }
 
-/** Rejects if the port is taken. */
-export async function listenOn(server: TlsServer, address: string): Promise<TlsListener> {
+/** A connection counts towards its address, until `userOf` names its user. Rejects if the port is taken. */
+export async function listenOn(
+  server: TlsServer,
+  address: string,
+  userOf?: (socket: TLSSocket) => string | undefined,
+): Promise<TlsListener> {
+  const shares = new ConnectionShares(TLS_CONNECTIONS_MAX);
+  server.on('connection', (socket: Socket) => shares.add(remoteAddressOf(socket), socket, socket.remoteAddress ?? ''));
+  server.on('secureConnection', (socket) => shares.assign(remoteAddressOf(socket), userOf?.(socket)));
   const close = closerOf(server);
   const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   await once(server.listen({ host, port: Number(port) }), 'listening');

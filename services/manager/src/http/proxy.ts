@@ -2,6 +2,7 @@ import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from '
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { splice } from '@skep/adapter-grpc';
+import { assert } from '@skep/base';
 import type { EngineRequest, EngineResponse, NodeEngine } from '../pool/node-engine.ts';
 import type { DockerCall } from './docker-call.ts';
 
@@ -51,7 +52,13 @@ export async function relay(
   { message, upgraded }: EngineResponse,
   beforeBody?: () => Promise<void>,
 ): Promise<void> {
-  call.conclude(message.statusCode ?? 500);
+  assert(!call.isFiltered, `the answer to ${call.method} ${call.path} has a filter, and cannot be relayed`);
+  const { statusCode = 500, headers } = message;
+  const isOpenEnded = !('content-length' in headers) && !('transfer-encoding' in headers);
+  // An attach can last for days. Anything else succeeds unless the engine breaks off, also if the client stops reading.
+  if (isOpenEnded || statusCode >= 400) call.conclude(statusCode);
+  message.once('error', () => call.conclude('failed'));
+  call.response.prependOnceListener('close', () => call.conclude(statusCode));
   if (upgraded !== undefined) {
     if (call.upgrade === undefined) return void upgraded.destroy();
     call.upgrade.socket.write(rawHead(message));
@@ -60,12 +67,12 @@ export async function relay(
   }
   const { response } = call;
   // An attach without Upgrade runs until the connection closes, and some clients read it from the bare socket.
-  if (!('content-length' in message.headers) && !('transfer-encoding' in message.headers) && hasBody(call, message)) {
+  if (isOpenEnded && hasBody(call, message)) {
     response.useChunkedEncodingByDefault = false;
     response.shouldKeepAlive = false;
   }
   // "docker run" waits for the head of /wait before it starts the container.
-  response.writeHead(message.statusCode ?? 500, forwardedHeaders(message.headers)).flushHeaders();
+  response.writeHead(statusCode, forwardedHeaders(headers)).flushHeaders();
   const body = beforeBody === undefined ? message : heldBack(message, beforeBody);
   await pipeline(body, response).catch(() => response.destroy());
 }

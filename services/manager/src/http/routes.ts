@@ -1,24 +1,11 @@
 import type { Type } from '@nestjs/common';
-import { ClusterNetworks } from './containers/cluster-networks.ts';
 import { ConnectionsController } from './containers/connections.controller.ts';
-import { ContainerLocator } from './containers/container-locator.ts';
-import { ContainerProxyController } from './containers/container-proxy.controller.ts';
-import { CreateController } from './containers/create.controller.ts';
+import { ContainersController } from './containers/containers.controller.ts';
 import { ExecController } from './containers/exec.controller.ts';
-import { LifecycleController } from './containers/lifecycle.controller.ts';
-import { ListingController } from './containers/listing.controller.ts';
-import { ContainerPruneController } from './containers/prune.controller.ts';
-import { StandaloneRecords } from './containers/standalone-records.ts';
 import { ArchiveController } from './images/archive.controller.ts';
 import { BuildController } from './images/build.controller.ts';
-import { BuildNode } from './images/build-node.ts';
-import { DiskUsageController } from './images/disk-usage.controller.ts';
-import { ImageDistributor } from './images/image-distributor.ts';
-import { ImageLocator } from './images/image-locator.ts';
 import { ImagesController } from './images/images.controller.ts';
-import { NameRecorder } from './images/name-recorder.ts';
 import { RegistryController } from './images/registry.controller.ts';
-import { RemovalController } from './images/removal.controller.ts';
 import { ConfigsController } from './swarm/configs.controller.ts';
 import { DistributionController } from './swarm/distribution.controller.ts';
 import { LogsController } from './swarm/logs.controller.ts';
@@ -57,32 +44,17 @@ export const CONTROLLERS: readonly Type[] = [
   TasksController,
 
   // Containers
-  CreateController,
-  LifecycleController,
-  ListingController,
-  ContainerPruneController,
+  ContainersController,
   ConnectionsController,
   VolumesController,
-  ContainerProxyController,
   ExecController,
 
   // Images
   ImagesController,
   RegistryController,
   ArchiveController,
-  RemovalController,
   BuildController,
-  DiskUsageController,
 ];
 
-/** State that controllers share. Each is constructed from the Backend and other providers. */
-export const PROVIDERS: readonly Type[] = [
-  ClusterNetworks,
-  StandaloneRecords,
-  Formats,
-  BuildNode,
-  ImageDistributor,
-  ImageLocator,
-  NameRecorder,
-  ContainerLocator,
-];
+/** State that controllers share. */
+export const PROVIDERS: readonly Type[] = [Formats];

@@ -1,11 +1,12 @@
 import type { Readable } from 'node:stream';
+import { LineSplitter } from '@skep/base';
 import { DockerError, repositoryOf } from '@skep/docker-api';
 import type { EngineRequest, NodeEngine } from './node-engine.ts';
 
 /** A longer line is passed on in pieces, and not parsed. */
-const LINE_BYTES_MAX = 1024 * 1024;
+const LINE_LENGTH_MAX = 1024 * 1024;
 
-/** The part of /images/NAME/json that the pool reads. */
+/** The part of /images/NAME/json that the cluster reads. */
 export interface ImageInspection {
   readonly Id: string;
   readonly Parent?: string;
@@ -79,29 +80,25 @@ export function errorIn({ error, errorDetail }: ProgressMessage): string | undef
 export async function* progressOf(
   engine: NodeEngine,
   body: Readable,
-): AsyncGenerator<{ readonly line: Buffer; readonly message: ProgressMessage }> {
-  let rest: Buffer = Buffer.alloc(0);
+): AsyncGenerator<{ readonly line: string; readonly message: ProgressMessage }> {
+  const splitter = new LineSplitter();
   try {
     for await (const chunk of body as AsyncIterable<Buffer>) {
-      rest = Buffer.concat([rest, chunk]);
-      for (;;) {
-        const end = rest.indexOf('\n') + 1 || (rest.length > LINE_BYTES_MAX ? rest.length : 0);
-        if (end === 0) break;
-        const line = rest.subarray(0, end);
-        rest = rest.subarray(end);
-        yield { line, message: parseMessage(line) };
-      }
+      for (const line of splitter.push(chunk)) yield { line: `${line}\n`, message: parseMessage(line) };
+      if (splitter.rest.length <= LINE_LENGTH_MAX) continue;
+      yield { line: splitter.rest, message: parseMessage(splitter.rest) };
+      splitter.rest = '';
     }
   } catch (cause) {
     throw new DockerError(503, `the connection to node ${engine.name} was lost`, { cause });
   }
-  if (rest.length > 0) yield { line: rest, message: parseMessage(rest) };
+  if (splitter.rest !== '') yield { line: splitter.rest, message: parseMessage(splitter.rest) };
 }
 
-function parseMessage(line: Buffer): ProgressMessage {
+function parseMessage(line: string): ProgressMessage {
   try {
-    return (JSON.parse(line.toString()) as ProgressMessage | null) ?? {};
+    return (JSON.parse(line) as ProgressMessage | null) ?? {};
   } catch {
-    return {};
+    return line.startsWith('{"error') ? { error: 'the message of the error is too long' } : {};
   }
 }

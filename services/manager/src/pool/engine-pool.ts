@@ -1,12 +1,15 @@
 import type { Duplex } from 'node:stream';
+import { evictOldest } from '@skep/base';
 import type { Node, TunnelTarget } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
+import { hostnameOf } from '@skep/objects';
 import { NodeEngine } from './node-engine.ts';
 
 /** How long a request to all nodes waits for each one that the leader still counts as ready. */
 const ANSWER_DEADLINE_MS = 5_000;
 /** Nodes that are asked at the same time. */
 const PARALLEL_NODES_MAX = 64;
+const LOCATIONS_MAX = 10_000;
 
 export interface EnginePoolDependencies {
   /** The node of this manager. */
@@ -21,6 +24,13 @@ export interface NodeAnswer<T> {
   readonly value: T;
 }
 
+/** A container or an exec instance, and the engine that has it. */
+export interface Located {
+  readonly engine: NodeEngine;
+  /** The full ID. */
+  readonly id: string;
+}
+
 /** What all nodes answered. */
 export interface PoolAnswers<T> {
   /** In the order of `engines()`. */
@@ -33,6 +43,7 @@ export interface PoolAnswers<T> {
 export class EnginePool {
   private readonly dependencies: EnginePoolDependencies;
   private readonly clients = new Map<string, NodeEngine>();
+  private readonly locations = new Map<string, string>();
 
   constructor(dependencies: EnginePoolDependencies) {
     this.dependencies = dependencies;
@@ -103,6 +114,18 @@ export class EnginePool {
     return { answers: answers.filter((answer) => answer !== undefined), silent };
   }
 
+  /** Containers and exec instances never move, so their nodes are remembered by their full IDs. */
+  remember(engine: NodeEngine, id: string): Located {
+    this.locations.set(id, engine.nodeId);
+    evictOldest(this.locations, LOCATIONS_MAX);
+    return { engine, id };
+  }
+
+  recall(id: string): Located | undefined {
+    const nodeId = this.locations.get(id);
+    return nodeId === undefined ? undefined : { engine: this.engine(nodeId), id };
+  }
+
   close(): void {
     for (const client of this.clients.values()) client.close();
     this.clients.clear();
@@ -128,8 +151,9 @@ export class EnginePool {
 }
 
 /** After a change of leader every node is `unknown` for a moment, and is still asked. */
-function whyUnreachable({ id, status, description }: Node): string | undefined {
-  const name = description?.hostname || id;
+function whyUnreachable(node: Node): string | undefined {
+  const { status, description } = node;
+  const name = hostnameOf(node);
   if (status.state === 'down' || status.state === 'disconnected') return `node ${name} is ${status.state}`;
   if (description?.opensTunnels !== true) return `node ${name} runs no worker, or one that needs an upgrade`;
   const { problem } = description.engine;

@@ -17,7 +17,7 @@ export interface ImageScan {
   readonly silent: PoolAnswers<unknown>['silent'];
 }
 
-/** Finds images in the pool. Nothing is cached, because engines also change behind the managers' backs. */
+/** Finds images in the cluster. Nothing is cached, because engines also change behind the managers' backs. */
 export class ImageCatalog {
   private readonly dependencies: ImageCatalogDependencies;
 

@@ -24,6 +24,8 @@ export interface ImageCopierDependencies {
 
 export interface CopyOptions {
   readonly signal: AbortSignal;
+  /** Such copies leave one permit to admins and tasks. */
+  readonly isForNonAdmin?: boolean;
   readonly onProgress?: ((copiedBytes: number) => void) | undefined;
 }
 
@@ -37,6 +39,7 @@ interface SharedCopy {
 export class ImageCopier {
   private readonly dependencies: ImageCopierDependencies;
   private readonly permits = new Permits(COPIES_AT_A_TIME);
+  private readonly nonAdminPermits = new Permits(COPIES_AT_A_TIME - 1);
   private readonly copies = new Map<string, SharedCopy>();
   /** One entry for each copy that a node is sending. */
   private readonly senders: NodeEngine[] = [];
@@ -52,7 +55,7 @@ export class ImageCopier {
   async copy(imageId: string, target: NodeEngine, options: CopyOptions): Promise<string> {
     options.signal.throwIfAborted();
     const key = `${target.nodeId} ${imageId}`;
-    const shared = this.copies.get(key) ?? this.start(imageId, target);
+    const shared = this.copies.get(key) ?? this.start(imageId, target, options);
     const waiter = { ...options };
     this.copies.set(key, shared);
     shared.waiters.add(waiter);
@@ -70,14 +73,15 @@ export class ImageCopier {
     }
   }
 
-  private start(imageId: string, target: NodeEngine): SharedCopy {
+  private start(imageId: string, target: NodeEngine, { isForNonAdmin }: CopyOptions): SharedCopy {
     const stop = new AbortController();
     const waiters = new Set<CopyOptions>();
     const onProgress = (copiedBytes: number): void => {
       for (const waiter of waiters) waiter.onProgress?.(copiedBytes);
     };
     const options = { signal: stop.signal, onProgress };
-    return { stop, waiters, result: this.permits.hold(stop.signal, () => this.copyFromAny(imageId, target, options)) };
+    const run = (): Promise<string> => this.permits.hold(stop.signal, () => this.copyFromAny(imageId, target, options));
+    return { stop, waiters, result: isForNonAdmin === true ? this.nonAdminPermits.hold(stop.signal, run) : run() };
   }
 
   private async copyFromAny(imageId: string, target: NodeEngine, options: CopyOptions): Promise<string> {

@@ -49,7 +49,7 @@ export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHan
         if (!(error instanceof DockerError)) throw error;
         throw new RpcError(error.status < 500 ? 'failed-precondition' : 'unavailable', error.message);
       }
-      throw new RpcError('not-found', `The pool has no image ${image} for this node.`);
+      throw new RpcError('not-found', `The cluster has no image ${image} for this node.`);
     },
   };
 }

@@ -17,7 +17,7 @@ export function computeRetainedImages(services: readonly Service[], scan: ImageS
     if (record?.imageId && !isOwnName(record)) return [];
     const meant = findUnambiguous(scan, reference);
     if (name === undefined || inventory.nameIn(reference) === undefined || isOwnName(record)) return meant;
-    // Under a name that was not set through the pool, each node runs its own image.
+    // Under a name that was not set through the cluster, each node runs its own image.
     const tagged = inventory.copiesTagged(name).map(({ image }) => image);
     return [...meant, ...tagged].filter((image) => !wasPulled(image, name));
   };

@@ -24,7 +24,7 @@ export interface SupplyOptions extends CopyOptions {
   readonly isForTask?: boolean;
 }
 
-/** Makes a reference mean the same image on one engine as in the pool. */
+/** Makes a reference mean the same image on one engine as in the cluster. */
 export class ImageSupply {
   readonly catalog: ImageCatalog;
   private readonly pool: EnginePool;
@@ -38,8 +38,8 @@ export class ImageSupply {
   }
 
   /**
-   * False when the pool has no such image, and a registry may be asked. Throws DockerError when the copy fails, or
-   * when the name belongs to the pool and its image cannot be had.
+   * False when the cluster has no such image, and a registry may be asked. Throws DockerError when the copy fails, or
+   * when the name belongs to the cluster and its image cannot be had.
    */
   async ensure(engine: NodeEngine, reference: string, options: SupplyOptions): Promise<boolean> {
     const { signal } = options;
@@ -61,7 +61,7 @@ export class ImageSupply {
     const isRecorded = Boolean(record?.imageId);
     const isInRegistry = name !== undefined && (isRecorded ? record?.inRegistry === true : wasPulled(image, name));
     const isForeign = name !== undefined && !this.hasPlatformOf(engine, image);
-    // Nodes of another architecture have their own image under a name that the pool did not build or load.
+    // Nodes of another architecture have their own image under a name that the cluster did not build or load.
     if (isForeign && local !== undefined && !isRecorded) return true;
     // An archive does not carry digests, and has one platform only.
     if (isDigest || (isInRegistry && isForeign)) return options.isForTask !== true && pull(engine, name ?? '', signal);
@@ -112,12 +112,12 @@ export class ImageSupply {
   }
 }
 
-/** Throws DockerError if the name was given to an image of the pool, which no node in the scan has. */
+/** Throws DockerError if the name was given to an image of the cluster, which no node in the scan has. */
 export function refuseLost(reference: string, { records, silent }: ImageScan): void {
   const name = listedImageName(reference);
   const record = records.find(({ id }) => id === name);
   if (!isOwnName(record)) return;
-  const subject = `image ${record.id} (${shortId(record.imageId)}) was built or loaded in the pool`;
+  const subject = `image ${record.id} (${shortId(record.imageId)}) was built or loaded in the cluster`;
   if (silent.length > 0) {
     const reasons = silent.map(({ warning }) => warning).join('; ');
     throw new DockerError(503, `${subject}, and no node that answers has it (${reasons})`);
@@ -126,7 +126,7 @@ export function refuseLost(reference: string, { records, silent }: ImageScan): v
   throw new DockerError(409, `${subject}, and no node has it any more. ${remedy}`);
 }
 
-/** Whether the name was given to an image of the pool, which no registry has. */
+/** Whether the name was given to an image of the cluster, which no registry has. */
 export function isOwnName(record: ImageName | undefined): record is ImageName {
   return record !== undefined && record.imageId !== '' && !record.inRegistry;
 }

@@ -2,6 +2,7 @@ import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request as httpR
 import type { Duplex, Readable } from 'node:stream';
 import type { Node } from '@skep/contracts';
 import { DockerError, parseApiVersion } from '@skep/docker-api';
+import { hostnameOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 
 const DIAL_DEADLINE_MS = 10_000;
@@ -66,7 +67,7 @@ export class NodeEngine {
   }
 
   get name(): string {
-    return this.node.description?.hostname || this.node.id;
+    return hostnameOf(this.node);
   }
 
   /** Resolves with the response's head, whatever its status. Rejects with DockerError when the node does not answer. */
@@ -100,6 +101,14 @@ export class NodeEngine {
     const { statusCode = 500 } = message;
     if (statusCode < 400) return message;
     throw new DockerError(statusCode, errorMessageOf(await this.readText(message)));
+  }
+
+  /** The raw connection of an exec or an attach. Rejects with the engine's own error if it is refused. */
+  async upgrade(request: EngineRequest): Promise<Duplex> {
+    const headers = { ...request.headers, connection: 'Upgrade', upgrade: 'tcp' };
+    const { message, upgraded } = await this.send({ ...request, headers });
+    if (upgraded !== undefined) return upgraded;
+    throw new DockerError(message.statusCode ?? 500, errorMessageOf(await this.readText(message)));
   }
 
   async apiRange(signal: AbortSignal): Promise<ApiRange> {

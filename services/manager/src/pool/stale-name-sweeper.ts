@@ -62,7 +62,7 @@ export class StaleNameSweeper implements Runnable {
     const signal = AbortSignal.any([within, AbortSignal.timeout(REMOVAL_DEADLINE_MS)]);
     const image = await inspectImage(engine, record.id, signal);
     if (image === undefined || store.view.get('image', record.id) !== record) return;
-    // The image may have another name in the pool, and must then outlive this one.
+    // The image may have another name in the cluster, and must then outlive this one.
     const other = store.view.list('image').find(({ imageId }) => imageId === image.Id);
     if (other !== undefined) await tagImage(engine, image.Id, other.id, signal);
     await deleteImage(engine, record.id, { force: true }, signal);

@@ -32,7 +32,7 @@ export function createImageHandlers(options: ImageHandlersOptions): RpcHandlers<
       // Whatever a registry has under this name is somebody else's image.
       const known = options.store.view.get('image', listedImageName(request.image) ?? '');
       if (known !== undefined && known.imageId !== '' && !known.inRegistry) {
-        throw new RpcError('failed-precondition', `${known.id} was built or loaded in the pool, and has no digest`);
+        throw new RpcError('failed-precondition', `${known.id} was built or loaded in the cluster, and has no digest`);
       }
       return resolveOnNodes(request, context, options);
     },

@@ -45,7 +45,7 @@ it('does not ask a registry for a name of the pool', async () => {
   const { api, set } = cluster();
   await set('app', FIRST);
   const { message } = await failureOf(api.resolveImage({ image: 'app:latest', serviceName: '' }, aCall()));
-  expect(message).toContain('built or loaded in the pool');
+  expect(message).toContain('built or loaded in the cluster');
 });
 
 it.each([

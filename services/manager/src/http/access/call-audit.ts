@@ -4,12 +4,13 @@ import type { AuditEntry } from '../../audit/audit-log.ts';
 import type { Backend } from '../backend.ts';
 import type { CallResult, DockerCall } from '../docker-call.ts';
 import { AccessDenied } from './denial.ts';
-import type { RouteRule } from './route-rules.ts';
+import type { Operation } from './route-rules.ts';
 
-/** Records the call once, when its result is known: always for an audited route, else only if it is denied here. */
-export function auditCall(backend: Backend, call: DockerCall, rule: Pick<RouteRule, 'action' | 'isAudited'>): void {
+/** Records the call once, when its result is known. */
+export function auditCall(backend: Backend, call: DockerCall, operation: Pick<Operation, 'action' | 'audit'>): void {
   void call.result.then((result) => {
-    if (rule.isAudited || result instanceof AccessDenied) recordResult(backend, call, rule.action, result);
+    if (operation.audit === 'all' || result instanceof AccessDenied)
+      recordResult(backend, call, operation.action, result);
   });
 }
 

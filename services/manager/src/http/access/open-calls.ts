@@ -1,20 +1,42 @@
+import { hasRole } from '@skep/access';
 import { deepEqual } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { AccessGuard } from '../../api/access.ts';
 import type { DockerCall } from '../docker-call.ts';
 
+/** Each call can hold a connection, and a tunnel to every node. "docker stats" has one for each container. */
+const CALLS_PER_CALLER_MAX = 256;
+
 type Guard = Pick<AccessGuard, 'onRightsChanged' | 'principalOf'>;
 
-/** Cuts the connections of calls whose caller is removed, has expired, or has other rights than when they began. */
+/**
+ * Limits the calls of each caller who is not an admin. Cuts the connections of calls whose caller is removed, has
+ * expired, or has other rights than when they began.
+ */
 export class OpenCalls {
   /** A process has a new guard each time that it becomes active in a cluster. */
   private readonly byGuard = new WeakMap<Guard, Set<DockerCall>>();
+  private readonly counts = new Map<string, number>();
 
-  add(guard: Guard, call: DockerCall): void {
+  /** Returns the reason if the call is refused. */
+  add(guard: Guard, call: DockerCall): string | undefined {
+    const { principal, context, signal } = call;
     const calls = this.byGuard.get(guard) ?? this.follow(guard);
-    if (call.signal.aborted) return;
+    const key = context.caller.kind === 'task' ? context.caller.taskId : principal.name;
+    const count = this.counts.get(key) ?? 0;
+    if (count >= CALLS_PER_CALLER_MAX && !hasRole(principal, 'admin')) {
+      return `${principal.name} has ${count} open calls on this manager, which is the limit. End some of them.`;
+    }
+    if (signal.aborted) return undefined;
     calls.add(call);
-    call.signal.addEventListener('abort', () => calls.delete(call));
+    this.counts.set(key, count + 1);
+    signal.addEventListener('abort', () => {
+      calls.delete(call);
+      const left = (this.counts.get(key) ?? 1) - 1;
+      if (left === 0) this.counts.delete(key);
+      else this.counts.set(key, left);
+    });
+    return undefined;
   }
 
   private follow(guard: Guard): Set<DockerCall> {

@@ -1,12 +1,14 @@
 import type { IncomingMessage } from 'node:http';
 import type { CanActivate, ExecutionContext } from '@nestjs/common';
 import { checkEngineBody, hasRole, roleDenial, rootAccessDenial } from '@skep/access';
+import { mustExist } from '@skep/base';
 import type { Backend } from '../backend.ts';
 import { DockerCall } from '../docker-call.ts';
-import { auditCall } from './call-audit.ts';
+import { auditCall, recordResult } from './call-audit.ts';
 import { AccessDenied, deny } from './denial.ts';
-import { parameterDenial, poolWideDenial } from './parameter-denial.ts';
-import { ROUTE_RULES, type RouteRule, routeKey } from './route-rules.ts';
+import { RESPONSE_FILTERS, type ResponseFilter } from './response-filters.ts';
+import { type Operation, ROUTE_RULES, routeKey } from './route-rules.ts';
+import { type Scope, type ScopeRequest, SCOPES } from './scopes.ts';
 
 const REFUSED_FIELDS_MAX = 5;
 
@@ -16,7 +18,7 @@ interface RoutedRequest {
   readonly routeOptions: { readonly url?: string };
 }
 
-/** Applies a route's rule before the route runs. The containers and volumes that it names are checked when found. */
+/** Applies the declaration of a route's operation before the route runs. */
 export class RouteGuard implements CanActivate {
   private readonly backend: Backend;
 
@@ -25,33 +27,50 @@ export class RouteGuard implements CanActivate {
   }
 
   async canActivate(context: ExecutionContext): Promise<boolean> {
+    const { backend } = this;
     const { raw, params, routeOptions } = context.switchToHttp().getRequest<RoutedRequest>();
     const call = DockerCall.of(raw);
-    const key = routeKey(call.method, routeOptions.url ?? '');
-    const rule = ROUTE_RULES[key];
-    if (rule === undefined) throw new AccessDenied(`${key} has no access rule, so nobody may use it.`);
-    const { query, principal } = call;
-    const named = ['name', 'container', 'fromImage', 'repo', 't', 'names'].map((name) => query.get(name));
-    call.objectName = [...Object.values(params), ...named].find(Boolean) ?? '';
-    call.entersContainer = rule.enters === true;
-    auditCall(this.backend, call, rule);
-    if (!hasRole(principal, 'admin')) await limit(call, key, rule);
+    const route = routeKey(call.method, routeOptions.url ?? '');
+    const operation = mustExist(ROUTE_RULES[route], `the operation of ${route}`);
+    const [reference = ''] = Object.values(params);
+    const named = ['name', 'container', 'fromImage', 'repo', 't', 'names'].map((name) => call.query.get(name));
+    call.objectName = [reference, ...named].find(Boolean) ?? '';
+    try {
+      await admit({ call, backend, route, reference }, operation);
+    } catch (error) {
+      // A denial is recorded here, because the call has no result if its client has gone in the meantime.
+      if (error instanceof AccessDenied) recordResult(backend, call, operation.action, error);
+      else auditCall(backend, call, operation);
+      throw error;
+    }
+    auditCall(backend, call, operation);
     return true;
   }
 }
 
-async function limit(call: DockerCall, key: string, rule: RouteRule): Promise<void> {
+async function admit(request: ScopeRequest, operation: Operation): Promise<void> {
+  const { call, backend, route } = request;
+  const { principal } = call;
+  Object.assign(call.bodyLimits, operation.bodyLimits);
+  if (!hasRole(principal, 'admin')) {
+    deny(roleDenial(principal, operation.role, route));
+    await checkSettings(call, operation);
+    const filter: ResponseFilter | undefined = RESPONSE_FILTERS[operation.filter];
+    if (filter !== undefined) call.filterWith((answer) => filter(answer as never, principal, backend.view));
+  }
+  for (const name of operation.scope) {
+    const scope: Scope = SCOPES[name];
+    call.addTargets((await scope(request)) ?? {});
+  }
+}
+
+async function checkSettings(call: DockerCall, operation: Operation): Promise<void> {
   const { principal, headers } = call;
-  deny(roleDenial(principal, rule.role, key));
-  if (rule.isPoolWide) deny(poolWideDenial(principal, key));
-  deny(parameterDenial(principal, rule.action, call.query));
+  deny(await operation.parameters?.(call));
   // An engine would read further parameters from a form.
   if (/form/i.test(headers['content-type'] ?? '')) delete headers['content-type'];
-  if (rule.action === 'container.start' && Object.keys((await call.json()) ?? {}).length > 0) {
-    deny(rootAccessDenial(principal, 'The request gives host settings at the start'));
-  }
-  if (rule.body === undefined) return;
-  const { body, refused } = checkEngineBody(rule.body, await call.json());
+  if (operation.body === undefined) return;
+  const { body, refused } = checkEngineBody(operation.body, await call.json());
   const fields = refused.slice(0, REFUSED_FIELDS_MAX).map((path) => path.slice(0, 100));
   if (fields.length > 0) deny(rootAccessDenial(principal, `The request sets ${fields.join(', ')}`));
   call.replaceJson(body);

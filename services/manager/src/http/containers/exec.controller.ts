@@ -1,30 +1,27 @@
-import { Controller, Get, Param, Post } from '@nestjs/common';
+import { Controller, Get, Post } from '@nestjs/common';
 import { Call, DockerCall } from '../docker-call.ts';
 import { proxy } from '../proxy.ts';
-import { ContainerLocator } from './container-locator.ts';
 
 /** Commands in running containers, tasks' containers included. */
 @Controller()
 export class ExecController {
-  constructor(private readonly locator: ContainerLocator) {}
-
   @Post('containers/:reference/exec')
-  async create(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    const { engine, id } = await this.locator.container(reference, call);
+  async create(@Call() call: DockerCall): Promise<void> {
+    const { engine, id } = call.target('container');
     const { apiMinor, signal } = call;
     const request = { method: 'POST', path: `/containers/${id}/exec`, json: await call.json(), apiMinor, signal };
     const created = await engine.json<{ readonly Id: string }>(request);
-    this.locator.remember(engine, created.Id);
+    call.cluster.pool.remember(engine, created.Id);
     call.reply(201, created);
   }
 
   @Post(['exec/:id/start', 'exec/:id/resize'])
-  async control(@Call() call: DockerCall, @Param('id') id: string): Promise<void> {
-    await proxy(call, (await this.locator.exec(id, call)).engine);
+  control(@Call() call: DockerCall): Promise<void> {
+    return proxy(call, call.target('exec').engine);
   }
 
   @Get('exec/:id/json')
-  async inspect(@Call() call: DockerCall, @Param('id') id: string): Promise<void> {
-    await proxy(call, (await this.locator.exec(id, call)).engine);
+  inspect(@Call() call: DockerCall): Promise<void> {
+    return proxy(call, call.target('exec').engine);
   }
 }

@@ -1,11 +1,13 @@
 import { posix } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { DockerError } from '@skep/docker-api';
+import { checkJsonLimits, DockerError } from '@skep/docker-api';
 import { Header, Parser } from 'tar';
 
 const BLOCK_BYTES = 512;
 const INDEX_BYTES_MAX = 4 * 1024 * 1024;
+/** Each layer of each image is one value, or six if it has a source. */
+const INDEX_VALUES_MAX = 50_000;
 /** The files from which engines take the names of an archive's images. */
 const INDEX_FILES = ['manifest.json', 'index.json', 'repositories'];
 /** Only a layer may be a link, and nothing may be written through one. */
@@ -28,11 +30,13 @@ export async function* checkArchive(
 ): AsyncGenerator<Uint8Array> {
   let entry: Entry = { path: '', type: '', size: 0 };
   let index: Uint8Array[] | undefined;
+  const unread = new Set(INDEX_FILES);
   for await (const event of eventsOf(archive)) {
     if (event.type === 'entry') {
       entry = plainEntry(event.entry);
       index = INDEX_FILES.includes(entry.path) ? [] : undefined;
       if (index === undefined) yield headerOf(entry);
+      else if (!unread.delete(entry.path)) throw invalid(`it has ${entry.path} twice`);
       else if (entry.size > INDEX_BYTES_MAX) throw invalid(`${entry.path} exceeds ${INDEX_BYTES_MAX} bytes`);
     } else if (event.type === 'body') {
       if (index === undefined) yield event.data;
@@ -90,6 +94,7 @@ function headerOf({ path, type, size, linkpath = '' }: Entry): Buffer {
 
 function checkedIndex(path: string, content: Buffer, check: (names: readonly string[]) => void): Buffer {
   const names: string[] = [];
+  checkJsonLimits(content.toString(), `The file ${path} of the image archive`, INDEX_VALUES_MAX);
   let value: unknown;
   try {
     value = JSON.parse(content.toString(), (key, item: unknown) => {

@@ -1,24 +1,22 @@
 import type { OutgoingHttpHeaders } from 'node:http2';
 import { type Duplex, Readable } from 'node:stream';
 import { Controller, Post } from '@nestjs/common';
-import { DockerError } from '@skep/docker-api';
+import { checkJsonLimits, DockerError } from '@skep/docker-api';
 import { listedImageName } from '@skep/objects';
+import { askLiveEngines } from '../../engine-operations/ask-engines.ts';
+import { BuildNode } from '../../engine-operations/images/build-node.ts';
+import { ensureImage } from '../../engine-operations/images/image-locator.ts';
+import { recordNames } from '../../engine-operations/images/image-names.ts';
 import { inspectImage } from '../../pool/engine-images.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
-import { buildDenial, buildkitCallDenial } from '../access/buildkit-access.ts';
-import { recordResult } from '../access/call-audit.ts';
-import { AccessDenied, deny } from '../access/denial.ts';
-import { Backend } from '../backend.ts';
-import { Call, type CallResult, DockerCall } from '../docker-call.ts';
+import { Call, DockerCall } from '../docker-call.ts';
 import { forward, proxy, rawHead, relay } from '../proxy.ts';
-import { askPatiently } from './ask-patiently.ts';
+import type { AdmittedBuildCall } from '../targets.ts';
 import { baseImagesOf } from './base-images.ts';
-import { BuildNode } from './build-node.ts';
 import {
   type BuildRequest,
   CONTROL_PRUNE,
   CONTROL_SOLVE,
-  decodeBuild,
   decodeFrontendOptions,
   decodeResultDigests,
   DIFF_COPY,
@@ -27,8 +25,6 @@ import {
 } from './buildkit.ts';
 import { scanContext } from './context-scan.ts';
 import { type CallHooks, callOnce, relayGrpc } from './grpc-relay.ts';
-import { ImageDistributor } from './image-distributor.ts';
-import { NameRecorder } from './name-recorder.ts';
 import { relayProgress } from './progress-relay.ts';
 
 /** What decides which base images a build needs. */
@@ -48,29 +44,17 @@ interface OpenBuild {
 
 /**
  * Both builders. Before a build starts, its engine gets the base images that other nodes have. Before the client sees
- * its end, the result's names hold for the pool.
+ * its end, the result's names hold for the cluster.
  */
 @Controller()
 export class BuildController {
   private readonly builds = new Map<string, OpenBuild>();
-
-  constructor(
-    private readonly backend: Backend,
-    private readonly builder: BuildNode,
-    private readonly distributor: ImageDistributor,
-    private readonly recorder: NameRecorder,
-  ) {}
+  private readonly builder = new BuildNode();
 
   /** The classic builder, and BuildKit as clients without buildx use it. */
   @Post('build')
   async build(@Call() call: DockerCall): Promise<void> {
     const { query } = call;
-    deny(
-      buildDenial(this.backend.view, call.principal, {
-        privileges: [],
-        exportedNames: query.getAll('t').filter(Boolean),
-      }),
-    );
     const engine = await this.builder.engineFor(call);
     const inputs = { buildArgs: buildArgsOf(query.get('buildargs')), contexts: new Map(), pulls: call.flag('pull') };
     const sessionId = query.get('session');
@@ -92,9 +76,9 @@ export class BuildController {
         // With `outputs`, BuildKit writes files and makes no image.
         if (imageId === undefined && query.get('version') === '2') return;
         if (inputs.pulls && query.get('version') !== '2') {
-          await this.recorder.record(call, engine, { names: tagsIn(bases), inRegistry: true });
+          await recordNames(call, engine, { names: tagsIn(bases), inRegistry: true });
         }
-        await this.recorder.record(call, engine, { names: tagsIn(query.getAll('t')), imageId });
+        await recordNames(call, engine, { names: tagsIn(query.getAll('t')), imageId });
       },
     });
   }
@@ -108,7 +92,7 @@ export class BuildController {
   async prune(@Call() call: DockerCall): Promise<void> {
     const { apiMinor } = call;
     const query = new URLSearchParams(call.query);
-    const { answers } = await askPatiently(this.backend.pool, call, (engine, signal) =>
+    const { answers } = await askLiveEngines(call, (engine, signal) =>
       engine.json<{ CachesDeleted: string[] | null; SpaceReclaimed: number }>({
         method: 'POST',
         path: '/build/prune',
@@ -164,11 +148,7 @@ export class BuildController {
   }
 
   private controlHooks(headers: OutgoingHttpHeaders, engine: NodeEngine, call: DockerCall): CallHooks {
-    const denial = buildkitCallDenial(call.principal, headers);
-    if (denial !== undefined) {
-      recordResult(this.backend, call, 'build.connect', new AccessDenied(denial));
-      throw new AccessDenied(denial);
-    }
+    const admitted = call.target('buildGate')(headers);
     if (headers[':path'] === GATEWAY_SOLVE) {
       return {
         onRequest: (message) => {
@@ -178,26 +158,18 @@ export class BuildController {
         },
       };
     }
-    if (headers[':path'] === CONTROL_PRUNE) return this.pruneHooks(headers, engine, call);
+    if (headers[':path'] === CONTROL_PRUNE) return this.pruneHooks(headers, engine, call, admitted);
     if (headers[':path'] !== CONTROL_SOLVE) return {};
-    return this.solveHooks(engine, call);
+    return this.solveHooks(engine, call, admitted);
   }
 
-  private solveHooks(engine: NodeEngine, call: DockerCall): CallHooks {
+  private solveHooks(engine: NodeEngine, call: DockerCall, admitted: AdmittedBuildCall): CallHooks {
     let build: BuildRequest | undefined;
-    let result: CallResult = 'failed';
+    let hasSucceeded = false;
     return {
-      onClose: () => {
-        const objectName = build?.exportedNames.join(', ') ?? '';
-        recordResult(this.backend, { context: call.context, objectName }, 'image.build', result);
-      },
+      onClose: () => admitted.end(hasSucceeded),
       onRequest: (message) => {
-        build = decodeBuild(message);
-        const denial = buildDenial(this.backend.view, call.principal, build);
-        if (denial !== undefined) {
-          result = new AccessDenied(denial);
-          throw result;
-        }
+        build = admitted.readBuild(message);
         const open = this.openBuild(build.ref, call);
         open.sessionId = build.session;
         open.inputs ??= inputsOf(build.options);
@@ -208,16 +180,21 @@ export class BuildController {
         );
         const imageId = (await Promise.all(found)).find((image) => image !== undefined)?.Id;
         for (const { name, isPushed } of imageId === undefined ? [] : (build?.names ?? [])) {
-          await this.recorder.record(call, engine, { names: tagsIn([name]), imageId, inRegistry: isPushed });
+          await recordNames(call, engine, { names: tagsIn([name]), imageId, inRegistry: isPushed });
         }
-        result = 200;
+        hasSucceeded = true;
         return response;
       },
     };
   }
 
   /** With buildx installed, `docker builder prune` asks BuildKit itself. The other nodes get the same request. */
-  private pruneHooks(headers: OutgoingHttpHeaders, builder: NodeEngine, call: DockerCall): CallHooks {
+  private pruneHooks(
+    headers: OutgoingHttpHeaders,
+    builder: NodeEngine,
+    call: DockerCall,
+    admitted: AdmittedBuildCall,
+  ): CallHooks {
     let request: Buffer = Buffer.alloc(0);
     const prune = async (engine: NodeEngine, signal: AbortSignal): Promise<Buffer> => {
       if (engine === builder) return Buffer.alloc(0);
@@ -228,13 +205,13 @@ export class BuildController {
         throw new DockerError(500, cause.message, { cause });
       });
     };
-    let result: CallResult = 'failed';
+    let hasSucceeded = false;
     return {
-      onClose: () => recordResult(this.backend, call, 'build.prune', result),
+      onClose: () => admitted.end(hasSucceeded),
       onRequest: (message) => void (request = message),
       onResponse: async (responses) => {
-        result = 200;
-        const { answers } = await askPatiently(this.backend.pool, call, prune);
+        const { answers } = await askLiveEngines(call, prune);
+        hasSucceeded = true;
         return Buffer.concat([responses, ...answers.map(({ value }) => value)]);
       },
     };
@@ -251,7 +228,7 @@ export class BuildController {
     for (const base of bases) {
       const source = inputs.contexts.get(base.replace(/:latest$/, '')) ?? `docker-image://${base}`;
       const [, reference] = source.split('docker-image://');
-      if (reference !== undefined) await this.distributor.ensureOn(engine, reference, call);
+      if (reference !== undefined) await ensureImage(call, engine, reference);
     }
   }
 }
@@ -278,6 +255,7 @@ function inputsOf(options: Readonly<Record<string, string>>): BuildInputs {
 }
 
 function buildArgsOf(parameter: string | null): ReadonlyMap<string, string> {
+  checkJsonLimits(parameter ?? '', 'The "buildargs" parameter');
   try {
     const entries = Object.entries((JSON.parse(parameter || '{}') as object | null) ?? {});
     return new Map(entries.filter((entry): entry is [string, string] => typeof entry[1] === 'string'));

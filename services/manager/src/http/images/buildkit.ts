@@ -9,7 +9,7 @@ export const CONTROL_PRUNE = '/moby.buildkit.v1.Control/Prune';
 export const GATEWAY_SOLVE = '/moby.buildkit.v1.frontend.LLBBridge/Solve';
 export const DIFF_COPY = '/moby.filesync.v1.FileSync/DiffCopy';
 
-/** The fields of BuildKit's messages that the pool reads. */
+/** The fields of BuildKit's messages that the cluster reads. */
 const MESSAGES = protobuf.parse(`
   syntax = "proto3";
   message Exporter { string type = 1; map<string, string> attrs = 2; }
@@ -30,6 +30,10 @@ const MODE_TYPE_MASK = 0x8f280000;
 /** The client sends the Dockerfile and its ignore file. More means that it has sent a whole directory. */
 const FILES_MAX = 16;
 const READ_DEADLINE_MS = 30_000;
+/** Of the fields that are decoded. The definition of a build is larger, and is skipped. */
+const DECODED_BYTES_MAX = 1024 * 1024;
+const FIELDS_MAX = 10_000;
+const NAMES_MAX = 1_000;
 
 type Attributes = Readonly<Record<string, string>>;
 
@@ -59,17 +63,20 @@ interface Solve extends Pick<BuildRequest, 'ref' | 'session' | 'options'>, Expor
 }
 
 export function decodeBuild(message: Buffer): BuildRequest {
+  checkSize('Solve', message);
   const { ref, session, options, exporters, entitlements, sessionExporter, ...single } = decode<Solve>(
     'Solve',
     message,
   );
+  const listed = [...exporters, single].flatMap(({ attrs }) => attrs['name']?.split(',') ?? []);
+  if (listed.length > NAMES_MAX) throw new DockerError(400, `The build has more than ${NAMES_MAX} names. Give fewer.`);
+  const exportedNames = listed.filter(Boolean);
   const names = (exporters.length > 0 ? exporters : [single])
     .filter(({ type }) => type === 'moby' || type === 'image')
     .flatMap(({ attrs }) => {
       const isPushed = ['', '1', 'true'].includes(attrs['push']?.toLowerCase() ?? 'false');
       return (attrs['name'] ?? '').split(',').map((name) => ({ name: name.trim(), isPushed }));
     });
-  const exportedNames = [...exporters, single].flatMap(({ attrs }) => attrs['name']?.split(',') ?? []).filter(Boolean);
   const privileges = [
     ...entitlements,
     ...(options['cgroup-parent'] ? ['a cgroup parent'] : []),
@@ -79,6 +86,7 @@ export function decodeBuild(message: Buffer): BuildRequest {
 }
 
 export function decodeFrontendOptions(message: Buffer): Attributes {
+  checkSize('GatewaySolve', message);
   return decode<{ readonly options: Attributes }>('GatewaySolve', message).options;
 }
 
@@ -141,10 +149,35 @@ function mayBeDockerfile({ path, mode, size }: NonNullable<Packet['stat']>): boo
   return (mode & MODE_TYPE_MASK) === 0 && Number(size) <= DOCKERFILE_BYTES_MAX && !path.endsWith('.dockerignore');
 }
 
+/** Decoding a client's message blocks the manager for a time that grows with its fields. */
+function checkSize(type: string, message: Buffer): void {
+  const { fieldsById } = MESSAGES.lookupType(type);
+  const reader = protobuf.Reader.create(message);
+  let [fields, decodedBytes] = [0, 0];
+  try {
+    for (; reader.pos < reader.len && fields <= FIELDS_MAX; fields += 1) {
+      const [start, tag] = [reader.pos, reader.uint32()];
+      reader.skipType(tag & 7);
+      if (tag >>> 3 in fieldsById) decodedBytes += reader.pos - start;
+    }
+  } catch (cause) {
+    throw notProtobuf(type, cause);
+  }
+  if (fields <= FIELDS_MAX && decodedBytes <= DECODED_BYTES_MAX) return;
+  throw new DockerError(
+    400,
+    `The build's options exceed ${FIELDS_MAX} entries or ${DECODED_BYTES_MAX} bytes. Give fewer.`,
+  );
+}
+
+function notProtobuf(type: string, cause: unknown): DockerError {
+  return new DockerError(400, `The BuildKit message ${type} is not valid protobuf.`, { cause });
+}
+
 function decode<T>(type: string, message: Buffer): T {
   try {
     return MESSAGES.lookupType(type).decode(message) as T;
   } catch (cause) {
-    throw new DockerError(400, `The BuildKit message ${type} is not valid protobuf.`, { cause });
+    throw notProtobuf(type, cause);
   }
 }

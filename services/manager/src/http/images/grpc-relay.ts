@@ -9,6 +9,7 @@ import {
   type ServerHttp2Stream,
 } from 'node:http2';
 import { Duplex, PassThrough, type Readable } from 'node:stream';
+import { messageOf } from '@skep/base';
 
 const WINDOW_BYTES = 1024 * 1024;
 /** BuildKit sends the paths of a build context, and the details of an error, as headers. */
@@ -203,8 +204,7 @@ function asPlainStream(socket: Duplex): Duplex {
 }
 
 function statusOf(error: unknown): OutgoingHttpHeaders {
-  const message = error instanceof Error ? error.message : String(error);
-  return { 'grpc-status': STATUS_UNKNOWN, 'grpc-message': encodeURIComponent(message.toWellFormed()) };
+  return { 'grpc-status': STATUS_UNKNOWN, 'grpc-message': encodeURIComponent(messageOf(error).toWellFormed()) };
 }
 
 function interrupted(): Error {

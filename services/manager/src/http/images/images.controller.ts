@@ -1,29 +1,26 @@
-import { Controller, Get, Param, Post } from '@nestjs/common';
-import { imageNameDenial } from '@skep/access';
-import { DockerError, IMAGE_LIST_FILTERS, listImages, targetName } from '@skep/docker-api';
-import { listedImageName } from '@skep/objects';
-import { imagePath, tagImage } from '../../pool/engine-images.ts';
-import { deny } from '../access/denial.ts';
-import { visibleAnswer } from '../access/visibility.ts';
-import { Backend } from '../backend.ts';
-import { ContainerLocator } from '../containers/container-locator.ts';
+import { Controller, Delete, Get, Param, Post } from '@nestjs/common';
+import {
+  clusterDiskUsage,
+  DISK_USAGE_TYPES,
+  type DiskUsage,
+  DockerError,
+  IMAGE_LIST_FILTERS,
+  IMAGE_PRUNE_FILTERS,
+  listImages,
+} from '@skep/docker-api';
+import { askLiveEngines } from '../../engine-operations/ask-engines.ts';
+import { locateImage, scanImages } from '../../engine-operations/images/image-locator.ts';
+import { addName, recordNames } from '../../engine-operations/images/image-names.ts';
+import { pruneImages, removeImage } from '../../engine-operations/images/removal.ts';
+import { imagePath } from '../../pool/engine-images.ts';
 import { Call, DockerCall } from '../docker-call.ts';
-import { ImageLocator } from './image-locator.ts';
-import { NameRecorder } from './name-recorder.ts';
 
 /** Parameters of /images/json that add to its entries. */
 const DETAIL_PARAMETERS = ['shared-size', 'digests', 'manifests'];
 
-/** Lists, describes and names images. */
+/** Lists, describes, names and removes images. */
 @Controller()
 export class ImagesController {
-  constructor(
-    private readonly backend: Backend,
-    private readonly images: ImageLocator,
-    private readonly containers: ContainerLocator,
-    private readonly recorder: NameRecorder,
-  ) {}
-
   @Get('images/json')
   async list(@Call() call: DockerCall): Promise<void> {
     const { apiMinor } = call;
@@ -31,78 +28,82 @@ export class ImagesController {
     const oldFilter = apiMinor < 41 ? call.query.get('filter') : null;
     if (oldFilter) filters.set('reference', [...(filters.get('reference') ?? []), oldFilter]);
     const query = Object.fromEntries([...call.query].filter(([name]) => DETAIL_PARAMETERS.includes(name)));
-    const { inventory } = await this.images.scan(call, { query, apiMinor });
-    const nowMs = this.backend.process.clock.wallTimeMs();
+    const { inventory } = await scanImages(call, { query, apiMinor });
+    const nowMs = call.process.clock.wallTimeMs();
     call.reply(200, listImages(inventory, { all: call.flag('all'), filters, apiMinor, nowMs }));
   }
 
   @Get('images/:reference/json')
   async inspect(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    const { image, engine } = this.images.locate(await this.images.scan(call), reference);
+    const { image, engine } = locateImage(call, await scanImages(call), reference);
     const { query, apiMinor, signal } = call;
     const inspection = await engine.json<object>({ path: imagePath(image.id, '/json'), query, apiMinor, signal });
-    call.reply(200, {
-      ...visibleAnswer(call.principal, 'image', inspection),
-      RepoTags: image.tags,
-      RepoDigests: image.digests,
-    });
+    call.reply(200, { ...inspection, RepoTags: image.tags, RepoDigests: image.digests });
   }
 
   @Get('images/:reference/history')
   async history(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    const scan = await this.images.scan(call);
-    const { image, engine } = this.images.locate(scan, reference);
+    const scan = await scanImages(call);
+    const { image, engine } = locateImage(call, scan, reference);
     const { query, apiMinor, signal } = call;
-    const steps = await engine.json<{ Id: string }[]>({
-      path: imagePath(image.id, '/history'),
-      query,
-      apiMinor,
-      signal,
-    });
-    const withTags = steps.map((step) => {
+    const request = { path: imagePath(image.id, '/history'), query, apiMinor, signal };
+    const steps = (await engine.json<{ Id: string }[]>(request)).map((step) => {
       const tags = scan.inventory.find(step.Id)?.tags ?? [];
       return { ...step, Tags: tags.length === 0 ? null : tags };
     });
-    call.reply(200, visibleAnswer(call.principal, 'history', withTags));
+    call.reply(200, steps);
   }
 
   @Post('images/:reference/tag')
   async tag(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    const name = targetName(call.query);
+    const name = call.target('imageName');
     if (name === undefined) throw new DockerError(400, 'The parameter "repo" is missing. Give the new name in it.');
-    call.objectName = name;
-    deny(imageNameDenial(this.backend.view, call.principal, [name]));
-    const scan = await this.images.catalog.lookUp(reference, call.signal);
-    const { image, engine } = this.images.locate(scan, reference);
-    await tagImage(engine, image.id, name, call.signal);
-    // The name keeps a worker's image collector from deleting any of the copies.
-    await this.backend.pool.askAll(async (other, within) => {
-      const isHolder = other !== engine && image.copies.some(({ nodeId }) => nodeId === other.nodeId);
-      if (isHolder) await tagImage(other, image.id, name, within);
-    }, call.signal);
-    if (name !== listedImageName(reference))
-      await this.recorder.record(call, engine, { names: [name], imageId: image.id });
+    await addName(call, reference, name);
     call.reply(201);
   }
 
   @Post('commit')
   async commit(@Call() call: DockerCall): Promise<void> {
-    const name = targetName(call.query);
-    if (name !== undefined) deny(imageNameDenial(this.backend.view, call.principal, [name]));
-    const { engine, id } = await this.containers.container(call.query.get('container') ?? '', call);
+    const [name, { engine, id }] = [call.target('imageName'), call.target('container')];
     const { apiMinor, signal } = call;
     const query = new URLSearchParams(call.query);
     query.set('container', id);
     // Older engines refuse a commit whose content type is not JSON, even without a body.
-    const request = { query, headers: { 'content-type': 'application/json' }, json: await call.json() };
-    const created = await engine.json<{ Id: string }>({
-      method: 'POST',
-      path: '/commit',
-      ...request,
+    const request = {
+      query,
+      headers: { 'content-type': 'application/json' },
+      json: await call.json(),
       apiMinor,
       signal,
-    });
-    await this.recorder.record(call, engine, { names: name === undefined ? [] : [name], imageId: created.Id });
+    };
+    const created = await engine.json<{ Id: string }>({ method: 'POST', path: '/commit', ...request });
+    await recordNames(call, engine, { names: name === undefined ? [] : [name], imageId: created.Id });
     call.reply(201, created);
+  }
+
+  @Delete('images/:reference')
+  async remove(@Call() call: DockerCall): Promise<void> {
+    const options = { force: call.flag('force'), noprune: call.flag('noprune') };
+    call.reply(200, await removeImage(call, call.target('imageToRemove'), options));
+  }
+
+  @Post('images/prune')
+  async prune(@Call() call: DockerCall): Promise<void> {
+    call.reply(200, await pruneImages(call, call.filters(IMAGE_PRUNE_FILTERS), call.query));
+  }
+
+  @Get('system/df')
+  async diskUsage(@Call() call: DockerCall): Promise<void> {
+    const { query, apiMinor } = call;
+    const types = apiMinor < 42 ? [] : query.getAll('type');
+    const unknown = types.find((type) => !DISK_USAGE_TYPES.includes(type));
+    if (unknown !== undefined) throw new DockerError(400, `unknown object type: ${unknown}`);
+    const { answers, silent } = await askLiveEngines(call, (engine, signal) =>
+      engine.json<DiskUsage>({ path: '/system/df', query, apiMinor, signal }),
+    );
+    const lists = answers.map(({ engine, value }) => ({ engine, value: value.Images ?? [] }));
+    const { inventory } = await call.cluster.images.catalog.combine({ answers: lists, silent }, call.signal);
+    const usages = answers.map(({ value }) => value);
+    call.reply(200, clusterDiskUsage(usages, inventory, { types, apiMinor }));
   }
 }

@@ -32,7 +32,7 @@ export async function relayProgress(
     else await onSuccess?.();
   } catch (error) {
     if (!(error instanceof DockerError || error instanceof RpcError)) throw error;
-    call.conclude('failed');
+    call.conclude(error instanceof DockerError && error.status === 403 ? error : 'failed');
     await call.write(`${JSON.stringify({ errorDetail: { message: error.message }, error: error.message })}\r\n`);
   }
   call.response.end();

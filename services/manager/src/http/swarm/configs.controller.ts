@@ -2,25 +2,23 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Controller, Delete, Get, Param, Post } from '@nestjs/common';
 import type { GetConfigResponse } from '@skep/contracts';
 import { FILE_FILTERS, fileFilter, formatFile, parseFileSpec, parseVersion } from '@skep/docker-api';
-import { Backend } from '../backend.ts';
+import { allPages, filterInSlices } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about, explainImmutable, hasCode, refuseInUse } from './errors.ts';
-import { allPages } from './lists.ts';
 
 @Controller('configs')
 export class ConfigsController {
-  constructor(private readonly backend: Backend) {}
-
   /** Docker's list has the data, which Skep's leaves out. Configs are large, so they are sent one at a time. */
   @Get()
   async list(@Call() call: DockerCall): Promise<void> {
-    const { Control } = this.backend.api;
+    const { Control } = call.api;
     const matches = fileFilter(call.filters(FILE_FILTERS));
     const pages = await allPages((page) => Control.listConfigs(page, call.context));
+    const all = pages.flatMap(({ configs }) => configs);
     call.startStream('application/json');
     await call.write('[');
     let separator = '';
-    for (const { id } of pages.flatMap(({ configs }) => configs).filter(matches)) {
+    for (const { id } of await filterInSlices(all, matches)) {
       try {
         const { config } = await Control.getConfig({ reference: id, stale: true }, call.context);
         await Promise.all([call.write(separator + JSON.stringify(formatFile(config))), nextTurn()]);
@@ -39,7 +37,7 @@ export class ConfigsController {
 
   @Post('create')
   async create(@Call() call: DockerCall): Promise<void> {
-    const { Control } = this.backend.api;
+    const { Control } = call.api;
     const { value: spec, warnings } = parseFileSpec(await call.json());
     const { config } = await about('config', spec.annotations.name, Control.createConfig({ spec }, call.context));
     call.warn(warnings);
@@ -51,9 +49,7 @@ export class ConfigsController {
     const versionIndex = parseVersion('config', call.query.get('version'));
     const { value: spec, warnings } = parseFileSpec(await call.json());
     const request = { configId: (await this.get(call, reference)).config.id, versionIndex, spec };
-    await about('config', reference, this.backend.api.Control.updateConfig(request, call.context)).catch(
-      explainImmutable,
-    );
+    await about('config', reference, call.api.Control.updateConfig(request, call.context)).catch(explainImmutable);
     call.warn(warnings);
     call.reply(200);
   }
@@ -62,11 +58,11 @@ export class ConfigsController {
   async remove(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const { config, services } = await this.get(call, reference);
     refuseInUse('config', config.spec.annotations.name, services);
-    await about('config', reference, this.backend.api.Control.removeConfig({ reference: config.id }, call.context));
+    await about('config', reference, call.api.Control.removeConfig({ reference: config.id }, call.context));
     call.reply(204);
   }
 
   private get(call: DockerCall, reference: string): Promise<GetConfigResponse> {
-    return about('config', reference, this.backend.api.Control.getConfig({ reference }, call.context));
+    return about('config', reference, call.api.Control.getConfig({ reference }, call.context));
   }
 }

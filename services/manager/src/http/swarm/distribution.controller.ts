@@ -1,7 +1,6 @@
 import { Controller, Get, Param } from '@nestjs/common';
 import { DockerError } from '@skep/docker-api';
 import { isOwnName } from '../../pool/image-supply.ts';
-import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 
 /** A registry that is slower counts as one that does not answer, and clients go on without a digest. */
@@ -10,15 +9,13 @@ const DEADLINE_MS = 10_000;
 /** An engine asks the registry, so that its mirrors, proxies and certificates apply. */
 @Controller('distribution')
 export class DistributionController {
-  constructor(private readonly backend: Backend) {}
-
   /** As with ResolveImage, only manager nodes receive credentials. */
   @Get(':name/json')
   async inspect(@Call() call: DockerCall, @Param('name') name: string): Promise<void> {
-    const { pool, images } = this.backend.cluster;
+    const { pool, images } = call.cluster;
     // Clients would pin the service to whatever a registry has under this name.
     if (isOwnName(await images.catalog.recordOf(name, call.signal))) {
-      throw new DockerError(404, `image ${name} was built or loaded in the pool, and has no digest in a registry`);
+      throw new DockerError(404, `image ${name} was built or loaded in the cluster, and has no digest in a registry`);
     }
     const manager = pool.engines().find(({ node }) => node.role === 'manager');
     const auth = call.headers['x-registry-auth'];

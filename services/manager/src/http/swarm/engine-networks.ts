@@ -1,9 +1,9 @@
-import type { Network } from '@skep/contracts';
+import type { GetNetworkResponse, Network } from '@skep/contracts';
+import { findPredefinedNetwork, NETWORK_ID_LABEL } from '@skep/docker-api';
 import type { PredefinedNetwork } from '@skep/objects';
 import type { EnginePool } from '../../pool/engine-pool.ts';
-
-/** Workers put this label, with the cluster network's id, on the engine networks that they create. */
-const NETWORK_LABEL = 'com.skep.network.id';
+import type { DockerCall } from '../docker-call.ts';
+import { about } from './errors.ts';
 
 /** An engine's reply to GET /networks/{id}. */
 interface EngineNetwork {
@@ -31,7 +31,7 @@ export async function inspectOnEngines(
   const { answers, silent } = await pool.askAll(async (engine, within) => {
     if (typeof network === 'string')
       return engine.find<EngineNetwork>({ path: `/networks/${network}`, signal: within });
-    const query = { filters: JSON.stringify({ label: [`${NETWORK_LABEL}=${network.id}`] }) };
+    const query = { filters: JSON.stringify({ label: [`${NETWORK_ID_LABEL}=${network.id}`] }) };
     const [own] = await engine.json<{ Id: string }[]>({ path: '/networks', query, signal: within });
     return own && engine.find<EngineNetwork>({ path: `/networks/${own.Id}`, signal: within });
   }, signal);
@@ -43,8 +43,17 @@ export async function inspectOnEngines(
   };
 }
 
-/** The pool's reference for an engine's own network id, which the details of a container can show. */
-export async function referenceOfEngineId(pool: EnginePool, id: string, signal: AbortSignal): Promise<string> {
+/** Throws DockerError if there is no such network. */
+export async function findNetwork(call: DockerCall, given: string): Promise<GetNetworkResponse | PredefinedNetwork> {
+  const reference = await referenceOfEngineId(call.cluster.pool, given, call.signal);
+  return (
+    findPredefinedNetwork(reference) ??
+    about('network', given, call.api.Control.getNetwork({ reference }, call.context))
+  );
+}
+
+/** The cluster's reference for an engine's own network id, which the details of a container can show. */
+async function referenceOfEngineId(pool: EnginePool, id: string, signal: AbortSignal): Promise<string> {
   if (!/^[0-9a-f]{64}$/.test(id)) return id;
   const path = `/networks/${id}`;
   const { answers } = await pool.askAll(
@@ -52,5 +61,5 @@ export async function referenceOfEngineId(pool: EnginePool, id: string, signal: 
     signal,
   );
   const [found] = answers.flatMap(({ value }) => value ?? []);
-  return found === undefined ? id : (found.Labels?.[NETWORK_LABEL] ?? found.Name);
+  return found === undefined ? id : (found.Labels?.[NETWORK_ID_LABEL] ?? found.Name);
 }

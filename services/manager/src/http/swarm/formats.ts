@@ -1,10 +1,9 @@
 import { Injectable } from '@nestjs/common';
 import type { Service, Task } from '@skep/contracts';
 import { NetworkIndex } from '@skep/docker-api';
-import { Backend } from '../backend.ts';
+import { type Freshness, listNetworks } from '../../engine-operations/lists.ts';
 import type { DockerCall } from '../docker-call.ts';
 import { isSameList, ListWriter } from './list-writer.ts';
-import { type Freshness, listNetworks } from './lists.ts';
 
 /** Longer than the polling periods of Traefik and Prometheus. After it, the cached JSON is freed. */
 const IDLE_MS = 120_000;
@@ -24,11 +23,9 @@ export class Formats {
     this.latest = undefined;
   }, IDLE_MS).unref();
 
-  constructor(private readonly backend: Backend) {}
-
   /** Call it after reading the objects, so that it knows every network that they refer to. */
   async current(call: DockerCall, how: Freshness = { stale: true }): Promise<Formatting> {
-    const networks = await listNetworks(this.backend, call, how);
+    const networks = await listNetworks(call, how);
     this.expiry.refresh();
     if (this.latest === undefined || !isSameList(this.latest.networks.networks, networks)) {
       this.latest = {

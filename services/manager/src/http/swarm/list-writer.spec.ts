@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { DockerCall } from '../docker-call.ts';
 import { ListWriter } from './list-writer.ts';
 
-const ORIGIN = { caller: { kind: 'local' }, remoteAddress: 'local', scope: 'pool' } as const;
+const ORIGIN = { caller: { kind: 'local' }, remoteAddress: 'local', scope: 'cluster' } as const;
 
 it('answers with the present list, and formats only what has changed', async () => {
   const writer = new ListWriter<{ id: number }>();
@@ -18,7 +18,7 @@ it('answers with the present list, and formats only what has changed', async () 
       formatted += 1;
       return view(item);
     };
-    void writer.reply(new DockerCall(request, response, ORIGIN), items, format, ({ id }) => String(id === marked));
+    void writer.reply(new DockerCall(request, response, ORIGIN, {}), items, format, ({ id }) => String(id === marked));
   });
   onTestFinished(() => void server.close().closeAllConnections());
   await once(server.listen(0, '127.0.0.1'), 'listening');

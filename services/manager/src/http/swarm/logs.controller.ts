@@ -2,7 +2,6 @@ import { Controller, Get, Param } from '@nestjs/common';
 import type { LogLine, SubscribeLogsRequest, TaskSpec } from '@skep/contracts';
 import { formatLogFailure, formatLogLines, parseLogOptions } from '@skep/docker-api';
 import { RpcError } from '@skep/ports';
-import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about } from './errors.ts';
 import { taskIdOf } from './tasks.controller.ts';
@@ -12,18 +11,16 @@ const REASONS_MAX = 20;
 /** The logs of services and tasks, from all nodes. */
 @Controller()
 export class LogsController {
-  constructor(private readonly backend: Backend) {}
-
   @Get('services/:reference/logs')
   async ofService(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    const { Control } = this.backend.api;
+    const { Control } = call.api;
     const { service } = await about('service', reference, Control.getService({ reference }, call.context));
     await this.stream(call, { services: [service.id], tasks: [] }, service.spec.task);
   }
 
   @Get('tasks/:reference/logs')
   async ofTask(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    const { Control } = this.backend.api;
+    const { Control } = call.api;
     const { task } = await about('task', reference, Control.getTask({ reference: taskIdOf(reference) }, call.context));
     await this.stream(call, { services: [], tasks: [task.id] }, task.spec);
   }
@@ -33,14 +30,13 @@ export class LogsController {
     selection: Pick<SubscribeLogsRequest, 'services' | 'tasks'>,
     { container: { tty } }: TaskSpec,
   ): Promise<void> {
-    const options = parseLogOptions(call.query, this.backend.process.clock.wallTimeMs());
-    const { Logs } = this.backend.api;
+    const options = parseLogOptions(call.query, call.process.clock.wallTimeMs());
+    const { Logs } = call.api;
     // Swarm leaves a service's tasks out until they run. A warning would make the client fail.
     const skipUnstarted = selection.services.length > 0;
     // Without --raw, Docker's client asks for details, inspects each line's task, and fails if that is gone.
-    const { view } = this.backend.cluster.store;
     const isShown = ({ taskId, taskName }: LogLine): boolean =>
-      taskName === undefined || options.request.details !== true || view.get('task', taskId) !== undefined;
+      taskName === undefined || options.request.details !== true || call.hasTask(taskId);
     const reasons = new Set<string>();
     call.startStream(`application/vnd.docker.${tty || call.apiMinor < 42 ? 'raw' : 'multiplexed'}-stream`);
     try {

@@ -1,9 +1,7 @@
 import { Controller, Delete, Get, Param, Post } from '@nestjs/common';
-import { scopeDenial } from '@skep/access';
-import type { GetNetworkResponse, Network } from '@skep/contracts';
+import type { Network } from '@skep/contracts';
 import {
   DockerError,
-  findPredefinedNetwork,
   formatNetwork,
   formatPredefinedNetwork,
   isBuiltinNetwork,
@@ -13,14 +11,11 @@ import {
   parseNetworkSpec,
   pruneFilter,
 } from '@skep/docker-api';
-import { isTerminal, PREDEFINED_NETWORKS, resolveStopGracePeriodMs, STACK_LABEL } from '@skep/objects';
-import { deny } from '../access/denial.ts';
-import { seesMembers } from '../access/visibility.ts';
-import { Backend } from '../backend.ts';
+import { isTerminal, PREDEFINED_NETWORKS, resolveStopGracePeriodMs } from '@skep/objects';
+import { listNetworks, listNodes, listServices, listTasks } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
-import { inspectOnEngines, referenceOfEngineId } from './engine-networks.ts';
+import { findNetwork, inspectOnEngines } from './engine-networks.ts';
 import { about, hasCode } from './errors.ts';
-import { listNetworks, listNodes, listServices, listTasks } from './lists.ts';
 
 /** For the allocator to give a new network its subnet, and for nodes to report containers and tasks that are gone. */
 const SETTLE_MS = 10_000;
@@ -29,13 +24,11 @@ const REMOVAL_POLL_MS = 200;
 
 @Controller('networks')
 export class NetworksController {
-  constructor(private readonly backend: Backend) {}
-
   @Get()
   async list(@Call() call: DockerCall): Promise<void> {
     const filters = call.filters(NETWORK_FILTERS);
     const matches = networkFilter(filters);
-    const networks = await listNetworks(this.backend, call);
+    const networks = await listNetworks(call);
     let found = [...PREDEFINED_NETWORKS.map(formatPredefinedNetwork), ...networks.map(formatNetwork)].filter(matches);
     const [dangling] = filters.get('dangling') ?? [];
     if (dangling !== undefined) {
@@ -48,44 +41,40 @@ export class NetworksController {
   @Get(':reference')
   async inspect(@Call() call: DockerCall, @Param('reference') given: string): Promise<void> {
     const scope = call.query.get('scope') ?? '';
-    const reference = await referenceOfEngineId(this.backend.pool, given, call.signal);
-    const network = findPredefinedNetwork(reference) ?? (await this.get(call, reference, given)).network;
+    const found = await findNetwork(call, given);
+    const network = typeof found === 'string' ? found : found.network;
     const isPredefined = typeof network === 'string';
     const formatted = isPredefined ? formatPredefinedNetwork(network) : formatNetwork(network);
     // The CLI only wants an id for a service, and Swarm lists no containers in this scope either.
     if (scope === 'swarm') return call.reply(200, { ...formatted, Scope: scope });
     if (scope !== '' && scope !== formatted.Scope) throw new DockerError(404, `network ${given} not found`);
-    const { sample, containers, warnings } = await inspectOnEngines(this.backend.pool, network, call.signal);
+    const { sample, containers, warnings } = await inspectOnEngines(call.cluster.pool, network, call.signal);
     const local = isPredefined && sample !== undefined ? { IPAM: sample.IPAM, Options: sample.Options } : {};
     call.warn(warnings);
-    const isShown = seesMembers(call.principal, isPredefined ? undefined : network);
-    call.reply(200, { ...formatted, ...local, Containers: isShown ? containers : {} });
+    call.reply(200, { ...formatted, ...local, Containers: containers });
   }
 
   @Post('create')
   async create(@Call() call: DockerCall): Promise<void> {
-    const { Control } = this.backend.api;
-    const { clock } = this.backend.process;
+    const { Control } = call.api;
+    const { clock } = call.process;
     const { value: spec, warnings } = parseNetworkSpec(await call.json());
     let { network } = await about('network', spec.annotations.name, Control.createNetwork({ spec }, call.context));
     // Clients read the subnet right away.
     const endMs = clock.monotonicMs() + SETTLE_MS;
     while (network.subnet === '' && network.allocationError === '' && clock.monotonicMs() < endMs) {
       await clock.sleep(ALLOCATION_POLL_MS, call.signal);
-      ({ network } = await this.get(call, network.id));
+      ({ network } = await about('network', network.id, Control.getNetwork({ reference: network.id }, call.context)));
     }
     call.reply(201, { Id: network.id, Warning: [...warnings, network.allocationError].join(' ').trim() });
   }
 
   @Delete(':reference')
   async remove(@Call() call: DockerCall, @Param('reference') given: string): Promise<void> {
-    const reference = await referenceOfEngineId(this.backend.pool, given, call.signal);
-    const predefined = findPredefinedNetwork(reference);
-    if (predefined !== undefined) throw cannotRemove(predefined);
-    const { network, use } = await this.get(call, reference, given);
-    const { name, labels } = network.spec.annotations;
-    // The errors below name the network's users.
-    deny(scopeDenial(call.principal, labels[STACK_LABEL], `network "${name}"`));
+    const found = call.target('network');
+    if (typeof found === 'string') throw cannotRemove(found);
+    const { network, use } = found;
+    const { name } = network.spec.annotations;
     if (isBuiltinNetwork(name)) throw cannotRemove(name);
     const [user] = use.services;
     if (user !== undefined) throw new DockerError(400, `network ${network.id} is in use by service ${user}`);
@@ -95,8 +84,8 @@ export class NetworksController {
 
   @Post('prune')
   async prune(@Call() call: DockerCall): Promise<void> {
-    const matches = pruneFilter(call.filters(['label', 'label!', 'until']), this.backend.process.clock.wallTimeMs());
-    const networks = (await listNetworks(this.backend, call)).filter(matches);
+    const matches = pruneFilter(call.filters(['label', 'label!', 'until']), call.process.clock.wallTimeMs());
+    const networks = (await listNetworks(call)).filter(matches);
     const used = await this.usedNetworkIds(call, { withContainers: false });
     const deleted = [];
     for (const network of networks.filter(({ id }) => !used.has(id))) {
@@ -111,13 +100,9 @@ export class NetworksController {
     call.reply(200, { NetworksDeleted: deleted.length === 0 ? null : deleted });
   }
 
-  private get(call: DockerCall, reference: string, given = reference): Promise<GetNetworkResponse> {
-    return about('network', given, this.backend.api.Control.getNetwork({ reference }, call.context));
-  }
-
   private async usedNetworkIds(call: DockerCall, { withContainers } = { withContainers: true }): Promise<Set<string>> {
-    const { services } = await listServices(this.backend, call, { stale: true });
-    const nodes = withContainers ? await listNodes(this.backend, call, { stale: true }) : [];
+    const { services } = await listServices(call, { stale: true });
+    const nodes = withContainers ? await listNodes(call, { stale: true }) : [];
     return new Set([
       ...services.flatMap(({ spec }) => spec.task.networks.map(({ target }) => target)),
       ...nodes.flatMap(({ containerAttachments }) => containerAttachments.map(({ networkId }) => networkId)),
@@ -129,10 +114,10 @@ export class NetworksController {
    * waits for their tasks, which keep their network while they stop.
    */
   private async removeUnused(call: DockerCall, network: Network): Promise<void> {
-    const { api, pool, process } = this.backend;
+    const { api, cluster, process } = call;
     const { id, spec } = network;
-    const { containers } = await inspectOnEngines(pool, network, call.signal);
-    const tasks = (await listTasks(this.backend, call, {})).filter(
+    const { containers } = await inspectOnEngines(cluster.pool, network, call.signal);
+    const tasks = (await listTasks(call, {})).filter(
       ({ status, networks }) => !isTerminal(status.state) && networks.some(({ networkId }) => networkId === id),
     );
     const taskIds = new Set(tasks.map((task) => task.id));

@@ -11,12 +11,11 @@ import {
   rootOfNode,
 } from '@skep/docker-api';
 import { deepEqual, describeProblems, validateNodeSpec } from '@skep/objects';
-import { Backend } from '../backend.ts';
+import { filterInSlices, listNodes } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about, hasCode } from './errors.ts';
 import { issuerOf } from './issuers.ts';
 import { ListWriter } from './list-writer.ts';
-import { listNodes } from './lists.ts';
 
 /** A change of role also changes the node's version, and a leader hands over before it is demoted. */
 const ATTEMPTS_MAX = 5;
@@ -25,16 +24,14 @@ const ATTEMPTS_MAX = 5;
 export class NodesController {
   private readonly writer = new ListWriter<Node>();
 
-  constructor(private readonly backend: Backend) {}
-
   @Get()
   async list(@Call() call: DockerCall): Promise<void> {
     const matches = nodeFilter(call.filters(NODE_FILTERS));
-    const nodes = await listNodes(this.backend, call);
+    const nodes = await listNodes(call);
     const rootCa = await this.rootCa(call);
     await this.writer.reply(
       call,
-      nodes.filter(matches),
+      await filterInSlices(nodes, matches),
       (node) => formatNode(node, rootOfNode(node, rootCa), issuerOf),
       (node) => rootOfNode(node, rootCa),
     );
@@ -53,7 +50,7 @@ export class NodesController {
     const node = await this.get(call, reference);
     const { value: spec, warnings } = parseNodeUpdate(body, node);
     if (node.meta.versionIndex !== versionIndex) throw outOfSequence();
-    const { Control } = this.backend.api;
+    const { Control } = call.api;
     const request = { nodeId: node.id, versionIndex, spec };
     if (spec.role === node.spec.role) await about('node', reference, Control.updateNode(request, call.context));
     else {
@@ -75,7 +72,7 @@ export class NodesController {
   async remove(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const force = call.flag('force');
     try {
-      await about('node', reference, this.backend.api.Control.removeNode({ reference, force }, call.context));
+      await about('node', reference, call.api.Control.removeNode({ reference, force }, call.context));
     } catch (error) {
       if (force || !hasCode(error, 'failed-precondition')) throw error;
       const { id, manager, status } = await this.get(call, reference);
@@ -89,15 +86,15 @@ export class NodesController {
   }
 
   private async get(call: DockerCall, reference: string): Promise<Node> {
-    return (await about('node', reference, this.backend.api.Control.getNode({ reference }, call.context))).node;
+    return (await about('node', reference, call.api.Control.getNode({ reference }, call.context))).node;
   }
 
   private async rootCa(call: DockerCall): Promise<RootCa> {
-    return (await this.backend.api.Control.getCluster({ stale: true }, call.context)).cluster.rootCa;
+    return (await call.api.Control.getCluster({ stale: true }, call.context)).cluster.rootCa;
   }
 
   private changeRole(call: DockerCall, reference: string, role: NodeRole): Promise<unknown> {
-    const { Control } = this.backend.api;
+    const { Control } = call.api;
     return retried(() => Control[role === 'manager' ? 'promoteNode' : 'demoteNode']({ reference }, call.context));
   }
 }

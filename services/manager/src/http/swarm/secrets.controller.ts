@@ -1,21 +1,19 @@
 import { Controller, Delete, Get, Param, Post } from '@nestjs/common';
 import type { GetSecretResponse, Secret } from '@skep/contracts';
 import { FILE_FILTERS, fileFilter, formatFile, parseFileSpec, parseVersion } from '@skep/docker-api';
-import { Backend } from '../backend.ts';
+import { allPages, filterInSlices } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about, explainImmutable, refuseInUse } from './errors.ts';
 import { ListWriter } from './list-writer.ts';
-import { allPages } from './lists.ts';
 
 @Controller('secrets')
 export class SecretsController {
-  constructor(private readonly backend: Backend) {}
-
   @Get()
   async list(@Call() call: DockerCall): Promise<void> {
     const matches = fileFilter(call.filters(FILE_FILTERS));
-    const pages = await allPages((page) => this.backend.api.Control.listSecrets(page, call.context));
-    await new ListWriter<Secret>().reply(call, pages.flatMap(({ secrets }) => secrets).filter(matches), formatFile);
+    const pages = await allPages((page) => call.api.Control.listSecrets(page, call.context));
+    const all = pages.flatMap(({ secrets }) => secrets);
+    await new ListWriter<Secret>().reply(call, await filterInSlices(all, matches), formatFile);
   }
 
   @Get(':reference')
@@ -25,7 +23,7 @@ export class SecretsController {
 
   @Post('create')
   async create(@Call() call: DockerCall): Promise<void> {
-    const { Control } = this.backend.api;
+    const { Control } = call.api;
     const { value: spec, warnings } = parseFileSpec(await call.json());
     const { secret } = await about('secret', spec.annotations.name, Control.createSecret({ spec }, call.context));
     call.warn(warnings);
@@ -37,9 +35,7 @@ export class SecretsController {
     const versionIndex = parseVersion('secret', call.query.get('version'));
     const { value: spec, warnings } = parseFileSpec(await call.json());
     const request = { secretId: (await this.get(call, reference)).secret.id, versionIndex, spec };
-    await about('secret', reference, this.backend.api.Control.updateSecret(request, call.context)).catch(
-      explainImmutable,
-    );
+    await about('secret', reference, call.api.Control.updateSecret(request, call.context)).catch(explainImmutable);
     call.warn(warnings);
     call.reply(200);
   }
@@ -48,11 +44,11 @@ export class SecretsController {
   async remove(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const { secret, services } = await this.get(call, reference);
     refuseInUse('secret', secret.spec.annotations.name, services);
-    await about('secret', reference, this.backend.api.Control.removeSecret({ reference: secret.id }, call.context));
+    await about('secret', reference, call.api.Control.removeSecret({ reference: secret.id }, call.context));
     call.reply(204);
   }
 
   private get(call: DockerCall, reference: string): Promise<GetSecretResponse> {
-    return about('secret', reference, this.backend.api.Control.getSecret({ reference }, call.context));
+    return about('secret', reference, call.api.Control.getSecret({ reference }, call.context));
   }
 }

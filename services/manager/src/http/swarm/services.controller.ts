@@ -19,30 +19,26 @@ import {
 import { serviceWarningsOf } from '@skep/deploy/control';
 import { isPredefinedNetwork } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { Backend } from '../backend.ts';
+import { filterInSlices, listServices } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about, hasCode } from './errors.ts';
 import { Formats } from './formats.ts';
-import { listServices } from './lists.ts';
 
 const ALLOCATION_WAIT_MS = 2000;
 const ALLOCATION_POLL_MS = 10;
 
 @Controller('services')
 export class ServicesController {
-  constructor(
-    private readonly backend: Backend,
-    private readonly formats: Formats,
-  ) {}
+  constructor(private readonly formats: Formats) {}
 
   @Get()
   async list(@Call() call: DockerCall): Promise<void> {
     const filters = call.filters(SERVICE_FILTERS);
     const matches = serviceFilter(filters);
     const withStatuses = call.flag('status');
-    const { services: all, statuses } = await listServices(this.backend, call, { withStatuses });
+    const { services: all, statuses } = await listServices(call, { withStatuses });
     const { networks, ...writers } = await this.formats.current(call);
-    const services = filters.size === 0 ? all : all.filter(matches);
+    const services = filters.size === 0 ? all : await filterInSlices(all, matches);
     if (!withStatuses) return writers.services.reply(call, services, (one) => formatService(one, networks));
     const statusOf = new Map(all.map((service, index) => [service, statuses[index]]));
     await writers.servicesWithStatus.reply(
@@ -64,7 +60,7 @@ export class ServicesController {
 
   @Post('create')
   async create(@Call() call: DockerCall): Promise<void> {
-    const { Control } = this.backend.api;
+    const { Control } = call.api;
     const { value, warnings: ignored } = parseServiceSpec(await call.json());
     const spec = withGeneratedName(value, randomBytes(4).toString('hex'));
     const creation = Control.createService({ spec, ...credentialsOf(call, spec) }, call.context);
@@ -90,19 +86,18 @@ export class ServicesController {
 
   @Delete(':reference')
   async remove(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    await about('service', reference, this.backend.api.Control.removeService({ reference }, call.context));
+    await about('service', reference, call.api.Control.removeService({ reference }, call.context));
     call.reply(200);
   }
 
   private async get(call: DockerCall, reference: string): Promise<Service> {
-    return (await about('service', reference, this.backend.api.Control.getService({ reference }, call.context)))
-      .service;
+    return (await about('service', reference, call.api.Control.getService({ reference }, call.context))).service;
   }
 
   /** Clients read a new service and update it right away, which fails if the allocator writes in between. */
   private async waitForEndpoint(call: DockerCall, created: Service): Promise<void> {
-    const { Control } = this.backend.api;
-    const { clock } = this.backend.process;
+    const { Control } = call.api;
+    const { clock } = call.process;
     const endMs = clock.monotonicMs() + ALLOCATION_WAIT_MS;
     let service = created;
     try {
@@ -122,7 +117,7 @@ export class ServicesController {
     const { value: spec, warnings } = parseServiceUpdate(body, service.spec, { networks, apiMinor: call.apiMinor });
     // The CLI takes the outcome of an earlier update for that of this one, and would stop waiting.
     const request = { serviceId, versionIndex: meta.versionIndex, spec, clearFinishedUpdate: true };
-    const update = this.backend.api.Control.updateService({ ...request, ...credentialsOf(call, spec) }, call.context);
+    const update = call.api.Control.updateService({ ...request, ...credentialsOf(call, spec) }, call.context);
     return [...warnings, ...serviceWarningsOf(await about('service', serviceId, this.explained(call, spec, update)))];
   }
 
@@ -130,7 +125,7 @@ export class ServicesController {
     const previous = previousVersion(service);
     if (previous === undefined) throw new DockerError(400, `service ${service.id} does not have a previous spec`);
     const request = { reference: service.id, toVersion: previous.version };
-    await about('service', service.id, this.backend.api.Control.rollBackService(request, call.context));
+    await about('service', service.id, call.api.Control.rollBackService(request, call.context));
     return [];
   }
 
@@ -141,11 +136,11 @@ export class ServicesController {
     } catch (error) {
       if (hasCode(error, 'not-found')) {
         for (const { target: reference } of spec.task.networks.filter(({ target }) => !isPredefinedNetwork(target))) {
-          await about('network', reference, this.backend.api.Control.getNetwork({ reference }, call.context));
+          await about('network', reference, call.api.Control.getNetwork({ reference }, call.context));
         }
       }
       if (!hasCode(error, 'failed-precondition')) throw error;
-      const { services } = await listServices(this.backend, call);
+      const { services } = await listServices(call);
       const others = services.filter((other) => other.spec.annotations.name !== spec.annotations.name);
       throw findPortConflict(spec, others) ?? error;
     }

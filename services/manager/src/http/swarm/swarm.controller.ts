@@ -1,6 +1,5 @@
 import { finished } from 'node:stream/promises';
 import { Controller, Get, Post } from '@nestjs/common';
-import { hasRole } from '@skep/access';
 import {
   asksForRotation,
   DockerError,
@@ -9,7 +8,6 @@ import {
   parseSwarmUnlock,
   parseVersion,
 } from '@skep/docker-api';
-import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about, hasCode } from './errors.ts';
 import { issuerOf } from './issuers.ts';
@@ -17,23 +15,22 @@ import { issuerOf } from './issuers.ts';
 /** The cluster's settings, join tokens and unlock key. */
 @Controller('swarm')
 export class SwarmController {
-  constructor(private readonly backend: Backend) {}
-
   @Get()
   async inspect(@Call() call: DockerCall): Promise<void> {
-    const { Control } = this.backend.api;
+    const { Control } = call.api;
     const { cluster } = await Control.getCluster({}, call.context);
-    const { tokens } = hasRole(call.principal, 'admin') ? await Control.getJoinTokens({}, call.context) : {};
+    // The RPC would refuse anyone else.
+    const { tokens } = call.principal.role === 'admin' ? await Control.getJoinTokens({}, call.context) : {};
     const JoinTokens = { Worker: tokens?.worker ?? '', Manager: tokens?.manager ?? '' };
-    call.reply(200, { ...formatCluster(cluster, this.backend.process.raft, issuerOf), JoinTokens });
+    call.reply(200, { ...formatCluster(cluster, call.process.raft, issuerOf), JoinTokens });
   }
 
   @Post('update')
   async update(@Call() call: DockerCall): Promise<void> {
-    const { Control } = this.backend.api;
+    const { Control } = call.api;
     const versionIndex = parseVersion('swarm', call.query.get('version'));
     const body = await call.json();
-    const { value, warnings } = parseClusterUpdate(body, this.backend.process.raft);
+    const { value, warnings } = parseClusterUpdate(body, call.process.raft);
     const { cluster } = await Control.getCluster({}, call.context);
     await about(
       'swarm',
@@ -56,7 +53,7 @@ export class SwarmController {
   /** An empty key is Docker's answer for a cluster without autolock. A new key takes effect once it has been sent. */
   @Get('unlockkey')
   async unlockKey(@Call() call: DockerCall): Promise<void> {
-    const { Control } = this.backend.api;
+    const { Control } = call.api;
     const { unlockKey, pending } = await Control.getUnlockKey({}, call.context);
     call.reply(200, { UnlockKey: unlockKey });
     if (!pending) return;
@@ -65,13 +62,13 @@ export class SwarmController {
       // The client may have hung up by now.
       await Control.confirmUnlockKey({ unlockKey }, { ...call.context, signal: new AbortController().signal });
     } catch (error) {
-      this.backend.process.logger.warn('unlock-key-not-confirmed', { error });
+      call.process.logger.warn('unlock-key-not-confirmed', { error });
     }
   }
 
   @Post('unlock')
   async unlock(@Call() call: DockerCall): Promise<void> {
-    const { localNode, isLocked } = this.backend.process;
+    const { localNode, isLocked } = call.process;
     const unlockKey = parseSwarmUnlock(await call.json());
     if (!isLocked()) throw new DockerError(409, 'swarm is not locked');
     await localNode.unlock({ unlockKey }, call.context).catch((error: unknown) => {

@@ -1,22 +1,17 @@
 import { Controller, Get, Param } from '@nestjs/common';
-import { filterTasks, formatTask, TASK_FILTERS } from '@skep/docker-api';
-import { Backend } from '../backend.ts';
+import { formatTask, TASK_FILTERS, taskFilter } from '@skep/docker-api';
+import { filterInSlices, listNodes, listServices, listTasks } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about } from './errors.ts';
 import { Formats } from './formats.ts';
-import { listNodes, listServices, listTasks } from './lists.ts';
 
 @Controller('tasks')
 export class TasksController {
-  constructor(
-    private readonly backend: Backend,
-    private readonly formats: Formats,
-  ) {}
+  constructor(private readonly formats: Formats) {}
 
   @Get()
   async list(@Call() call: DockerCall): Promise<void> {
-    const { backend } = this;
-    const { Control } = backend.api;
+    const { Control } = call.api;
     const filters = call.filters(TASK_FILTERS);
     // Only the first read waits for the leader's confirmation.
     let reads = 0;
@@ -31,18 +26,21 @@ export class TasksController {
     for (const reference of filters.get('node') ?? []) {
       nodeIds.push((await about('node', reference, Control.getNode({ reference, ...how() }, call.context))).node.id);
     }
-    const tasks = await listTasks(backend, call, { services: named.map(({ id }) => id), nodes: nodeIds }, how());
+    const serviceIds = [...new Set(named.map(({ id }) => id))];
+    const tasks = await listTasks(call, { services: serviceIds, nodes: [...new Set(nodeIds)] }, how());
     const needsAllServices = named.length === 0 && (filters.has('label') || filters.has('_up-to-date'));
-    const services = needsAllServices ? (await listServices(backend, call, how())).services : named;
-    const nodes = filters.has('_up-to-date') ? await listNodes(backend, call, how()) : [];
+    const services = needsAllServices ? (await listServices(call, how())).services : named;
+    const nodes = filters.has('_up-to-date') ? await listNodes(call, how()) : [];
+    const found =
+      filters.size === 0 ? tasks : await filterInSlices(tasks, taskFilter(tasks, filters, { services, nodes }));
     const { networks, tasks: writer } = await this.formats.current(call);
-    await writer.reply(call, filterTasks(tasks, filters, { services, nodes }), (task) => formatTask(task, networks));
+    await writer.reply(call, found, (task) => formatTask(task, networks));
   }
 
   @Get(':reference')
   async inspect(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const request = { reference: taskIdOf(reference) };
-    const { task } = await about('task', reference, this.backend.api.Control.getTask(request, call.context));
+    const { task } = await about('task', reference, call.api.Control.getTask(request, call.context));
     call.reply(200, formatTask(task, (await this.formats.current(call)).networks));
   }
 }

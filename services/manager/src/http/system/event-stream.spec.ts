@@ -25,6 +25,8 @@ it('ends a past range only after a slow archive has been read', async () => {
   const context = aCall();
   const call = {
     context,
+    cluster: { api },
+    process: { clock },
     signal: context.signal,
     warn: () => undefined,
     startStream: () => undefined,
@@ -32,7 +34,7 @@ it('ends a past range only after a slow archive has been read', async () => {
     response: { write: (text) => sent.push(JSON.parse(text).Action), end: () => sent.push('end') },
   };
   const query = { filters: new Map([['type', ['service']]]), since: 0n, until: 900_000_000n };
-  const running = new EventStream(call, { api, cluster: { api }, process: { clock } }, query).run();
+  const running = new EventStream(call, query).run();
   await vi.waitFor(() => {
     clock.pass(1_000);
     expect(sent).toContain('end');

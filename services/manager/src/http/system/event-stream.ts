@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http';
-import { StringDecoder } from 'node:string_decoder';
+import { LineSplitter } from '@skep/base';
 import type { Network, WatchResponse } from '@skep/contracts';
 import {
   CLUSTER_EVENT_TYPES,
@@ -11,15 +11,14 @@ import {
   formatFilters,
   formatTimestamp,
   needsEngineEvents,
-  toPoolEvent,
+  toClusterEvent,
 } from '@skep/docker-api';
 import { watchOf } from '@skep/objects';
 import type { CallContext, Clock } from '@skep/ports';
+import { listNetworks, listNodes, listServices } from '../../engine-operations/lists.ts';
+import type { ClusterParts } from '../../engine-operations/operation-call.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
-import { visibleEvent } from '../access/visibility.ts';
-import type { ActiveCluster, Backend } from '../backend.ts';
 import type { DockerCall } from '../docker-call.ts';
-import { listNetworks, listNodes, listServices } from '../swarm/lists.ts';
 
 /** How often nodes that have joined or come back are looked for. */
 const NODE_CHECK_MS = 1_000;
@@ -38,8 +37,7 @@ export interface EventQuery {
 /** One client's stream of the cluster's and all engines' events. */
 export class EventStream {
   private readonly call: DockerCall;
-  private readonly backend: Backend;
-  private readonly cluster: ActiveCluster;
+  private readonly cluster: ClusterParts;
   private readonly clock: Clock;
   private readonly query: EventQuery;
   private readonly ended = new AbortController();
@@ -52,11 +50,10 @@ export class EventStream {
   /** Holds the events until the response has begun. */
   private backlog: EventLine[] | undefined = [];
 
-  constructor(call: DockerCall, backend: Backend, query: EventQuery) {
+  constructor(call: DockerCall, query: EventQuery) {
     this.call = call;
-    this.backend = backend;
-    this.cluster = backend.cluster;
-    this.clock = backend.process.clock;
+    this.cluster = call.cluster;
+    this.clock = call.process.clock;
     this.query = query;
     this.context = { ...call.context, signal: AbortSignal.any([call.signal, this.ended.signal]) };
     this.startedAt = this.now();
@@ -113,14 +110,12 @@ export class EventStream {
 
   /** The networks for the engines' events, and the state that the first updates are compared with. */
   private async readObjects(events: ClusterEvents | undefined): Promise<void> {
-    const { backend, call } = this;
+    const { call } = this;
     const how = { stale: true };
-    for (const network of await listNetworks(backend, call, how))
-      this.networks.set(engineNetworkName(network), network);
+    for (const network of await listNetworks(call, how)) this.networks.set(engineNetworkName(network), network);
     if (events === undefined) return;
-    for (const object of await listNodes(backend, call, how)) events.remember({ kind: 'node', object });
-    for (const object of (await listServices(backend, call, how)).services)
-      events.remember({ kind: 'service', object });
+    for (const object of await listNodes(call, how)) events.remember({ kind: 'node', object });
+    for (const object of (await listServices(call, how)).services) events.remember({ kind: 'service', object });
   }
 
   /** Opens the streams that are not open. Returns a warning for each node that does not answer. */
@@ -162,16 +157,12 @@ export class EventStream {
 
   private async read({ nodeId, name }: NodeEngine, message: IncomingMessage): Promise<void> {
     const origin = { nodeId, nodeName: name, networks: this.networks };
-    const decoder = new StringDecoder();
-    let rest = '';
+    const splitter = new LineSplitter();
     for await (const chunk of message as AsyncIterable<Buffer>) {
-      const lines = (rest + decoder.write(chunk)).split('\n');
-      rest = lines.pop() ?? '';
-      if (rest.length > LINE_LENGTH_MAX) throw new DockerError(500, `node ${name} sent an event that is too long`);
+      const lines = splitter.push(chunk);
+      if (splitter.rest.length > LINE_LENGTH_MAX) throw new DockerError(500, `node ${name} sent too long an event`);
       for (const line of lines) {
-        const event = toPoolEvent(line, origin, (one) =>
-          visibleEvent(this.cluster.store.view, this.call.principal, one),
-        );
+        const event = toClusterEvent(line, origin, (one) => this.call.visible(one));
         if (event !== undefined) this.positions.set(nodeId, event.timeNano + 1n);
         await this.emit(event);
       }

@@ -1,13 +1,10 @@
 import { Controller, Get } from '@nestjs/common';
 import { DockerError, parseTimestamp } from '@skep/docker-api';
-import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { EventStream } from './event-stream.ts';
 
 @Controller('events')
 export class EventsController {
-  constructor(private readonly backend: Backend) {}
-
   @Get()
   async follow(@Call() call: DockerCall): Promise<void> {
     const since = parseTimestamp('since', call.query.get('since'));
@@ -16,6 +13,6 @@ export class EventsController {
       const [from, to] = [call.query.get('since'), call.query.get('until')];
       throw new DockerError(400, `\`since\` time (${from}) cannot be after \`until\` time (${to})`);
     }
-    await new EventStream(call, this.backend, { filters: call.filters(), since, until }).run();
+    await new EventStream(call, { filters: call.filters(), since, until }).run();
   }
 }

@@ -1,6 +1,5 @@
 import { machine, release } from 'node:os';
 import { Controller, Get } from '@nestjs/common';
-import { hasRole, redactEngineAnswer } from '@skep/access';
 import {
   API_MINOR_MAX,
   API_MINOR_MIN,
@@ -11,10 +10,9 @@ import {
   sumEngineInfo,
 } from '@skep/docker-api';
 import { canonicalArchitecture } from '@skep/objects';
-import { Backend } from '../backend.ts';
+import { listNodes } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { hasCode } from '../swarm/errors.ts';
-import { listNodes } from '../swarm/lists.ts';
 
 /** Most commands begin with one of these requests, so a silent node must not delay them for long. */
 const ENGINE_DEADLINE_MS = 3_000;
@@ -27,15 +25,13 @@ interface EngineVersion {
   readonly Components?: readonly { readonly Name: string; readonly Details?: object }[];
 }
 
-/** What the pool is. Both routes also answer outside a cluster and without a quorum. */
+/** What the cluster is. Both routes also answer outside a cluster and without a quorum. */
 @Controller()
 export class InfoController {
-  constructor(private readonly backend: Backend) {}
-
   @Get('info')
   async info(@Call() call: DockerCall): Promise<void> {
-    const { active, localNode, refusal, hostname, productVersion, clock } = this.backend.process;
-    const cluster = active();
+    const { localNode, refusal, hostname, productVersion, clock } = call.process;
+    const cluster = call.isInCluster ? call.cluster : undefined;
     const status = await localNode.getLocalStatus({}, call.context);
     const { answers = [], silent = [] } =
       (await cluster?.pool.askAll(
@@ -43,26 +39,26 @@ export class InfoController {
         call.signal,
         ENGINE_DEADLINE_MS,
       )) ?? {};
-    const pool = sumEngineInfo(answers.map(({ engine, value }) => ({ name: engine.name, info: value })));
+    const sums = sumEngineInfo(answers.map(({ engine, value }) => ({ name: engine.name, info: value })));
     call.reply(200, {
       ServerVersion: productVersion,
       OSType: 'linux',
       Architecture: machine(),
       KernelVersion: release(),
       IndexServerAddress: 'https://index.docker.io/v1/',
-      ...(hasRole(call.principal, 'admin') ? pool : redactEngineAnswer('info', pool)),
+      ...sums,
       ID: status.clusterId,
       Name: hostname,
       SystemTime: new Date(clock.wallTimeMs()).toISOString(),
       Swarm: (cluster && (await this.managerInfo(call))) ?? formatIdleInfo(status, refusal()),
-      Warnings: [...silent.map(({ warning }) => `WARNING: ${warning}`), ...pool.Warnings],
+      Warnings: [...silent.map(({ warning }) => `WARNING: ${warning}`), ...sums.Warnings],
     });
   }
 
   /** `Version` is an engine's, because clients choose features by it. Skep's own is among the components. */
   @Get('version')
   async version(@Call() call: DockerCall): Promise<void> {
-    const { productVersion } = this.backend.process;
+    const { productVersion } = call.process;
     const api = { ApiVersion: `1.${API_MINOR_MAX}`, MinAPIVersion: `1.${API_MINOR_MIN}` };
     const own = { Os: 'linux', Arch: canonicalArchitecture(machine()), KernelVersion: release(), ...api };
     const engine = await this.engineVersion(call);
@@ -82,19 +78,19 @@ export class InfoController {
 
   /** Undefined while a manager that has just joined waits for its copy of the store. */
   private async managerInfo(call: DockerCall): Promise<object | undefined> {
-    const { api, nodeId } = this.backend.cluster;
+    const { api, nodeId } = call.cluster;
     const { leaderRaftId } = await api.Control.getManagerStatus({}, call.context);
     const found = await api.Control.getCluster({ stale: true }, call.context).catch((error: unknown) => {
       if (!hasCode(error, 'failed-precondition')) throw error;
     });
     if (found === undefined) return undefined;
-    const nodes = await listNodes(this.backend, call, { stale: true });
+    const nodes = await listNodes(call, { stale: true });
     const error = leaderRaftId === '' ? NO_LEADER : '';
-    return formatManagerInfo({ nodeId, nodes, cluster: found.cluster, raft: this.backend.process.raft, error });
+    return formatManagerInfo({ nodeId, nodes, cluster: found.cluster, raft: call.process.raft, error });
   }
 
   private async engineVersion(call: DockerCall): Promise<EngineVersion | undefined> {
-    const [engine] = this.backend.process.active()?.pool.engines() ?? [];
+    const [engine] = call.isInCluster ? call.cluster.pool.engines() : [];
     const signal = AbortSignal.any([call.signal, AbortSignal.timeout(ENGINE_DEADLINE_MS)]);
     try {
       return await engine?.json<EngineVersion>({ path: '/version', signal });

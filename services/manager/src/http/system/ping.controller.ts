@@ -1,12 +1,9 @@
 import { Controller, Get, Head } from '@nestjs/common';
-import { Backend } from '../backend.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 
 /** Clients negotiate the API version from the headers of this response. */
 @Controller('_ping')
 export class PingController {
-  constructor(private readonly backend: Backend) {}
-
   @Get()
   get(@Call() call: DockerCall): void {
     this.answer(call, 'OK');
@@ -18,8 +15,8 @@ export class PingController {
   }
 
   private answer(call: DockerCall, text: string): void {
-    const { active, refusal, isLocked } = this.backend.process;
-    const swarm = active() !== undefined ? 'active/manager' : refusal() === '' ? 'inactive' : 'error';
+    const { refusal, isLocked } = call.process;
+    const swarm = call.isInCluster ? 'active/manager' : refusal() === '' ? 'inactive' : 'error';
     call.response.setHeader('Swarm', isLocked() ? 'locked' : swarm);
     call.response.setHeader('Builder-Version', '2');
     call.response.setHeader('Cache-Control', 'no-cache, no-store, must-revalidate');

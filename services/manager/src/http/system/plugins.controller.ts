@@ -2,7 +2,7 @@ import { Controller, Get, Param } from '@nestjs/common';
 import { DockerError } from '@skep/docker-api';
 import { Call, DockerCall } from '../docker-call.ts';
 
-/** Plugins are installed on each engine, and the pool has none of its own. "docker inspect" asks for them. */
+/** Plugins are installed on each engine, and the cluster has none of its own. "docker inspect" asks for them. */
 @Controller('plugins')
 export class PluginsController {
   @Get()

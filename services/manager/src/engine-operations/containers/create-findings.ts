@@ -11,7 +11,7 @@ import {
 import type { EnginePool, NodeAnswer } from '../../pool/engine-pool.ts';
 import { isUnused, volumeUsage } from '../../pool/engine-volumes.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
-import type { ActiveCluster } from '../backend.ts';
+import type { ClusterParts } from '../operation-call.ts';
 
 const LOOPBACK = new BlockList();
 LOOPBACK.addSubnet('127.0.0.0', 8);
@@ -79,7 +79,7 @@ export class CreateFindings {
     return empty;
   }
 
-  requirements({ nodeId, pool }: ActiveCluster, ports: readonly StandalonePort[]): NodeRequirement[] {
+  requirements({ nodeId, pool }: ClusterParts, ports: readonly StandalonePort[]): NodeRequirement[] {
     const here = (why: string): NodeRequirement => ({
       nodeIds: [nodeId],
       reason: `be the one that took the call, ${why}`,

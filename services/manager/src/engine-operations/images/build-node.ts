@@ -1,9 +1,7 @@
-import { Injectable } from '@nestjs/common';
 import { DockerError } from '@skep/docker-api';
 import type { NodeEngine } from '../../pool/node-engine.ts';
-import { Backend } from '../backend.ts';
-import type { DockerCall } from '../docker-call.ts';
-import { ping } from './ask-patiently.ts';
+import { ping } from '../ask-engines.ts';
+import type { OperationCall } from '../operation-call.ts';
 
 const CANDIDATES_MAX = 3;
 
@@ -11,22 +9,20 @@ const CANDIDATES_MAX = 3;
  * Chooses the engine that builds: this manager's own, or else the first that answers. Nothing ties the connections of
  * a BuildKit build together, so the choice stands while any build request is open on this manager.
  */
-@Injectable()
 export class BuildNode {
   private choice: { readonly engine: Promise<NodeEngine>; users: number } | undefined;
 
-  constructor(private readonly backend: Backend) {}
-
-  async engineFor({ signal }: DockerCall): Promise<NodeEngine> {
+  async engineFor(call: OperationCall): Promise<NodeEngine> {
+    const { signal, cluster } = call;
     signal.throwIfAborted();
     const held = this.choice;
     // The builds on a node that is down are lost anyway.
     const nodeId = (await held?.engine.catch(() => undefined))?.nodeId;
-    if (this.choice === held && !this.backend.pool.engines().some((engine) => engine.nodeId === nodeId)) {
+    if (this.choice === held && !cluster.pool.engines().some((engine) => engine.nodeId === nodeId)) {
       this.choice = undefined;
     }
     signal.throwIfAborted();
-    const choice = (this.choice ??= { engine: this.choose(), users: 0 });
+    const choice = (this.choice ??= { engine: this.choose(call), users: 0 });
     choice.users += 1;
     signal.addEventListener('abort', () => {
       choice.users -= 1;
@@ -35,12 +31,12 @@ export class BuildNode {
     return choice.engine;
   }
 
-  private async choose(): Promise<NodeEngine> {
-    const { pool } = this.backend;
+  private async choose(call: OperationCall): Promise<NodeEngine> {
+    const { pool } = call.cluster;
     const problems: string[] = [];
     for (const engine of new Set([pool.anyEngine(), ...pool.engines().slice(0, CANDIDATES_MAX)])) {
       try {
-        await ping(engine, new AbortController().signal);
+        await ping(call, engine);
         return engine;
       } catch (error) {
         if (!(error instanceof DockerError)) throw error;

@@ -2,8 +2,13 @@ import type { OutgoingHttpHeaders } from 'node:http2';
 import { hasRole, imageNameDenial, type Principal, rootAccessDenial } from '@skep/access';
 import { listedImageName } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import type { BuildRequest } from '../images/buildkit.ts';
-import { poolWideDenial } from './parameter-denial.ts';
+import type { Backend } from '../backend.ts';
+import type { DockerCall } from '../docker-call.ts';
+import { type BuildRequest, CONTROL_PRUNE, CONTROL_SOLVE, decodeBuild } from '../images/buildkit.ts';
+import type { Targets } from '../targets.ts';
+import { recordResult } from './call-audit.ts';
+import { AccessDenied } from './denial.ts';
+import { clusterWideDenial } from './parameter-denial.ts';
 
 /** What a build needs. NewContainer and ExecProcess are missing: older engines run them with any privileges. */
 const BUILD_METHODS = [
@@ -17,13 +22,46 @@ const SHARED_METHODS = [
   /^\/moby\.buildkit\.v1\.Control\/(DiskUsage|Prune|ListenBuildHistory|UpdateBuildHistory)$/,
   /^\/containerd\.services\.content\.v1\.Content\/(Info|Read)$/,
 ];
+/** The calls of which every outcome is recorded. Of the others, only denials are. */
+const AUDIT_ACTIONS = new Map([
+  [CONTROL_SOLVE, 'image.build'],
+  [CONTROL_PRUNE, 'build.prune'],
+]);
+
+/** Checks and audits each call on a client's BuildKit connection. */
+export function buildGate(backend: Backend, { context, principal }: DockerCall): Targets['buildGate'] {
+  return (headers) => {
+    const subject = { context, objectName: '' };
+    let isDenied = false;
+    const deny = (action: string, reason: string | undefined): void => {
+      if (reason === undefined) return;
+      isDenied = true;
+      const denial = new AccessDenied(reason);
+      recordResult(backend, subject, action, denial);
+      throw denial;
+    };
+    deny('build.connect', buildkitCallDenial(principal, headers));
+    return {
+      readBuild: (message) => {
+        const build = decodeBuild(message);
+        subject.objectName = build.exportedNames.join(', ');
+        deny('image.build', buildDenial(backend.view, principal, build));
+        return build;
+      },
+      end: (hasSucceeded) => {
+        const action = AUDIT_ACTIONS.get(String(headers[':path']));
+        if (action !== undefined && !isDenied) recordResult(backend, subject, action, hasSucceeded ? 200 : 'failed');
+      },
+    };
+  };
+}
 
 /** Why the caller may not make a call to BuildKit; undefined when it may. */
-export function buildkitCallDenial(principal: Principal, headers: OutgoingHttpHeaders): string | undefined {
+function buildkitCallDenial(principal: Principal, headers: OutgoingHttpHeaders): string | undefined {
   if (hasRole(principal, 'admin')) return undefined;
   const path = String(headers[':path']);
   const subject = `The BuildKit call ${path.slice(0, 100)}`;
-  if (SHARED_METHODS.some((pattern) => pattern.test(path))) return poolWideDenial(principal, subject);
+  if (SHARED_METHODS.some((pattern) => pattern.test(path))) return clusterWideDenial(principal, subject);
   if (BUILD_METHODS.some((pattern) => pattern.test(path))) return undefined;
   return rootAccessDenial(principal, `${subject} is not part of a build`);
 }

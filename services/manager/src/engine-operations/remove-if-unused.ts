@@ -1,5 +1,5 @@
 import { DockerError } from '@skep/docker-api';
-import type { NodeEngine } from '../../pool/node-engine.ts';
+import type { NodeEngine } from '../pool/node-engine.ts';
 
 /** Deletes a container or volume for a prune. False when it has come into use, or is gone already. */
 export async function removeIfUnused(engine: NodeEngine, path: string, signal: AbortSignal): Promise<boolean> {
