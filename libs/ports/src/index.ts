@@ -55,3 +55,4 @@ export type {
 } from './rpc.ts';
 export type { Runnable } from './runnable.ts';
 export type { CertificateSubject, KeyAndCertificate, Signer } from './signer.ts';
+export { ownCall } from './rpc.ts';

@@ -122,3 +122,8 @@ export type RpcClient<Methods> = {
     ? RpcCall<Shape, Request, Response>
     : never;
 };
+
+/** The context of a call that a manager makes for itself. */
+export function ownCall(signal: AbortSignal): CallContext {
+  return { caller: { kind: 'internal' }, signal, remoteAddress: 'local' };
+}

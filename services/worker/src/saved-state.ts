@@ -1,3 +1,5 @@
+import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { readIfPresent } from '@skep/adapter-state-dir';
 
 /** A JSON type: a primitive, a list of one shape, or an object with at least these fields. `name?` may be missing. */
@@ -16,6 +18,17 @@ export async function readSavedState<Saved>(path: string, shape: Shape): Promise
     return undefined;
   }
   return hasShape(saved, shape) && (saved as { readonly format?: unknown }).format === 1 ? (saved as Saved) : undefined;
+}
+
+/** Replaces the file atomically. With `flush`, a power failure leaves the old or the new contents. */
+export async function writeSavedState(
+  path: string,
+  saved: { readonly format: 1 },
+  { flush = false } = {},
+): Promise<void> {
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  await writeFile(`${path}.new`, JSON.stringify(saved), { mode: 0o600, flush });
+  await rename(`${path}.new`, path);
 }
 
 function hasShape(value: unknown, shape: Shape): boolean {

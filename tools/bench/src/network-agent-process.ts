@@ -6,8 +6,9 @@ import { parseArgs } from 'node:util';
 import { DockerEngine } from '@skep/adapter-docker';
 import { SystemClock } from '@skep/adapter-system';
 import type { NetworkState, Task } from '@skep/contracts';
+import { TASK_ID_LABEL } from '@skep/objects';
 import { aTask, anId } from '@skep/objects/testing';
-import { KernelNetworkAgent, kernelTools, TASK_LABEL } from '@skep/worker/network';
+import { KernelNetworkAgent, kernelTools } from '@skep/worker/network';
 import { quantile } from './latency.ts';
 
 const NETWORK_ID = 'benchnetwork';
@@ -137,7 +138,7 @@ async function startContainer(index: number): Promise<void> {
   const task = clientTask(index);
   const { networks, resolvConf } = await agent.prepareTask(task, signal);
   const { container: spec } = task.spec;
-  const labels = { [TASK_LABEL]: task.id };
+  const labels = { [TASK_ID_LABEL]: task.id };
   const id = await engine.createContainer(
     { name: `bench.${index}`, spec, labels, env: [], networks, resolvConf, hostPorts: [] },
     signal,

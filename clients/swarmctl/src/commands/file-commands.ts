@@ -2,8 +2,9 @@ import { parsePair, present } from '@skep/compose/values';
 import { readFile } from 'node:fs/promises';
 import { describeProblems, type FileKind, validateConfigSpec, validateSecretSpec } from '@skep/objects';
 import type { Command } from 'commander';
-import { CliError, isFailedCall } from '../cli/cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 import { withFreshRead, type FileMethods, fileMethods } from '@skep/deploy/control';
+import { forEachObject } from '../cli/each-object.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
 import { addInspectFlags, type InspectFlags, printInspection } from '../output/inspection.ts';
@@ -161,18 +162,10 @@ function addRm(parent: Command, { terminal, kind, withMethods }: Context): Comma
     .argument(`<${kind}...>`, 'Names or IDs');
   return command.action(async (references: readonly string[]) => {
     await withMethods(command, async (methods) => {
-      const refusals: string[] = [];
-      for (const reference of references) {
-        try {
-          await methods.remove(reference);
-          printLine(terminal.out, reference);
-        } catch (error) {
-          // One that is in use, or not there, need not keep the others.
-          if (!isFailedCall(error) || !['not-found', 'failed-precondition'].includes(error.code)) throw error;
-          refusals.push(error.message);
-        }
-      }
-      if (refusals.length > 0) throw new CliError('failed', refusals.join('\n'));
+      await forEachObject(references, async (reference) => {
+        await methods.remove(reference);
+        printLine(terminal.out, reference);
+      });
     });
   });
 }

@@ -74,7 +74,7 @@ export async function resolveSpecImage(
   return kept;
 }
 
-/** Whatever a registry has under the name of an image that was built or loaded in the pool is somebody else's. */
+/** Whatever a registry has under the name of an image that was built or loaded in the cluster is somebody else's. */
 async function isPoolImage(name: string, { connection }: Resolvers): Promise<boolean> {
   try {
     const { names } = await connection.images.listImageNames({ names: [name] }, READ);

@@ -1,4 +1,5 @@
 import type { NodeDescription, VolumeOptions } from '@skep/contracts';
+import { definitionOf } from '@skep/objects';
 import {
   type NetworkChange,
   type Clock,
@@ -23,7 +24,7 @@ import { toInspection } from './container-inspection.ts';
 import { ContainerMeter } from './container-meter.ts';
 import { toUsage } from './container-usage.ts';
 import { EngineApi, parseReply } from './engine-api.ts';
-import { toDescription, toVolumeOptions } from './engine-description.ts';
+import { toDescription } from './engine-description.ts';
 import { toEngineError } from './engine-failure.ts';
 import { type EngineReply, type EngineRequest, pathSegment } from './engine-http.ts';
 import type { ContainerJson, StatsJson, VolumeListJson } from './engine-json.ts';
@@ -101,7 +102,7 @@ export class DockerEngine implements ContainerEngine {
     const reply = await this.get(`/volumes/${pathSegment(name)}`, signal);
     if (reply.status === 404) return undefined;
     if (reply.status !== 200) throw toEngineError(reply, `inspect volume ${name}`);
-    return toVolumeOptions(parseReply<VolumeJson>(reply));
+    return definitionOf(parseReply<VolumeJson>(reply));
   }
 
   /** Yields whenever a named volume may have been created or removed. Ends when the signal aborts. */

@@ -1,8 +1,7 @@
 import { volumeOptionsReachNode } from '@skep/access';
-import type { EnginePlugins, LocalVolumes, NodeDescription, VolumeOptions } from '@skep/contracts';
-import { hasDriverSettings } from '@skep/objects';
+import type { EnginePlugins, LocalVolumes, NodeDescription } from '@skep/contracts';
+import { definitionOf, hasDriverSettings } from '@skep/objects';
 import type { InfoJson, VolumeListJson } from './engine-json.ts';
-import type { VolumeJson } from './volume-warning.ts';
 
 const REPORTED_VOLUMES_MAX = 1_000;
 
@@ -10,7 +9,7 @@ const REPORTED_VOLUMES_MAX = 1_000;
 export function toDescription(info: InfoJson, apiVersion: string, { Volumes }: VolumeListJson): NodeDescription {
   const volumes = Volumes ?? [];
   const binding = volumes.filter(({ Driver, Options }) => volumeOptionsReachNode(Driver ?? '', Options ?? {}));
-  const configured = volumes.filter((volume) => hasDriverSettings(toVolumeOptions(volume)));
+  const configured = volumes.filter((volume) => hasDriverSettings(definitionOf(volume)));
   return {
     hostname: info.Name ?? '',
     platform: { os: info.OSType ?? 'linux', architecture: toArchitecture(info.Architecture ?? '') },
@@ -33,10 +32,6 @@ export function toDescription(info: InfoJson, apiVersion: string, { Volumes }: V
 /** False for the generated name of an anonymous volume. */
 export function isVolumeName(name = ''): boolean {
   return !/^([0-9a-f]{64})?$/.test(name);
-}
-
-export function toVolumeOptions({ Driver = '', Options, Labels }: VolumeJson): VolumeOptions {
-  return { noCopy: false, labels: Labels ?? {}, driver: Driver, driverOptions: Options ?? {}, subpath: '' };
 }
 
 function namesOf(volumes: readonly { readonly Name?: string }[]): LocalVolumes {

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { readFile, readlink, writeFile } from 'node:fs/promises';
+import { messageOf } from '@skep/base';
 import { CommandError, type CommandResult, type CommandRunner } from '@skep/ports';
 import { type ChainRule, commentsIn, deletionsFor } from './chain-rules.ts';
 import { type ConnectionMatch, conntrackWords, matchesAmong } from './connections.ts';
@@ -370,13 +371,9 @@ export class IprouteHost {
   }
 }
 
-function failureOf(what: string, result: CommandResult): HostNetworkError {
+export function failureOf(what: string, result: CommandResult): HostNetworkError {
   const output = result.stderr.trim().slice(0, 1000) || 'no output';
   return new HostNetworkError('refused', `"${what}" exited with code ${result.code}: ${output}`);
-}
-
-function messageOf(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause);
 }
 
 /** A kernel without IPv6 has no tcp6. */

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError, type CommandResult, type CommandRunner } from '@skep/ports';
-import { HostNetworkError } from './iproute-host.ts';
+import { failureOf, HostNetworkError } from './iproute-host.ts';
 import { type ObservedWireguard, parseWireguardDump } from './parse-wireguard.ts';
 
 /** `wg` talks only to the local kernel or a local process, so a command this slow is stuck. */
@@ -117,9 +117,4 @@ export class WireguardHost {
   private run(argv: readonly [string, ...string[]], signal: AbortSignal): Promise<CommandResult> {
     return this.commands.run(argv, { timeoutMs: COMMAND_TIMEOUT_MS, signal });
   }
-}
-
-function failureOf(what: string, result: CommandResult): HostNetworkError {
-  const output = result.stderr.trim().slice(0, 1000) || 'no output';
-  return new HostNetworkError('refused', `"${what}" exited with code ${result.code}: ${output}`);
 }

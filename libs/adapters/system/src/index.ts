@@ -8,3 +8,4 @@ export { RunnableGroup } from './runnable-group.ts';
 export { SystemBootClock } from './system-boot-clock.ts';
 export { SystemClock } from './system-clock.ts';
 export { SystemRandom } from './system-random.ts';
+export { until } from './until.ts';

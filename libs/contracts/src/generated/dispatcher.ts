@@ -203,7 +203,7 @@ export interface NodeDirectives {
   readonly role?: NodeRole;
   /** Cluster volumes attached to the node. Unset if there are none. */
   readonly volumes?: NodeVolumes;
-  /** What the pool means by the image names of tasks still to be prepared on this node. Unset if it knows none of them. */
+  /** The cluster's images for the names of tasks still to be prepared on this node. Unset if it knows none of them. */
   readonly poolImages?: PoolImages;
   /** During a root rotation: the worker must renew its certificate unless it already reports this `root_digest`. */
   readonly rootDigest?: string;

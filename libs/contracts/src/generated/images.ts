@@ -29,8 +29,8 @@ export interface ImagesMethods {
 export interface ImageCopiesMethods {
   /**
    * Copies the image of one of the caller's tasks from another node into its engine. Any manager serves the call.
-   * Errors: NOT_FOUND (the pool has no such image, and its registry may be asked), FAILED_PRECONDITION (the name
-   * belongs to the pool, but no node has its image), UNAVAILABLE (try again).
+   * Errors: NOT_FOUND (the cluster has no such image, and its registry may be asked), FAILED_PRECONDITION (the name
+   * belongs to the cluster, but no node has its image), UNAVAILABLE (try again).
    */
   readonly fetchImage: Rpc<'one-stream', FetchImageRequest, FetchImageResponse>;
 }

@@ -300,7 +300,7 @@ export interface Config {
   readonly spec: ConfigSpec;
 }
 
-/** What an image name means in the pool. Engines may have the name on an older image; this object decides. */
+/** What an image name means in the cluster. Engines may have the name on an older image; this object decides. */
 export interface ImageName {
   /** Unlike other IDs this is the name itself, as engines list it: `app:latest`. */
   readonly id: string;

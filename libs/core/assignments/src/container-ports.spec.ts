@@ -2,8 +2,8 @@ import { atOnce } from '@skep/base';
 import { aContainer, aNode, anId, aService } from '@skep/objects/testing';
 import { Store, type StoreAction } from '@skep/store';
 import { expect, it } from 'vitest';
+import { computeNetworkModel } from '../testing/reference-model.ts';
 import { NO_EXPOSURES } from './exposure.ts';
-import { computeNetworkModel } from './network-model.ts';
 import { NetworkModelCache } from './network-model-cache.ts';
 
 it("forwards a running container's ports on all addresses, unless a service has them", () => {

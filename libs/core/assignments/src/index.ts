@@ -21,13 +21,12 @@ export {
   type TaskChange,
 } from './exposure.ts';
 export { type DigestOf, NetworkDigests } from './retained-network-state.ts';
-export { computeNetworkModel, type NetworkModel } from './network-model.ts';
+export { type NetworkModel, vxlanPortOf } from './network-model.ts';
 export { applyNetworkChange, NetworkDifferences, type UnversionedNetworkChange } from './network-change.ts';
 export { type AffectedNodes, NetworkModelCache } from './network-model-cache.ts';
 export { computeDirectives, sameDirectives } from './node-directives.ts';
 export { computeNodeFiles, nodeFilesMessages } from './node-files.ts';
 export {
-  computeNetworkState,
   type NetworkSelection,
   isSameSelection,
   selectForNode,

@@ -3,17 +3,12 @@ import { aCluster, aNetwork, aNode, anId, aService, aTask } from '@skep/objects/
 import { Store, type StoreAction } from '@skep/store';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { computeNetworkModel, computeNetworkState } from '../testing/reference-model.ts';
 import { type Exposures, type ExposureStage, NO_EXPOSURES } from './exposure.ts';
 import { applyNetworkChange, NetworkDifferences } from './network-change.ts';
-import { computeNetworkModel, type NetworkModel } from './network-model.ts';
+import { type NetworkModel } from './network-model.ts';
 import { NetworkModelCache } from './network-model-cache.ts';
-import {
-  computeNetworkState,
-  type NetworkSelection,
-  selectForNode,
-  toNetworkState,
-  type UnversionedNetworkState,
-} from './network-state.ts';
+import { type NetworkSelection, selectForNode, toNetworkState, type UnversionedNetworkState } from './network-state.ts';
 
 const NODES = ['n1', 'n2', 'n3'].map(anId);
 const NETWORKS = ['net1', 'net2'].map(anId);

@@ -48,7 +48,7 @@ export interface AffectedNodes {
 /**
  * The network model, updated incrementally from store events. The cost of a change depends only on the networks that it
  * affects. The model is stale between `follow` and `update`.
- * Invariant: after `update` the model equals the result of `computeNetworkModel` for the same view and exposures.
+ * Invariant: after `update` the model equals that of testing/reference-model.ts for the same view and exposures.
  */
 export class NetworkModelCache {
   /** By network: how many tasks of each service are placed in it. Counts, so that events may overtake the survey. */

@@ -1,15 +1,16 @@
-import { compareText, mustExist } from '@skep/base';
+import { compareText } from '@skep/base';
 import type { Network, NetworkContainer, NetworkPeer, Node, NodeNetwork, PublishedPort, Task } from '@skep/contracts';
 import { DEFAULT_VXLAN_PORT, deepEqual, STACK_LABEL } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
-import { withContainerPorts } from './container-ports.ts';
-import { type Exposures, NO_EXPOSURES } from './exposure.ts';
-import { buildNetwork, isPlaced, ownNodes, type PortReplica, portsOf, reachOf } from './network-builders.ts';
 import { isAttachedTo, peerOf } from './reported-addresses.ts';
 
 const SHORT_ID_LENGTH = 12;
 
-/** All that nodes are told of networks, worked out once for a version of the store and shared by all of them. */
+/**
+ * Everything that nodes are told about networks, computed once and shared by all of them. A task is an endpoint from
+ * its assignment until it has ended or is lost with its node, so that its peers have a route to it before it starts. It
+ * is a backend only while it runs and is meant to, on a node that is alive.
+ */
 export interface NetworkModel {
   readonly vxlanPort: number;
   /** Every node that can be a peer, ordered by id. */
@@ -23,54 +24,6 @@ export interface NetworkModel {
   readonly ports: readonly PublishedPort[];
   /** The same for nodes with replicas that only they send connections to: those that enter or leave. */
   readonly portsOfNode: ReadonlyMap<string, readonly PublishedPort[]>;
-}
-
-/**
- * Builds the model. A task is an endpoint from its assignment until it has ended or is lost with its node, so that its
- * peers know the way to it before it starts; it is a backend only while it runs and is meant to, on a node that is
- * heard of. `exposures` say how far those on their way in or out are backends.
- *
- * `previous` is the model of an earlier version. What has not changed since is taken over from it, so that the states
- * of thousands of nodes can be compared with the ones they were told by identity rather than piece by piece.
- */
-export function computeNetworkModel(
-  view: StoreView,
-  previous?: NetworkModel,
-  exposures: Exposures = NO_EXPOSURES,
-): NetworkModel {
-  const tasksOf = new Map<string, Task[]>();
-  const replicasOf = new Map<string, PortReplica[]>();
-  for (const task of view.list('task')) {
-    if (!isPlaced(view, task)) continue;
-    for (const networkId of new Set(task.networks.map((one) => one.networkId))) listOf(tasksOf, networkId).push(task);
-    const reach = reachOf(view, task, exposures);
-    if (reach.ports !== 'nowhere') listOf(replicasOf, task.serviceId).push({ task, reach });
-  }
-  const services = view.list('service');
-  const networks = new Map<string, NodeNetwork>();
-  const networksOfNode = new Map<string, Set<string>>();
-  for (const network of view.list('network')) {
-    if (!isAllocated(network)) continue;
-    const tasks = tasksOf.get(network.id) ?? [];
-    const members = { tasks, services, containers: containersIn(view.list('node'), network) };
-    const built = kept(previous?.networks.get(network.id), buildNetwork(view, network, exposures, members));
-    networks.set(network.id, built);
-    for (const nodeId of nodesIn(network, built.endpoints)) setOf(networksOfNode, nodeId).add(network.id);
-  }
-  const { peers, meshIndexes } = meshOf(view);
-  const portsFor = (nodeId: string): PublishedPort[] => {
-    const ports = services.flatMap((service) => portsOf(view, service, replicasOf.get(service.id) ?? [], nodeId));
-    return withContainerPorts(view, ports).sort(comparePorts);
-  };
-  return {
-    vxlanPort: vxlanPortOf(view),
-    peers: kept(previous?.peers, peers),
-    meshIndexes,
-    networks,
-    networksOfNode,
-    ports: kept(previous?.ports, portsFor('')),
-    portsOfNode: new Map(ownNodes([...replicasOf.values()].flat()).map((nodeId) => [nodeId, portsFor(nodeId)])),
-  };
 }
 
 /** Nobody can have joined a network that has not been allocated. */
@@ -146,9 +99,4 @@ export function comparePorts(a: PublishedPort, b: PublishedPort): number {
   return (
     a.publishedPort - b.publishedPort || compareText(a.protocol, b.protocol) || compareText(a.serviceId, b.serviceId)
   );
-}
-
-function listOf<T>(lists: Map<string, T[]>, key: string): T[] {
-  if (!lists.has(key)) lists.set(key, []);
-  return mustExist(lists.get(key), `the list of ${key}`);
 }

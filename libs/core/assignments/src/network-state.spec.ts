@@ -11,8 +11,9 @@ import {
 } from '@skep/objects/testing';
 import { Store, type StoreAction } from '@skep/store';
 import { describe, expect, it } from 'vitest';
-import { computeNetworkModel, affectsNetworkModel } from './network-model.ts';
-import { computeNetworkState, type UnversionedNetworkState } from './network-state.ts';
+import { computeNetworkModel, computeNetworkState } from '../testing/reference-model.ts';
+import { affectsNetworkModel } from './network-model.ts';
+import { type UnversionedNetworkState } from './network-state.ts';
 
 const WEB = anId('web');
 const NETWORK = anId('network');

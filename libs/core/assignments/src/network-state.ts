@@ -40,10 +40,6 @@ export function toNetworkState({ nodeId, ...parts }: NetworkSelection): Unversio
   return { ...parts, peers: withoutKey(parts.peers, nodeId, (peer) => peer.nodeId) };
 }
 
-export function computeNetworkState(model: NetworkModel, nodeId: string): UnversionedNetworkState {
-  return toNetworkState(selectForNode(model, nodeId));
-}
-
 /**
  * Whether the node needs no update. Compares by identity, which the model preserves for unchanged members, so the cost
  * is linear in the node's number of networks.

@@ -2,7 +2,7 @@ import type { Node } from '@skep/contracts';
 import { aCluster, aNetwork, aNode, anId, type DeepPartial } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import { describe, expect, it } from 'vitest';
-import { computeNetworkModel } from './network-model.ts';
+import { computeNetworkModel } from '../testing/reference-model.ts';
 
 const NETWORK = anId('network');
 

@@ -2,8 +2,8 @@ import type { Task, TaskState } from '@skep/contracts';
 import { aCluster, aNetwork, aNode, anId, aService, aTask } from '@skep/objects/testing';
 import { Store, type StoreAction } from '@skep/store';
 import { type Carriers, ExposureController } from '../src/exposure.ts';
-import { computeNetworkModel } from '../src/network-model.ts';
-import { computeNetworkState, type UnversionedNetworkState } from '../src/network-state.ts';
+import { type UnversionedNetworkState } from '../src/network-state.ts';
+import { computeNetworkModel, computeNetworkState } from './reference-model.ts';
 
 export const WEB = anId('web');
 const NETWORK = anId('network');

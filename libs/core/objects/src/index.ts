@@ -241,6 +241,7 @@ export { changedFields } from './changed-fields.ts';
 export { attemptStartedAtMs, hasFormerImage, prepullOrderOf } from './prepull.ts';
 export {
   anonymousVolumeWarning,
+  definitionOf,
   hasDriverSettings,
   isExternalVolume,
   isLocalVolume,

@@ -36,6 +36,17 @@ export function isLocalVolume({ type, source }: Mount): boolean {
   return type === 'volume' && source !== '';
 }
 
+/** The definition of a volume that an engine describes. */
+export function definitionOf({ Driver = '', Options, Labels }: EngineVolume): VolumeOptions {
+  return { noCopy: false, labels: Labels ?? {}, driver: Driver, driverOptions: Options ?? {}, subpath: '' };
+}
+
+interface EngineVolume {
+  readonly Driver?: string;
+  readonly Options?: VolumeOptions['driverOptions'] | null | undefined;
+  readonly Labels?: VolumeOptions['labels'] | null | undefined;
+}
+
 /** Whether a volume has driver options, or a driver other than local. */
 export function hasDriverSettings(volume: VolumeOptions | undefined): boolean {
   return volume !== undefined && (!hasLocalDriver(volume) || Object.keys(volume.driverOptions).length > 0);

@@ -1,5 +1,5 @@
 import type { Task } from '@skep/contracts';
-import { hasFormerImage } from '@skep/objects';
+import { hasFormerImage, hostnameIn } from '@skep/objects';
 import { hasAnyPlatform } from '@skep/scheduling';
 import { featureLevelOf, LEVEL_OF_PREPULLS } from '@skep/store';
 import { durationText } from './duration-text.ts';
@@ -49,7 +49,7 @@ export function stepPrepull(context: ServiceContext, rollout: Rollout, plan: Pla
     return undefined;
   }
   const [nodeId] = waiting;
-  const name = context.view.get('node', nodeId)?.description?.hostname ?? nodeId;
+  const name = hostnameIn(context.view, nodeId);
   return fail(`after no progress for ${durationText(progressDeadlineMs)}: node ${name} has not pulled the image`);
 }
 

@@ -1,5 +1,5 @@
 import type { Node, PlacementExplanation, Task, TaskVolume, Volume } from '@skep/contracts';
-import { isLocalVolume, volumeScopeOf } from '@skep/objects';
+import { hostnameOf, isLocalVolume, volumeScopeOf } from '@skep/objects';
 import type { Change, Precondition, StoreView } from '@skep/store';
 import { explainGoneNode, explainRefusal, NODES_NAMED_MAX } from './explanation.ts';
 import {
@@ -342,7 +342,7 @@ function mayPreempt({ relocation, holdReason }: Task): boolean {
 }
 
 function describePreemption({ candidate, victims, stoppingCount }: PreemptionChoice): string {
-  const name = candidate.node.description?.hostname ?? candidate.node.id;
+  const name = hostnameOf(candidate.node);
   const count = victims.length + stoppingCount;
   return (
     `waiting for resources on node ${name}, where ` +

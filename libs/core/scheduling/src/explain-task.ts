@@ -1,5 +1,5 @@
 import type { NodeVerdict, PlacementReason, PlacementStrategy, Task } from '@skep/contracts';
-import { asPlacedNow, isTerminal, TASK_STATE_RANK } from '@skep/objects';
+import { asPlacedNow, hostnameOf, isTerminal, TASK_STATE_RANK } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { countReasons, explainGoneNode, explainRefusal } from './explanation.ts';
 import { type Filter, filterContextOf, filtersFor, passesAll } from './filters.ts';
@@ -170,5 +170,5 @@ function summarisePending(
 }
 
 function nameOf({ node }: Candidate): string {
-  return node.description?.hostname ?? node.id;
+  return hostnameOf(node);
 }

@@ -1,14 +1,14 @@
 import { compareText } from '@skep/base';
 import type { Node, Platform, Task } from '@skep/contracts';
 import {
-  blockingFaultOf,
   asksForApiSocket,
+  blockingFaultOf,
   canonicalArchitecture,
+  formatBytes,
   meetsConstraint,
   parseConstraint,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { formatBytes, formatCores } from './amounts.ts';
 import { VolumeNeeds } from './local-volumes/volume-needs.ts';
 import { describeNeed } from './local-volumes/volume-wait.ts';
 import { type Candidate, freeGeneric, hostPortKeys } from './node-usage.ts';
@@ -246,7 +246,7 @@ const hasMemory: FilterMaker = (task) => {
     accepts: (candidate) => free(candidate) >= wanted,
     explain: (count) => `insufficient memory on ${nodes(count)}`,
     detail: (refused) =>
-      `insufficient memory: ${formatBytes(wanted)} requested, at most ${formatBytes(most(refused, free))} unreserved`,
+      `insufficient memory: ${formatMemory(wanted)} requested, at most ${formatMemory(most(refused, free))} unreserved`,
   };
 };
 
@@ -426,4 +426,13 @@ function tally(words: readonly string[]): string {
   const sorted = [...counts].sort(([, a], [, b]) => b - a);
   const named = sorted.slice(0, KINDS_NAMED_MAX).map(([word, count]) => `${word} (${count})`);
   return sorted.length > KINDS_NAMED_MAX ? `${named.join(', ')}, …` : named.join(', ');
+}
+
+/** Rounded down, so that what is reported as free is free. */
+function formatMemory(bytes: number): string {
+  return formatBytes(bytes, Math.floor);
+}
+
+function formatCores(nanoCpus: number): string {
+  return `${Math.floor(nanoCpus / 1e6) / 1e3} cores`;
 }

@@ -1,5 +1,5 @@
 import type { Mount, NodeRequirement, Platform, Task } from '@skep/contracts';
-import { emptyContainerSpec, emptyPlacement } from '@skep/objects';
+import { EMPTY_META, emptyContainerSpec, emptyPlacement } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { parseContainerConstraint } from './container-constraint.ts';
 import { explainRefusal } from './explanation.ts';
@@ -74,7 +74,7 @@ function asTask(demands: ContainerDemands): Task {
   });
   return {
     id: '',
-    meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 },
+    meta: EMPTY_META,
     serviceId: '',
     serviceName: '',
     slot: 0,

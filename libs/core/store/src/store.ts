@@ -6,7 +6,7 @@ import { emptyContents, replaceNode, replaceTask, type Tables } from './contents
 import { featureLevelOf, LEVEL_OF_HISTORY_IN_SNAPSHOTS } from './feature-level.ts';
 import { StoreFormatError } from './format-error.ts';
 import { userOfFile } from './file-users.ts';
-import { OBJECT_KINDS } from './kinds.ts';
+import { nameOf, OBJECT_KINDS } from './kinds.ts';
 import type { ObjectTable } from './object-table.ts';
 import { desiredObject } from './patches.ts';
 import { Snapshot, SnapshotReader } from './snapshot.ts';
@@ -286,7 +286,12 @@ export class Store implements StoreView {
     (after as { meta: Meta }).meta = meta;
     const holder = (this.tables[kind] as ObjectTable<AnyObject>).holderOfName(after);
     if (holder !== undefined) {
-      return { kind: 'name-taken', objectKind: kind, name: nameOf(holder), holderId: holder.id };
+      return {
+        kind: 'name-taken',
+        objectKind: kind,
+        name: nameOf({ kind, object: holder } as StoredObject),
+        holderId: holder.id,
+      };
     }
     if (kind === 'task') {
       // What was made by changes has all else from the task that it was made from.
@@ -344,8 +349,4 @@ function eventOf(kind: ObjectKind, before: AnyObject | undefined, after: AnyObje
     return { action: 'removed', kind, object: mustExist(before, 'removed object') } as ChangeEvent;
   if (before === undefined) return { action: 'created', kind, object: after } as ChangeEvent;
   return { action: 'updated', kind, object: after, previous: before } as ChangeEvent;
-}
-
-function nameOf(object: AnyObject): string {
-  return 'spec' in object && 'annotations' in object.spec ? object.spec.annotations.name : '';
 }

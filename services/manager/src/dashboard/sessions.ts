@@ -1,5 +1,5 @@
 import type { DashboardSession } from '@skep/contracts';
-import { type CallContext, type Caller, type Clock, RpcError } from '@skep/ports';
+import { type Caller, type Clock, ownCall, RpcError } from '@skep/ports';
 import { createSessionToken, sessionIdOf } from '../api/base/session-tokens.ts';
 import type { ActiveCluster } from '../http/backend.ts';
 
@@ -32,9 +32,13 @@ export class Sessions {
     await guard.authenticate(context, 'The dashboard');
     const { token, id } = createSessionToken();
     const added = { ...link, id, origin: visitor.origin, expiresAtMs: this.clock.wallTimeMs() + SESSION_VALIDITY_MS };
-    await api.Dashboard.replaceSession({ removedId: link.id, added }, ownCall(visitor)).catch((error: unknown) => {
-      throw error instanceof RpcError && error.code === 'not-found' ? new RpcError('unauthenticated', refusal) : error;
-    });
+    await api.Dashboard.replaceSession({ removedId: link.id, added }, ownCall(visitor.signal)).catch(
+      (error: unknown) => {
+        throw error instanceof RpcError && error.code === 'not-found'
+          ? new RpcError('unauthenticated', refusal)
+          : error;
+      },
+    );
     audit.record(context, { action: 'login', objectKind: 'session', objectName: '', outcome: 'succeeded' });
     return token;
   }
@@ -49,7 +53,7 @@ export class Sessions {
   }
 
   async logOut({ id }: DashboardSession, signal: AbortSignal): Promise<void> {
-    await this.cluster.api.Dashboard.replaceSession({ removedId: id }, ownCall({ signal }));
+    await this.cluster.api.Dashboard.replaceSession({ removedId: id }, ownCall(signal));
   }
 
   private async find(token: string, origin: string, visitor: Visitor, refusal: string): Promise<DashboardSession> {
@@ -63,7 +67,7 @@ export class Sessions {
     const anonymous = { ...visitor, caller: { kind: 'anonymous' } } as const;
     audit.throttle(anonymous, 'login');
     // A linearizable read, because this replica may be behind.
-    await api.Users.getCaller({}, ownCall(visitor));
+    await api.Users.getCaller({}, ownCall(visitor.signal));
     const current = lookUp();
     if (current !== undefined) return current;
     audit.recordRefusal(anonymous, { action: 'login', objectKind: 'session', objectName: '', reason: refusal });
@@ -78,8 +82,4 @@ export function callerOf(
   return userId === ''
     ? { kind: 'local', address }
     : { kind: 'user', userId, fingerprint: certificateFingerprint, address };
-}
-
-function ownCall({ signal }: Pick<Visitor, 'signal'>): CallContext {
-  return { caller: { kind: 'internal' }, signal, remoteAddress: 'local' };
 }

@@ -6,6 +6,7 @@ import type {
   SubscribeLogsRequest,
   SubscribeLogsResponse,
 } from '@skep/contracts';
+import { hostnameIn } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type StreamOutput } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { LogSelection } from './log-selection.ts';
@@ -263,7 +264,7 @@ export class LogSubscriptionStream {
   }
 
   private nameOf(nodeId: string): string {
-    return this.dependencies.view.get('node', nodeId)?.description?.hostname || nodeId;
+    return hostnameIn(this.dependencies.view, nodeId);
   }
 }
 

@@ -15,7 +15,7 @@ import type {
   TaskOutputMethods,
   TunnelsMethods,
 } from '@skep/contracts';
-import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
+import { type CallContext, ownCall, RpcError, type RpcHandlers } from '@skep/ports';
 import { AccessGuard } from '../api/access.ts';
 import { toRpcError } from '../api/base/errors.ts';
 import { StoreAccess } from '../api/base/store-access.ts';
@@ -236,9 +236,4 @@ function createTlsPorts(options: ClusterRuntimeOptions, store: RaftNode): Record
       listen: (address, _clusterId, context) => options.dashboard().listenTls(address, context),
     }),
   };
-}
-
-/** The context of a call that this manager makes for itself. */
-function ownCall(signal: AbortSignal): CallContext {
-  return { caller: { kind: 'internal' }, signal, remoteAddress: 'local' };
 }

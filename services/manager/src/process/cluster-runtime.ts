@@ -1,5 +1,5 @@
 import { type NodeCredentials, RpcChannel } from '@skep/adapter-grpc';
-import { RunnableGroup } from '@skep/adapter-system';
+import { RunnableGroup, until } from '@skep/adapter-system';
 import { mustExist } from '@skep/base';
 import type { CaMethods, RaftMembershipMethods } from '@skep/contracts';
 import type { RaftTransportEvents, Runnable } from '@skep/ports';
@@ -20,7 +20,7 @@ import { PROPOSAL_DEADLINE_MS } from '../reconcile/propose-changes.ts';
 import { ApiWiring } from './api-wiring.ts';
 import { managerHealth } from './health.ts';
 import { createLeaderComponents } from './leader-components.ts';
-import { LeaderDuties } from './leader-duties.ts';
+import { LeaderDuties, untilLeading } from './leader-duties.ts';
 import type { ClusterRuntimeOptions } from './runtime-options.ts';
 
 /** Calls that are under way when the process stops may finish within this time. */
@@ -155,42 +155,19 @@ export class ClusterRuntime implements Runnable {
 
   /** Writes the first objects of a new cluster, once this manager leads it. */
   async initialise(change: Change, signal: AbortSignal): Promise<void> {
-    await this.readyToLead(signal);
+    await untilLeading(this.store, true, signal);
     const outcome = await this.store.propose(change, { deadlineMs: PROPOSAL_DEADLINE_MS });
     if (outcome.kind !== 'applied') throw new Error(`the first change of a cluster was refused: ${outcome.kind}`);
   }
 
-  private async readyToLead(signal: AbortSignal): Promise<void> {
-    if (this.store.leadership().isReadyLeader || signal.aborted) return;
-    await new Promise<void>((resolve) => {
-      const unsubscribe = this.store.onLeadershipChange((leadership) => {
-        if (!leadership.isReadyLeader) return;
-        unsubscribe();
-        resolve();
-      });
-      signal.addEventListener('abort', () => resolve(), { once: true });
-    });
-  }
-
-  /**
-   * Nothing on the leader can work before the cluster has its object: in a new cluster the first change is still to
-   * come.
-   */
+  /** The leader's components need the cluster object, which a new cluster has yet to write. */
   private onceInitialised(part: Runnable): Runnable {
     const { store } = this;
     return {
       name: part.name,
       run: async (signal) => {
-        if (store.view.cluster() === undefined) {
-          await new Promise<void>((resolve) => {
-            const unsubscribe = store.subscribe(() => {
-              if (store.view.cluster() === undefined) return;
-              unsubscribe();
-              resolve();
-            });
-            signal.addEventListener('abort', () => resolve(), { once: true });
-          });
-        }
+        const isInitialised = (): boolean => store.view.cluster() !== undefined;
+        await until(isInitialised, (listener) => store.subscribe(listener), signal);
         if (!signal.aborted) await part.run(signal);
       },
     };

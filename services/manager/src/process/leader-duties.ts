@@ -1,4 +1,4 @@
-import { RunnableGroup } from '@skep/adapter-system';
+import { RunnableGroup, until } from '@skep/adapter-system';
 import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { ReplicatedStore } from '../replicated-store.ts';
 
@@ -29,12 +29,12 @@ export class LeaderDuties implements Runnable {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, logger } = this.options;
+    const { store, clock, logger } = this.options;
     while (!signal.aborted) {
-      await this.leadershipIs(true, signal);
+      await untilLeading(store, true, signal);
       if (signal.aborted) return;
       const spell = new AbortController();
-      const lost = this.leadershipIs(false, AbortSignal.any([signal, spell.signal])).then(() => spell.abort());
+      const lost = untilLeading(store, false, AbortSignal.any([signal, spell.signal])).then(() => spell.abort());
       try {
         logger.info('leader-duties-started');
         await new RunnableGroup('leader', this.options.createComponents(), logger).run(
@@ -42,7 +42,7 @@ export class LeaderDuties implements Runnable {
         );
       } catch (error) {
         // Losing leadership in the middle of a proposal looks like a failure of the part that made it; it is none.
-        if (!spell.signal.aborted && this.options.store.leadership().isReadyLeader) {
+        if (!spell.signal.aborted && store.leadership().isReadyLeader) {
           logger.error('leader-duties-failed', { error });
           await this.options.giveUpLeadership();
           await clock.sleep(PAUSE_AFTER_FAILURE_MS, signal);
@@ -54,21 +54,10 @@ export class LeaderDuties implements Runnable {
       }
     }
   }
+}
 
-  /** Resolves when this manager is, or is not, the ready leader; or when the signal aborts. */
-  private async leadershipIs(wanted: boolean, signal: AbortSignal): Promise<void> {
-    const { store } = this.options;
-    if (store.leadership().isReadyLeader === wanted || signal.aborted) return;
-    await new Promise<void>((resolve) => {
-      const done = (): void => {
-        unsubscribe();
-        signal.removeEventListener('abort', done);
-        resolve();
-      };
-      const unsubscribe = store.onLeadershipChange((leadership) => {
-        if (leadership.isReadyLeader === wanted) done();
-      });
-      signal.addEventListener('abort', done, { once: true });
-    });
-  }
+/** Resolves when this manager is, or is not, the ready leader; or when the signal aborts. */
+export function untilLeading(store: ReplicatedStore, wanted: boolean, signal: AbortSignal): Promise<void> {
+  const holds = (): boolean => store.leadership().isReadyLeader === wanted;
+  return until(holds, (listener) => store.onLeadershipChange(listener), signal);
 }

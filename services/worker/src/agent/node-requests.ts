@@ -7,10 +7,10 @@ import type {
   ProbeNetwork,
   ResolveImageResponse,
 } from '@skep/contracts';
+import { TASK_ID_LABEL } from '@skep/objects';
 import type { ContainerEngine } from '@skep/ports';
 import type { NodeRequestSink } from '../session/session-ports.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
-import { TASK_LABEL } from '../network/model/data-plane-names.ts';
 
 export interface NodeRequestHandlerDependencies {
   readonly engine: ContainerEngine;
@@ -71,7 +71,7 @@ export class NodeRequestHandler implements NodeRequestSink {
     if (name === undefined) throw new Error('the network does not exist on this node yet; try again in a moment');
     const found = await this.parts.engine.inspectContainer(inquiry.container, signal);
     if (found === undefined) throw new Error(`there is no container "${inquiry.container}"`);
-    if (found.labels[TASK_LABEL] !== undefined) {
+    if (found.labels[TASK_ID_LABEL] !== undefined) {
       throw new Error(`container "${inquiry.container}" is a task; connect its service instead`);
     }
     return name;

@@ -1,7 +1,5 @@
-import { mkdir, rename, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import type { BootMoment } from '@skep/task-machine';
-import { readSavedState } from '../saved-state.ts';
+import { readSavedState, writeSavedState } from '../saved-state.ts';
 
 interface SavedContact extends BootMoment {
   readonly format: 1;
@@ -26,9 +24,6 @@ export class ContactFile {
 
   async save({ bootId, sinceBootMs }: BootMoment): Promise<void> {
     const saved: SavedContact = { format: 1, bootId, sinceBootMs };
-    await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
-    const draft = `${this.path}.new`;
-    await writeFile(draft, JSON.stringify(saved), { mode: 0o600 });
-    await rename(draft, this.path);
+    await writeSavedState(this.path, saved);
   }
 }

@@ -13,10 +13,10 @@ export interface ImageCopy {
   readonly unnamedId: string | undefined;
 }
 
-/** Knows what the pool means by the image names of this node's tasks, and has images copied from other nodes. */
+/** Knows what the cluster means by the image names of this node's tasks, and has images copied from other nodes. */
 export class ImageFetcher {
   private readonly dependencies: ImageFetcherDependencies;
-  /** By name: an image that stands for the pool's here, because this engine has another platform or image store. */
+  /** By name: an image that stands for the cluster's here, because this engine has another platform or image store. */
   private readonly substitutes = new Map<string, { readonly imageId: string; readonly localId: string }>();
   private managerAddress: string | undefined;
 
@@ -36,7 +36,7 @@ export class ImageFetcher {
     }
   }
 
-  /** Undefined for a name that was not set through the pool. */
+  /** Undefined for a name that was not set through the cluster. */
   meaningOf(image: string): PoolImage | undefined {
     const listed = listedImageName(image);
     return this.dependencies.record.poolImages.find(({ name }) => name === listed);
@@ -51,7 +51,7 @@ export class ImageFetcher {
     if (localId !== imageId) this.substitutes.set(name, { imageId, localId });
   }
 
-  /** Undefined when the pool has no such image. Rejects with EngineError, as a pull does. */
+  /** Undefined when the cluster has no such image. Rejects with EngineError, as a pull does. */
   async fetch(
     request: Required<FetchImageRequest>,
     signal: AbortSignal,

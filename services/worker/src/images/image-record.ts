@@ -1,10 +1,8 @@
-import { mkdir, rename, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import { evictOldest } from '@skep/base';
 import type { PoolImage } from '@skep/contracts';
 import { deepEqual, listedImageName } from '@skep/objects';
 import type { PulledImage } from '@skep/task-machine';
-import { readSavedState } from '../saved-state.ts';
+import { readSavedState, writeSavedState } from '../saved-state.ts';
 
 /** More are not remembered: those pulled first are then no longer Skep's to remove. */
 const IMAGES_MAX = 10_000;
@@ -62,7 +60,7 @@ export class ImageRecord {
     this.isChanged = true;
   }
 
-  /** A name that was built or loaded in the pool cannot be pulled again, so its image is no longer removable. */
+  /** A name that was built or loaded in the cluster cannot be pulled again, so its image is no longer removable. */
   notePoolImages(images: readonly PoolImage[]): void {
     if (deepEqual(images, this.pool)) return;
     this.pool = images;
@@ -81,9 +79,7 @@ export class ImageRecord {
     this.isChanged = false;
     const saved: SavedImages = { format: 1, images: this.all, ...(this.pool.length > 0 && { poolImages: this.pool }) };
     try {
-      await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
-      await writeFile(`${this.path}.new`, JSON.stringify(saved), { mode: 0o600 });
-      await rename(`${this.path}.new`, this.path);
+      await writeSavedState(this.path, saved);
     } catch (error) {
       this.isChanged = true;
       throw error;

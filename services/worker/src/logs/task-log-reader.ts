@@ -1,3 +1,4 @@
+import { messageOf } from '@skep/base';
 import type { LogTask, PublishedLine } from '@skep/contracts';
 import { TASK_ID_LABEL } from '@skep/objects';
 import { type Clock, type ContainerEngine, type ContainerInspection, EngineError } from '@skep/ports';
@@ -43,7 +44,7 @@ export async function readTaskLog(
       if ((await findContainer(dependencies, task.taskId, signal))?.status !== 'running') return '';
     } catch (error) {
       if (signal.aborted) return '';
-      if (!follow || !isTemporary(error)) return `cannot read the log of task ${task.taskId}: ${reasonOf(error)}`;
+      if (!follow || !isTemporary(error)) return `cannot read the log of task ${task.taskId}: ${messageOf(error)}`;
     }
     await dependencies.clock.sleep(RETRY_MS, signal);
     if (signal.aborted) return '';
@@ -61,8 +62,4 @@ async function findContainer(
 
 function isTemporary(error: unknown): boolean {
   return error instanceof EngineError && error.retry === 'temporary';
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

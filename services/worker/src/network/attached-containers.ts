@@ -1,7 +1,7 @@
 import { renderResolvConf, type ResolvConf } from '@skep/adapter-dns';
 import type { IprouteHost } from '@skep/adapter-iproute';
 import type { ContainerAttachment, DnsConfig, NetworkState, NodeNetwork } from '@skep/contracts';
-import { firstAddress, mustParseSubnet, withoutStartupDns } from '@skep/objects';
+import { firstAddress, mustParseSubnet, TASK_ID_LABEL, withoutStartupDns } from '@skep/objects';
 import {
   EngineError,
   type ContainerEngine,
@@ -16,7 +16,6 @@ import {
   GATEWAY_NETWORK,
   isConfinedMac,
   NETWORK_LABEL,
-  TASK_LABEL,
   VIRTUAL_ADDRESS_TABLE,
 } from './model/data-plane-names.ts';
 import { replaceEngineResolvConf } from './dns/engine-resolv-conf.ts';
@@ -156,7 +155,8 @@ export class AttachedContainers {
   ): Promise<ContainerInspection | undefined> {
     const { engine, host, containers, names, logger } = this.dependencies;
     let found = await engine.inspectContainer(id, signal);
-    if (found === undefined || found.status !== 'running' || found.labels[TASK_LABEL] !== undefined) return undefined;
+    if (found === undefined || found.status !== 'running' || found.labels[TASK_ID_LABEL] !== undefined)
+      return undefined;
     const namespace = await host.networkNamespace(found.pid);
     if (namespace === undefined) return undefined;
     const own = networks.filter((network) => (found?.addresses[engineNetworkOf(network)] ?? '') !== '');

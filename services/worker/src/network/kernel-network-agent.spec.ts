@@ -2,10 +2,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import type { ConnectionMatch, IprouteHost, WireguardHost } from '@skep/adapter-iproute';
 import type { NetworkState } from '@skep/contracts';
+import { TASK_ID_LABEL } from '@skep/objects';
 import type { CommandRunner, ContainerEngine, ContainerInspection, Logger, PacketFilter } from '@skep/ports';
 import { aNodeNetwork, VirtualClock } from '@skep/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { TASK_LABEL } from './model/data-plane-names.ts';
 import { KernelNetworkAgent } from './kernel-network-agent.ts';
 import { StateFile } from './model/state-file.ts';
 
@@ -27,7 +27,7 @@ function aState(version: number, replica: string): NetworkState {
 
 const client = {
   id: 'c1',
-  labels: { [TASK_LABEL]: 'client' },
+  labels: { [TASK_ID_LABEL]: 'client' },
   status: 'running',
   pid: 77,
   addresses: { 'skep-front': '10.0.9.20' },

@@ -1,5 +1,5 @@
 import type { BpfHost, IprouteHost, WireguardHost } from '@skep/adapter-iproute';
-import { AssertionError } from '@skep/base';
+import { AssertionError, messageOf } from '@skep/base';
 import type { NetworkState, PublishFinding, Task } from '@skep/contracts';
 import type { ReservedRanges } from '@skep/objects';
 import {
@@ -569,10 +569,6 @@ export class KernelNetworkAgent implements NetworkAgent {
       this.logger.error('network.state-not-saved', { error: String(error) });
     });
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /** The network features that this node lacks. */

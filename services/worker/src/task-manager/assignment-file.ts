@@ -1,7 +1,5 @@
-import { mkdir, open, rename } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import type { Task } from '@skep/contracts';
-import { readSavedState } from '../saved-state.ts';
+import { readSavedState, writeSavedState } from '../saved-state.ts';
 
 /** What a worker must know to go on when it starts again and no manager can be reached. Never a secret's content. */
 interface SavedAssignments {
@@ -26,15 +24,6 @@ export class AssignmentFile {
 
   async save(tasks: readonly Task[]): Promise<void> {
     const saved: SavedAssignments = { format: 1, tasks };
-    await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
-    const draft = `${this.path}.new`;
-    const file = await open(draft, 'w', 0o600);
-    try {
-      await file.writeFile(JSON.stringify(saved));
-      await file.datasync();
-    } finally {
-      await file.close();
-    }
-    await rename(draft, this.path);
+    await writeSavedState(this.path, saved, { flush: true });
   }
 }

@@ -43,7 +43,7 @@ interface ImageOrigin {
 
 /**
  * Makes sure that an image is here, and returns the reference to create a container from. An image that is here is
- * used, unless the pool means another one.
+ * used, unless the cluster means another one.
  */
 export async function prepareImage(
   parts: ImageDependencies,
@@ -82,7 +82,7 @@ export function withImage(task: Task, image: string): Task {
   return { ...task, spec: { ...task.spec, container: { ...task.spec.container, image } } };
 }
 
-/** A name of the pool is copied from another node. Any other is pulled, and looked for on other nodes if that fails. */
+/** An image set in the cluster is copied from another node. Any other is pulled, or copied if the pull fails. */
 async function obtainImage(
   parts: ImageDependencies,
   need: ImageNeed,

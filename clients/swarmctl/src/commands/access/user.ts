@@ -2,7 +2,8 @@ import { mustExist } from '@skep/base';
 import type { User, UserRole, UserSpec } from '@skep/contracts';
 import { READ, withFreshRead } from '@skep/deploy/control';
 import { type Command, Option } from 'commander';
-import { CliError, failedWith } from '../../cli/cli-error.ts';
+import { CliError } from '../../cli/cli-error.ts';
+import { forEachObject } from '../../cli/each-object.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
@@ -147,18 +148,10 @@ function addRm(parent: Command, terminal: Terminal): Command {
     .argument('<user...>', 'Names or IDs');
   return command.action(async (references: readonly string[]) => {
     await withConnection(addressFor(command, terminal), async ({ users }) => {
-      // A typo in one name must not leave the others in place.
-      const unknown: string[] = [];
-      for (const reference of references) {
-        try {
-          await users.removeUser({ reference }, READ);
-          printLine(terminal.out, reference);
-        } catch (error) {
-          if (!failedWith(error, 'not-found')) throw error;
-          unknown.push((error as Error).message);
-        }
-      }
-      if (unknown.length > 0) throw new CliError('failed', unknown.join('\n'));
+      await forEachObject(references, async (reference) => {
+        await users.removeUser({ reference }, READ);
+        printLine(terminal.out, reference);
+      });
     });
   });
 }

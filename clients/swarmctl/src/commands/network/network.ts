@@ -2,7 +2,7 @@ import { parsePair, sortSubnets } from '@skep/compose/values';
 import type { NetworkSpec } from '@skep/contracts';
 import { resolveNetworkOptions } from '@skep/objects';
 import type { Command } from 'commander';
-import { CliError, isFailedCall } from '../../cli/cli-error.ts';
+import { forEachObject } from '../../cli/each-object.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';
@@ -160,18 +160,10 @@ function addNetworkRm(parent: Command, terminal: Terminal): void {
   addHostFlag(command);
   command.action(async (references: readonly string[]) => {
     await withConnection(addressFor(command, terminal), async ({ control }) => {
-      const refusals: string[] = [];
-      for (const reference of references) {
-        try {
-          await control.removeNetwork({ reference }, READ);
-          printLine(terminal.out, reference);
-        } catch (error) {
-          // One that is in use, or not there, need not keep the others.
-          if (!isFailedCall(error) || !['not-found', 'failed-precondition'].includes(error.code)) throw error;
-          refusals.push(error.message);
-        }
-      }
-      if (refusals.length > 0) throw new CliError('failed', refusals.join('\n'));
+      await forEachObject(references, async (reference) => {
+        await control.removeNetwork({ reference }, READ);
+        printLine(terminal.out, reference);
+      });
     });
   });
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { CliError, isFailedCall } from '../../cli/cli-error.ts';
+import { forEachObject } from '../../cli/each-object.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
@@ -15,18 +15,10 @@ export function addServiceRm(parent: Command, terminal: Terminal): void {
   addHostFlag(command);
   command.action(async (references: readonly string[]) => {
     await withConnection(addressFor(command, terminal), async ({ control }) => {
-      const refusals: string[] = [];
-      for (const reference of references) {
-        try {
-          await control.removeService({ reference }, READ);
-          printLine(terminal.out, reference);
-        } catch (error) {
-          // One that is not there need not keep the others.
-          if (!isFailedCall(error) || error.code !== 'not-found') throw error;
-          refusals.push(error.message);
-        }
-      }
-      if (refusals.length > 0) throw new CliError('failed', refusals.join('\n'));
+      await forEachObject(references, async (reference) => {
+        await control.removeService({ reference }, READ);
+        printLine(terminal.out, reference);
+      });
     });
   });
 }

@@ -90,7 +90,7 @@ function pinnedName(image: string, imageId: string): { readonly repo: string; re
   return { repo: image.replace(/:[^/]*$/, ''), tag: `build-${imageId.replace(/^sha256:/, '').slice(0, 12)}` };
 }
 
-/** Empty if the pool has not recorded the name. */
+/** Empty if the cluster has not recorded the name. */
 async function recordedId({ images }: Connection, name: string): Promise<string> {
   try {
     return (await images.listImageNames({ names: [name] }, READ)).names[0]?.imageId ?? '';

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
+import { forEachObject } from '../../cli/each-object.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
-import { forEachVolume } from './each-volume.ts';
 
 const ADOPT_HELP = `
 A machine that leaves and joins again is a new node. --all adopts every volume that is pinned to a removed or down node
@@ -51,7 +51,7 @@ export function addVolumeAdopt(parent: Command, terminal: Terminal): void {
       const names = volume === undefined ? await formerVolumesOf(connection, node) : [volume];
       if (names.length === 0)
         printLine(terminal.err, `No volume is pinned to an earlier node with the name of ${node}.`);
-      await forEachVolume(names, async (name) => {
+      await forEachObject(names, async (name) => {
         const { hostname } = await connection.volumePins.adoptVolume({ name, node }, READ);
         printLine(terminal.out, `Volume ${name} is pinned to node ${hostname}.`);
       });

@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
+import { forEachObject } from '../../cli/each-object.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { listLocalVolumes } from '../../client/local-volumes.ts';
-import { forEachVolume } from './each-volume.ts';
 
 /** An engine deletes a volume's files before it answers. */
 const COPY_REMOVAL = { deadlineMs: 10 * 60_000 } as const;
@@ -33,7 +33,7 @@ export function addVolumeRm(parent: Command, terminal: Terminal): void {
   command.action(async (references: readonly string[], flags: { readonly force?: boolean; readonly node?: string }) => {
     const { node, force = false } = flags;
     await withConnection(addressFor(command, terminal), (connection) =>
-      forEachVolume(references, async (name) => {
+      forEachObject(references, async (name) => {
         if (node === undefined) await removeClusterVolume(connection, name, force);
         else await connection.volumePins.removeVolumeCopy({ name, node, force }, COPY_REMOVAL);
         printLine(terminal.out, name);

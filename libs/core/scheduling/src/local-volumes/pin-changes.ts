@@ -1,9 +1,9 @@
 import type { VolumePin } from '@skep/contracts';
-import { isTerminal, pinSettingOf } from '@skep/objects';
+import { EMPTY_META, isTerminal, pinSettingOf } from '@skep/objects';
 import type { Change, StoreView } from '@skep/store';
 import { tasksWithVolume } from './volume-users.ts';
 
-const NO_META = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
+const NO_META = EMPTY_META;
 
 /** What is known about a volume on the node that its pin goes to. */
 export interface PinFacts {

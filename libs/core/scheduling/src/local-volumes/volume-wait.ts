@@ -1,6 +1,6 @@
 import { compareText } from '@skep/base';
 import type { Node, VolumeOperationKind } from '@skep/contracts';
-import { volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
+import { hostnameIn, volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { placeOfPin } from './pin-changes.ts';
 import type { VolumeNeed, VolumeNeeds } from './volume-needs.ts';
@@ -109,7 +109,7 @@ function nodeNames(view: StoreView, name: string, nodeIds: readonly string[]): s
   const pin = view.get('pin', name);
   const names = nodeIds
     .slice(0, NODES_NAMED_MAX)
-    .map((id) => (pin?.nodeId === id ? placeOfPin(view, pin) : view.get('node', id)?.description?.hostname || id));
+    .map((id) => (pin?.nodeId === id ? placeOfPin(view, pin) : hostnameIn(view, id)));
   const more = nodeIds.length > NODES_NAMED_MAX ? ` and ${nodeIds.length - NODES_NAMED_MAX} more` : '';
   return `${nodeIds.length === 1 ? 'node' : 'nodes'} ${names.sort(compareText).join(', ')}${more}`;
 }

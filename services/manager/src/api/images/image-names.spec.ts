@@ -41,7 +41,7 @@ it('keeps a removed name only while a node of the cluster has missed the removal
   expect(await list()).toEqual([]);
 });
 
-it('does not ask a registry for a name of the pool', async () => {
+it('does not ask a registry for a name of the cluster', async () => {
   const { api, set } = cluster();
   await set('app', FIRST);
   const { message } = await failureOf(api.resolveImage({ image: 'app:latest', serviceName: '' }, aCall()));

@@ -11,7 +11,7 @@ const IMAGE_NAMES_MAX = 10_000;
 type Meaning = Omit<ImageName, 'id' | 'meta'>;
 type NameMethod = 'setImageName' | 'removeImageName' | 'listImageNames';
 
-/** Which image each name means in the pool. */
+/** Which image each name means in the cluster. */
 export function imageNameHandlers(access: StoreAccess): RpcHandlers<Pick<ImagesMethods, NameMethod>> {
   return {
     setImageName: async ({ name, imageId, inRegistry }, context) => {
@@ -62,7 +62,7 @@ function planName(view: StoreView, id: string, meaning: Meaning | undefined): Wr
   }
   refuseBelowLevel(view, LEVEL_OF_IMAGE_NAMES, `record the image name ${id}`);
   if (view.count('image') >= IMAGE_NAMES_MAX) {
-    const problem = `Cannot record the image name ${id}: the pool has ${IMAGE_NAMES_MAX} names, which is the limit.`;
+    const problem = `Cannot record the image name ${id}: the cluster has ${IMAGE_NAMES_MAX} names, which is the limit.`;
     throw new RpcError('resource-exhausted', `${problem} Run "docker image prune --all".`);
   }
   const meta = EMPTY_META;

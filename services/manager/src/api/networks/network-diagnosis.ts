@@ -1,6 +1,6 @@
 import { computeRouteConflicts } from '@skep/allocation';
+import { vxlanPortOf } from '@skep/assignments';
 import type { ControlMethods, NetworkPeer } from '@skep/contracts';
-import { DEFAULT_VXLAN_PORT } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -105,8 +105,4 @@ function freePort(view: StoreView): number {
   let port = vxlanPortOf(view) + PROBE_PORT_OFFSET;
   while (published.has(port)) port += 1;
   return port;
-}
-
-function vxlanPortOf(view: StoreView): number {
-  return view.cluster()?.spec.vxlanPort ?? DEFAULT_VXLAN_PORT;
 }

@@ -1,3 +1,4 @@
+import { messageOf } from '@skep/base';
 import type { NetworkFinding, ProbeNetwork } from '@skep/contracts';
 import { type Clock, CommandError } from '@skep/ports';
 import { finding } from './finding.ts';
@@ -46,7 +47,7 @@ export class BoundedChecks {
   }
 
   private noteFailed(what: string, error: unknown): void {
-    const message = `The check of ${what} failed: ${error instanceof Error ? error.message : String(error)}`;
+    const message = `The check of ${what} failed: ${messageOf(error)}`;
     const remedy = "Fix the node's other findings, then run the check again.";
     this.findings.push(finding('check-failed', 'error', message, remedy));
   }

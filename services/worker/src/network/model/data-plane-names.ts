@@ -58,9 +58,6 @@ export const CONFINED_MAC_PREFIX = 0x0243;
 /** Label of the engine's networks that the agent makes; its value is the cluster's network id. */
 export const NETWORK_LABEL = 'com.skep.network.id';
 
-/** Label of every container of ours, as Docker Swarm has it. */
-export const TASK_LABEL = 'com.docker.swarm.task.id';
-
 /** Tables of the packet filter: on the host, and in each container. */
 export const MESH_TABLE = 'skep_mesh';
 export const IPV6_GATEWAY_TABLE = 'skep_gateway';

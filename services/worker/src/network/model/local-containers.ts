@@ -1,8 +1,8 @@
 import type { IprouteHost } from '@skep/adapter-iproute';
 import type { NodeNetwork } from '@skep/contracts';
-import { isPredefinedNetwork } from '@skep/objects';
+import { isPredefinedNetwork, TASK_ID_LABEL } from '@skep/objects';
 import type { Clock, ContainerEngine, ContainerInspection, FilterNamespace } from '@skep/ports';
-import { DUAL_GATEWAY_NETWORK, engineNetworkOf, GATEWAY_NETWORK, TASK_LABEL } from './data-plane-names.ts';
+import { DUAL_GATEWAY_NETWORK, engineNetworkOf, GATEWAY_NETWORK } from './data-plane-names.ts';
 
 /**
  * A container that runs on this node's cluster networks. A restarted container counts as a different one, because its
@@ -216,8 +216,8 @@ export async function findRunningTasks(
   signal: AbortSignal,
 ): Promise<LocalContainer[]> {
   const found: LocalContainer[] = [];
-  for (const inspection of await engine.listContainers({ name: TASK_LABEL }, signal)) {
-    const taskId = inspection.labels[TASK_LABEL];
+  for (const inspection of await engine.listContainers({ name: TASK_ID_LABEL }, signal)) {
+    const taskId = inspection.labels[TASK_ID_LABEL];
     if (inspection.status !== 'running' || taskId === undefined || isOutside(inspection)) continue;
     const namespace = await host.networkNamespace(inspection.pid);
     if (namespace !== undefined) found.push(toLocalContainer(taskId, inspection, namespace));

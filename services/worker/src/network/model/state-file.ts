@@ -1,9 +1,8 @@
-import { mkdir, open, rename, rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { rm } from 'node:fs/promises';
 import type { NetworkState } from '@skep/contracts';
 import type { LocalContainer } from './local-containers.ts';
 import type { TaskNaming } from './task-networking.ts';
-import { readSavedState, type Shape } from '../../saved-state.ts';
+import { readSavedState, type Shape, writeSavedState } from '../../saved-state.ts';
 
 const NETWORK_STATE: Shape = {
   state: { peers: [{}], networks: [{}], ports: [{}] },
@@ -49,16 +48,7 @@ export class StateFile<Saved extends { readonly format: 1 } = SavedNetworkState>
   }
 
   async save(saved: Saved): Promise<void> {
-    await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
-    const draft = `${this.path}.new`;
-    const file = await open(draft, 'w', 0o600);
-    try {
-      await file.writeFile(JSON.stringify(saved));
-      await file.datasync();
-    } finally {
-      await file.close();
-    }
-    await rename(draft, this.path);
+    await writeSavedState(this.path, saved, { flush: true });
     this.latest = saved;
   }
 }

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import type { AttachedProgram, BpfHost, IprouteHost, LoadedObject } from '@skep/adapter-iproute';
-import { AssertionError } from '@skep/base';
+import { AssertionError, messageOf } from '@skep/base';
 import type { NetworkState } from '@skep/contracts';
 import type { Logger } from '@skep/ports';
 import type { DriftKind } from '../../model/drift.ts';
@@ -87,7 +87,7 @@ export class Accelerator {
     } catch (error) {
       if (error instanceof AssertionError || signal.aborted) throw error;
       await this.removeAll(signal);
-      this.note(error instanceof Error ? error.message : String(error));
+      this.note(messageOf(error));
     }
   }
 

@@ -1,8 +1,8 @@
-import { CliError, isFailedCall } from '../../cli/cli-error.ts';
-import { escapeLine } from '../../cli/escape.ts';
+import { CliError, isFailedCall } from './cli-error.ts';
+import { escapeLine } from './escape.ts';
 
-/** Acts on each volume in turn. One that is refused or not found does not stop the others, but fails the command. */
-export async function forEachVolume(names: readonly string[], act: (name: string) => Promise<void>): Promise<void> {
+/** Acts on each object in turn. One that is refused or not found does not stop the others, but fails the command. */
+export async function forEachObject(names: readonly string[], act: (name: string) => Promise<void>): Promise<void> {
   const refusals: string[] = [];
   for (const name of names) {
     try {

@@ -1,0 +1,17 @@
+/** Resolves once `holds` is true, or the signal aborts. It is checked now, and whenever `subscribe` reports a change. */
+export async function until(
+  holds: () => boolean,
+  subscribe: (listener: () => void) => () => unknown,
+  signal: AbortSignal,
+): Promise<void> {
+  if (holds() || signal.aborted) return;
+  await new Promise<void>((resolve) => {
+    const done = (): void => {
+      unsubscribe();
+      signal.removeEventListener('abort', done);
+      resolve();
+    };
+    const unsubscribe = subscribe(() => void (holds() && done()));
+    signal.addEventListener('abort', done);
+  });
+}
