@@ -81,6 +81,7 @@ export {
 export { presentInspection, presentSummary, silentInspection, silentSummary } from './containers/container-view.ts';
 export { CreateRequest, parseContainerName, reservationsOf } from './containers/create-request.ts';
 export type { ContainerInspection, ContainerSummary, VolumeJson } from './containers/engine-json.ts';
+export { namedHostPorts } from './containers/port-bindings.ts';
 export { containerPruneFilter, isPlainVolume, volumePruneFilter } from './containers/prune.ts';
 export { DISK_USAGE_TYPES, type DiskUsage, clusterDiskUsage } from './images/disk-usage.ts';
 export { type ImageUser, isLastName, refuseDeletion } from './images/image-removal.ts';

@@ -56,7 +56,7 @@ export function fakePool() {
   const api = operatorApiOf(dependencies, { audit, guard, pool, engines: observer });
   const listNames = async (names: readonly string[]) => (await api.Images.listImageNames({ names }, aCall())).names;
   const images = new ImageSupply({ pool, clock, logger, listNames });
-  const cluster = { nodeId, api, pool, images, guard, audit, store };
+  const cluster = { nodeId, api, pool, images, guard, audit, store, ownPorts: [4_000] };
   const stopped = new AbortController();
   onTestFinished(() => {
     stopped.abort();

@@ -76,6 +76,11 @@ export class CreateRequest {
     return this.body.textMap('Labels');
   }
 
+  /** The labels that mounts give to the volumes that they create. */
+  get volumeLabels(): readonly Readonly<Record<string, string>>[] {
+    return this.hostConfig.objects('Mounts').map((mount) => mount.object('VolumeOptions').textMap('Labels'));
+  }
+
   spec(exposedByImage: readonly string[]): StandaloneSpec {
     const amounts = ['NanoCpus', 'Memory', 'MemoryReservation'].map((key) => [key, this.hostConfig.integer(key)]);
     const ports = requestedPorts(this.body, exposedByImage);

@@ -30,6 +30,18 @@ export function requestedPorts(body: BodyFields, exposedByImage: readonly string
   ];
 }
 
+/** The host ports that these bindings name. A range names all of its ports, since any of them may be chosen. */
+export function namedHostPorts(ports: readonly StandalonePort[]): Pick<StandalonePort, 'protocol' | 'publishedPort'>[] {
+  return [...Map.groupBy(ports, ({ protocol }) => protocol)].flatMap(([protocol, own]) => {
+    const isNamed = new Uint8Array(65_536);
+    for (const text of new Set(own.map(({ hostPort = '' }) => hostPort))) {
+      const [first = 0, last = first] = text.split('-', 2).map(Number);
+      isNamed.fill(1, first, last + 1);
+    }
+    return [...isNamed.keys()].filter((port) => isNamed[port]).map((publishedPort) => ({ protocol, publishedPort }));
+  });
+}
+
 /** `HostConfig.PortBindings` with the numbers that the cluster chose. */
 export function engineBindings(hostConfig: BodyFields, ports: readonly StandalonePort[]): PortBindings {
   const given = hostConfig.object('PortBindings');

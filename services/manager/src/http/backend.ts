@@ -10,6 +10,8 @@ import type { ClusterParts } from '../engine-operations/operation-call.ts';
 export interface ActiveCluster extends ClusterParts {
   readonly guard: AccessGuard;
   readonly audit: AuditLog;
+  /** The TCP ports in this manager's settings. */
+  readonly ownPorts: readonly number[];
   readonly store: { readonly view: StoreView };
 }
 

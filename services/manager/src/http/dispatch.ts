@@ -35,7 +35,7 @@ class DockerApiModule {}
 
 /** Authenticates each request, and hands it to its route. */
 export async function createDispatch(backend: Backend): Promise<Edge> {
-  const errors = new ErrorFilter(backend.process.logger);
+  const errors = new ErrorFilter(backend);
   const route = await createRouter(backend, errors);
   const openCalls = new OpenCalls();
   const dispatch = async (call: DockerCall, upgraded: Duplex | undefined): Promise<void> => {

@@ -113,6 +113,10 @@ export class DockerCall implements OperationCall {
     return mustExist(this.admitted, 'the rights of an authenticated caller');
   }
 
+  get isLimitedToStacks(): boolean {
+    return (this.admitted?.stacks.length ?? 0) > 0;
+  }
+
   get isInCluster(): boolean {
     return this.backend.process.active() !== undefined;
   }

@@ -1,17 +1,19 @@
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { type ArgumentsHost, Catch, type ExceptionFilter, HttpException } from '@nestjs/common';
+import { hideOtherNames } from '@skep/access';
 import { DockerError, statusOfCode } from '@skep/docker-api';
-import { type Logger, RpcError } from '@skep/ports';
+import { RpcError } from '@skep/ports';
+import type { Backend } from './backend.ts';
 import { DockerCall } from './docker-call.ts';
 
 /** Turns whatever a route throws into the Engine API's error response. */
 @Catch()
 export class ErrorFilter implements ExceptionFilter {
-  private readonly logger: Logger;
+  private readonly backend: Backend;
 
-  constructor(logger: Logger) {
-    this.logger = logger;
+  constructor(backend: Backend) {
+    this.backend = backend;
   }
 
   catch(error: unknown, host: ArgumentsHost): void {
@@ -21,13 +23,15 @@ export class ErrorFilter implements ExceptionFilter {
   answer(call: DockerCall, error: unknown): void {
     if (call.signal.aborted || call.response.writableEnded) return;
     const failure = this.toDockerError(call, error);
-    const { status, message } = failure;
+    const { status } = failure;
     call.conclude(failure);
     // A stream that has begun can only be cut, which clients report as an unexpected end.
     if (call.response.headersSent) return void call.response.destroy();
     // The rest of an oversized body is not read, and a stranger keeps no connection.
     if (status === 413 || call.context.caller.kind === 'anonymous') call.response.setHeader('connection', 'close');
-    call.reply(status, { message });
+    const { message } = failure;
+    const hidesNames = call.isLimitedToStacks && call.isInCluster;
+    call.reply(status, { message: hidesNames ? hideOtherNames(this.backend.view, call.principal, message) : message });
   }
 
   private toDockerError({ method, path }: DockerCall, error: unknown): DockerError {
@@ -37,7 +41,7 @@ export class ErrorFilter implements ExceptionFilter {
       return new DockerError(501, `Skep does not serve the endpoint ${method} ${path.slice(0, 200)}.`);
     }
     const errorId = randomBytes(4).toString('hex');
-    this.logger.error('docker-api-failed', { method, path, errorId, error });
+    this.backend.process.logger.error('docker-api-failed', { method, path, errorId, error });
     return new DockerError(500, `Internal error ${errorId}: see the manager's log.`);
   }
 }

@@ -33,6 +33,9 @@ function archiveNaming(name: string) {
 
 describe('the audit log has one denial, and nothing else, for', () => {
   const own = { Image: IMAGE, ...ofStack('shop') };
+  const publishing = (HostPort: string) => ({ ...own, HostConfig: { PortBindings: { '80/tcp': [{ HostPort }] } } });
+  const alias = { Container: 'shop', EndpointConfig: { Aliases: ['blog_db'] } };
+  const mount = { Type: 'volume', Source: 'shop_new', Target: '/d', VolumeOptions: ofStack('blog') };
 
   it.each([
     ['a role', 'viewer', 'POST /containers/blog/stop', undefined, 'container.stop'],
@@ -53,6 +56,24 @@ describe('the audit log has one denial, and nothing else, for', () => {
       'shop',
       'POST /containers/create',
       { ...own, Env: ['affinity:container==blog'] },
+      'container.create',
+    ],
+    ["a port of Skep's", 'operator', 'POST /containers/create', publishing('2378'), 'container.create'],
+    [
+      "a range with a port of Skep's",
+      'operator',
+      'POST /containers/create',
+      publishing('3990-4010'),
+      'container.create',
+    ],
+    ["another stack's name", 'shop', 'POST /containers/create?name=blog_db', own, 'container.create'],
+    ['a new name', 'shop', 'POST /containers/shop/rename?name=blog_db', undefined, 'container.rename'],
+    ['an alias', 'shop', 'POST /networks/bridge/connect', alias, 'network.connect'],
+    [
+      "a volume's label",
+      'shop',
+      'POST /containers/create',
+      { ...own, HostConfig: { Mounts: [mount] } },
       'container.create',
     ],
     ['the bound of a list', 'shop', 'GET /containers/json?filters={"since":["blog"]}', undefined, 'container.list'],
@@ -78,7 +99,7 @@ describe('the audit log has one denial, and nothing else, for', () => {
   it("each route that names another stack's container", async () => {
     const { send, takeAudit } = await withBlog();
     for (const [route, { action }] of Object.entries(ROUTE_RULES).filter(([key]) => key.includes('/containers/{id}'))) {
-      const { status } = await send('shop', route.replaceAll('{id}', 'blog'));
+      const { status } = await send('shop', `${route.replaceAll('{id}', 'blog')}?name=new`);
       expect([status, takeAudit()], route).toEqual([403, [`shop ${action} denied`]]);
     }
   });
@@ -154,6 +175,15 @@ describe('the response filter', () => {
       const { body } = await send('shop', route);
       expect([body.includes('shop'), body.includes('blog')], route).toEqual([true, false]);
     }
+  });
+
+  it('does not name the container of another stack that holds a port', async () => {
+    const { send, create } = fakeEdge();
+    const HostConfig = { PortBindings: { '80/tcp': [{ HostPort: '80' }] } };
+    for (const stack of ['blog', 'shop']) await create(`${stack}_web`, { HostConfig, ...ofStack(stack) });
+    await send('admin', 'POST /containers/blog_web/start');
+    expect((await send('operator', 'POST /containers/shop_web/start')).body).toContain('blog_web');
+    expect((await send('shop', 'POST /containers/shop_web/start')).body).toContain('container <of another stack>');
   });
 
   it('hides values from a viewer only', async () => {

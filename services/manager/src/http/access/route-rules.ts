@@ -127,7 +127,11 @@ export const ROUTE_RULES: Readonly<Record<string, Operation>> = {
   }),
   'POST /containers/{id}/restart': write('container.restart', 'enter-container', 'nothing-to-hide'),
   'POST /containers/{id}/update': write('container.update', 'enter-container', 'nothing-to-hide', { body: 'update' }),
-  'POST /containers/{id}/rename': write('container.rename', 'enter-container', 'nothing-to-hide'),
+  'POST /containers/{id}/rename': write(
+    'container.rename',
+    ['new-container-name', 'enter-container'],
+    'nothing-to-hide',
+  ),
   'POST /containers/{id}/attach': ATTACH,
   'GET /containers/{id}/attach/ws': ATTACH,
   'POST /containers/{id}/resize': operate('container.resize', 'enter-container', 'nothing-to-hide'),

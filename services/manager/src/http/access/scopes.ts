@@ -3,15 +3,27 @@ import {
   containerScopeDenial,
   hasRole,
   imageNameDenial,
+  nameDenial,
   networkJoinDenial,
   protectedImageNames,
+  reservedPortDenial,
   rootAccessDenial,
   scopeDenial,
   volumeMountDenial,
   volumeNameDenial,
   volumeScopeDenial,
 } from '@skep/access';
-import { BodyFields, DockerError, pulledReference, readEndpoint, repositoryOf, targetName } from '@skep/docker-api';
+import {
+  BodyFields,
+  DockerError,
+  type Endpoint,
+  namedHostPorts,
+  parseContainerName,
+  pulledReference,
+  readEndpoint,
+  repositoryOf,
+  targetName,
+} from '@skep/docker-api';
 import { STACK_LABEL } from '@skep/objects';
 import { whenAllocated } from '../../engine-operations/containers/cluster-networks.ts';
 import { findContainer, findExec } from '../../engine-operations/containers/container-locator.ts';
@@ -29,6 +41,8 @@ import type { Targets } from '../targets.ts';
 import { buildDenial, buildGate } from './build-gate.ts';
 import { deny } from './denial.ts';
 import { clusterWideDenial } from './parameter-denial.ts';
+
+const ALIASES_MAX = 1_000;
 
 export interface ScopeRequest {
   readonly call: DockerCall;
@@ -75,6 +89,8 @@ export const SCOPES = {
     return { listBounds: await Promise.all(bounds) };
   },
   'enter-exec': enteredExec,
+  'new-container-name': ({ call, backend }) =>
+    deny(nameDenial(backend.view, call.principal, parseContainerName(call.query.get('name') ?? ''))),
   'new-container': newContainer,
 
   'join-network': async (request) => {
@@ -83,7 +99,7 @@ export const SCOPES = {
     const { endpoints } = await whenAllocated(call, (networks) => ({
       endpoints: [readEndpoint(networks, reference, body.object('EndpointConfig'))] as const,
     }));
-    deny(networkJoinDenial(call.principal, endpoints[0]));
+    checkEndpoints(request, endpoints);
     return { endpoint: endpoints[0], container: await container(request, body.text('Container'), true) };
   },
   'leave-network': async (request) => ({
@@ -183,7 +199,12 @@ async function newContainer(scoped: ScopeRequest): Promise<Partial<Targets>> {
   const draft = await draftContainer(call, query.get('name') ?? '', await call.json());
   const { request, findings } = draft;
   deny(scopeDenial(principal, request.labels[STACK_LABEL], 'new container'));
-  for (const network of [request.mode, ...request.endpoints]) deny(networkJoinDenial(principal, network));
+  deny(nameDenial(backend.view, principal, draft.name));
+  deny(reservedPortDenial(backend.view, principal, namedHostPorts(request.spec([]).ports), backend.cluster.ownPorts));
+  checkEndpoints(scoped, [request.mode, ...request.endpoints]);
+  for (const { [STACK_LABEL]: owner } of request.volumeLabels) {
+    if (owner !== undefined) deny(scopeDenial(principal, owner, 'new volume'));
+  }
   for (const name of request.volumes) {
     const copies = findings.copiesOf(name);
     if (copies.length === 0) deny(volumeNameDenial(backend.view, principal, name));
@@ -196,6 +217,17 @@ async function newContainer(scoped: ScopeRequest): Promise<Partial<Targets>> {
     },
   );
   return { newContainer: { ...draft, neighbours, platform: query.get('platform') ?? '' } };
+}
+
+/** An alias could answer for another stack's service on a shared network. */
+function checkEndpoints({ call, backend }: ScopeRequest, endpoints: readonly Endpoint[]): void {
+  for (const endpoint of endpoints) deny(networkJoinDenial(call.principal, endpoint));
+  const settings = endpoints.map((endpoint) => new BodyFields(endpoint.settings));
+  const aliases = settings.flatMap((one) => [...one.texts('Aliases'), ...one.texts('DNSNames')]);
+  if (aliases.length > ALIASES_MAX) {
+    throw new DockerError(400, `invalid request: the container has more than ${ALIASES_MAX} aliases. Give it fewer.`);
+  }
+  for (const alias of aliases) deny(nameDenial(backend.view, call.principal, alias));
 }
 
 async function ownCopies({ call, backend }: ScopeRequest, name: string): Promise<VolumeScan> {

@@ -28,7 +28,7 @@ export class ContainersController {
       all: call.flag('all') || limit > 0,
       size: call.flag('size'),
       // The limit counts only what the caller sees.
-      limit: call.principal.stacks.length === 0 ? limit : 0,
+      limit: call.isLimitedToStacks ? 0 : limit,
     });
     call.reply(200, limit > 0 ? call.visible(entries).slice(0, limit) : entries);
   }
