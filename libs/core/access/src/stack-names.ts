@@ -5,6 +5,8 @@ import { cached } from './cached.ts';
 import { isInScope, type Principal, stackOf } from './principal.ts';
 
 const KINDS = ['service', 'network', 'secret', 'config', 'volume', 'pin', 'container', 'user'] as const;
+/** A longer prefix is not looked up, because a name of many underscores would take quadratic time. */
+const STACK_LENGTH_MAX = 255;
 const MENTION = /\b(service|network|secret|config|volume|container|task) ("?)(\w[\w.-]*\w)\2/g;
 
 const STACKS = new WeakMap<object, ReadonlySet<string>>();
@@ -26,7 +28,7 @@ function knownStacks(view: StoreView): readonly ReadonlySet<string>[] {
 /** Whose name this is, by the longest stack that it starts with. Undefined if it starts with none. */
 export function holderOfName(view: StoreView, { stacks }: Principal, name: string): 'own' | 'other' | undefined {
   const known = knownStacks(view);
-  for (let end = name.lastIndexOf('_'); end > 0; end = name.lastIndexOf('_', end - 1)) {
+  for (let end = name.lastIndexOf('_', STACK_LENGTH_MAX); end > 0; end = name.lastIndexOf('_', end - 1)) {
     const stack = name.slice(0, end);
     if (stacks.includes(stack)) return 'own';
     if (known.some((set) => set.has(stack.toLowerCase()))) return 'other';
