@@ -1,4 +1,5 @@
 import type { StandaloneContainer } from '@skep/contracts';
+import { TASK_ID_LABEL } from '@skep/objects';
 import { DockerError } from '../docker-error.ts';
 import { type Filters, matchesLabels, parseFlag } from '../query.ts';
 import type { ContainerSummary } from './engine-json.ts';
@@ -40,7 +41,7 @@ export function summaryFilter(filters: Filters): (summary: ContainerSummary) => 
 }
 
 export function isTask({ Labels }: ContainerSummary): boolean {
-  return Labels?.['com.docker.swarm.task.id'] !== undefined;
+  return Labels?.[TASK_ID_LABEL] !== undefined;
 }
 
 /**

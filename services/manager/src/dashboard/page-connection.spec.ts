@@ -25,6 +25,13 @@ it.each([
   expect(parseFrame(text)).toBeUndefined();
 });
 
+it.each([
+  ['is nested too deeply', `${'['.repeat(100_000)}${']'.repeat(100_000)}`],
+  ['has too many values', `[${'0,'.repeat(50_000)}0]`],
+])('refuses a frame that %s', (_why, value) => {
+  expect(parseFrame(`{"id":1,"method":"live","request":{"a":${value}}}`)).toBeUndefined();
+});
+
 it('returns a well-formed frame or nothing for any text', () =>
   checkParser(malformedJson(...FRAMES), (text) => {
     const frame = parseFrame(text);

@@ -7,6 +7,7 @@ import {
   type ServerFrame,
   type TerminalInput,
 } from '@skep/dashboard-model';
+import { checkJsonLimits } from '@skep/docker-api';
 import { type CallContext, type Clock, type Logger, RpcError } from '@skep/ports';
 import type { WebSocket } from 'ws';
 import { toRpcError } from '../api/base/errors.ts';
@@ -16,6 +17,8 @@ import type { Sessions } from './sessions.ts';
 
 /** A stack file with its attachments. */
 export const FRAME_BYTES_MAX = 4 * 1024 * 1024;
+/** Enough for the largest spec. */
+const FRAME_VALUES_MAX = 50_000;
 const CALLS_MAX = 32;
 /** A page that does not read its answers is disconnected. */
 const BUFFERED_BYTES_MAX = 32 * 1024 * 1024;
@@ -134,6 +137,7 @@ export class PageConnection {
 /** Undefined for anything but a frame of the protocol. Each method checks its own request. */
 export function parseFrame(text: string): ClientFrame | undefined {
   try {
+    checkJsonLimits(text, 'The frame', FRAME_VALUES_MAX);
     const { id, method, request, input, cancel } = JSON.parse(text) as Readonly<Record<string, unknown>>;
     if (typeof id !== 'number') return undefined;
     if (cancel === true) return { id, cancel };

@@ -5,9 +5,10 @@ import {
   reservationsOf,
   type VolumeJson,
 } from '@skep/docker-api';
+import { definitionOf } from '@skep/objects';
 import type { EngineVolumes, ObservedContainer } from '@skep/orchestration';
 import type { EnginePool } from './engine-pool.ts';
-import { volumePath, definitionOf, isUnused, volumeUsage } from './engine-volumes.ts';
+import { volumePath, isUnused, volumeUsage } from './engine-volumes.ts';
 import type { EngineRequest } from './node-engine.ts';
 
 const ANSWER_DEADLINE_MS = 5_000;

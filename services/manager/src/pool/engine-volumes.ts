@@ -1,4 +1,3 @@
-import type { VolumeOptions } from '@skep/contracts';
 import type { VolumeJson } from '@skep/docker-api';
 import type { NodeEngine } from './node-engine.ts';
 
@@ -19,13 +18,4 @@ export async function volumeUsage(
 /** Whether a volume is known to have no data and no container. */
 export function isUnused(usage: VolumeJson['UsageData']): boolean {
   return usage?.Size === 0 && usage.RefCount === 0;
-}
-
-/** What creates the same volume on another engine. */
-export function definitionOf({
-  Driver,
-  Options,
-  Labels,
-}: Pick<VolumeJson, 'Driver' | 'Options' | 'Labels'>): VolumeOptions {
-  return { noCopy: false, labels: Labels ?? {}, driver: Driver, driverOptions: Options ?? {}, subpath: '' };
 }

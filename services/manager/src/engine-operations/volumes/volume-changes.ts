@@ -7,8 +7,8 @@ import {
   type VolumeJson,
   volumePruneFilter,
 } from '@skep/docker-api';
-import { hasDriverSettings, mountsVolume, volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
-import { definitionOf, volumePath, volumeUsage } from '../../pool/engine-volumes.ts';
+import { definitionOf, hasDriverSettings, mountsVolume, volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
+import { volumePath, volumeUsage } from '../../pool/engine-volumes.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { asManager } from '../as-manager.ts';
 import { askEngines } from '../ask-engines.ts';
