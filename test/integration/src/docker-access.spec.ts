@@ -164,8 +164,7 @@ describe.skipIf(DOCKER === undefined)('users of the Docker API', () => {
         .map((one) => one !== 403);
       const namesObject =
         /^\w+ \/((containers|exec|volumes|services|tasks|secrets|configs)\/\{id\}|commit|\w+\/create)/;
-      const isOfShop =
-        (namesObject.test(route) && !route.includes('images')) || /^(POST|DELETE) \/networks/.test(route);
+      const isOfShop = (namesObject.test(route) && !route.includes('images')) || / \/networks\//.test(route);
       const other = role !== 'admin' && !scope.includes('cluster') && !isOfShop;
       expect.soft(cells, route).toEqual([false, false, false, role === 'viewer', other, role !== 'admin', true]);
       return `| \`${route}\` | \`${action}\` | ${cells.map((cell) => (cell ? 'yes' : 'no')).join(' | ')} |\n`;
@@ -211,7 +210,7 @@ describe.skipIf(DOCKER === undefined)('users of the Docker API', () => {
     expect(await succeeds(docker('blog', 'events --since 10m --until 0s --filter type=container'))).toBe('');
     const create = `create --label ${STACK}=blog`;
     await fails(docker('blog', `create ${IMAGE}`), 'belongs to no stack');
-    await fails(docker('blog', `${create} -v shop_data:/data ${IMAGE}`), 'not in a stack of blog');
+    await fails(docker('blog', `${create} -v shop_data:/data ${IMAGE}`), 'belongs to another stack');
     await fails(docker('blog', `${create} --network shop_net ${IMAGE}`), 'belongs to another stack');
     await fails(docker('blog', `tag skep/web:2 ${IMAGE}`), 'cannot change it');
     await fails(

@@ -39,7 +39,7 @@ export const RESPONSE_FILTERS = {
       redactedForViewers('volume')(volume, principal),
     ),
   }),
-  /** Everyone sees a network, but only its stack sees the containers on it. */
+  /** Everyone sees a shared network, but a user with stacks does not see the containers on it. */
   network: (network: { readonly Labels: Readonly<Record<string, string>>; readonly Containers: unknown }, principal) =>
     !network.Containers || isInScope(principal, network.Labels[STACK_LABEL]) ? network : { ...network, Containers: {} },
   /** For each of the engines' events. Undefined for one of another stack. */
