@@ -28,7 +28,7 @@ function parseLine(line: string): (EngineEvent & { readonly timeNano: number }) 
 }
 
 /**
- * An engine's event as the cluster reports it: with its node, as classic Swarm did, and with a network as clients know it.
+ * An engine's event for the cluster: with its node, as in classic Swarm, and with a network as clients know it.
  * Undefined for a gateway network, a node's copy of a cluster network coming or going, and a line that is not an event.
  * `present` can change the event, or drop it.
  */

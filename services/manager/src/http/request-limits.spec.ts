@@ -3,6 +3,7 @@ import { PassThrough } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { fakeEdge } from '../../testing/fake-edge.ts';
 import { IMAGE } from '../../testing/fake-pool.ts';
+import { OpenCalls } from './access/open-calls.ts';
 import { ConnectionShares } from './connection-shares.ts';
 
 const DEEP = `{"a":${'['.repeat(5_000)}${']'.repeat(5_000)}}`;
@@ -74,6 +75,17 @@ it.each([
   streams[0].destroy();
   await clock.settle();
   expect((await send(user, 'GET /volumes')).status).toBe(200);
+});
+
+it('limits the open calls of all tasks together', () => {
+  const [calls, guard] = [new OpenCalls(), { onRightsChanged: () => undefined }];
+  const open = (taskId: string, { signal } = new AbortController()) =>
+    calls.add(guard, { principal: { role: 'viewer' }, context: { caller: { kind: 'task', taskId } }, signal });
+  const first = new AbortController();
+  open('first', first);
+  expect(Array.from({ length: 1_024 }, (_, at) => open(`task${at}`)).findIndex(Boolean)).toBe(1_023);
+  first.abort();
+  expect(open('last')).toBeUndefined();
 });
 
 it('makes room on a full port by closing the oldest connection of whoever has the most', () => {

@@ -31,7 +31,8 @@ export async function findContainerDenial(
   const denial = containerScopeDenial(view, principal, container);
   if (denial !== undefined || !enters) return denial;
   const names = (container.Mounts ?? []).flatMap(({ Type, Name = '' }) => (Type === 'volume' ? [Name] : []));
-  const volumes = await Promise.all(names.map((name) => engine.json<EngineVolume>({ path: volumePath(name), signal })));
+  const volumes: EngineVolume[] = [];
+  for (const name of names) volumes.push(await engine.json({ path: volumePath(name), signal }));
   return containerEntryDenial(view, principal, container, volumes);
 }
 

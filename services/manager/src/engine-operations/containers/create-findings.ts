@@ -41,15 +41,21 @@ export class CreateFindings {
     signal: AbortSignal,
   ): Promise<CreateFindings> {
     const { answers } = await pool.askAll(async (engine, within) => {
-      const find = <T>(kind: string, reference: string): Promise<T | undefined> =>
-        engine.find<T>({ path: `/${kind}/${encodeURIComponent(reference)}`, signal: within });
-      const findNetwork = async (one: string): Promise<string[]> => ((await find('networks', one)) ? [one] : []);
+      // One after the other, because concurrent requests take a tunnel each, and a node has only so many.
+      const findAll = async <T>(kind: string, references: readonly string[]): Promise<Map<string, T>> => {
+        const found = new Map<string, T>();
+        for (const reference of references) {
+          const one = await engine.find<T>({ path: `/${kind}/${encodeURIComponent(reference)}`, signal: within });
+          if (one !== undefined) found.set(reference, one);
+        }
+        return found;
+      };
       const [volumes, networks] = await Promise.all([
-        Promise.all(request.volumes.map((volume) => find<VolumeJson>('volumes', volume))),
-        Promise.all(engineNetworksOf(request).map(findNetwork)),
+        findAll<VolumeJson>('volumes', request.volumes),
+        findAll('networks', engineNetworksOf(request)),
         refuseNameOn(engine, name, within),
       ]);
-      return { volumes: volumes.filter((volume) => volume !== undefined), networks: networks.flat() };
+      return { volumes: [...volumes.values()], networks: [...networks.keys()] };
     }, signal);
     return new CreateFindings(request, answers);
   }

@@ -98,7 +98,7 @@ export async function restorePin(call: OperationCall, record: StandaloneContaine
   });
 }
 
-/** Goes on when the client has gone. A failure is only logged: the engine's answer stands, and the leader catches up. */
+/** Outlives the client. A failure is only logged: the engine's answer stands, and the leader catches up. */
 async function tryUpdate<T>(
   call: OperationCall,
   recordId: string,

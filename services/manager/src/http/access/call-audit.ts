@@ -4,10 +4,16 @@ import type { AuditEntry } from '../../audit/audit-log.ts';
 import type { Backend } from '../backend.ts';
 import type { CallResult, DockerCall } from '../docker-call.ts';
 import { AccessDenied } from './denial.ts';
-import type { Operation } from './route-rules.ts';
+
+export interface AuditRule {
+  /** Its first word is the kind of object. */
+  readonly action: string;
+  /** The outcomes that are recorded here. The operator API records the writes that go through it. */
+  readonly audit: 'all' | 'denials';
+}
 
 /** Records the call once, when its result is known. */
-export function auditCall(backend: Backend, call: DockerCall, operation: Pick<Operation, 'action' | 'audit'>): void {
+export function auditCall(backend: Backend, call: DockerCall, operation: AuditRule): void {
   void call.result.then((result) => {
     if (operation.audit === 'all' || result instanceof AccessDenied)
       recordResult(backend, call, operation.action, result);

@@ -2,6 +2,7 @@ import type { EngineBodyKind } from '@skep/access';
 import { assert } from '@skep/base';
 import type { UserRole } from '@skep/contracts';
 import { OPERATOR_METHODS, type OperatorMethod } from '../../api/methods.ts';
+import type { AuditRule } from './call-audit.ts';
 import { buildOptionDenial, logsDenial, type ParameterDenial, startDenial, topDenial } from './parameter-denial.ts';
 import type { RESPONSE_FILTERS } from './response-filters.ts';
 import type { SCOPES } from './scopes.ts';
@@ -9,16 +10,12 @@ import type { SCOPES } from './scopes.ts';
 type ScopeName = keyof typeof SCOPES;
 
 /** Who may use an operation of the Docker API, what they get to see, and what the audit log says about it. */
-export interface Operation {
-  /** In audit records. Its first word is the kind of object. */
-  readonly action: string;
+export interface Operation extends AuditRule {
   /** The least role. */
   readonly role: UserRole;
   /** The objects that it concerns. They are found and checked, in this order, before the route runs. */
   readonly scope: readonly ScopeName[];
   readonly filter: keyof typeof RESPONSE_FILTERS;
-  /** The outcomes that are recorded here. The operator API records the writes that go through it. */
-  readonly audit: 'all' | 'denials';
   /** The allowlist for the body of a caller who is not an admin. */
   readonly body?: EngineBodyKind;
   readonly parameters?: ParameterDenial;

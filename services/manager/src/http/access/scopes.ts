@@ -210,12 +210,13 @@ async function newContainer(scoped: ScopeRequest): Promise<Partial<Targets>> {
     if (copies.length === 0) deny(volumeNameDenial(backend.view, principal, name));
     for (const { value } of copies) deny(volumeMountDenial(backend.view, principal, value));
   }
-  const neighbours = await Promise.all(request.neighbours.map((one) => container(scoped, one, false))).catch(
-    (error: unknown) => {
-      // Clients take a 404 for a missing image.
-      throw error instanceof DockerError && error.status === 404 ? new DockerError(400, error.message) : error;
-    },
-  );
+  const neighbours: Located[] = [];
+  try {
+    for (const reference of request.neighbours) neighbours.push(await container(scoped, reference, false));
+  } catch (error) {
+    // Clients take a 404 for a missing image.
+    throw error instanceof DockerError && error.status === 404 ? new DockerError(400, error.message) : error;
+  }
   return { newContainer: { ...draft, neighbours, platform: query.get('platform') ?? '' } };
 }
 
