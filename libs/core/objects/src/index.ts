@@ -253,7 +253,7 @@ export {
   pinningOf,
   pinSettingOf,
   runsOneTask,
-  slotPrefixOf,
+  slotFinderOf,
   VOLUME_COPY_OF_LABEL,
   VOLUME_PIN_LABEL,
   volumeNameOf,

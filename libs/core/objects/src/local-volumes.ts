@@ -123,17 +123,23 @@ export function volumeNameOf({ id, spec }: Service, mount: Mount, slot: number |
   });
 }
 
-/** The text before the slot number in the volume names of a mount. */
-export function slotPrefixOf(service: Service, mount: Mount): string {
-  return volumeNameOf(service, mount, '\0')?.split('\0')[0] ?? '';
+/** Returns a function that finds the slots, existing or not, to which a per-slot mount gives a volume. */
+export function slotFinderOf(service: Service, mount: Mount): (name: string) => readonly number[] {
+  const [prefix = '', ...rest] = volumeNameOf(service, mount, '\0')?.split('\0') ?? [];
+  // These words can make the text after the number differ between slots.
+  const suffix = /\b(eq|ne|index)\b/.test(mount.source) ? '' : (rest.at(-1) ?? '');
+  return (name) => {
+    if (!name.startsWith(prefix) || !name.endsWith(suffix)) return [];
+    const digits = /^\d{1,9}/.exec(name.slice(prefix.length))?.[0] ?? '';
+    const slots = [...digits].map((_, at) => digits.slice(0, at + 1));
+    return slots.filter((slot) => volumeNameOf(service, mount, slot) === name).map(Number);
+  };
 }
 
 /** Whether the mount gives the volume to any slot that the service has or could have. */
 export function mountsVolume(service: Service, mount: Mount, name: string): boolean {
   if (volumeScopeOf(mount) !== 'slot') return volumeNameOf(service, mount, 1) === name;
-  const prefix = slotPrefixOf(service, mount);
-  const digits = name.startsWith(prefix) ? (/^\d{1,9}/.exec(name.slice(prefix.length))?.[0] ?? '') : '';
-  return [...digits].some((_, at) => volumeNameOf(service, mount, digits.slice(0, at + 1)) === name);
+  return slotFinderOf(service, mount)(name).length > 0;
 }
 
 /** What a user can do about a volume whose node takes no tasks, by what is still possible on that node. */

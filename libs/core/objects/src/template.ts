@@ -1,6 +1,6 @@
-import { assertNever } from '@skep/base';
+import { assertNever, evictOldest } from '@skep/base';
 import type { ContainerSpec, NodeDescription, Task } from '@skep/contracts';
-import { parseTemplate, type TemplateExpression, type TemplatePart } from './template-syntax.ts';
+import { type ParsedTemplate, parseTemplate, type TemplateExpression, type TemplatePart } from './template-syntax.ts';
 
 /** What a template may ask about the task it is for. Names are those of Docker Swarm. */
 export interface TemplateContext {
@@ -55,6 +55,10 @@ const FIELDS: ReadonlyMap<string, (context: TemplateContext) => string> = new Ma
 const SEPARATOR_LENGTH_MAX = 256;
 /** Of one expanded template. Linux allows no more than the first for an environment variable. */
 const EXPANDED_LENGTH_MAX = { spec: 128 * 1024, file: 16 * 1024 * 1024 } as const;
+
+const PARSED = new Map<string, ParsedTemplate>();
+const CACHED_COUNT_MAX = 1_000;
+const CACHED_LENGTH_MAX = 256;
 
 type Value = string | boolean;
 
@@ -131,7 +135,7 @@ export function findTemplateProblem(text: string, place: TemplateScope = 'spec')
  */
 export function expandTemplate(text: string, context: TemplateContext): string {
   if (!isTemplate(text)) return text;
-  const parsed = parseTemplate(text, VOCABULARIES[scopeOf(context)]);
+  const parsed = scopeOf(context) === 'spec' ? parseOnce(text) : parseTemplate(text, VOCABULARIES.file);
   return 'problem' in parsed ? text : fillIn(parsed.parts, context);
 }
 
@@ -175,6 +179,13 @@ export function mayAskForLabels({ hostname, env, mounts, files }: ContainerSpec)
     ...Object.values(volume?.driverOptions ?? {}),
   ]);
   return files !== undefined || [hostname, ...env, ...texts].some((text) => text.includes('.Service.Labels'));
+}
+
+/** Managers expand the same few templates for every task. */
+function parseOnce(text: string): ParsedTemplate {
+  const parsed = PARSED.get(text) ?? parseTemplate(text, VOCABULARIES.spec);
+  if (text.length <= CACHED_LENGTH_MAX && !PARSED.has(text)) evictOldest(PARSED.set(text, parsed), CACHED_COUNT_MAX);
+  return parsed;
 }
 
 function fillIn(parts: readonly TemplatePart[], context: TemplateContext): string {

@@ -34,6 +34,9 @@ export interface PlacementOptions {
 /** A full run takes about 50 ms, during which the leader answers no heartbeats. */
 export const DEFAULT_PLACEMENT_OPTIONS: PlacementOptions = { changesMax: 4_000 };
 
+/** Finding the node of one volume takes about as long as this many plain placements. */
+const VOLUME_COST = 10;
+
 export interface Placements {
   /** One change for each task that is assigned, preempts other tasks, or has a new explanation. */
   readonly changes: readonly Change[];
@@ -82,6 +85,8 @@ class SchedulingRun {
   private readonly refusals = new Map<string, PlacementExplanation>();
   /** Volumes whose node this run has chosen. Their other tasks wait for the next run, which sees the outcome. */
   private readonly pinned = new Set<string>();
+  /** The extra work for tasks that were placed by their volumes, counted as changes. */
+  private volumeCost = 0;
 
   constructor(given: { view: StoreView; now: number; options: PlacementOptions; index: PlacementIndex }) {
     this.view = given.view;
@@ -97,7 +102,7 @@ class SchedulingRun {
   }
 
   get isFull(): boolean {
-    return this.changes.length >= this.changesMax;
+    return this.changes.length + this.volumeCost >= this.changesMax;
   }
 
   /** Places tasks that have identical scheduling requirements. */
@@ -108,7 +113,12 @@ class SchedulingRun {
     const filters = filtersFor(first, context);
     const needs = context.localVolumes?.needs;
     if (needs !== undefined && (!needs.isFree || hasVolumePerSlot(first))) {
-      for (const task of tasks) this.placeWithData(task);
+      for (const task of tasks) {
+        const { length } = this.changes;
+        this.placeWithData(task);
+        // Only progress counts, or tasks that fit nowhere would keep the later ones from ever being considered.
+        if (this.changes.length > length) this.volumeCost += VOLUME_COST * needs.needs.length;
+      }
     } else if (first.nodeId !== '') for (const task of tasks) this.placePreassigned(task, filters);
     else if (needs === undefined) this.placeAnywhere(tasks, first, filters);
     else this.placeAnywhere(this.returnToCopies(tasks, first, filters), first, filters);
@@ -294,10 +304,8 @@ class SchedulingRun {
 
   private pinVolumes(task: Task, node: Node): Change | undefined {
     const change = VolumeNeeds.for(task, this.view)?.changeFor(node.id);
-    for (const action of change?.actions ?? []) {
-      if (action.action === 'remove') continue;
-      for (const name of volumesBoundTogether(this.view, action.object.id)) this.pinned.add(name);
-    }
+    const written = change?.actions.flatMap((action) => (action.action === 'remove' ? [] : [action.object.id]));
+    if (written !== undefined) for (const name of volumesBoundTogether(this.view, ...written)) this.pinned.add(name);
     return change;
   }
 

@@ -50,6 +50,13 @@ describe('the limits on the entries of a request', () => {
     expect(message).toBe('spec.backups.items: there are over 25 entries. Use fewer.');
   });
 
+  it('refuse a long template that would be expanded for each task', async () => {
+    const spec = emptyServiceSpec('web', 'nginx');
+    const task = { ...spec.task, container: { ...spec.task.container, hostname: `a${'{{""}}'.repeat(1_000)}` } };
+    const { message } = await failureOf(fixture().control.createService({ spec: { ...spec, task } }, aCall()));
+    expect(message).toBe('spec.task.container.hostname: there are over 4096 characters. Use fewer.');
+  });
+
   it('refuse a long filter', async () => {
     const { message } = await failureOf(fixture().control.listServices({ references: namesOf(100_001) }, aCall()));
     expect(message).toMatch(/^request: there are over 100000 /);

@@ -10,7 +10,7 @@ const SPEC_ENTRIES_MAX = 10_000;
 const OTHER_ENTRIES_MAX = 100_000;
 /** Lists, by the end of their path, whose entries are expensive or are compared with each other. */
 const LIST_LENGTHS_MAX: readonly (readonly [path: string, lengthMax: number])[] = [
-  ['.mounts', 250],
+  ['.mounts', 128],
   ['.volumes', 1_000],
   ['.files.secrets', 1_000],
   ['.files.configs', 1_000],
@@ -18,6 +18,9 @@ const LIST_LENGTHS_MAX: readonly (readonly [path: string, lengthMax: number])[] 
   ['.backups.items', 25],
   ['.constraints', 100],
 ];
+/** Templates that managers expand for each task. */
+const TEMPLATE_PATH = /\.container\.(hostname|mounts\[\]\.source)$/;
+const TEMPLATE_LENGTH_MAX = 4_096;
 
 /** The names of the contract's map fields. Nothing else tells a map from a message. */
 const MAP_FIELDS: ReadonlySet<string> = new Set(
@@ -65,18 +68,24 @@ function refuseEntries(place: string, value: unknown, stored: unknown, entriesMa
   const before = countEntries((stored as Fields | undefined)?.['spec'], Number.POSITIVE_INFINITY);
   const counts = countEntries(value, Math.max(entriesMax, before.get('') ?? 0));
   for (const [path, count] of counts) {
-    const limit = path === '' ? entriesMax : LIST_LENGTHS_MAX.find(([end]) => path.endsWith(end))?.[1];
+    const [limit, what] =
+      path === ''
+        ? [entriesMax, 'labels, variables, options and list entries in total']
+        : TEMPLATE_PATH.test(path)
+          ? [TEMPLATE_LENGTH_MAX, 'characters']
+          : [LIST_LENGTHS_MAX.find(([end]) => path.endsWith(end))?.[1], 'entries'];
     if (limit === undefined || count <= Math.max(limit, before.get(path) ?? 0)) continue;
-    const what = path === '' ? 'labels, variables, options and list entries in total' : 'entries';
     throw new RpcError('invalid-argument', `${place}${path}: there are over ${limit} ${what}. Use fewer.`);
   }
 }
 
-/** The length of each list by its path, and the total by the empty path. Stops once the total is above `totalMax`. */
+/** The lengths of lists and long templates by path, and the total by the empty path. Stops above `totalMax`. */
 function countEntries(root: unknown, totalMax: number): ReadonlyMap<string, number> {
   const counts = new Map([['', 0]]);
   let total = 0;
   const visit = (value: unknown, path: string): void => {
+    if (typeof value === 'string' && TEMPLATE_PATH.test(path))
+      counts.set(path, Math.max(value.length, counts.get(path) ?? 0));
     if (typeof value !== 'object' || value === null || value instanceof Uint8Array || total > totalMax) return;
     if (Array.isArray(value)) {
       counts.set(path, value.length);
@@ -86,8 +95,11 @@ function countEntries(root: unknown, totalMax: number): ReadonlyMap<string, numb
     }
     const keys = Object.keys(value);
     if (MAP_FIELDS.has(path.slice(path.lastIndexOf('.') + 1))) total += keys.length;
-    for (const key of keys)
-      if (typeof (value as Fields)[key] === 'object') visit((value as Fields)[key], `${path}.${key}`);
+    for (const key of keys) {
+      const field = (value as Fields)[key];
+      const isLong = typeof field === 'string' && field.length > TEMPLATE_LENGTH_MAX;
+      if (isLong || typeof field === 'object') visit(field, `${path}.${key}`);
+    }
   };
   visit(root, '');
   return counts.set('', total);

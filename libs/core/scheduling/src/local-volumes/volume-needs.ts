@@ -87,7 +87,7 @@ export class VolumeNeeds {
   preference(): ((node: Node) => boolean) | undefined {
     const { view } = this;
     const fresh = this.needs.filter(({ site }) => site.kind === 'new');
-    const names = [...new Set(fresh.flatMap(({ name }) => volumesBoundTogether(view, name)))];
+    const names = volumesBoundTogether(view, ...fresh.map(({ name }) => name));
     const home = names.map((name) => view.get('pin', name)).find((pin) => pin?.unused === false && pin.nodeId !== '');
     if (home !== undefined) return ({ id }) => id === home.nodeId;
     const others = names

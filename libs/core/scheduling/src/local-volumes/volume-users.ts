@@ -5,10 +5,9 @@ import {
   isLocalVolume,
   isTerminal,
   localVolumesOf,
-  mountsVolume,
   pinningOf,
   runsOneTask,
-  slotPrefixOf,
+  slotFinderOf,
   volumeNameOf,
   volumeScopeOf,
 } from '@skep/objects';
@@ -21,20 +20,25 @@ export interface ServiceMount {
 
 interface MountIndex {
   readonly byName: ReadonlyMap<string, readonly ServiceMount[]>;
-  /** With the text before the slot number, so that most are ruled out without expanding their template. */
-  readonly perSlot: readonly (ServiceMount & { readonly prefix: string })[];
+  readonly perSlot: readonly (ServiceMount & { readonly slotsOf: (name: string) => readonly number[] })[];
 }
 
 /** A cache keyed by the store's service list, which stays the same array until a service changes. */
 const INDEXES = new WeakMap<readonly Service[], MountIndex>();
 
+interface TaskIndex {
+  /** By volume name, the tasks that were assigned a node. */
+  readonly assigned: ReadonlyMap<string, ReadonlySet<Task>>;
+  readonly slots: ReadonlySet<number>;
+}
+
+/** The same for a service's list of tasks. Searching it for each slot's volume would take quadratic time. */
+const TASK_INDEXES = new WeakMap<readonly Task[], TaskIndex>();
+
 /** The mounts of the services' current specs that name a volume. */
 export function servicesMounting(view: StoreView, name: string): readonly ServiceMount[] {
   const { byName, perSlot } = indexOf(view.list('service'));
-  const ofSlots = perSlot.filter(
-    ({ service, mount, prefix }) => name.startsWith(prefix) && mountsVolume(service, mount, name),
-  );
-  return [...(byName.get(name) ?? []), ...ofSlots];
+  return [...(byName.get(name) ?? []), ...perSlot.filter(({ slotsOf }) => slotsOf(name).length > 0)];
 }
 
 /** The tasks on a node that mount a volume, including tasks that have ended. */
@@ -44,29 +48,48 @@ export function tasksMounting(view: StoreView, name: string, nodeId: string): re
 }
 
 /**
- * The sorted names of the volume and of all volumes that must share its node, because services mount them together,
+ * The sorted names of the volumes and of all others that must share their node, because services mount them together,
  * directly or transitively. Some of them may have no pin, or need none.
  */
-export function volumesBoundTogether(view: StoreView, name: string): readonly string[] {
-  const found = new Set([name]);
-  for (const one of found) {
-    for (const use of servicesMounting(view, one)) {
-      if (pinningOf(use.service.spec, use.mount) === 'ignores') continue;
-      for (const other of mountedBeside(view, use, one)) found.add(other);
+export function volumesBoundTogether(view: StoreView, ...names: readonly string[]): readonly string[] {
+  const found = new Set(names);
+  const visited = new Set<string>();
+  for (const name of found) {
+    for (const { service, mount } of servicesMounting(view, name)) {
+      if (pinningOf(service.spec, mount) === 'ignores') continue;
+      for (const slot of slotsMounting(view, { service, mount }, name)) {
+        if (visited.has(`${service.id}/${slot}`)) continue;
+        visited.add(`${service.id}/${slot}`);
+        for (const other of service.spec.task.container.mounts) {
+          if (pinningOf(service.spec, other) !== 'ignores') found.add(volumeNameOf(service, other, slot) ?? name);
+        }
+      }
     }
   }
   return [...found].sort(compareText);
 }
 
-/** All volumes of those slots of the service that mount the volume `name`. */
-function mountedBeside(view: StoreView, { service, mount }: ServiceMount, name: string): readonly string[] {
-  const mounts = service.spec.task.container.mounts.filter((one) => pinningOf(service.spec, one) !== 'ignores');
-  if (mounts.length < 2) return [];
-  const isPerSlot = mounts.some((one) => volumeScopeOf(one) === 'slot');
-  const slots = isPerSlot ? [...new Set(view.tasksOfService(service.id).map(({ slot }) => slot))] : [1];
-  return slots
-    .filter((slot) => volumeNameOf(service, mount, slot) === name)
-    .flatMap((slot) => mounts.flatMap((one) => volumeNameOf(service, one, slot) ?? []));
+/** The slots of a service that mount the volume `name`. Slot 1 stands for all if they have the same volumes. */
+function slotsMounting(view: StoreView, { service, mount }: ServiceMount, name: string): Iterable<number> {
+  const { spec } = service;
+  const isPerSlot = (one: Mount): boolean => volumeScopeOf(one) === 'slot' && pinningOf(spec, one) !== 'ignores';
+  if (!spec.task.container.mounts.some(isPerSlot)) return [1];
+  const { slots } = taskIndexOf(view, service);
+  return isPerSlot(mount) ? slotFinderOf(service, mount)(name).filter((slot) => slots.has(slot)) : slots;
+}
+
+function taskIndexOf(view: StoreView, { id }: Service): TaskIndex {
+  const tasks = view.tasksOfService(id);
+  const known = TASK_INDEXES.get(tasks);
+  if (known !== undefined) return known;
+  const assigned = new Map<string, Set<Task>>();
+  for (const task of tasks) {
+    if (compareTaskStates(task.status.state, 'assigned') < 0) continue;
+    for (const { name } of localVolumesOf(task)) assigned.set(name, (assigned.get(name) ?? new Set<Task>()).add(task));
+  }
+  const index = { assigned, slots: new Set(tasks.map(({ slot }) => slot)) };
+  TASK_INDEXES.set(tasks, index);
+  return index;
 }
 
 function indexOf(services: readonly Service[]): MountIndex {
@@ -80,7 +103,7 @@ function indexOf(services: readonly Service[]): MountIndex {
     byName: Map.groupBy(fixed, ({ service, mount }) => volumeNameOf(service, mount, 1) ?? ''),
     perSlot: mounts
       .filter(({ mount }) => volumeScopeOf(mount) === 'slot')
-      .map((use) => ({ ...use, prefix: slotPrefixOf(use.service, use.mount) })),
+      .map((use) => ({ ...use, slotsOf: slotFinderOf(use.service, use.mount) })),
   };
   INDEXES.set(services, index);
   return index;
@@ -95,13 +118,7 @@ export interface VolumeTask extends ServiceMount {
 export function tasksWithVolume(view: StoreView, name: string): readonly VolumeTask[] {
   return servicesMounting(view, name)
     .filter(({ service, mount }) => pinningOf(service.spec, mount) !== 'ignores')
-    .flatMap((use) =>
-      view
-        .tasksOfService(use.service.id)
-        .filter(({ status }) => compareTaskStates(status.state, 'assigned') >= 0)
-        .filter((task) => localVolumesOf(task).some((one) => one.name === name))
-        .map((task) => ({ ...use, task })),
-    );
+    .flatMap((use) => [...(taskIndexOf(view, use.service).assigned.get(name) ?? [])].map((task) => ({ ...use, task })));
 }
 
 /** The nodes on which replicas that claim no pin use the volume. */
