@@ -95,7 +95,7 @@ function countEntries(root: unknown, totalMax: number): ReadonlyMap<string, numb
     }
     const keys = Object.keys(value);
     if (MAP_FIELDS.has(path.slice(path.lastIndexOf('.') + 1))) total += keys.length;
-    for (const key of keys) {
+    for (const key of total > totalMax ? [] : keys) {
       const field = (value as Fields)[key];
       const isLong = typeof field === 'string' && field.length > TEMPLATE_LENGTH_MAX;
       if (isLong || typeof field === 'object') visit(field, `${path}.${key}`);
