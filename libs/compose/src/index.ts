@@ -1,7 +1,7 @@
 export type { DesiredFile } from './file-document.ts';
-export { type ReadServices, readServiceFiles, type DesiredService } from './service-files.ts';
+export { type ReadServices, readServiceFiles } from './service-files.ts';
 export type { StackBuild } from './stack/stack-build.ts';
-export { type ReadStack, readStackFile, type StackOptions } from './stack/stack-file.ts';
+export { type ReadStack, readStackFile } from './stack/stack-file.ts';
 export { SECTION_SCHEMAS, stackSchema } from './stack/stack-schema.ts';
 export { orderByDependencies } from './service-order.ts';
 export { fileSchema } from './file-document.ts';

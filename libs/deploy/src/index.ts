@@ -1,5 +1,5 @@
 export { type AppliedService, applyDesiredState } from './apply.ts';
-export type { DesiredFile, DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
+export type { DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
 export { withKeptReplicas } from './kept-replicas.ts';
 export { stackOf } from './members.ts';
 export { DeployError, type Problem } from './problems.ts';

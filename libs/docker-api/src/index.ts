@@ -4,7 +4,7 @@ export { DockerError, statusOfCode } from './docker-error.ts';
 export { CLUSTER_EVENT_TYPES, ClusterEvents, type EventLine, needsEngineEvents } from './events/cluster-events.ts';
 export { type EngineEvent, formatTimestamp, parseTimestamp, toClusterEvent } from './events/engine-events.ts';
 export { checkJsonLimits, JSON_VALUES_MAX } from './json-limits.ts';
-export { type Filters, formatFilters, matchesLabels, parseFilters, parseFlag } from './query.ts';
+export { type Filters, formatFilters, parseFilters, parseFlag } from './query.ts';
 export {
   type ImageCopy,
   ImageInventory,

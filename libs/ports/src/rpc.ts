@@ -60,7 +60,7 @@ export interface StreamOutput<T> {
 }
 
 /** The server's side of one method. Throws RpcError to answer with that status. */
-export type RpcHandler<Shape extends RpcShape, Request, Response> = {
+type RpcHandler<Shape extends RpcShape, Request, Response> = {
   'one-one': (request: Request, context: CallContext) => Promise<Response>;
   'one-stream': (request: Request, context: CallContext, out: StreamOutput<Response>) => Promise<void>;
   'stream-one': (requests: AsyncIterable<Request>, context: CallContext) => Promise<Response>;
@@ -109,7 +109,7 @@ export interface DuplexStream<Request, Response> extends StreamOutput<Request> {
 }
 
 /** The caller's side of one method. Every failure is an RpcError. */
-export type RpcCall<Shape extends RpcShape, Request, Response> = {
+type RpcCall<Shape extends RpcShape, Request, Response> = {
   'one-one': (request: Request, options: UnaryCallOptions) => Promise<Response>;
   'one-stream': (request: Request, options: StreamCallOptions) => AsyncIterable<Response>;
   'stream-one': (options: StreamCallOptions) => RequestStream<Request, Response>;

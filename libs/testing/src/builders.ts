@@ -8,5 +8,4 @@ export {
   aService,
   aTask,
   aVolume,
-  type DeepPartial,
 } from '@skep/objects/testing';

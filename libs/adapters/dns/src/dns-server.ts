@@ -41,7 +41,7 @@ export type DnsAnswer =
   | { readonly kind: 'failure' };
 
 /** Decides on a query, based on its sender. May take its time; the server bounds how many are under way. */
-export type DnsResolver = (question: DnsQuestion, clientAddress: string, signal: AbortSignal) => Promise<DnsAnswer>;
+type DnsResolver = (question: DnsQuestion, clientAddress: string, signal: AbortSignal) => Promise<DnsAnswer>;
 
 export interface DnsServerOptions {
   readonly resolve: DnsResolver;

@@ -1,4 +1,4 @@
-export type { DnsAnswer, DnsResolver, DnsServerOptions } from './dns-server.ts';
+export type { DnsAnswer } from './dns-server.ts';
 export { DnsServer } from './dns-server.ts';
 export type { DnsQuestion } from './message.ts';
 export type { ResolvConf } from './resolv-conf.ts';

@@ -1,1 +1,1 @@
-export { type HttpServer, type HttpServerDependencies, startHttpServer } from './http-server.ts';
+export { startHttpServer } from './http-server.ts';

@@ -6,7 +6,7 @@ export interface ObservedWireguard {
   readonly peers: readonly ObservedWireguardPeer[];
 }
 
-export interface ObservedWireguardPeer {
+interface ObservedWireguardPeer {
   readonly publicKey: string;
   /** CIDRs. */
   readonly allowedIps: readonly string[];

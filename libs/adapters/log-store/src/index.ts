@@ -1,4 +1,4 @@
-export type { LogDirectory, OnDamage, SegmentFile } from './directory-reader.ts';
+export type { LogDirectory, OnDamage } from './directory-reader.ts';
 export { readLogDirectory } from './directory-reader.ts';
 export type { FileSystem, OpenFile, Unlock } from './file-system.ts';
 export { NodeFileSystem } from './node-file-system.ts';
@@ -6,10 +6,9 @@ export { DATA_KEY_FILE, type KeyFileLock, readDataKeys, writeDataKeys } from './
 export { KeyRing } from './key-ring.ts';
 export { hasMemberFile, isReplacementDue, MEMBER_FILE } from './member-file.ts';
 export { type OpenedJson, readSealedJson, writeSealedJson } from './sealed-json.ts';
-export { listSealedFiles, type SealedFile } from './sealed-files.ts';
+export { listSealedFiles } from './sealed-files.ts';
 export { DATA_KEY_BYTES, keyCheckOf } from './sealing.ts';
 export type { LogStoreOptions } from './log-store-options.ts';
 export { SegmentedLogStore } from './segmented-log-store.ts';
 export { readSnapshotData } from './snapshot-file.ts';
-export type { SnapshotFile } from './snapshot-file.ts';
 export { EmbeddedArchive } from './archive/embedded-archive.ts';

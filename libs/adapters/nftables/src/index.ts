@@ -1,2 +1,2 @@
 export { NftPacketFilter } from './nft-packet-filter.ts';
-export { renderRemoval, renderReplacement, revisionChain } from './transaction-text.ts';
+export { renderReplacement } from './transaction-text.ts';

@@ -3,8 +3,6 @@ export {
   readIfPresent,
   readJson,
   StateError,
-  syncDirectory,
-  writeFileAtomic,
   writeJson,
 } from './atomic-file.ts';
 export type { NodeCertificates } from './certificate-files.ts';

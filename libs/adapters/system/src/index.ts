@@ -2,7 +2,7 @@ export { countBuffersAsHeap, whileFillingHeap } from './collector.ts';
 export { type LocalAddress, systemAddresses, systemNetworks } from './machine-network.ts';
 export { nextTurn } from './next-turn.ts';
 export { Permits } from './permits.ts';
-export { type LogLevel, PinoLogger, type PinoLoggerOptions } from './pino-logger.ts';
+export { type LogLevel, PinoLogger } from './pino-logger.ts';
 export { LOG_LEVEL_OPTION, type ProcessOption, readProcessOptions, SettingsError } from './process-options.ts';
 export { RunnableGroup } from './runnable-group.ts';
 export { SystemBootClock } from './system-boot-clock.ts';

@@ -1,5 +1,5 @@
 export { AUDIT_FAILURES_MAX, AUDIT_SUCCESSES_MAX, computeExpiredRecords } from './audit-retention.ts';
-export { computeChangeDenial, type NodeFacts, objectDenial, serviceCommandDenial } from './change-denial.ts';
+export { computeChangeDenial, objectDenial, serviceCommandDenial } from './change-denial.ts';
 export { checkEngineBody, type EngineBodyKind } from './docker/docker-fields.ts';
 export {
   containerEntryDenial,
@@ -16,7 +16,7 @@ export { volumeOptionsReachNode } from './fields/setting-checks.ts';
 export { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
 export { REDACTED, redactOptions } from './redacted-values.ts';
 export { reservedPortDenial } from './reserved-ports.ts';
-export { rootAccessDenial, volumeReachesNode } from './root-access.ts';
+export { rootAccessDenial } from './root-access.ts';
 export { hideOtherNames, nameDenial } from './stack-names.ts';
 export { validateUserSpec } from './user-check.ts';
 export {

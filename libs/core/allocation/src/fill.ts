@@ -8,7 +8,7 @@ import { routesInPools } from './networks.ts';
 import { foreignObstacles } from './obstacles.ts';
 
 /** From this share on a network or the pools are nearly used up: there is time left to do something about it. */
-export const NEARLY_FULL_SHARE = 0.8;
+const NEARLY_FULL_SHARE = 0.8;
 
 /** How full something is. */
 export interface Fill {

@@ -15,9 +15,9 @@ import { foreignObstacles, type Obstacle, toObstacle } from './obstacles.ts';
 import type { AllocationOutcome } from './outcome.ts';
 
 /** Swarm's own networks start at 4096; one higher keeps the two apart on a shared wire. */
-export const VNI_MIN = 4097;
+const VNI_MIN = 4097;
 /** A VXLAN network identifier has 24 bits. */
-export const VNI_MAX = 0xff_ffff;
+const VNI_MAX = 0xff_ffff;
 
 /** A network's gateway is its first address, unless the user names another. */
 const GATEWAY_OFFSET = 1;

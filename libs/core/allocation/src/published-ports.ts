@@ -3,8 +3,8 @@ import type { PortConfig, PortProtocol, Service, StandaloneContainer } from '@sk
 import { resolvePort } from '@skep/objects';
 
 /** Where ports are taken from that users leave to us; the same span as Swarm's. */
-export const DYNAMIC_PORT_MIN = 30_000;
-export const DYNAMIC_PORT_MAX = 32_767;
+const DYNAMIC_PORT_MIN = 30_000;
+const DYNAMIC_PORT_MAX = 32_767;
 
 /** A published port that could not be given. */
 export interface PortProblem {

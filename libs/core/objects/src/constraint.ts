@@ -2,7 +2,7 @@ import type { Node } from '@skep/contracts';
 import { containsIp, parseIpRange } from './ip/ip-range.ts';
 
 /** What of a node a constraint looks at. */
-export type ConstraintKey =
+type ConstraintKey =
   | 'node.id'
   | 'node.hostname'
   | 'node.ip'
@@ -13,7 +13,7 @@ export type ConstraintKey =
   | 'engine.labels';
 
 /** How a constraint looks at it. `>` and `<` compare numbers. */
-export type ConstraintOperator = '==' | '!=' | 'in' | 'not in' | 'exists' | '!exists' | '>' | '<';
+type ConstraintOperator = '==' | '!=' | 'in' | 'not in' | 'exists' | '!exists' | '>' | '<';
 
 /** One placement rule, taken apart. */
 export interface Constraint {
@@ -35,7 +35,7 @@ export type ParsedConstraint =
     };
 
 /** More values in one list are better said by a label of the nodes. */
-export const CONSTRAINT_VALUES_MAX = 100;
+const CONSTRAINT_VALUES_MAX = 100;
 
 const PLAIN_KEYS: ReadonlySet<string> = new Set([
   'node.id',

@@ -1,7 +1,7 @@
 import type { ContainerSpec, FileReference } from '@skep/contracts';
 
 /** Where secrets are that name no place of their own, as in Docker Swarm. */
-export const SECRET_DIRECTORY = '/run/secrets';
+const SECRET_DIRECTORY = '/run/secrets';
 /** Everybody in the container may read it. */
 export const DEFAULT_FILE_MODE = 0o444;
 

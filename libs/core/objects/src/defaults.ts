@@ -25,37 +25,37 @@ export const DEFAULT_TOTAL_COMPLETIONS = 1;
 /** Swarm: 10 s. */
 export const DEFAULT_STOP_GRACE_PERIOD_MS = 10_000;
 
-export const DEFAULT_RESTART_CONDITION: RestartCondition = 'any';
+const DEFAULT_RESTART_CONDITION: RestartCondition = 'any';
 /** A job's task that has completed is done, so `any` has no meaning for it. Swarm takes `any` for this. */
 export const DEFAULT_JOB_RESTART_CONDITION: RestartCondition = 'on-failure';
 /** Swarm: 5 s. */
-export const DEFAULT_RESTART_DELAY_MS = 5_000;
+const DEFAULT_RESTART_DELAY_MS = 5_000;
 /** 0: no limit. */
-export const DEFAULT_RESTART_MAX_ATTEMPTS = 0;
+const DEFAULT_RESTART_MAX_ATTEMPTS = 0;
 /** 0: since the service's last change. */
-export const DEFAULT_RESTART_WINDOW_MS = 0;
+const DEFAULT_RESTART_WINDOW_MS = 0;
 
-export const DEFAULT_UPDATE_PARALLELISM = 1;
-export const DEFAULT_UPDATE_DELAY_MS = 0;
-export const DEFAULT_UPDATE_FAILURE_ACTION: FailureAction = 'pause';
+const DEFAULT_UPDATE_PARALLELISM = 1;
+const DEFAULT_UPDATE_DELAY_MS = 0;
+const DEFAULT_UPDATE_FAILURE_ACTION: FailureAction = 'pause';
 /** Swarm: 5 s. */
-export const DEFAULT_UPDATE_MONITOR_MS = 5_000;
-export const DEFAULT_UPDATE_MAX_FAILURE_RATIO = 0;
-export const DEFAULT_UPDATE_ORDER: UpdateOrder = 'stop-first';
+const DEFAULT_UPDATE_MONITOR_MS = 5_000;
+const DEFAULT_UPDATE_MAX_FAILURE_RATIO = 0;
+const DEFAULT_UPDATE_ORDER: UpdateOrder = 'stop-first';
 /**
  * Swarm waits for ever for a task that never runs. Ten minutes leave time to pull a large image; Kubernetes and Nomad
  * wait as long.
  */
-export const DEFAULT_UPDATE_PROGRESS_DEADLINE_MS = 10 * 60 * 1000;
+const DEFAULT_UPDATE_PROGRESS_DEADLINE_MS = 10 * 60 * 1000;
 /** 0: an update needs no promotion. */
-export const DEFAULT_UPDATE_CANARY = 0;
+const DEFAULT_UPDATE_CANARY = 0;
 
 /** As in Compose files. */
-export const DEFAULT_DEPENDENCY_CONDITION: DependencyCondition = 'started';
+const DEFAULT_DEPENDENCY_CONDITION: DependencyCondition = 'started';
 
-export const DEFAULT_ENDPOINT_MODE: EndpointMode = 'vip';
-export const DEFAULT_PORT_PROTOCOL: PortProtocol = 'tcp';
-export const DEFAULT_PUBLISH_MODE: PublishMode = 'ingress';
+const DEFAULT_ENDPOINT_MODE: EndpointMode = 'vip';
+const DEFAULT_PORT_PROTOCOL: PortProtocol = 'tcp';
+const DEFAULT_PUBLISH_MODE: PublishMode = 'ingress';
 
 /** Swarm: 5 ended tasks for each slot. */
 export const DEFAULT_TASK_HISTORY_LIMIT = 5;
@@ -64,20 +64,20 @@ export const DEFAULT_HEARTBEAT_PERIOD_MS = 1_000;
 /** Four missed beats. Swarm: 3 periods of 5 s. With the beat above a node is down in at most 5 s. */
 export const DEFAULT_NODE_DOWN_GRACE_MS = 4_000;
 /** Swarm cuts /24 out of 10.0.0.0/8, which meets the host's own networks too often, and 254 addresses run out. */
-export const DEFAULT_ADDRESS_POOLS: readonly string[] = ['10.64.0.0/10'];
+const DEFAULT_ADDRESS_POOLS: readonly string[] = ['10.64.0.0/10'];
 /** 4094 addresses for each network, 1024 networks in the default pool. */
-export const DEFAULT_SUBNET_PREFIX_LENGTH = 20;
+const DEFAULT_SUBNET_PREFIX_LENGTH = 20;
 /** 4789 would meet a Docker Swarm on the same host. */
 export const DEFAULT_VXLAN_PORT = 7789;
 /** Swarm: 90 days. */
-export const DEFAULT_NODE_CERTIFICATE_VALIDITY_MS = 90 * 24 * 60 * 60 * 1000;
+const DEFAULT_NODE_CERTIFICATE_VALIDITY_MS = 90 * 24 * 60 * 60 * 1000;
 /** How long after its certificate has expired a node can still renew it. */
 export const DEFAULT_NODE_CERTIFICATE_GRACE_MS = 30 * 24 * 60 * 60 * 1000;
 /** Kubernetes' kubelet begins and stops at 85 and 80 %; a wider gap collects less often. */
-export const DEFAULT_IMAGE_HIGH_PERCENT = 85;
-export const DEFAULT_IMAGE_LOW_PERCENT = 75;
+const DEFAULT_IMAGE_HIGH_PERCENT = 85;
+const DEFAULT_IMAGE_LOW_PERCENT = 75;
 /** An image that was just pulled may be for a task that is still on its way. */
-export const DEFAULT_IMAGE_MINIMUM_AGE_MS = 10 * 60 * 1000;
+const DEFAULT_IMAGE_MINIMUM_AGE_MS = 10 * 60 * 1000;
 /** There is one cluster object; Swarm gives it this name too. */
 export const DEFAULT_CLUSTER_NAME = 'default';
 
@@ -209,7 +209,7 @@ export interface ResolvedDependency {
   readonly condition: DependencyCondition;
 }
 
-export function resolveDependency(dependency: Dependency): ResolvedDependency {
+function resolveDependency(dependency: Dependency): ResolvedDependency {
   return { service: dependency.service, condition: dependency.condition ?? DEFAULT_DEPENDENCY_CONDITION };
 }
 

@@ -3,12 +3,12 @@ import type { JobConcurrency, JobSchedule } from '@skep/contracts';
 import { Cron } from 'croner';
 
 /** No real schedule needs a longer pattern, and each is read again for every decision. */
-export const CRON_LENGTH_MAX = 256;
+const CRON_LENGTH_MAX = 256;
 /** Ended runs of each sort that may be kept: they are part of the service's object, and so are not free. */
 export const JOB_HISTORY_MAX = 100;
 
 /** A second run of a job beside the first one is rarely what it was written for. Kubernetes: allow. */
-export const DEFAULT_JOB_CONCURRENCY: JobConcurrency = 'forbid';
+const DEFAULT_JOB_CONCURRENCY: JobConcurrency = 'forbid';
 /** An hour: long enough for any change of managers, and a nightly run is still made up for in the same night. */
 export const DEFAULT_MISSED_RUN_WINDOW_MS = 60 * 60 * 1000;
 /** As Kubernetes keeps them. */

@@ -50,7 +50,7 @@ export function isTerminal(state: TaskState): boolean {
 }
 
 /** `remove` is an order, never something observed. */
-export function isObservable(state: TaskState): boolean {
+function isObservable(state: TaskState): boolean {
   return state !== 'remove';
 }
 
@@ -69,7 +69,7 @@ export function agentMayWrite(state: TaskState): boolean {
 }
 
 /** The orders a manager gives: prepare and wait, run, run to the end, stop, stop and forget. */
-export type DesiredTaskState = 'ready' | 'running' | 'complete' | 'shutdown' | 'remove';
+type DesiredTaskState = 'ready' | 'running' | 'complete' | 'shutdown' | 'remove';
 
 const DESIRED_STATES: ReadonlySet<TaskState> = new Set<DesiredTaskState>([
   'ready',
@@ -80,7 +80,7 @@ const DESIRED_STATES: ReadonlySet<TaskState> = new Set<DesiredTaskState>([
 ]);
 
 /** True for the states that a manager may order. */
-export function isDesirable(state: TaskState): state is DesiredTaskState {
+function isDesirable(state: TaskState): state is DesiredTaskState {
   return DESIRED_STATES.has(state);
 }
 

@@ -111,7 +111,7 @@ export interface VoteRequest extends Envelope {
   readonly transfer: boolean;
 }
 
-export interface VoteResponse extends Envelope {
+interface VoteResponse extends Envelope {
   readonly kind: 'vote-response' | 'pre-vote-response';
   readonly rejected: boolean;
 }
@@ -126,17 +126,17 @@ export interface InstallSnapshot extends Envelope {
 }
 
 /** Thesis 3.10: stand for election now. */
-export interface TimeoutNow extends Envelope {
+interface TimeoutNow extends Envelope {
   readonly kind: 'timeout-now';
 }
 
 /** A follower forwards a linearizable read to the leader (thesis 6.4). */
-export interface ReadIndexRequest extends Envelope {
+interface ReadIndexRequest extends Envelope {
   readonly kind: 'read-index';
   readonly readContext: string;
 }
 
-export interface ReadIndexResponse extends Envelope {
+interface ReadIndexResponse extends Envelope {
   readonly kind: 'read-index-response';
   readonly readContext: string;
   readonly index: LogIndex;

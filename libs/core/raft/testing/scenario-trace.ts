@@ -26,7 +26,7 @@ export function describeReady(id: string, ready: Ready): string[] {
   return lines;
 }
 
-export function describeEntry(entry: Entry): string {
+function describeEntry(entry: Entry): string {
   const position = `${entry.index}@${entry.term}`;
   switch (entry.kind) {
     case 'empty':

@@ -10,7 +10,7 @@ import { compareRanks, type Rank } from './ranking.ts';
 import { domainOf, nodeAffinity, type PlacementPreferences, preferencesOf } from './preferences.ts';
 
 /** The maximum number of nodes listed in one explanation. */
-export const VERDICTS_MAX = 100;
+const VERDICTS_MAX = 100;
 
 export interface TaskExplanation {
   readonly summary: string;

@@ -9,7 +9,7 @@ import { WaitingTasks } from './waiting-tasks.ts';
 import { VolumeUses } from './volume-uses.ts';
 
 /** How long a service's failure on a node counts against that node. */
-export const FAILURE_MEMORY_MS = 5 * 60_000;
+const FAILURE_MEMORY_MS = 5 * 60_000;
 
 interface Failure {
   readonly nodeId: string;
@@ -250,7 +250,7 @@ const NO_COPIES: ReadonlyMap<string, number> = new Map();
  * ran and died (`failed`), which may be the application's fault. A single task that the node gave up preparing
  * (`stuck`) is enough to prefer any other node.
  */
-export const FAILURE_WEIGHTS = { failed: 1, rejected: 2, stuck: 5 } as const;
+const FAILURE_WEIGHTS = { failed: 1, rejected: 2, stuck: 5 } as const;
 
 /** Failures are counted per spec version, because an update may have fixed their cause. */
 function failureKey(task: Task): string {

@@ -11,7 +11,7 @@ import type { StoreView } from '@skep/store';
 import type { Candidate } from './node-usage.ts';
 
 /** Applies when neither the service nor the cluster sets a strategy. Matches Swarm. */
-export const DEFAULT_STRATEGY: PlacementStrategy = 'spread';
+const DEFAULT_STRATEGY: PlacementStrategy = 'spread';
 
 /** How a task's node is chosen among the eligible ones. */
 export interface PlacementPreferences {

@@ -1,4 +1,4 @@
-export { HISTORY_BYTES_MAX, HISTORY_EVENTS_MAX } from './change-history.ts';
+export { HISTORY_EVENTS_MAX } from './change-history.ts';
 export {
   computeFeatureLevel,
   FEATURE_LEVEL_SUPPORTED,
@@ -29,31 +29,27 @@ export { ObjectSizes } from './object-sizes.ts';
 export { PastView } from './past-view.ts';
 export { toTransaction } from './patches.ts';
 export { Snapshot } from './snapshot.ts';
-export { ANY_VERSION, Store, type StoreReader } from './store.ts';
+export { Store, type StoreReader } from './store.ts';
 export { estimateTaskBytes, sharedBytesOf } from './task-bytes.ts';
 export {
   decodeTransaction,
   encodeTransaction,
   OBJECT_BYTES_MAX,
   TRANSACTION_BYTES_MAX,
-  utf8Length,
 } from './transaction-codec.ts';
 export type {
   ApplyOutcome,
   Change,
   ChangeEvent,
   CommitEvent,
-  CopyAction,
   ObjectKind,
-  PatchAction,
   Precondition,
-  RecentChanges,
   StoreAction,
   StoredObject,
   StoredObjects,
   StoreView,
   Transaction,
 } from './types.ts';
-export { labelFilterOf, type WatchSelection, watchFilterOf } from './watch-selection.ts';
+export { labelFilterOf, watchFilterOf } from './watch-selection.ts';
 export { isWrittenAlike } from './written-alike.ts';
 export { timeOfCommit } from './commit-time.ts';

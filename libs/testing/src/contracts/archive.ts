@@ -9,7 +9,7 @@ const AUDIT: ArchiveStream = { kind: 'audit' };
 const TRIMMED = { timeoutMs: 5_000, what: 'the archive to drop entries' };
 const { signal } = new AbortController();
 
-export interface ArchiveUnderTest {
+interface ArchiveUnderTest {
   /**
    * Opens the archive, which is empty at the start of a case and keeps its content when opened again. `sizeBytesMax`
    * bounds at least each stream. The clock is the real one.

@@ -10,7 +10,7 @@ const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 const PATIENCE_MS = 20_000;
 
 /** What a case may use. The suite removes what carries its own names, so one engine serves all cases in turn. */
-export interface EngineUnderTest {
+interface EngineUnderTest {
   readonly engine: ContainerEngine;
   /** An image on the engine with `sh`, `sleep` and `echo`. */
   readonly image: string;

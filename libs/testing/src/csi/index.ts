@@ -1,1 +1,1 @@
-export { DirectoryPlugin, type DirectoryPluginOptions, DirectoryStorage } from './directory-plugin.ts';
+export { DirectoryPlugin, DirectoryStorage } from './directory-plugin.ts';

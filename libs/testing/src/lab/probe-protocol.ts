@@ -14,7 +14,7 @@ export interface HttpAnswer {
 }
 
 /** One request that was not answered. */
-export interface HttpFailure {
+interface HttpFailure {
   /** The system's error code (ECONNREFUSED, ETIMEDOUT, ...) or "TIMEOUT" for the probe's own deadline. */
   readonly error: string;
   readonly ms: number;

@@ -2,9 +2,9 @@
 export type { NetworkAgent } from '../network/model/network-agent.ts';
 export { locateTask } from '../network/model/task-networking.ts';
 export { ManagerList } from '../session/manager-list.ts';
-export type { DispatcherConnector, DispatcherStream } from '../session/session-ports.ts';
+export type { DispatcherStream } from '../session/session-ports.ts';
 export { TaskExecutor } from '../task-manager/task-executor.ts';
 export { TaskRunner } from '../task-manager/task-runner.ts';
 export { WakeSignal } from '../wake-signal.ts';
-export { createNodeAgent, type NodeAgent, type NodeAgentDependencies } from './node-agent.ts';
+export { createNodeAgent, type NodeAgentDependencies } from './node-agent.ts';
 export { AssignmentTracker } from '../session/assignment-tracker.ts';

@@ -17,7 +17,7 @@ const DEFAULT_AUTOSCALE_PERIOD_MS = 10_000;
 /** Measuring more often than once a second costs more than it tells. */
 const AUTOSCALE_PERIOD_MS_BOUNDS = { low: 1_000, high: 60_000 } as const;
 /** Kubernetes: stabilizationWindowSeconds of at most one hour. Bounds what a leader remembers of one service. */
-export const AUTOSCALE_COOLDOWN_MS_MAX = 60 * 60 * 1000;
+const AUTOSCALE_COOLDOWN_MS_MAX = 60 * 60 * 1000;
 /** Ten times what was reserved is as far as an average says anything. */
 const TARGET_PERCENT_MAX = 1_000;
 /** As much as fits into a URL that every server takes. */

@@ -2,7 +2,7 @@ import type { Dependencies } from '@skep/contracts';
 import type { ProblemList } from './spec-problem.ts';
 
 /** More are planned as steps of a job; each is looked at whenever the service is. */
-export const DEPENDENCIES_MAX = 32;
+const DEPENDENCIES_MAX = 32;
 
 /** What can be said of them without the other services: whether those exist is the Control API's to say. */
 export function checkDependencies(list: ProblemList, ownName: string, dependencies: Dependencies | undefined): void {

@@ -4,7 +4,7 @@ import { JOB_HISTORY_MAX, parseJobSchedule } from '../job-schedule.ts';
 import type { ProblemList } from './spec-problem.ts';
 
 /** As for replicas; the tasks that have completed stay in the store for as long as their run is kept. */
-export const COMPLETIONS_MAX = 100_000;
+const COMPLETIONS_MAX = 100_000;
 
 /** What only jobs may ask for, and what they may not. */
 export function checkJob(list: ProblemList, spec: ServiceSpec): void {

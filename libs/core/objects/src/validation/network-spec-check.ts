@@ -6,11 +6,11 @@ import { ProblemList, type SpecProblem } from './spec-problem.ts';
 import { checkLabels, checkName } from './text-check.ts';
 
 /** The smallest packet every IPv4 host must take, and the largest there is. */
-export const MTU_BOUNDS = { low: 576, high: 65_535 } as const;
+const MTU_BOUNDS = { low: 576, high: 65_535 } as const;
 
 /** How many addresses of an attachable network each node may give to containers that are not tasks. */
-export const NODE_ADDRESSES_BOUNDS = { low: 4, high: 256 } as const;
-export const DEFAULT_NODE_ADDRESSES = 16;
+const NODE_ADDRESSES_BOUNDS = { low: 4, high: 256 } as const;
+const DEFAULT_NODE_ADDRESSES = 16;
 
 /** A subnet holds at least a gateway, a virtual address and a task, and at most what an allocator walks in no time. */
 const SUBNET_PREFIX_BOUNDS = { low: 8, high: 29 } as const;

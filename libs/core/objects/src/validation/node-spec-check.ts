@@ -7,11 +7,11 @@ import { ProblemList, type SpecProblem } from './spec-problem.ts';
 import { checkLabels, checkName } from './text-check.ts';
 
 /** Beats may not come so fast that a busy machine misses them, nor so slowly that nothing is noticed. */
-export const HEARTBEAT_PERIOD_MS_BOUNDS = { low: 100, high: 60_000 } as const;
+const HEARTBEAT_PERIOD_MS_BOUNDS = { low: 100, high: 60_000 } as const;
 /** Swarm: one hour. A shorter one would be renewed more often than clocks can be trusted. */
-export const NODE_CERTIFICATE_VALIDITY_MS_MIN = 60 * 60 * 1000;
+const NODE_CERTIFICATE_VALIDITY_MS_MIN = 60 * 60 * 1000;
 /** Swarm allows these for the data path port. */
-export const VXLAN_PORT_BOUNDS = { low: 1024, high: 49_151 } as const;
+const VXLAN_PORT_BOUNDS = { low: 1024, high: 49_151 } as const;
 
 /** A node that may take longer is not meant to be emptied. */
 const DRAIN_DEADLINE_MS_MAX = 7 * 24 * 60 * 60 * 1000;

@@ -5,9 +5,9 @@ import type { ProblemList } from './spec-problem.ts';
 const COUNT_MAX = 0xffff_ffff;
 
 /** Priorities run from minus this to this; 0 for a service that says nothing. */
-export const PRIORITY_MAX = 1000;
+const PRIORITY_MAX = 1000;
 /** Weights of affinities run from minus this to this. */
-export const AFFINITY_WEIGHT_MAX = 100;
+const AFFINITY_WEIGHT_MAX = 100;
 /** More affinities than this contradict each other, and each is evaluated for every node. */
 const AFFINITIES_MAX = 50;
 /** Every constraint is asked of every node. */

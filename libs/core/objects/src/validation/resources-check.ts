@@ -2,9 +2,9 @@ import type { GenericResources, ResourceRequirements, Resources } from '@skep/co
 import type { ProblemList } from './spec-problem.ts';
 
 /** Swarm: 0.001 of a core; the kernel's quota cannot express less. */
-export const NANO_CPUS_MIN = 1_000_000;
+const NANO_CPUS_MIN = 1_000_000;
 /** The engine refuses a container with a lower limit, hard or soft. Swarm still takes 4 MiB. */
-export const MEMORY_BYTES_MIN = 6 * 1024 * 1024;
+const MEMORY_BYTES_MIN = 6 * 1024 * 1024;
 
 /** Kinds of generic resources that one task may ask for. */
 const GENERIC_RESOURCES_MAX = 20;

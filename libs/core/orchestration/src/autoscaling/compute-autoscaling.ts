@@ -24,7 +24,7 @@ export interface AutoscaleSamples {
 }
 
 /** How many replicas there should be, and why. */
-export interface AutoscaleDecision {
+interface AutoscaleDecision {
   readonly outcome: AutoscaleOutcome;
   readonly replicas: number;
   /** A human-readable explanation, without a final full stop. */
