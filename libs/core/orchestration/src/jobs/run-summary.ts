@@ -46,14 +46,15 @@ export interface RunSummary {
 }
 
 /** Summarises a run from its tasks alone, so that every leader gets the same result. */
-export function* summariseRun(context: ServiceContext, run: JobRun): Steps<RunSummary> {
+export function* summariseRun(context: ServiceContext, run: JobRun, slotMax = Infinity): Steps<RunSummary> {
   const tasks = context.view
     .tasksOfService(context.service.id)
     .filter((task) => task.jobIteration === run.iteration)
     .sort(compareNewestFirst);
   const job = resolveReplicatedJob(context.service.spec.mode);
   yield* pauseAfter(tasks);
-  const all = job === undefined ? nodeSlots(context, tasks) : numberedSlots(tasks, job.totalCompletions);
+  const all =
+    job === undefined ? nodeSlots(context, tasks) : numberedSlots(tasks, Math.min(job.totalCompletions, slotMax));
   const slots = yield* mapInSteps(all, (slot) => classifySlot(context, slot));
   const count = (kind: SlotState['kind']): number => slots.filter(({ state }) => state.kind === kind).length;
   const failed = slots.flatMap(({ state }) => (state.kind === 'failed' ? [state.task] : []));
