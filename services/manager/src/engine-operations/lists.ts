@@ -40,7 +40,10 @@ export async function allPages<R extends { readonly nextPageToken: string }>(
   }
 }
 
-export async function listNetworks({ cluster: { api }, context }: OperationCall, how?: Freshness): Promise<Network[]> {
+export async function listNetworks(
+  { cluster: { api }, context }: Pick<OperationCall, 'cluster' | 'context'>,
+  how?: Freshness,
+): Promise<Network[]> {
   const pages = await allPages((page) => api.Control.listNetworks(page, context), how);
   return joined(pages.map(({ networks }) => networks));
 }

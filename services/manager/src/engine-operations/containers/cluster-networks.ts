@@ -2,12 +2,18 @@ import type { Network } from '@skep/contracts';
 import { DockerError, type Endpoint, GATEWAY_NETWORK, NETWORK_ID_LABEL, needsGateway } from '@skep/docker-api';
 import type { Located } from '../../pool/engine-pool.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
+import { asManager } from '../as-manager.ts';
 import { listNetworks } from '../lists.ts';
 import type { OperationCall } from '../operation-call.ts';
 
 /** For a new network to get its address blocks, and again for a worker to create it on its engine. */
 const READY_DEADLINE_MS = 20_000;
 const READY_POLL_MS = 25;
+
+/** Those of other stacks too, which would otherwise be taken for networks of an engine. */
+export function allNetworks(call: OperationCall, stale: boolean): Promise<Network[]> {
+  return listNetworks({ cluster: call.cluster, context: asManager(call) }, { stale });
+}
 
 /** The result of `read`, once the cluster networks of its endpoints have their subnets and address blocks. */
 export async function whenAllocated<T extends { readonly endpoints: readonly Endpoint[] }>(
@@ -16,7 +22,7 @@ export async function whenAllocated<T extends { readonly endpoints: readonly End
 ): Promise<T> {
   const deadlineMs = call.process.clock.monotonicMs() + READY_DEADLINE_MS;
   for (let stale = false; ; stale = true) {
-    const result = read(await listNetworks(call, { stale }));
+    const result = read(await allNetworks(call, stale));
     const waiting = result.endpoints.find(({ network }) => network?.addressBlocks.length === 0)?.network;
     if (waiting === undefined) return result;
     const { name } = waiting.spec.annotations;

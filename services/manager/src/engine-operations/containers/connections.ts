@@ -9,9 +9,8 @@ import {
   readEndpoint,
 } from '@skep/docker-api';
 import type { Located } from '../../pool/engine-pool.ts';
-import { listNetworks } from '../lists.ts';
 import type { OperationCall } from '../operation-call.ts';
-import { addGateway, joinNetwork, waitForNetworks } from './cluster-networks.ts';
+import { addGateway, allNetworks, joinNetwork, waitForNetworks } from './cluster-networks.ts';
 import { recordOf, settle, withLease } from './standalone-records.ts';
 
 export async function connectContainer(call: OperationCall, located: Located, endpoint: Endpoint): Promise<void> {
@@ -33,7 +32,7 @@ export async function disconnectContainer(
   located: Located,
   { network, force }: { readonly network: string; readonly force: boolean },
 ): Promise<void> {
-  const networks = await listNetworks(call, { stale: true });
+  const networks = await allNetworks(call, true);
   const endpoint = readEndpoint(networks, network, new BodyFields({}));
   const joined = Object.keys((await inspect(call, located, endpoint)).NetworkSettings?.Networks ?? {});
   const leave = (name: string): Promise<unknown> => {

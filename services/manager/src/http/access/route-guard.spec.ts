@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { performServerHandshake } from 'node:http2';
 import { STACK_LABEL } from '@skep/objects';
-import { aService } from '@skep/objects/testing';
+import { aNetwork, anId, aService } from '@skep/objects/testing';
 import protobuf from 'protobufjs';
 import { Header } from 'tar';
 import { describe, expect, it } from 'vitest';
@@ -103,6 +103,15 @@ describe('the audit log has one denial, and nothing else, for', () => {
       expect([status, takeAudit()], route).toEqual([403, [`shop ${action} denied`]]);
     }
   });
+});
+
+it("refuses another stack's network as such, and not as a network of an engine", async () => {
+  const { send, store } = fakeEdge();
+  const spec = { annotations: { name: 'blog_net', labels: ofStack('blog').Labels }, attachable: true };
+  const addressBlocks = [{ nodeId: anId('one'), cidr: '10.1.0.0/24' }];
+  store.seed({ action: 'create', kind: 'network', object: aNetwork({ id: anId('blog'), spec, addressBlocks }) });
+  const body = { Image: IMAGE, HostConfig: { NetworkMode: 'blog_net' }, ...ofStack('shop') };
+  expect((await send('shop', 'POST /containers/create', body)).body).toContain('belongs to another stack');
 });
 
 describe('a stream with status 200', () => {
