@@ -1,5 +1,5 @@
 import type { NodeDescription, VolumeOptions } from '@skep/contracts';
-import { isLocalVolume, isPredefinedNetwork } from '@skep/objects';
+import { isLocalVolume, isPredefinedNetwork, TASK_ID_LABEL } from '@skep/objects';
 import {
   type NetworkChange,
   type ContainerCreation,
@@ -17,7 +17,6 @@ import {
 import { Feed } from './feed.ts';
 import { type ExitDetails, type FakeContainer, isLive, runScript, toCreated } from './fake-container.ts';
 
-const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 const PLAIN_VOLUME: VolumeOptions = { noCopy: false, labels: {}, driver: 'local', driverOptions: {}, subpath: '' };
 
 /** A verb that a test may make fail. */

@@ -1,4 +1,4 @@
-/** Resolves once `holds` is true, or the signal aborts. It is checked now, and whenever `subscribe` reports a change. */
+/** Resolves once `holds` is true, or the signal aborts. It is checked now, and on each change that is reported. */
 export async function until(
   holds: () => boolean,
   subscribe: (listener: () => void) => () => unknown,

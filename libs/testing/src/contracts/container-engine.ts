@@ -1,11 +1,9 @@
 import { deepEqual, equal, notEqual, ok, rejects } from 'node:assert/strict';
 import type { ContainerSpec } from '@skep/contracts';
-import { emptyContainerSpec } from '@skep/objects';
+import { emptyContainerSpec, TASK_ID_LABEL } from '@skep/objects';
 import type { ContainerCreation, ContainerEngine, ContainerInspection, EngineNetwork } from '@skep/ports';
 import { EngineError } from '@skep/ports';
 
-/** By this label containers belong to a task; the suite makes no container without it. */
-const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 /** A state that is not reached within this time counts as never reached. */
 const PATIENCE_MS = 20_000;
 

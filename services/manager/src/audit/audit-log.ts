@@ -1,6 +1,7 @@
 import { FailureLimiter } from '@skep/access';
 import { evictOldest } from '@skep/base';
 import type { AuditRecord } from '@skep/contracts';
+import { EMPTY_META } from '@skep/objects';
 import { type CallContext, type Clock, type Logger, type Random, RpcError } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_USERS } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
@@ -120,7 +121,7 @@ export class AuditLog {
       Math.floor(atMs).toString(36).padStart(ID_TIME_LENGTH, '0') + this.sequence.toString(36).padStart(6, '0');
     return {
       id: order + random.objectId().slice(order.length),
-      meta: { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 },
+      meta: EMPTY_META,
       atMs,
       user: callerNameOf(store.view, context.caller),
       source: sourceOf(context),

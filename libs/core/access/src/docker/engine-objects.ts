@@ -1,5 +1,5 @@
 import type { Network, Task } from '@skep/contracts';
-import { asksForApiSocket, STACK_LABEL } from '@skep/objects';
+import { asksForApiSocket, STACK_LABEL, TASK_ID_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasRole, type Principal, scopeDenial, stackOf } from '../principal.ts';
 import { rootAccessDenial, rootAccessOf, volumeReachesNode } from '../root-access.ts';
@@ -74,7 +74,7 @@ export function networkJoinDenial(
 
 /** A container inherits labels from its image, so its name must agree. */
 function taskOf(view: StoreView, name: string, labels: TextMap | null): Task | undefined {
-  const id = labels?.['com.docker.swarm.task.id'];
+  const id = labels?.[TASK_ID_LABEL];
   return id !== undefined && name.endsWith(`.${id}`) ? view.get('task', id) : undefined;
 }
 

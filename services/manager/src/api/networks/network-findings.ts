@@ -156,7 +156,9 @@ function nodeFindings(answer: NodeAnswered): NetworkFinding[] {
       ...about,
       code: 'rules-differ',
       severity: 'error',
-      message: `Node ${hostnameOf(node)} has rule set ${report.rulesDigest}, but should have ${report.wantedRulesDigest}.`,
+      message:
+        `Node ${hostnameOf(node)} has rule set ${report.rulesDigest}, ` +
+        `but should have ${report.wantedRulesDigest}.`,
       remedy: 'The worker repairs this within a minute. If it recurs, find the program that removes nftables rules.',
     });
   }
