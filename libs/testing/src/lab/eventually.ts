@@ -1,4 +1,3 @@
-import { messageOf } from '@skep/base';
 import { LabError } from './lab-error.ts';
 
 export interface EventuallyOptions {
@@ -32,7 +31,7 @@ export async function eventually<T>(
     if (outcome.kind === 'value') lastFailure = 'the condition was false';
     if (outcome.kind === 'error') {
       cause = outcome.error;
-      lastFailure = messageOf(outcome.error);
+      lastFailure = outcome.error instanceof Error ? outcome.error.message : String(outcome.error);
     }
     if (outcome.kind === 'hung') lastFailure = `attempt ${attempts} did not end; before it: ${lastFailure}`;
     if (outcome.kind !== 'hung') await pause(Math.max(0, Math.min(intervalMs, remainingMs())));
