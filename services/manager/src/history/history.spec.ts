@@ -12,7 +12,7 @@ import { silentLogger } from '../../testing/silent-logger.ts';
 import { auditHandlers } from '../api/audit/audit-handlers.ts';
 import { StoreAccess } from '../api/base/store-access.ts';
 import { createControlHandlers } from '../api/control-handlers.ts';
-import { RESPONSE_FILTERS, Sight } from '../api/pipeline/response-filters.ts';
+import { logLines } from '../api/pipeline/response-filters.ts';
 import { ArchiveFeeds } from './archive-feeds.ts';
 import { ArchiveHolder } from './archive-holder.ts';
 import { encodeJson, encodeLine, EVENTS, parseJson, parseLine } from './entry-codecs.ts';
@@ -274,7 +274,7 @@ it("takes a removed task's output only from its node, and shows it only to its s
   await send('n1', [LINE]);
   const lines = await history.embedded.findTasks({ service: service.id }, signal);
   const seenBy = (...stacks) =>
-    RESPONSE_FILTERS.Logs.subscribeLogs({ lines }, new Sight(store.view, { name: 'u', role: 'viewer', stacks })).lines
+    logLines({ lines, warning: '' }, { view: store.view, principal: { name: 'u', role: 'viewer', stacks } }).lines
       .length;
   expect([seenBy(), seenBy('shop'), seenBy('other')]).toEqual([1, 1, 0]);
 });
