@@ -70,6 +70,8 @@ export class AccessGuard {
   async authenticate(context: CallContext, target = 'The Docker API'): Promise<Principal> {
     await this.logIn(target, context);
     if (context.caller.kind === 'user' && !(await this.catchUp())) throw unconfirmed();
+    // The user may have been removed in what this replica has just applied.
+    await this.logIn(target, context);
     return this.principalOf(context);
   }
 
