@@ -12,7 +12,9 @@ const REDACTED = '(redacted)';
 
 /** A copy of the object without keys, join tokens, registry credentials or secret data. */
 export function redact(kind: ObjectKind, object: unknown): unknown {
-  return withoutFields(object, kind === 'secret' ? new Set([...SECRET_FIELDS, 'data']) : SECRET_FIELDS);
+  // A revision's content has the registry credentials of its services.
+  const own = { secret: ['data'], revision: ['content'] }[kind as string] ?? [];
+  return withoutFields(object, new Set([...SECRET_FIELDS, ...own]));
 }
 
 function withoutFields(value: unknown, hidden: ReadonlySet<string>): unknown {

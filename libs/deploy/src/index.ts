@@ -6,3 +6,4 @@ export { DeployError, type Problem } from './problems.ts';
 export { deployStack, planStack, type StackRequest } from './stack-deploy.ts';
 export { removeStack } from './stack-removal.ts';
 export type { Step } from './steps.ts';
+export type { Stacks } from './deploy-lease.ts';

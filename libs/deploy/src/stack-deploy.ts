@@ -4,6 +4,7 @@ import { type AppliedService, applyDesiredState } from './apply.ts';
 import { type Control, READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
 import { fileMethods } from './control/file-objects.ts';
+import { DeployLease, listRetainedFiles, type RevisionOptions, type Stacks } from './deploy-lease.ts';
 import { findUnused, type StoredVersion, versionOf } from './file-versions.ts';
 import { readInventory } from './inventory.ts';
 import { nameOf } from './members.ts';
@@ -16,12 +17,20 @@ export interface DeployOptions {
   readonly onStep: OnStep;
   /** Waits for the services to converge. Unused versions are removed afterwards, if it succeeds. */
   readonly wait?: (applied: readonly AppliedService[]) => Promise<void>;
+  /** Whether an error of `wait` only says that the client stops waiting. The leader then judges the deploy. */
+  readonly isInterruption?: (error: unknown) => boolean;
+  /** Without it, the deploy is no revision and does not wait for others. */
+  readonly revision?: RevisionOptions;
 }
 
 /** What `deployStack` would do. Changes nothing. Throws DeployError with all problems. */
-export async function planStack(control: Control, request: StackRequest): Promise<PlanChangesResponse> {
+export async function planStack(
+  control: Control,
+  request: StackRequest,
+  stacks?: Stacks,
+): Promise<PlanChangesResponse> {
   const { desired, superseded, inventory, dryRun } = await checkStack(control, request, false);
-  const unused = await findUnused(control, superseded, inventory);
+  const unused = await findUnused(control, await withoutRetained(superseded, stacks, request.stack), inventory);
   const { refusals: _, ...plan } = dryRun;
   const filesOf = (kind: FileKind): readonly PlannedObject[] => [
     ...plan[`${kind}s`].map((planned) => {
@@ -39,19 +48,53 @@ export async function planStack(control: Control, request: StackRequest): Promis
 
 /** Checks everything, then applies it. Throws DeployError with all problems before its first write. */
 export async function deployStack(control: Control, request: StackRequest, options: DeployOptions): Promise<void> {
-  const { onStep } = options;
-  const { desired, superseded, pruned } = await checkStack(control, request, true);
-  // First, to free their ports.
-  for (const service of pruned) {
-    await control.removeService({ reference: service.id }, READ);
-    onStep({ kind: 'service', name: nameOf(service), action: 'removed' });
+  const { revision } = options;
+  const lease = revision && (await DeployLease.take(request.stack, revision));
+  let hasChanged = false;
+  const onStep: OnStep = (step) => {
+    hasChanged ||= 'action' in step && step.action !== 'unchanged';
+    options.onStep(step);
+    lease?.mustHold();
+  };
+  try {
+    const { desired, superseded, pruned } = await checkStack(control, request, true);
+    lease?.mustHold();
+    if (revision?.rollbackOnFailure === true && lease?.fallbackNumber === undefined) {
+      onStep({ kind: 'warning', message: 'No revision of this stack has succeeded, so a failure is not rolled back.' });
+    }
+    // First, to free their ports.
+    for (const service of pruned) {
+      await control.removeService({ reference: service.id }, READ);
+      onStep({ kind: 'service', name: nameOf(service), action: 'removed' });
+    }
+    const applied = await applyDesiredState(control, desired, { onStep });
+    await (hasChanged ? lease?.markApplied() : lease?.end('unchanged'));
+    await options.wait?.(applied);
+    // Under the lease, because the next deploy may choose one of these versions again.
+    await removeUnused(control, await withoutRetained(superseded, revision?.stacks, request.stack), options.onStep);
+    await lease?.end(options.wait === undefined ? 'detached' : 'succeeded');
+  } catch (error) {
+    await lease?.end(options.isInterruption?.(error) === true ? 'detached' : 'failed', firstLineOf(error));
+    throw error;
   }
-  const applied = await applyDesiredState(control, desired, { onStep });
-  await options.wait?.(applied);
-  if (superseded.length > 0) await removeUnused(control, superseded, onStep);
+}
+
+/** What follows the first line can be the output of a task. */
+function firstLineOf(error: unknown): string {
+  return (error as Error).message.split('\n', 1)[0] ?? '';
+}
+
+async function withoutRetained(
+  versions: readonly StoredVersion[],
+  stacks: Stacks | undefined,
+  stack: string,
+): Promise<readonly StoredVersion[]> {
+  const retained = versions.length === 0 ? new Set() : await listRetainedFiles(stacks, stack);
+  return versions.filter(({ file }) => !retained.has(file.id));
 }
 
 async function removeUnused(control: Control, versions: readonly StoredVersion[], onStep: OnStep): Promise<void> {
+  if (versions.length === 0) return;
   for (const { kind, file } of await findUnused(control, versions, await readInventory(control))) {
     try {
       await fileMethods(control, kind).remove(file.id);

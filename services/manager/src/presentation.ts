@@ -81,6 +81,7 @@ export function presentObject(stored: StoredObject, store: ReplicatedStore): Any
     case 'user':
     case 'audit':
     case 'session':
+    case 'revision':
       return undefined;
   }
 }

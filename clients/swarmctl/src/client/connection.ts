@@ -14,6 +14,7 @@ import type {
   LocalNodeMethods,
   LogsMethods,
   RecoveryMethods,
+  StacksMethods,
   StaleRead,
   UsageMethods,
   UsersMethods,
@@ -38,6 +39,7 @@ export interface Connection {
   /** As given: unix:///run/skep/manager.sock. */
   readonly address: string;
   readonly control: RpcClient<ControlMethods>;
+  readonly stacks: RpcClient<StacksMethods>;
   readonly localNode: RpcClient<LocalNodeMethods>;
   readonly recovery: RpcClient<RecoveryMethods>;
   readonly images: RpcClient<ImagesMethods>;
@@ -142,6 +144,7 @@ async function withChannel<T>(
       logs: channel.client<LogsMethods>('Logs'),
       usage: channel.client<UsageMethods>('Usage'),
       volumePins: channel.client<VolumePinsMethods>('VolumePins'),
+      stacks: channel.client<StacksMethods>('Stacks'),
       volumeOperations: channel.client<VolumeOperationsMethods>('VolumeOperations'),
       backups: channel.client<BackupsMethods>('Backups'),
       archiveSettings: channel.client<ArchiveSettingsMethods>('ArchiveSettings'),

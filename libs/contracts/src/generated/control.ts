@@ -218,6 +218,16 @@ export interface CreateServiceRequest {
   readonly registryCredentials?: RegistryCredentials;
   /** The request fails with ABORTED if the store has changed since this index, which PlanChanges returns. */
   readonly checkIndex?: number;
+  readonly restore?: ServiceRestore;
+}
+
+/**
+ * Marks a spec as one that the service had before, as in the rollback of a stack. It is applied as a rollback, and its
+ * image is not looked up again. Needs feature level 9.
+ */
+export interface ServiceRestore {
+  /** The service counts as completed at this spec, and starts no task for it. */
+  readonly skipRun: boolean;
 }
 
 export interface CreateServiceResponse {
@@ -290,6 +300,7 @@ export interface UpdateServiceRequest {
   readonly checkIndex?: number;
   /** Remove the status of a completed update or rollback, as Docker Swarm does with every change. */
   readonly clearFinishedUpdate?: boolean;
+  readonly restore?: ServiceRestore;
 }
 
 export interface UpdateServiceResponse {

@@ -585,6 +585,18 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "restore": {
+         "type": "ServiceRestore",
+         "id": 4
+        }
+       }
+      },
+      "ServiceRestore": {
+       "fields": {
+        "skipRun": {
+         "type": "bool",
+         "id": 1
         }
        }
       },
@@ -818,6 +830,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "restore": {
+         "type": "ServiceRestore",
+         "id": 101
         }
        }
       },
@@ -12979,6 +12995,316 @@ export const descriptor = {
          "rule": "repeated",
          "type": "RaftMember",
          "id": 2
+        }
+       }
+      },
+      "Stacks": {
+       "methods": {
+        "BeginDeploy": {
+         "requestType": "BeginDeployRequest",
+         "responseType": "BeginDeployResponse"
+        },
+        "AdvanceDeploy": {
+         "requestType": "AdvanceDeployRequest",
+         "responseType": "AdvanceDeployResponse"
+        },
+        "RollBackStack": {
+         "requestType": "RollBackStackRequest",
+         "responseType": "RollBackStackResponse"
+        },
+        "ListRevisions": {
+         "requestType": "ListRevisionsRequest",
+         "responseType": "ListRevisionsResponse"
+        },
+        "GetRevisionFile": {
+         "requestType": "GetRevisionFileRequest",
+         "responseType": "GetRevisionFileResponse"
+        }
+       }
+      },
+      "RevisionState": {
+       "values": {
+        "REVISION_STATE_UNSPECIFIED": 0,
+        "REVISION_STATE_APPLYING": 1,
+        "REVISION_STATE_CONVERGING": 2,
+        "REVISION_STATE_SUCCEEDED": 3,
+        "REVISION_STATE_FAILED": 4,
+        "REVISION_STATE_SUPERSEDED": 5
+       }
+      },
+      "RevisionCause": {
+       "values": {
+        "REVISION_CAUSE_UNSPECIFIED": 0,
+        "REVISION_CAUSE_DEPLOY": 1,
+        "REVISION_CAUSE_ROLLBACK": 2,
+        "REVISION_CAUSE_FOUND": 3
+       }
+      },
+      "StackRevision": {
+       "oneofs": {
+        "_restoredNumber": {
+         "oneof": [
+          "restoredNumber"
+         ]
+        }
+       },
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "meta": {
+         "type": "Meta",
+         "id": 2,
+         "options": {}
+        },
+        "stack": {
+         "type": "string",
+         "id": 3
+        },
+        "number": {
+         "type": "uint64",
+         "id": 4
+        },
+        "cause": {
+         "type": "RevisionCause",
+         "id": 5
+        },
+        "user": {
+         "type": "string",
+         "id": 6
+        },
+        "state": {
+         "type": "RevisionState",
+         "id": 7
+        },
+        "error": {
+         "type": "string",
+         "id": 8
+        },
+        "restoredNumber": {
+         "type": "uint64",
+         "id": 9,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "rolledBack": {
+         "type": "bool",
+         "id": 10
+        },
+        "images": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 11
+        },
+        "fileIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 12
+        },
+        "completedServices": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 13
+        },
+        "content": {
+         "type": "string",
+         "id": 14
+        },
+        "watch": {
+         "type": "DeployWatch",
+         "id": 15
+        }
+       }
+      },
+      "DeployWatch": {
+       "fields": {
+        "token": {
+         "type": "string",
+         "id": 1
+        },
+        "leasedUntilMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "rollbackOnFailure": {
+         "type": "bool",
+         "id": 3
+        },
+        "timeoutMs": {
+         "type": "int64",
+         "id": 4
+        }
+       }
+      },
+      "BeginDeployRequest": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "token": {
+         "type": "string",
+         "id": 2
+        },
+        "rollbackOnFailure": {
+         "type": "bool",
+         "id": 3
+        },
+        "timeoutMs": {
+         "type": "int64",
+         "id": 4
+        }
+       }
+      },
+      "BeginDeployResponse": {
+       "oneofs": {
+        "_fallbackNumber": {
+         "oneof": [
+          "fallbackNumber"
+         ]
+        }
+       },
+       "fields": {
+        "busyWith": {
+         "type": "StackRevision",
+         "id": 1
+        },
+        "fallbackNumber": {
+         "type": "uint64",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "DeployStep": {
+       "values": {
+        "DEPLOY_STEP_UNSPECIFIED": 0,
+        "DEPLOY_STEP_RENEW": 1,
+        "DEPLOY_STEP_APPLIED": 2,
+        "DEPLOY_STEP_UNCHANGED": 3,
+        "DEPLOY_STEP_SUCCEEDED": 4,
+        "DEPLOY_STEP_FAILED": 5,
+        "DEPLOY_STEP_DETACHED": 6
+       }
+      },
+      "AdvanceDeployRequest": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "token": {
+         "type": "string",
+         "id": 2
+        },
+        "step": {
+         "type": "DeployStep",
+         "id": 3
+        },
+        "file": {
+         "type": "string",
+         "id": 4
+        },
+        "error": {
+         "type": "string",
+         "id": 5
+        }
+       }
+      },
+      "AdvanceDeployResponse": {
+       "fields": {
+        "newest": {
+         "type": "StackRevision",
+         "id": 1
+        }
+       }
+      },
+      "RollBackStackRequest": {
+       "oneofs": {
+        "_toNumber": {
+         "oneof": [
+          "toNumber"
+         ]
+        }
+       },
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "toNumber": {
+         "type": "uint64",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "RollBackStackResponse": {
+       "fields": {
+        "revision": {
+         "type": "StackRevision",
+         "id": 1
+        },
+        "busyWith": {
+         "type": "StackRevision",
+         "id": 2
+        }
+       }
+      },
+      "ListRevisionsRequest": {
+       "oneofs": {
+        "_stale": {
+         "oneof": [
+          "stale"
+         ]
+        }
+       },
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "stale": {
+         "type": "bool",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "ListRevisionsResponse": {
+       "fields": {
+        "revisions": {
+         "rule": "repeated",
+         "type": "StackRevision",
+         "id": 1
+        }
+       }
+      },
+      "GetRevisionFileRequest": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "number": {
+         "type": "uint64",
+         "id": 2
+        }
+       }
+      },
+      "GetRevisionFileResponse": {
+       "fields": {
+        "file": {
+         "type": "string",
+         "id": 1
         }
        }
       },

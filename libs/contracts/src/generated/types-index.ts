@@ -231,6 +231,7 @@ export type {
   SecretWanted,
   ServiceObject,
   ServiceRemoval,
+  ServiceRestore,
   ServiceScaling,
   ServiceStatus,
   ServiceWanted,
@@ -555,6 +556,24 @@ export type {
   ServiceSpec,
   TaskSpec,
 } from './specs.ts';
+export type {
+  AdvanceDeployRequest,
+  AdvanceDeployResponse,
+  BeginDeployRequest,
+  BeginDeployResponse,
+  DeployStep,
+  DeployWatch,
+  GetRevisionFileRequest,
+  GetRevisionFileResponse,
+  ListRevisionsRequest,
+  ListRevisionsResponse,
+  RevisionCause,
+  RevisionState,
+  RollBackStackRequest,
+  RollBackStackResponse,
+  StackRevision,
+  StacksMethods,
+} from './stacks.ts';
 export type {
   AddressBlock,
   Affinity,

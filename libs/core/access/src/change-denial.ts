@@ -19,7 +19,7 @@ import { nameDenial } from './stack-names.ts';
 import { type EngineVolume, volumeNameDenial, volumeNamesDenial, volumeNamesOf } from './volume-ownership.ts';
 
 /** The kinds that an operator may write. Every other kind needs an admin. */
-const OPERATOR_KINDS: readonly string[] = ['service', 'network', 'secret', 'config', 'volume', 'pin'];
+const OPERATOR_KINDS: readonly string[] = ['service', 'network', 'secret', 'config', 'volume', 'pin', 'revision'];
 
 /** What a decision needs that is not in the store. */
 export interface NodeFacts {
@@ -72,7 +72,7 @@ function actionDenial(question: Question, action: StoreAction): string | undefin
   const denial =
     roleDenial(principal, OPERATOR_KINDS.includes(kind) ? 'operator' : 'admin', `Changing a ${kind}`) ??
     firstOf(versions, (object) => objectDenial(view, principal, { kind, object } as StoredObject));
-  if (denial !== undefined || action.action === 'remove' || action.kind === 'pin') return denial;
+  if (denial !== undefined || action.action === 'remove' || kind === 'pin' || kind === 'revision') return denial;
   const isNamedAnew = before === undefined || nameOf({ kind, object: before } as StoredObject) !== nameOf(action);
   const taken = isNamedAnew ? nameDenial(view, principal, nameOf(action)) : undefined;
   if (taken !== undefined) return taken;

@@ -1,14 +1,9 @@
 import type { DependencyCondition, Service, Task, UpdateState } from '@skep/contracts';
-import {
-  isJob,
-  type ResolvedDependency,
-  resolveDependencies,
-  resolveReplicas,
-  sameApartFromPlacement,
-} from '@skep/objects';
+import { isJob, type ResolvedDependency, resolveDependencies } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { hasCompleted, isPresent } from './completion.ts';
 import { holdReason } from './hold.ts';
-import { compareNewestFirst, isOrderedToStop } from './task-condition.ts';
+import { isOrderedToStop } from './task-condition.ts';
 
 const CONDITION_TEXTS: Readonly<Record<DependencyCondition, string>> = {
   started: 'to start',
@@ -43,7 +38,7 @@ function unmetReason(view: StoreView, { service: name, condition }: ResolvedDepe
 
 /** Whether `other` meets the condition. Only tasks of its current spec count, since older ones will be replaced. */
 function holds(view: StoreView, other: Service, condition: DependencyCondition): boolean {
-  if (isJob(other.spec.mode) && condition !== 'started') return hasSucceeded(other);
+  if (isJob(other.spec.mode) && condition !== 'started') return hasCompleted(view, other);
   const state = other.updateStatus?.state;
   if (condition !== 'completed' && (state === 'updating' || state === 'rollback-started')) return false;
   const present = view.tasksOfService(other.id).filter((task) => isPresent(other, task));
@@ -53,32 +48,10 @@ function holds(view: StoreView, other: Service, condition: DependencyCondition):
     case 'healthy':
       return present.some((task) => task.status.state === 'running' && !isOrderedToStop(task));
     case 'completed':
-      return hasCompleted(other, present);
+      return hasCompleted(view, other);
   }
-}
-
-function isPresent(service: Service, task: Task): boolean {
-  return task.specVersion === service.specVersion || sameApartFromPlacement(task.spec, service.spec.task);
 }
 
 function isStarted(task: Task): boolean {
   return (task.status.state === 'starting' || task.status.state === 'running') && !isOrderedToStop(task);
-}
-
-/** Whether the job's most recently started run that has ended used the current spec and succeeded. */
-function hasSucceeded(job: Service): boolean {
-  const latest = job.jobStatus?.runs.findLast((run) => run.endedAtMs !== undefined);
-  return latest?.state === 'succeeded' && latest.specVersion === job.specVersion;
-}
-
-/** Whether the newest task of every slot has ended with exit code 0. */
-function hasCompleted(service: Service, present: readonly Task[]): boolean {
-  const newest = new Map<string, Task>();
-  for (const task of [...present].sort(compareNewestFirst)) {
-    const slotKey = task.slot === 0 ? task.nodeId : String(task.slot);
-    if (!newest.has(slotKey)) newest.set(slotKey, task);
-  }
-  const completed = [...newest.values()].filter((task) => task.status.state === 'complete').length;
-  const wanted = resolveReplicas(service.spec.mode) ?? newest.size;
-  return completed >= wanted && completed > 0;
 }

@@ -11,6 +11,7 @@ export { startRun } from './jobs/job-status.ts';
 export { isRolledOut, updatedTasks } from './rolled-out.ts';
 export {
   historyOf,
+  isSameVersion,
   rollbackTarget,
   withRollback,
   withSpec,
@@ -34,3 +35,5 @@ export {
   observedOf,
   reconcileContainer,
 } from './standalone-containers.ts';
+export { judgeRelease } from './judge-release.ts';
+export { hasCompleted } from './completion.ts';

@@ -16,7 +16,8 @@ import type { Cluster } from '@skep/contracts';
  * 8. Tasks refer to their spec in the log (see InstantiateAction) and in snapshots (see SpecReferences). Updates
  *    pull their image first.
  * 9. Tasks follow and create volume pins. Volumes can be moved, backed up and restored. Former versions of a
- *    service keep their registry credentials. Stored times that lie in the future are moved back.
+ *    service keep their registry credentials. Stored times that lie in the future are moved back. Stacks have
+ *    revisions.
  */
 export const FEATURE_LEVEL_SUPPORTED = 9;
 
@@ -72,6 +73,9 @@ export const LEVEL_OF_FORMER_CREDENTIALS = 9;
 
 /** From this level on the leader moves back stored times that a wrong clock put in the future. */
 export const LEVEL_OF_TIME_REPAIR = 9;
+
+/** From this level on there may be revisions of stacks, and a service can be restored without running. */
+export const LEVEL_OF_REVISIONS = 9;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;

@@ -49,6 +49,7 @@ export const KIND_TRAITS: {
   user: ANNOTATED,
   audit: { ...PLAIN, isBookkeeping: true },
   session: { ...PLAIN, isBookkeeping: true },
+  revision: { ...PLAIN, labelsOf: ({ stack }) => ({ [STACK_LABEL]: stack }), isBookkeeping: true },
 };
 
 export const OBJECT_KINDS = Object.keys(KIND_TRAITS) as readonly ObjectKind[];

@@ -8,6 +8,7 @@ import type {
   Node,
   Secret,
   Service,
+  StackRevision,
   StandaloneContainer,
   Task,
   User,
@@ -32,6 +33,7 @@ export interface StoredObjects {
   readonly user: User;
   readonly audit: AuditRecord;
   readonly session: DashboardSession;
+  readonly revision: StackRevision;
 }
 
 export type ObjectKind = keyof StoredObjects;

@@ -12,6 +12,7 @@ import type {
   Rpc,
   RpcShape,
   ServiceSpec,
+  StacksMethods,
   UsageMethods,
   UserRole,
   UsersMethods,
@@ -20,13 +21,23 @@ import type {
 } from '@skep/contracts';
 import type { ObjectKind } from '@skep/store';
 import type { Quota } from './pipeline/call-quotas.ts';
-import { connection, inChange, inAnswer, inHandler, namedObject, type Scope, selection } from './pipeline/scopes.ts';
+import {
+  connection,
+  inChange,
+  inAnswer,
+  inHandler,
+  namedObject,
+  namedStack,
+  type Scope,
+  selection,
+} from './pipeline/scopes.ts';
 import * as filters from './pipeline/response-filters.ts';
 import { type Filter, messages, nothingHidden } from './pipeline/response-filters.ts';
 
 /** The services of the operator API, by their names in the contract. */
 export interface OperatorServices {
   readonly Control: ControlMethods;
+  readonly Stacks: StacksMethods;
   readonly Logs: LogsMethods;
   readonly Images: ImagesMethods;
   readonly Engines: EnginesMethods;
@@ -81,6 +92,7 @@ const VIEW = { ...READ, role: 'viewer', scope: inAnswer } as const;
 /** The answer to a write has the object that the caller was allowed to change, and perhaps warnings. */
 const CREATE = { ...WRITE, role: 'operator', scope: inChange, filter: messages } as const;
 const CHANGE = { ...CREATE, scope: namedObject } as const;
+const CHANGE_STACK = { ...CREATE, object: 'revision', scope: namedStack } as const;
 /** What the engines have is not in the store, so these handlers apply the caller's rights themselves. */
 const CHANGE_VOLUME = { ...CREATE, object: 'pin', scope: inHandler } as const;
 
@@ -155,6 +167,14 @@ export const OPERATOR_METHODS: MethodTable = {
     watch: { ...VIEW, object: 'cluster', filter: filters.events },
     getManagerStatus: { ...VIEW, object: 'cluster', filter: nothingHidden },
     backUpCluster: { ...READ, ...ADMIN, object: 'cluster', isAudited: true },
+  },
+  Stacks: {
+    // The changes of a deploy have their own records.
+    beginDeploy: { ...CHANGE_STACK, isAudited: false },
+    advanceDeploy: { ...CHANGE_STACK, isAudited: false },
+    rollBackStack: CHANGE_STACK,
+    listRevisions: { ...VIEW, object: 'revision', scope: namedStack, filter: filters.revisionList },
+    getRevisionFile: { ...READ, object: 'revision', role: 'operator', scope: namedStack, filter: nothingHidden },
   },
   Logs: {
     subscribeLogs: {

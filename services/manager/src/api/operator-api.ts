@@ -15,6 +15,7 @@ import { createImageHandlers } from './images/image-handlers.ts';
 import { OPERATOR_METHODS, type OperatorMethod, type OperatorServices } from './methods.ts';
 import { Pipeline, type PipelineDependencies } from './pipeline/pipeline.ts';
 import { type SessionDependencies, sessionHandlers } from './sessions/session-handlers.ts';
+import { stackHandlers } from './stacks/stack-handlers.ts';
 import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
 import { volumeOperationHandlers } from './volume-operations/operation-handlers.ts';
 import { volumePinHandlers } from './volume-pins/pin-handlers.ts';
@@ -47,8 +48,10 @@ export interface OperatorApiDependencies
  */
 export function createOperatorApi(dependencies: OperatorApiDependencies): OperatorApi {
   const access = new StoreAccess(dependencies.store, dependencies.clock, dependencies.selfNodeId);
+  const control = createControlHandlers(dependencies);
   const useCases: OperatorApi = {
-    Control: withVolumeWarnings(createControlHandlers(dependencies), dependencies),
+    Control: withVolumeWarnings(control, dependencies),
+    Stacks: stackHandlers(access, { ...dependencies, planChanges: control.planChanges }),
     Containers: createContainerHandlers(dependencies),
     VolumePins: volumePinHandlers(access, dependencies),
     VolumeOperations: volumeOperationHandlers(access, dependencies),

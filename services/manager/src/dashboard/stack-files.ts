@@ -1,5 +1,6 @@
+import { randomUUID } from 'node:crypto';
 import type { StackFileRequest, StackOutcome } from '@skep/dashboard-model';
-import { DeployError, deployStack, type ImageResolver, planStack, type StackRequest } from '@skep/deploy';
+import { DeployError, deployStack, type ImageResolver, planStack, type StackRequest, type Stacks } from '@skep/deploy';
 import { type Control, pinImage } from '@skep/deploy/control';
 import { parseImageReference, withDefaultTag } from '@skep/objects';
 import { RpcError } from '@skep/ports';
@@ -7,16 +8,30 @@ import type { AnyHandler } from '../api/forwarding.ts';
 import type { PageCall, PageHandler } from './page-call.ts';
 import { StackReaders, withoutDirectory } from './stack-readers.ts';
 
+/** The default of "stack deploy --timeout". */
+const DEPLOY_TIMEOUT_MS = 2 * 60_000;
+
 const readers = new StackReaders();
 
 type StackCall = PageCall<StackOutcome>;
 
 export const plan: PageHandler<'planStack'> = (request, call) =>
-  withStack(request, call, async (control, stack) => ({ plan: await planStack(control, stack) }));
+  withStack(request, call, async (control, stack) => ({
+    plan: await planStack(control, stack, clientOf<Stacks>(call, 'Stacks')),
+  }));
 
 export const deploy: PageHandler<'deployStack'> = (request, call) =>
-  withStack(request, call, async (control, stack, warnings) => {
+  withStack(request, call, async (control, stack, warnings, file) => {
     await deployStack(control, stack, {
+      revision: {
+        ...{ stacks: clientOf(call, 'Stacks'), token: randomUUID(), file, rollbackOnFailure: false },
+        timeoutMs: DEPLOY_TIMEOUT_MS,
+        sleep: (durationMs, signal) => call.clock.sleep(durationMs, signal),
+        onBusy: ({ user }) => {
+          const message = `${user || 'The leader'} is deploying this stack. Try again when that has ended.`;
+          throw new DeployError([{ kind: 'refused', message }]);
+        },
+      },
       onStep: (step) => void (step.kind === 'warning' && warnings.push(step.message)),
     });
     return {};
@@ -25,18 +40,18 @@ export const deploy: PageHandler<'deployStack'> = (request, call) =>
 async function withStack(
   request: StackFileRequest,
   call: StackCall,
-  use: (control: Control, stack: StackRequest, warnings: string[]) => Promise<Pick<StackOutcome, 'plan'>>,
+  use: (control: Control, stack: StackRequest, warnings: string[], file: object) => Promise<Pick<StackOutcome, 'plan'>>,
 ): Promise<void> {
   // An empty plan is refused, and audited, for a role that may not deploy.
   const caller = await call.api.Users.getCaller({}, call.context);
   if (caller.role === 'viewer') await call.api.Control.planChanges({ changes: [] }, call.context);
   checkRequest(request);
-  const { stack, ...read } = await readers.read(request, caller.name, call.clock, call.context.signal);
+  const { stack, file = {}, ...read } = await readers.read(request, caller.name, call.clock, call.context.signal);
   if (stack === undefined) return call.send(read);
   const warnings = [...read.warnings];
   try {
     const resolveImage = request.pinImages ? { resolveImage: imageResolver(call, warnings) } : {};
-    const outcome = await use(controlOf(call), { ...stack, ...resolveImage }, warnings);
+    const outcome = await use(clientOf(call, 'Control'), { ...stack, ...resolveImage }, warnings, file);
     await call.send({ problems: [], warnings, ...outcome });
   } catch (error) {
     if (!(error instanceof DeployError)) throw error;
@@ -69,9 +84,9 @@ function imageResolver({ api, context }: StackCall, warnings: string[]): ImageRe
   };
 }
 
-/** The Control handlers as a client that calls with the page's rights. */
-function controlOf({ api, context }: StackCall): Control {
-  const handlers = Object.entries(api.Control as unknown as Readonly<Record<string, AnyHandler>>);
+/** The handlers of a service as a client that calls with the page's rights. */
+function clientOf<Client>({ api, context }: StackCall, service: 'Control' | 'Stacks'): Client {
+  const handlers = Object.entries(api[service] as unknown as Readonly<Record<string, AnyHandler>>);
   const methods = handlers.map(([name, run]) => [name, (request: unknown) => run(request, context)]);
-  return Object.fromEntries(methods) as Control;
+  return Object.fromEntries(methods) as Client;
 }

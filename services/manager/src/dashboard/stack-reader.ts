@@ -20,7 +20,7 @@ function answer(request: StackFileRequest): ReadStack {
   const warnings: string[] = [];
   const shown = (lines: readonly string[]): string[] => lines.slice(0, LINES_MAX).map(withoutDirectory);
   try {
-    return { stack: readStack(request, warnings), problems: [], warnings: shown(warnings) };
+    return { ...readStack(request, warnings), problems: [], warnings: shown(warnings) };
   } catch (error) {
     if (!(error instanceof DeployError)) throw error;
     return { problems: shown(error.problems.map(({ message }) => message)), warnings: shown(warnings) };
@@ -28,7 +28,10 @@ function answer(request: StackFileRequest): ReadStack {
 }
 
 /** Only attachments are read, never the manager's own files or environment. Throws DeployError. */
-function readStack({ stack, text, attachments, prune }: StackFileRequest, warnings: string[]): StackRequest {
+function readStack(
+  { stack, text, attachments, prune }: StackFileRequest,
+  warnings: string[],
+): Pick<ReadStack, 'stack' | 'file'> {
   const contentOf = (file: string): string | undefined =>
     attachments.find(({ name }) => name === path.basename(file))?.content;
   let parsedBytes = 0;
@@ -71,7 +74,9 @@ function readStack({ stack, text, attachments, prune }: StackFileRequest, warnin
       : []),
   ];
   if (problems.length > 0) throw invalid(problems);
-  return { stack, prune, desired: { networks: read.networks, volumes: read.volumes, files, services: order.ordered } };
+  const desired = { networks: read.networks, volumes: read.volumes, files, services: order.ordered };
+  const isSmall = JSON.stringify(read.config).length <= EXPANDED_BYTES_MAX;
+  return { stack: { stack, prune, desired }, ...(isSmall && { file: read.config }) };
 }
 
 function withContent(

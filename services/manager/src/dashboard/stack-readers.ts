@@ -20,6 +20,8 @@ const READS_PER_USER_MAX = 2;
 /** `stack` is absent if there are problems. */
 export interface ReadStack {
   readonly stack?: StackRequest;
+  /** The resolved Compose file, for the stack's history. */
+  readonly file?: object;
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
 }

@@ -13,6 +13,7 @@ import { EngineObserver } from '../pool/engine-observer.ts';
 import { StaleNameSweeper } from '../pool/stale-name-sweeper.ts';
 import { SteadyClock } from '../reconcile/steady-clock.ts';
 import { TimeRepairer } from '../reconcile/time-repairer.ts';
+import { RevisionController } from '../revisions/revision-controller.ts';
 import { UsageMonitor } from '../usage/usage-monitor.ts';
 import { createMoveComponents } from '../volume-data/move-components.ts';
 import type { ApiWiring } from './api-wiring.ts';
@@ -37,6 +38,7 @@ export function createLeaderComponents(options: ClusterRuntimeOptions, wiring: A
     new ContainerController({ ...dependencies, engines: new EngineObserver(pool) }),
     ...createMoveComponents(volumeData),
     ...createBackupComponents({ ...volumeData, ...steady, captureState: () => store.captureState() }),
+    new RevisionController({ ...steady, control: wiring.api.Control }),
     new StaleNameSweeper({ ...dependencies, pool }),
     leading.dispatcher.hold(dispatcher),
     leading.logBroker.hold(new LogBroker(dependencies)),

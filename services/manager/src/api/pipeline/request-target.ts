@@ -23,6 +23,7 @@ interface NamingFields {
   readonly reference?: string;
   readonly network?: string;
   readonly name?: string;
+  readonly stack?: string;
   readonly spec?: { readonly annotations?: { readonly name: string } };
 }
 
@@ -40,7 +41,8 @@ const RESOLVERS: Partial<Record<ObjectKind, (view: StoreView, reference: string)
 export function targetOf(view: StoreView, kind: ObjectKind, request: unknown): RequestTarget {
   const fields = request as NamingFields & Partial<Record<`${ObjectKind}Id`, string>>;
   const reference = fields.reference ?? fields[`${kind}Id`] ?? fields.network;
-  if (reference === undefined) return { name: fields.spec?.annotations?.name ?? fields.name ?? '', stored: undefined };
+  if (reference === undefined)
+    return { name: fields.spec?.annotations?.name ?? fields.name ?? fields.stack ?? '', stored: undefined };
   const stored = findObject(view, kind, reference);
   return { name: (stored && nameOf(stored)) || reference, stored };
 }

@@ -17,6 +17,7 @@ import type {
   ExplainTaskResponse,
   GetNetworkResponse,
   ListContainersResponse,
+  ListRevisionsResponse,
   ListServicesResponse,
   ListVolumeBackupsResponse,
   PlanChangesResponse,
@@ -123,6 +124,12 @@ export const backupList: Filter<ListVolumeBackupsResponse> = (response, audience
   ...response,
   failures: response.failures.map((failure) => visibleOperation(failure, audience)),
 });
+
+/** A revision's error can quote the spec of a service that no longer exists, so a viewer gets none of it. */
+export const revisionList: Filter<ListRevisionsResponse> = (response, audience) =>
+  hasRole(audience.principal, 'operator')
+    ? messages(response, audience)
+    : { revisions: response.revisions.map((revision) => ({ ...revision, error: '' })) };
 
 function visibleOperation(given: VolumeOperation, { view, principal }: Audience): VolumeOperation {
   return given.volumes.reduce((rest, name) => visibleVolumeTexts(view, principal, name, rest), given);

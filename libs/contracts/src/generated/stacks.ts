@@ -1,0 +1,150 @@
+// Generated from proto/ by `npm run contracts`. Do not edit.
+
+import type { Rpc } from '../rpc.ts';
+import type { Meta } from './types.ts';
+
+export interface StacksMethods {
+  /**
+   * Takes the stack's lease for 30 s, unless another deploy has it. FAILED_PRECONDITION if a manager is too old.
+   * Callers: operators.
+   */
+  readonly beginDeploy: Rpc<'one-one', BeginDeployRequest, BeginDeployResponse>;
+  /** Renews the lease, and records how far the deploy has come. ABORTED if the lease was lost. Callers: operators. */
+  readonly advanceDeploy: Rpc<'one-one', AdvanceDeployRequest, AdvanceDeployResponse>;
+  /** Starts to restore the services of a revision. Callers: operators. */
+  readonly rollBackStack: Rpc<'one-one', RollBackStackRequest, RollBackStackResponse>;
+  /** Callers: viewers. */
+  readonly listRevisions: Rpc<'one-one', ListRevisionsRequest, ListRevisionsResponse>;
+  /** Callers: operators, because the file has the values of environment variables. */
+  readonly getRevisionFile: Rpc<'one-one', GetRevisionFileRequest, GetRevisionFileResponse>;
+}
+
+export type RevisionState =
+  /** A client, or for a rollback the leader, is changing the stack's objects. */
+  | 'applying'
+  /** Its services have not converged yet. */
+  | 'converging'
+  | 'succeeded'
+  | 'failed'
+  /** Another revision followed before it had converged. */
+  | 'superseded';
+
+export type RevisionCause =
+  | 'deploy'
+  | 'rollback'
+  /** What a deploy found, if the services had been changed in another way, such as by "docker stack deploy". */
+  | 'found';
+
+/** The services of a stack as one deploy or rollback left them. */
+export interface StackRevision {
+  /** STACK/NUMBER */
+  readonly id: string;
+  readonly meta: Meta;
+  readonly stack: string;
+  readonly number: number;
+  readonly cause: RevisionCause;
+  /** Empty for an automatic rollback, and for what a deploy found. */
+  readonly user: string;
+  readonly state: RevisionState;
+  /** Why it failed. Empty for viewers. */
+  readonly error: string;
+  /** For a rollback, the revision that it restores. */
+  readonly restoredNumber?: number;
+  /** A rollback has replaced it, so only a rollback that names it returns to it. */
+  readonly rolledBack: boolean;
+  /** The images of its services, each once. */
+  readonly images: readonly string[];
+  /** The IDs of the secrets and configs that its services use. */
+  readonly fileIds: readonly string[];
+  /** The names of the services that had run to completion when it succeeded. A rollback does not run them again. */
+  readonly completedServices: readonly string[];
+  /** The specs and the Compose file, compressed. Empty if they were too large, and in every response. */
+  readonly content: string;
+  /** Present until the revision has succeeded or failed. */
+  readonly watch?: DeployWatch;
+}
+
+export interface DeployWatch {
+  /** Names the client that has the lease. Empty in every response. */
+  readonly token: string;
+  /** Until then the client judges the deploy, and other deploys wait. Afterwards the leader judges it. */
+  readonly leasedUntilMs: number;
+  readonly rollbackOnFailure: boolean;
+  /** The deploy fails after this long without progress. 0: never. */
+  readonly timeoutMs: number;
+}
+
+export interface BeginDeployRequest {
+  readonly stack: string;
+  /** Chosen by the client. Repeating the call with the same token has no effect. */
+  readonly token: string;
+  readonly rollbackOnFailure: boolean;
+  readonly timeoutMs: number;
+}
+
+export interface BeginDeployResponse {
+  /** The deploy or rollback that has the lease, if it is another. Call again. */
+  readonly busyWith?: StackRevision;
+  /** The revision to which a failure would roll back. */
+  readonly fallbackNumber?: number;
+}
+
+export type DeployStep =
+  /** Only renews the lease. */
+  | 'renew'
+  /** Every object is written. The services are recorded. */
+  | 'applied'
+  /** Nothing had to be changed, or the deploy was refused before its first change. No revision remains. */
+  | 'unchanged'
+  | 'succeeded'
+  | 'failed'
+  /** The client does not wait any longer, and leaves the verdict to the leader. */
+  | 'detached';
+
+export interface AdvanceDeployRequest {
+  readonly stack: string;
+  readonly token: string;
+  readonly step: DeployStep;
+  /** With APPLIED or FAILED: the resolved Compose file as JSON, without the content of secrets. */
+  readonly file: string;
+  /** With FAILED. */
+  readonly error: string;
+}
+
+export interface AdvanceDeployResponse {
+  /** The stack's newest revision. After FAILED, that may be the rollback that has begun. */
+  readonly newest?: StackRevision;
+}
+
+export interface RollBackStackRequest {
+  readonly stack: string;
+  /** Default: the newest earlier revision that succeeded, was not rolled back, and differs from the newest. */
+  readonly toNumber?: number;
+}
+
+export interface RollBackStackResponse {
+  /** The new revision, which is still being applied. Absent if another deploy is writing. */
+  readonly revision?: StackRevision;
+  /** That deploy. Call again. */
+  readonly busyWith?: StackRevision;
+}
+
+export interface ListRevisionsRequest {
+  readonly stack: string;
+  readonly stale?: boolean;
+}
+
+export interface ListRevisionsResponse {
+  /** Newest first. */
+  readonly revisions: readonly StackRevision[];
+}
+
+export interface GetRevisionFileRequest {
+  readonly stack: string;
+  readonly number: number;
+}
+
+export interface GetRevisionFileResponse {
+  /** As JSON. */
+  readonly file: string;
+}

@@ -1,0 +1,136 @@
+import type { DeployStep, StackRevision, StacksMethods } from '@skep/contracts';
+import type { RpcClient } from '@skep/ports';
+import { READ } from './control/control.ts';
+import { failedWith } from './control/failed-call.ts';
+import { DeployError, refused } from './problems.ts';
+
+/** A lease lasts 30 s. */
+const RENEWAL_PERIOD_MS = 5_000;
+const BUSY_PAUSE_MS = 500;
+/** Enough to outlast an election. */
+const ATTEMPTS_MAX = 4;
+
+export type Stacks = Pick<RpcClient<StacksMethods>, 'beginDeploy' | 'advanceDeploy' | 'listRevisions'>;
+
+/** How a deploy enters its stack's history. */
+export interface RevisionOptions {
+  readonly stacks: Stacks;
+  /** Unique to this deploy. */
+  readonly token: string;
+  /** The resolved Compose file. The content of secrets is removed from it here. */
+  readonly file: object;
+  readonly rollbackOnFailure: boolean;
+  /** How long the leader lets the deploy make no progress, once no client waits for it. 0: for ever. */
+  readonly timeoutMs: number;
+  /** Resolves early when the signal aborts. */
+  readonly sleep: (durationMs: number, signal: AbortSignal) => Promise<void>;
+  /** Called each time that another deploy makes this one wait. Throw to give up. */
+  readonly onBusy: (other: StackRevision) => void;
+  /** Gets the stack's newest revision after each step, and the one to which a rollback would return. */
+  readonly onRevision?: (newest: StackRevision, fallbackNumber: number | undefined) => void;
+}
+
+/** Keeps other deploys of a stack waiting, and reports this one's steps to the leader. */
+export class DeployLease {
+  readonly fallbackNumber: number | undefined;
+  private readonly stack: string;
+  private readonly options: RevisionOptions;
+  private readonly ended = new AbortController();
+  private loss: Error | undefined;
+
+  private constructor(stack: string, options: RevisionOptions, fallbackNumber: number | undefined) {
+    this.stack = stack;
+    this.options = options;
+    this.fallbackNumber = fallbackNumber;
+    void this.keepRenewed();
+  }
+
+  /** Waits for the stack's turn. Undefined while a manager is too old to keep a history. */
+  static async take(stack: string, options: RevisionOptions): Promise<DeployLease | undefined> {
+    const { stacks, token, rollbackOnFailure, timeoutMs } = options;
+    try {
+      for (;;) {
+        const request = { stack, token, rollbackOnFailure, timeoutMs };
+        const { busyWith, fallbackNumber } = await repeating(['unknown'], () => stacks.beginDeploy(request, READ));
+        if (busyWith === undefined) return new DeployLease(stack, options, fallbackNumber);
+        options.onBusy(busyWith);
+        await options.sleep(BUSY_PAUSE_MS, new AbortController().signal);
+      }
+    } catch (error) {
+      if (!isUnsupported(error)) throw error;
+      if (!rollbackOnFailure) return undefined;
+      throw new DeployError([refused('A rollback on failure needs a newer cluster. Upgrade every manager first.')]);
+    }
+  }
+
+  /** Throws if another deploy may have begun, because the leader has not heard from this one for too long. */
+  mustHold(): void {
+    if (this.loss !== undefined) throw this.loss;
+  }
+
+  async markApplied(): Promise<void> {
+    await repeating(['unknown', 'unavailable'], () => this.advance('applied'));
+  }
+
+  /** If the leader cannot be told, it judges the deploy itself when the lease has run out. */
+  async end(step: Exclude<DeployStep, 'renew' | 'applied'>, error = ''): Promise<void> {
+    if (this.ended.signal.aborted) return;
+    this.ended.abort();
+    await this.advance(step, error).catch((failure: unknown) => {
+      if (step === 'succeeded' && failedWith(failure, 'aborted')) throw failure;
+    });
+  }
+
+  private async advance(step: DeployStep, error = ''): Promise<void> {
+    const { stacks, token, onRevision } = this.options;
+    const file = step === 'applied' || step === 'failed' ? recordedFile(this.options.file) : '';
+    const { newest } = await stacks.advanceDeploy({ stack: this.stack, token, step, file, error }, READ);
+    if (newest !== undefined && step !== 'renew' && step !== 'unchanged') onRevision?.(newest, this.fallbackNumber);
+  }
+
+  private async keepRenewed(): Promise<void> {
+    const { signal } = this.ended;
+    while (this.loss === undefined) {
+      await this.options.sleep(RENEWAL_PERIOD_MS, signal);
+      if (signal.aborted) return;
+      await this.advance('renew').catch((error: unknown) => {
+        if (failedWith(error, 'aborted')) this.loss = error as Error;
+      });
+    }
+  }
+}
+
+/** The IDs of the secrets and configs that a rollback of the stack may need. */
+export async function listRetainedFiles(stacks: Stacks | undefined, stack: string): Promise<ReadonlySet<string>> {
+  const listed = await stacks?.listRevisions({ stack }, READ).catch((error: unknown) => {
+    if (!isUnsupported(error)) throw error;
+  });
+  return new Set(listed?.revisions.flatMap(({ fileIds }) => fileIds));
+}
+
+/** The file must fit in one request. */
+const FILE_LENGTH_MAX = 1024 * 1024;
+
+function recordedFile(file: object): string {
+  const { secrets } = file as { readonly secrets?: Readonly<Record<string, object | null>> };
+  const withoutContent = Object.entries(secrets ?? {}).map(([name, secret]) => {
+    const { content: _, ...rest } = { content: '', ...secret };
+    return [name, rest] as const;
+  });
+  const json = JSON.stringify({ ...file, ...(secrets && { secrets: Object.fromEntries(withoutContent) }) });
+  return json.length <= FILE_LENGTH_MAX ? json : '';
+}
+
+function isUnsupported(error: unknown): boolean {
+  return failedWith(error, 'unimplemented') || failedWith(error, 'failed-precondition');
+}
+
+async function repeating<T>(codes: readonly string[], call: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await call();
+    } catch (error) {
+      if (attempt === ATTEMPTS_MAX || !codes.some((code) => failedWith(error, code))) throw error;
+    }
+  }
+}

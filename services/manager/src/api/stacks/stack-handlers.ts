@@ -1,0 +1,177 @@
+import type {
+  AdvanceDeployRequest,
+  BeginDeployResponse,
+  ControlMethods,
+  StackRevision,
+  StacksMethods,
+} from '@skep/contracts';
+import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
+import { LEVEL_OF_REVISIONS, type StoreView } from '@skep/store';
+import { computeRestoreSteps } from '../../revisions/restore-steps.ts';
+import { contentOf } from '../../revisions/revision-content.ts';
+import { isLeased, LEASE_MS, RevisionHistory, revisionsOf } from '../../revisions/revision-history.ts';
+import { refuseBelowLevel } from '../base/errors.ts';
+import type { StoreAccess, WritePlan } from '../base/store-access.ts';
+import { callerNameOf } from '../identity.ts';
+
+const STACK_NAME = /^[a-z0-9][\w-]{0,62}$/i;
+const TOKEN_LENGTH_MAX = 100;
+
+export interface StackDependencies {
+  readonly clock: Clock;
+  /** The use case, which checks each change with the rights in the call's context. */
+  readonly planChanges: RpcHandlers<ControlMethods>['planChanges'];
+}
+
+export function stackHandlers(access: StoreAccess, dependencies: StackDependencies): RpcHandlers<StacksMethods> {
+  const { clock } = dependencies;
+  const historyIn = (view: StoreView, stack: string): RevisionHistory => {
+    refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'keep the history of a stack');
+    if (STACK_NAME.test(stack)) return new RevisionHistory(view, stack, clock.wallTimeMs());
+    throw new RpcError('invalid-argument', 'stack: use at most 63 letters, digits, "-" and "_".');
+  };
+
+  /** The leader restores with all rights, so the caller's are checked first, with everything else that could fail. */
+  const checkRestore = async (view: StoreView, target: StackRevision, context: CallContext): Promise<void> => {
+    const { removed, restored } = computeRestoreSteps(view, target, revisionsOf(view, target.stack)[0]);
+    const changes = [
+      ...removed.map(({ id }) => ({ kind: 'service-removal', reference: id }) as const),
+      ...restored.map(({ spec }) => ({ kind: 'service', spec }) as const),
+    ];
+    await dependencies.planChanges({ changes, validateOnly: true }, context).catch((error: unknown) => {
+      if (!(error instanceof RpcError) || error.code === 'unavailable') throw error;
+      const message = `Cannot restore revision ${target.number} of stack "${target.stack}": ${error.message}`;
+      throw new RpcError(error.code === 'permission-denied' ? error.code : 'invalid-argument', message);
+    });
+  };
+
+  return {
+    beginDeploy: async ({ stack, ...watch }, context) => {
+      if (watch.token === '' || watch.token.length > TOKEN_LENGTH_MAX || watch.timeoutMs < 0) {
+        const wanted = `a token of 1 to ${TOKEN_LENGTH_MAX} characters, and a timeout that is not negative`;
+        throw new RpcError('invalid-argument', `A deploy needs ${wanted}.`);
+      }
+      const draft = (view: StoreView): { history: RevisionHistory; busyWith?: StackRevision } => {
+        const history = historyIn(view, stack);
+        const { newest } = history;
+        if (newest?.watch?.token === watch.token) return { history };
+        if (newest && (newest.state === 'applying' || isLeased(newest, clock.wallTimeMs()))) {
+          return { history, busyWith: newest };
+        }
+        history.beginDeploy(callerNameOf(view, context.caller), watch);
+        return { history };
+      };
+      let checked: number | undefined;
+      if (watch.rollbackOnFailure) {
+        const view = await access.read(context);
+        const { history, busyWith } = draft(view);
+        const fallback = busyWith === undefined ? history.lastGood() : undefined;
+        if (fallback !== undefined) await checkRestore(view, fallback, context);
+        checked = fallback?.number;
+      }
+      return access.write<BeginDeployResponse>(context, (view) => {
+        const { history, busyWith } = draft(view);
+        if (busyWith !== undefined) return { kind: 'unchanged', result: { busyWith: present(busyWith) } };
+        const fallbackNumber = history.lastGood()?.number;
+        // The history moved on during the check. The caller tries again, as after any other deploy.
+        const [previous] = revisionsOf(view, stack);
+        if (watch.rollbackOnFailure && fallbackNumber !== checked && previous !== undefined) {
+          return { kind: 'unchanged', result: { busyWith: present(previous) } };
+        }
+        return planOf(history, () => (fallbackNumber === undefined ? {} : { fallbackNumber }));
+      });
+    },
+
+    advanceDeploy: (request, context) =>
+      access.write(context, (view) => {
+        const history = historyIn(view, request.stack);
+        advance(history, request, clock.wallTimeMs());
+        return planOf(history, () => (history.newest === undefined ? {} : { newest: present(history.newest) }));
+      }),
+
+    rollBackStack: async ({ stack, toNumber }, context) => {
+      const before = await access.read(context);
+      const checked = historyIn(before, stack);
+      if (checked.newest?.state === 'applying') return { busyWith: present(checked.newest) };
+      const target = chooseTarget(checked, stack, toNumber);
+      await checkRestore(before, target, context);
+      return access.write(context, (view) => {
+        const history = historyIn(view, stack);
+        if (history.newest?.state === 'applying' || history.newest?.number !== checked.revisions[0]?.number) {
+          throw new RpcError('aborted', `Stack "${stack}" was deployed meanwhile. Check its history, and try again.`);
+        }
+        history.recordPresent();
+        history.beginRollback(callerNameOf(view, context.caller), target);
+        return planOf(history, () => (history.newest === undefined ? {} : { revision: present(history.newest) }));
+      });
+    },
+
+    listRevisions: async (request, context) => ({
+      revisions: revisionsOf(await access.read(context, request), request.stack).map(present),
+    }),
+
+    getRevisionFile: async ({ stack, number }, context) => {
+      const file = contentOf(mustFind(revisionsOf(await access.read(context), stack), stack, number))?.file;
+      if (file) return { file };
+      const problem = `Revision ${number} of stack "${stack}" has no Compose file`;
+      throw new RpcError('failed-precondition', `${problem}: it was not deployed from one, or that was too large.`);
+    },
+  };
+}
+
+function advance(
+  history: RevisionHistory,
+  { stack, token, step, file, error }: AdvanceDeployRequest,
+  nowMs: number,
+): void {
+  const { newest } = history;
+  if (token === '' || newest?.watch?.token !== token) {
+    const cause = newest?.cause === 'rollback' ? 'was rolled back' : 'has lost its lease';
+    throw new RpcError('aborted', `The deploy ${cause}. See "swarmctl stack history ${stack}".`);
+  }
+  const isApplying = newest.state === 'applying';
+  if (step === 'failed') return history.fail(error, file);
+  if (step === 'unchanged' && isApplying) return history.dropNewest();
+  if (step === 'succeeded' && !isApplying) return history.succeed();
+  if (step === 'applied' && isApplying) history.markApplied(file);
+  history.renew(step === 'detached' ? 0 : nowMs + LEASE_MS);
+}
+
+/** By default the release before the newest. If there is none, the newest, in case its services were changed since. */
+function chooseTarget(history: RevisionHistory, stack: string, number: number | undefined): StackRevision {
+  const { revisions, newest, services } = history;
+  const recorded = newest && contentOf(newest)?.services;
+  const target =
+    number === undefined
+      ? (history.lastGood(recorded ?? services) ?? history.lastGood(services))
+      : mustFind(revisions, stack, number);
+  if (target?.content) return target;
+  if (newest === undefined) throw noHistory(stack);
+  const problem =
+    target === undefined
+      ? `Stack "${stack}" has no earlier revision that succeeded. Choose one with --to`
+      : `Revision ${target.number} of stack "${stack}" was too large to be recorded. Deploy its Compose file again`;
+  throw new RpcError('failed-precondition', `${problem}, and see "swarmctl stack history ${stack}".`);
+}
+
+function mustFind(revisions: readonly StackRevision[], stack: string, number: number): StackRevision {
+  const found = revisions.find((revision) => revision.number === number);
+  if (found !== undefined) return found;
+  if (revisions.length === 0) throw noHistory(stack);
+  const numbers = revisions.map((revision) => revision.number).join(', ');
+  throw new RpcError('not-found', `Stack "${stack}" has no revision ${number}. Choose one of ${numbers}.`);
+}
+
+function noHistory(stack: string): RpcError {
+  return new RpcError('not-found', `Stack "${stack}" has no history. It starts with a "swarmctl stack deploy".`);
+}
+
+function planOf<T>(history: RevisionHistory, result: () => T): WritePlan<T> {
+  const change = history.toChange();
+  return change === undefined ? { kind: 'unchanged', result: result() } : { kind: 'change', change, result };
+}
+
+/** The content has registry credentials and the values of environment variables. */
+function present({ watch, ...revision }: StackRevision): StackRevision {
+  return { ...revision, content: '', ...(watch && { watch: { ...watch, token: '' } }) };
+}

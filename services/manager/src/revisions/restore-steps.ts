@@ -1,0 +1,74 @@
+import type { Service, ServiceSpec, StackRevision } from '@skep/contracts';
+import { deepEqual, isJob, resolveDependencies } from '@skep/objects';
+import { hasCompleted } from '@skep/orchestration';
+import type { StoreView } from '@skep/store';
+import { contentOf, type RecordedService, servicesOfStack, withRestartsOf } from './revision-content.ts';
+
+export interface RestoredService extends RecordedService {
+  /** It ran to completion, as a migration does, and must not run again. */
+  readonly skipRun: boolean;
+}
+
+export interface RestoreSteps {
+  /** These come first, to free their ports. */
+  readonly removed: readonly Service[];
+  /** Only those that differ, each after its dependencies. */
+  readonly restored: readonly RestoredService[];
+}
+
+/** What is left to do until the stack's services are those of `target`. `replaced` is the revision that ran before. */
+export function computeRestoreSteps(
+  view: StoreView,
+  target: StackRevision,
+  replaced: StackRevision | undefined,
+): RestoreSteps {
+  const recorded = inDependencyOrder(contentOf(target)?.services ?? []);
+  const replacedSpecs = byName(replaced && contentOf(replaced)?.services);
+  const targetSpecs = byName(recorded);
+  const isKept = ({ spec }: Service): boolean =>
+    targetSpecs.get(spec.annotations.name)?.spec.mode.kind === spec.mode.kind;
+  const present = servicesOfStack(view, target.stack);
+  const kept = byName(present.filter(isKept));
+  const awaited = recorded.flatMap(({ spec }) => resolveDependencies(spec));
+  const oneShots = new Set([
+    ...target.completedServices,
+    ...awaited.flatMap(({ service, condition }) => (condition === 'completed' ? [service] : [])),
+  ]);
+  const restored = recorded.flatMap((one) => {
+    const { name } = one.spec.annotations;
+    const current = kept.get(name);
+    const spec = current ? withScaleOf(one.spec, current.spec, replacedSpecs.get(name)?.spec) : one.spec;
+    const skipRun = spec.schedule === undefined && (isJob(spec.mode) || oneShots.has(name));
+    const isDone = current && deepEqual(spec, current.spec) && (!skipRun || hasCompleted(view, current));
+    return isDone ? [] : [{ ...one, spec, skipRun }];
+  });
+  return { removed: present.filter((service) => !isKept(service)), restored };
+}
+
+/** The replica count goes back only if a later revision changed it. Scaling by hand or by the autoscaler stays. */
+function withScaleOf(recorded: ServiceSpec, current: ServiceSpec, replaced: ServiceSpec | undefined): ServiceSpec {
+  const spec = withRestartsOf(recorded, current);
+  if (spec.autoscale !== undefined && !deepEqual(spec.autoscale, current.autoscale)) {
+    return { ...spec, mode: { kind: 'replicated' } };
+  }
+  const keepsScale = spec.autoscale !== undefined || deepEqual(spec.mode, replaced?.mode);
+  return keepsScale ? { ...spec, mode: current.mode } : spec;
+}
+
+function inDependencyOrder(services: readonly RecordedService[]): readonly RecordedService[] {
+  const unvisited = byName(services);
+  const ordered: RecordedService[] = [];
+  const visit = (name: string): void => {
+    const service = unvisited.get(name);
+    if (service === undefined) return;
+    unvisited.delete(name);
+    for (const dependency of resolveDependencies(service.spec)) visit(dependency.service);
+    ordered.push(service);
+  };
+  for (const { spec } of services) visit(spec.annotations.name);
+  return ordered;
+}
+
+function byName<T extends RecordedService>(services: readonly T[] = []): Map<string, T> {
+  return new Map(services.map((service) => [service.spec.annotations.name, service]));
+}

@@ -1,0 +1,81 @@
+// What a revision records. It is stored compressed, because the specs of a stack are much alike.
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { compareText } from '@skep/base';
+import type { RegistryCredentials, Service, ServiceSpec, StackRevision } from '@skep/contracts';
+import { containerFilesOf, deepEqual, STACK_LABEL } from '@skep/objects';
+import { isSameVersion } from '@skep/orchestration';
+import type { StoreView } from '@skep/store';
+
+/** What can be compressed in one step of the event loop. */
+const JSON_LENGTH_MAX = 8 * 1024 * 1024;
+/** Two revisions fit in one transaction. */
+const STORED_LENGTH_MAX = 600 * 1024;
+
+export interface RecordedService {
+  readonly spec: ServiceSpec;
+  readonly registryCredentials?: RegistryCredentials;
+}
+
+export interface RevisionContent {
+  readonly services: readonly RecordedService[];
+  /** The resolved Compose file as JSON. Empty if the services did not come from one. */
+  readonly file: string;
+}
+
+export type Recording = Pick<StackRevision, 'content' | 'images' | 'fileIds'>;
+
+export const NOTHING_RECORDED: Recording = { content: '', images: [], fileIds: [] };
+
+export function servicesOfStack(view: StoreView, stack: string): readonly Service[] {
+  return view.list('service').filter(({ spec }) => spec.annotations.labels[STACK_LABEL] === stack);
+}
+
+/** Records the stack's services as they are now. A stack that is too large loses its file first, and then all. */
+export function recordStack(view: StoreView, stack: string, file: string): Recording {
+  const services = servicesOfStack(view, stack);
+  const parts: string[] = [];
+  let length = 0;
+  for (const { spec, registryCredentials } of services) {
+    const part = JSON.stringify({ spec, registryCredentials });
+    parts.push(part);
+    length += part.length;
+    if (length > JSON_LENGTH_MAX) return NOTHING_RECORDED;
+  }
+  const containers = services.map(({ spec }) => spec.task.container);
+  const lists = {
+    images: distinct(containers.map(({ image }) => image)),
+    fileIds: distinct(containers.flatMap((container) => containerFilesOf(container).map(({ id }) => id))),
+  };
+  for (const kept of new Set([file, ''])) {
+    const json = `{"services":[${parts.join(',')}],"file":${JSON.stringify(kept)}}`;
+    const recording = { ...lists, content: gzipSync(json, { level: 1 }).toString('base64') };
+    if (JSON.stringify(recording).length <= STORED_LENGTH_MAX) return recording;
+  }
+  return NOTHING_RECORDED;
+}
+
+/** Undefined for a revision that has recorded nothing. */
+export function contentOf({ content }: Pick<StackRevision, 'content'>): RevisionContent | undefined {
+  if (content === '') return undefined;
+  return JSON.parse(gunzipSync(Buffer.from(content, 'base64')).toString()) as RevisionContent;
+}
+
+/** Whether two sets of services differ only by scaling and forced restarts. */
+export function areSameServices(a: readonly RecordedService[], b: readonly RecordedService[]): boolean {
+  const specs = new Map(b.map(({ spec }) => [spec.annotations.name, spec]));
+  return (
+    a.length === b.length &&
+    a.every(({ spec }) => {
+      const other = specs.get(spec.annotations.name);
+      return other !== undefined && (deepEqual(spec, other) || isSameVersion(withRestartsOf(spec, other), other));
+    })
+  );
+}
+
+export function withRestartsOf(spec: ServiceSpec, { task: { forceUpdate } }: ServiceSpec): ServiceSpec {
+  return { ...spec, task: { ...spec.task, forceUpdate } };
+}
+
+function distinct(texts: readonly string[]): readonly string[] {
+  return [...new Set(texts)].sort(compareText);
+}

@@ -1,0 +1,176 @@
+// The life of a revision: applying, converging, and then succeeded, failed or superseded.
+import type { DeployWatch, Service, StackRevision } from '@skep/contracts';
+import { EMPTY_META } from '@skep/objects';
+import { hasCompleted, judgeRelease } from '@skep/orchestration';
+import type { Change, StoreAction, StoreView } from '@skep/store';
+import {
+  areSameServices,
+  contentOf,
+  NOTHING_RECORDED,
+  type RecordedService,
+  recordStack,
+  servicesOfStack,
+} from './revision-content.ts';
+
+/** Clients renew a lease well within this time. A client that crashes holds up other deploys for at most this long. */
+export const LEASE_MS = 30_000;
+/** The newest revision that succeeded is kept beside these. */
+export const REVISIONS_MAX = 10;
+/** How long a rollback may make no progress. The default of "stack deploy --timeout". */
+const ROLLBACK_TIMEOUT_MS = 2 * 60_000;
+const ERROR_LENGTH_MAX = 1_000;
+
+/** A time far ahead comes from a wrong clock, and must not block the stack. */
+export function isLeased({ watch }: StackRevision, nowMs: number): boolean {
+  return watch !== undefined && watch.leasedUntilMs > nowMs && watch.leasedUntilMs <= nowMs + 2 * LEASE_MS;
+}
+
+/** Newest first. */
+export function revisionsOf(view: StoreView, stack: string): readonly StackRevision[] {
+  const found = view.list('revision').filter((revision) => revision.stack === stack);
+  return found.sort((a, b) => b.number - a.number);
+}
+
+/** A draft of one stack's revisions. Its methods change the draft, and `toChange` gives the result for the store. */
+export class RevisionHistory {
+  /** Newest first. */
+  revisions: readonly StackRevision[];
+  private readonly stored: readonly StackRevision[];
+  private readonly view: StoreView;
+  private readonly stack: string;
+  private readonly nowMs: number;
+
+  constructor(view: StoreView, stack: string, nowMs: number) {
+    this.view = view;
+    this.stack = stack;
+    this.nowMs = nowMs;
+    this.revisions = this.stored = revisionsOf(view, stack);
+  }
+
+  get newest(): StackRevision | undefined {
+    return this.revisions[0];
+  }
+
+  get services(): readonly Service[] {
+    return servicesOfStack(this.view, this.stack);
+  }
+
+  /** Starts a deploy's revision. What the stack runs now is recorded first, unless the history has it. */
+  beginDeploy(user: string, watch: Omit<DeployWatch, 'leasedUntilMs'>): void {
+    this.recordPresent();
+    this.add({ cause: 'deploy', user, watch: { ...watch, leasedUntilMs: this.nowMs + LEASE_MS } });
+  }
+
+  /** Starts the revision that restores `target`. The leader's RevisionController applies it. */
+  beginRollback(user: string, target: StackRevision): void {
+    this.revisions = this.revisions.map((revision) =>
+      revision.number > target.number ? { ...withoutWatch(revision), rolledBack: true } : revision,
+    );
+    const watch = { token: '', leasedUntilMs: 0, rollbackOnFailure: false, timeoutMs: ROLLBACK_TIMEOUT_MS };
+    this.add({ cause: 'rollback', user, restoredNumber: target.number, watch });
+  }
+
+  /** Judges the newest revision by what runs now, and adds one if its services were changed in another way. */
+  recordPresent(): void {
+    const { services, newest, view, nowMs } = this;
+    // The stack was removed, with the secrets and networks that its revisions need.
+    if (services.length === 0) return void (this.revisions = []);
+    const isRunning = judgeRelease(view, services, { sinceMs: nowMs, nowMs, timeoutMs: 0, monitors: false }).isDone;
+    const recorded = newest && contentOf(newest)?.services;
+    if (recorded !== undefined && areSameServices(recorded, services)) {
+      if (isRunning && newest?.state === 'converging') this.succeed();
+      if (!isRunning || this.newest?.state === 'succeeded') return;
+    }
+    const recording = recordStack(view, this.stack, '');
+    if (recording.content === '') return;
+    this.add({ cause: 'found', user: '', ...recording, state: 'superseded' });
+    if (isRunning) this.succeed();
+  }
+
+  renew(leasedUntilMs: number): void {
+    this.change(({ watch }) => (watch === undefined ? {} : { watch: { ...watch, leasedUntilMs } }));
+  }
+
+  /** Records the services that the newest revision has written. */
+  markApplied(file: string): void {
+    const [newest, ...older] = this.revisions;
+    if (newest === undefined) return;
+    const lastGood = older.find(({ state, rolledBack }) => state === 'succeeded' && !rolledBack);
+    const kept = older.filter(
+      (one, index) => index < REVISIONS_MAX - 1 || one === lastGood || one.number === newest.restoredNumber,
+    );
+    const applied = { ...newest, ...recordStack(this.view, this.stack, file), state: 'converging' } as const;
+    this.revisions = [applied, ...kept.map(withoutWatch)];
+  }
+
+  dropNewest(): void {
+    this.revisions = this.revisions.slice(1);
+  }
+
+  succeed(): void {
+    const completed = this.services.filter((service) => hasCompleted(this.view, service));
+    this.end({ state: 'succeeded', completedServices: completed.map(({ spec }) => spec.annotations.name) });
+  }
+
+  /** Starts the rollback in the same change, if the deploy asked for one, so that no other deploy comes between. */
+  fail(error: string, file = ''): void {
+    const { newest } = this;
+    if (newest?.state === 'applying') {
+      const before = this.revisions[1] && contentOf(this.revisions[1]);
+      if (newest.cause === 'deploy' && areSameServices(before?.services ?? [], this.services)) return this.dropNewest();
+      this.markApplied(file);
+    }
+    this.end({ state: 'failed', error: error.slice(0, ERROR_LENGTH_MAX).toWellFormed() });
+    const target = newest?.watch?.rollbackOnFailure === true ? this.lastGood() : undefined;
+    if (target !== undefined) this.beginRollback('', target);
+  }
+
+  /** The newest revision that a rollback may return to by itself. */
+  lastGood(differentFrom?: readonly RecordedService[]): StackRevision | undefined {
+    return this.revisions.find((revision) => {
+      if (revision.state !== 'succeeded' || revision.rolledBack || revision.content === '') return false;
+      return differentFrom === undefined || !areSameServices(contentOf(revision)?.services ?? [], differentFrom);
+    });
+  }
+
+  /** Undefined if nothing has changed. A concurrent change of the stack's revisions makes it conflict. */
+  toChange(): Change | undefined {
+    const actions: StoreAction[] = [];
+    for (const { id } of this.stored) {
+      if (!this.revisions.some((one) => one.id === id)) actions.push({ action: 'remove', kind: 'revision', id });
+    }
+    for (const object of this.revisions.toReversed()) {
+      const before = this.stored.find(({ id }) => id === object.id);
+      if (object !== before) actions.push({ action: before ? 'update' : 'create', kind: 'revision', object });
+    }
+    const preconditions = this.stored.map(
+      ({ id, meta }) => ({ kind: 'revision', id, versionIndex: meta.versionIndex }) as const,
+    );
+    return actions.length === 0 ? undefined : { preconditions, actions };
+  }
+
+  private add(fields: Pick<StackRevision, 'cause' | 'user'> & Partial<StackRevision>): void {
+    const { stack } = this;
+    const number = (this.newest?.number ?? 0) + 1;
+    const revision: StackRevision = {
+      ...{ id: `${stack}/${number}`, meta: EMPTY_META, stack, number, state: 'applying', error: '' },
+      ...{ rolledBack: false, completedServices: [], ...NOTHING_RECORDED },
+      ...fields,
+    };
+    this.revisions = [revision, ...this.revisions];
+  }
+
+  private change(fieldsOf: (newest: StackRevision) => Partial<StackRevision>): void {
+    this.revisions = this.revisions.map((one, index) => (index === 0 ? { ...one, ...fieldsOf(one) } : one));
+  }
+
+  private end(fields: Partial<StackRevision>): void {
+    this.revisions = this.revisions.map((one, index) => (index === 0 ? { ...withoutWatch(one), ...fields } : one));
+  }
+}
+
+/** A revision that nobody follows any more. */
+function withoutWatch(revision: StackRevision): StackRevision {
+  const { watch, ...rest } = revision;
+  return watch === undefined ? revision : { ...rest, state: 'superseded' };
+}
