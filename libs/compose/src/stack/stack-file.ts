@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { NetworkSpec } from '@skep/contracts';
 import type { DesiredFile } from '../file-document.ts';
 import { findingLines, formatPlace } from '../file-problems.ts';
+import { toProjectName } from '../load/find-project.ts';
 import { type LoadOptions, loadProject } from '../load/load-project.ts';
 import type { SourceBytes } from '../source/decode.ts';
 import { shapeCheck } from '../schema-check.ts';
@@ -142,8 +143,8 @@ class StackReading {
     const report = this.report();
     report.acceptShape(checkTopLevel(this.root));
     const name = this.root.entries.get('name')?.value;
-    if (name !== undefined && (name.kind !== 'scalar' || name.text !== this.stack)) {
-      report.ignore(['name'], `The command line names the stack ${this.stack}`);
+    if (name !== undefined && (name.kind !== 'scalar' || ![name.text, toProjectName(name.text)].includes(this.stack))) {
+      report.ignore(['name'], `The command line or COMPOSE_PROJECT_NAME names the stack ${this.stack}`);
     }
     if (this.definitions('services').length > 0) return;
     this.findings.problems.push({

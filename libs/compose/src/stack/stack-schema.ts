@@ -265,7 +265,7 @@ const section: Schema = { type: 'object', expected: 'a mapping from names to def
 /** The top level. Definitions are checked one by one, so that an invalid one does not hide problems in the others. */
 export const stackSchema: Schema = mapping({
   version: ['Accepted for older files; every version is read the same way', { expected: 'any value' }],
-  name: ['The command line names the stack, so another name gives a warning', { expected: 'a name' }],
+  name: ["The stack's name, unless the command line or COMPOSE_PROJECT_NAME gives one", { expected: 'a name' }],
   include: ['Other Compose files whose definitions are added', { expected: 'a list of files' }],
   services: ['Services of the stack', section],
   networks: ['Networks that the services join', section],

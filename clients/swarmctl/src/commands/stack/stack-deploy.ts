@@ -7,7 +7,7 @@ import { addImageFlags } from '../../registry/image-flags.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
 import { type ProgressFlags, readProgressFlags } from '../../wait/wait.ts';
 import { printStep, rethrowProblems, waitForApplied } from '../apply/deploy-shell.ts';
-import { addComposeFlags, type ComposeFlags, readStack } from './stack-input.ts';
+import { addComposeFlags, type ComposeFlags, readStack, STACK_ARGUMENT } from './stack-input.ts';
 import { type RequestFlags, toStackRequest } from './stack-request.ts';
 
 const EXAMPLES = `
@@ -27,7 +27,7 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
     .command('deploy')
     .alias('up')
     .description('Deploy or update a stack from Compose files and wait for it to converge')
-    .argument('<stack>', 'Stack name');
+    .argument('[stack]', STACK_ARGUMENT);
   addComposeFlags(command)
     .option('--build', 'Build the images of services that have "build" in the cluster')
     .option('--prune', 'Remove services that are no longer in the file');
@@ -35,7 +35,7 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
   addImageFlags(command);
   addHostFlag(command);
   command.addHelpText('after', EXAMPLES);
-  command.action(async (stack: string, flags: ComposeFlags & RequestFlags & ProgressFlags) => {
+  command.action(async (stack: string | undefined, flags: ComposeFlags & RequestFlags & ProgressFlags) => {
     const waiting = readProgressFlags(flags);
     const input = await readStack(stack, flags, terminal, 'deploy');
     await withConnection(addressFor(command, terminal), async (connection) => {

@@ -3,14 +3,18 @@ import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
-import { readBytes, readSource } from '../../client/source-files.ts';
+import { readBytes } from '../../client/source-files.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 import { type DefinedState, toDesiredState } from '../apply/apply.ts';
 import type { Verb } from '../apply/deploy-shell.ts';
+import { nameOfProject, openProject, type ProjectFlags } from './stack-project.ts';
 
-export interface ComposeFlags {
-  readonly composeFile: readonly string[];
-  readonly envFile?: readonly string[];
+/** The help of an optional `[stack]` argument. */
+export const STACK_ARGUMENT = "Stack name; by default that of the current directory's Compose project";
+
+const NO_FILE = 'No compose.yaml or docker-compose.yml was found in this directory or its parents.';
+
+export interface ComposeFlags extends ProjectFlags {
   readonly profile?: readonly string[];
 }
 
@@ -25,8 +29,8 @@ export function addComposeFlags(command: Command): Command {
     .addOption(
       repeatable(
         '-c, --compose-file <file>',
-        'Compose file, or - for stdin; later files override earlier ones',
-      ).makeOptionMandatory(),
+        'Compose file to read instead of compose.yaml, or - for stdin; later files override earlier ones',
+      ),
     )
     .addOption(repeatable('--env-file <file>', 'File of variables to read instead of .env'))
     .addOption(repeatable('--profile <name>', 'Also include the services of this profile'));
@@ -34,27 +38,43 @@ export function addComposeFlags(command: Command): Command {
 
 /** Reads and merges the files, and prints their notes and warnings. Throws CliError `usage` listing every problem. */
 export async function readStack(
-  stack: string,
+  given: string | undefined,
   flags: ComposeFlags,
   terminal: Terminal,
   verb: Verb,
 ): Promise<StackInput> {
+  const project = await openProject(flags, terminal, verb);
+  const { files, environment, envFiles } = project;
+  if (files.length === 0) throw new CliError('usage', `${NO_FILE} Specify one with -c.`);
+  const stack = given ?? (await nameOfProject(project, verb));
   if (!/^[a-z0-9][\w-]*$/i.test(stack)) {
-    throw new CliError('usage', `Invalid stack name "${stack}". Use only letters, digits, "-" and "_".`);
+    const origin = given === undefined ? ' in COMPOSE_PROJECT_NAME' : '';
+    throw new CliError('usage', `Invalid stack name "${stack}"${origin}. Use only letters, digits, "-" and "_".`);
   }
-  const files = [];
-  for (const file of new Set(flags.composeFile)) files.push(await readSource(file, terminal, verb));
+  if (given === undefined || flags.composeFile === undefined) {
+    printLine(terminal.err, `using ${files.map(({ name }) => name).join(' and ')} for stack ${stack}`);
+  }
   const { readStackFile } = await import('@skep/compose');
   const read = readStackFile(files, {
     stack,
-    environment: terminal.environment,
-    envFiles: flags.envFile ?? [],
+    environment,
+    envFiles,
     profiles: flags.profile ?? [],
     readBytes,
   });
   const { notes, warnings, builds, config } =
     read.kind === 'services' ? read : { notes: [], warnings: [], builds: [], config: {} };
-  for (const note of notes) printLine(terminal.err, note);
+  for (const note of new Set([...project.notes, ...notes])) printLine(terminal.err, note);
   warn(terminal, ...warnings);
   return { stack, builds, config, defined: await toDesiredState(read, verb) };
+}
+
+/** The given name, or else that of the Compose project in or above the working directory. */
+export async function resolveStackName(given: string | undefined, terminal: Terminal): Promise<string> {
+  if (given !== undefined) return given;
+  const named = terminal.environment['COMPOSE_PROJECT_NAME'];
+  if (named) return named;
+  const project = await openProject({}, terminal, 'read');
+  if (project.files.length === 0) throw new CliError('usage', `${NO_FILE} Specify the name of the stack.`);
+  return nameOfProject(project, 'read');
 }

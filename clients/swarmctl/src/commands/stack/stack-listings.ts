@@ -14,6 +14,7 @@ import {
 import { servicesOfStack } from '../../client/stack-members.ts';
 import { addTaskListFlags, checkTaskListFlags, printTasks, type TaskListFlags } from '../../output/task-listing.ts';
 import type { Terminal } from '../../cli/terminal.ts';
+import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
 
 /** `swarmctl stack ls` */
 export function addStackLs(parent: Command, terminal: Terminal): void {
@@ -48,11 +49,12 @@ export function addStackServices(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('services')
     .description('List the services in a stack')
-    .argument('<stack>', 'Stack name');
+    .argument('[stack]', STACK_ARGUMENT);
   addServiceListFlags(command);
   addHostFlag(command);
-  command.action(async (stack: string, flags: ServiceListFlags) => {
+  command.action(async (given: string | undefined, flags: ServiceListFlags) => {
     checkServiceListFlags(flags);
+    const stack = await resolveStackName(given, terminal);
     await withConnection(addressFor(command, terminal), async (connection) => {
       printServices(await servicesOfStack(connection, stack), flags, terminal);
     });
@@ -64,11 +66,12 @@ export function addStackPs(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('ps')
     .description('List the tasks in a stack, including terminated tasks')
-    .argument('<stack>', 'Stack name');
+    .argument('[stack]', STACK_ARGUMENT);
   addTaskListFlags(command);
   addHostFlag(command);
-  command.action(async (stack: string, flags: TaskListFlags) => {
+  command.action(async (given: string | undefined, flags: TaskListFlags) => {
     checkTaskListFlags(flags);
+    const stack = await resolveStackName(given, terminal);
     await withConnection(addressFor(command, terminal), async (connection) => {
       const services = (await servicesOfStack(connection, stack)).map(({ service }) => service.id);
       await printTasks(connection, await listTasks(connection.control, { services }), flags, terminal);

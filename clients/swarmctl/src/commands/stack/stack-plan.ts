@@ -9,7 +9,7 @@ import { verdictOf } from '../../output/plan-description.ts';
 import { addImageFlags } from '../../registry/image-flags.ts';
 import { rethrowProblems } from '../apply/deploy-shell.ts';
 import { inPlan, printPlan, rejectIncompletePlan } from '../apply/plan.ts';
-import { addComposeFlags, type ComposeFlags, readStack } from './stack-input.ts';
+import { addComposeFlags, type ComposeFlags, readStack, STACK_ARGUMENT } from './stack-input.ts';
 import { type RequestFlags, toStackRequest } from './stack-request.ts';
 
 const HELP = `
@@ -30,26 +30,28 @@ export function addStackPlan(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('plan')
     .description('Show what a deploy would create, restart and remove, without changing anything')
-    .argument('<stack>', 'Stack name');
+    .argument('[stack]', STACK_ARGUMENT);
   addComposeFlags(command)
     .option('--prune', 'Include the removal of services that are no longer in the file')
     .option('--format <format>', 'Output format: table or json');
   addImageFlags(command);
   addHostFlag(command);
   command.addHelpText('after', HELP);
-  command.action(async (stack: string, flags: ComposeFlags & RequestFlags & { readonly format?: string }) => {
-    const verdict = await inPlan(async () => {
-      checkFormat(flags);
-      const input = await readStack(stack, flags, terminal, 'plan');
-      return withConnection(addressFor(command, terminal), async (connection) => {
-        const request = await toStackRequest(connection, input, flags, terminal);
-        const plan = await planStack(connection.control, request).catch(rethrowProblems('plan'));
-        if (flags.format === 'json') printJson(terminal.out, plan);
-        else await printPlan(connection, plan, terminal, { showsRestarts: true });
-        rejectIncompletePlan(plan);
-        return verdictOf(plan);
+  command.action(
+    async (stack: string | undefined, flags: ComposeFlags & RequestFlags & { readonly format?: string }) => {
+      const verdict = await inPlan(async () => {
+        checkFormat(flags);
+        const input = await readStack(stack, flags, terminal, 'plan');
+        return withConnection(addressFor(command, terminal), async (connection) => {
+          const request = await toStackRequest(connection, input, flags, terminal);
+          const plan = await planStack(connection.control, request).catch(rethrowProblems('plan'));
+          if (flags.format === 'json') printJson(terminal.out, plan);
+          else await printPlan(connection, plan, terminal, { showsRestarts: true });
+          rejectIncompletePlan(plan);
+          return verdictOf(plan);
+        });
       });
-    });
-    if (verdict === 'changes') throw new CliError('failed', '');
-  });
+      if (verdict === 'changes') throw new CliError('failed', '');
+    },
+  );
 }

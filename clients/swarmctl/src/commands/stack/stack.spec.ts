@@ -112,6 +112,16 @@ describe('stack deploy', () => {
     expect(err).toMatch(/^stdin:3:(.|\n)*unknown key "imag"(.|\n)*Cannot deploy: .* Nothing was changed\.\n$/);
   });
 
+  it('takes the file and the name from the project', async () => {
+    const options = { input: `name: Shop\n${COMPOSE}`, environment: { COMPOSE_FILE: '-' } };
+    const run = (...args) => runCommandLine(['--host', manager.address, 'stack', ...args], options);
+    expect(await run('deploy', '-qd')).toMatchObject({ code: 0, err: 'using stdin for stack shop\n' });
+    expect((await run('services', '--format', '{{.Name}}')).out).toBe('shop_db\nshop_web\n');
+    expect((await run('config')).out).toMatch(/^name: shop\n/);
+    expect((await run('config', '-c', '-')).out).toMatch(/^name: stack\n/);
+    expect(await stack('ps')).toMatchObject({ code: 2, err: expect.stringContaining('Specify the name of the stack') });
+  });
+
   it('is what "apply" names for a Compose file', async () => {
     const { code, err } = await runCommandLine(['--host', manager.address, 'apply', '-f', '-'], { input: COMPOSE });
     expect(code).toBe(2);
