@@ -93,7 +93,10 @@ async function applyService(
       task: { ...spec.task, forceUpdate: before.spec.task.forceUpdate },
     };
     const { versionIndex } = before.meta;
-    const updated = await control.updateService({ serviceId: before.id, versionIndex, spec: whole, ...extras }, READ);
+    const updated = await control.updateService(
+      { serviceId: before.id, versionIndex, spec: whole, retry: 'always', ...extras },
+      READ,
+    );
     const { service } = updated;
     const action = service.meta.versionIndex === versionIndex ? 'unchanged' : 'updated';
     return { service, action, warnings: serviceWarningsOf(updated) };

@@ -259,12 +259,14 @@ export interface ServiceStatus {
   readonly runningTasks: number;
   /** For a job, the completions that its latest run needs. */
   readonly desiredTasks: number;
-  /** For a job, the number of completed tasks. Unset for other services. */
+  /** For a job or a completed one-shot service, the number of completed tasks. Unset for other services. */
   readonly completedTasks?: number;
   /** A scheduled job's next run, by the answering manager's clock. Unset if there is none or the job is suspended. */
   readonly nextRunAtMs?: number;
   /** The number of running tasks with the current spec. Set while an update or rollback is unfinished. */
   readonly updatedTasks?: number;
+  /** Set if a one-shot service or a job without a schedule has run to completion with its current spec. */
+  readonly completed?: boolean;
 }
 
 export interface ListServicesRequest {
@@ -301,7 +303,19 @@ export interface UpdateServiceRequest {
   /** Remove the status of a completed update or rollback, as Docker Swarm does with every change. */
   readonly clearFinishedUpdate?: boolean;
   readonly restore?: ServiceRestore;
+  /**
+   * Runs a failed one-shot service or a failed job without a schedule again, as a forced update does. Also resumes an
+   * update that was paused because it waited too long for a dependency. Default: neither.
+   */
+  readonly retry?: FailureRetry;
 }
+
+/** When an update tries again what has failed. */
+export type FailureRetry =
+  /** Whatever else the request changes. */
+  | 'always'
+  /** Only if the request's spec is the current one. */
+  | 'if-unchanged';
 
 export interface UpdateServiceResponse {
   /** Without its previous versions, which GetService returns. */
@@ -491,6 +505,8 @@ export interface ExplainTaskResponse {
 /** A desired service. It is updated if one has this name, and created otherwise. */
 export interface ServiceWanted {
   readonly spec: ServiceSpec;
+  /** As in UpdateServiceRequest. */
+  readonly retry?: FailureRetry;
 }
 
 export interface ServiceRemoval {
@@ -618,6 +634,8 @@ export interface PlannedService {
   readonly taskCount: number;
   /** The number of tasks that would be replaced, on the same node or another. Unset if there are none. */
   readonly restartCount?: number;
+  /** Set if the service has failed, and would be tried again. */
+  readonly retried?: boolean;
 }
 
 /** A network, node, secret or config that would be created or updated. */

@@ -678,6 +678,11 @@ export const descriptor = {
          "oneof": [
           "updatedTasks"
          ]
+        },
+        "_completed": {
+         "oneof": [
+          "completed"
+         ]
         }
        },
        "fields": {
@@ -710,6 +715,13 @@ export const descriptor = {
         "updatedTasks": {
          "type": "uint32",
          "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "completed": {
+         "type": "bool",
+         "id": 500,
          "options": {
           "proto3_optional": true
          }
@@ -797,6 +809,11 @@ export const descriptor = {
          "oneof": [
           "clearFinishedUpdate"
          ]
+        },
+        "_retry": {
+         "oneof": [
+          "retry"
+         ]
         }
        },
        "fields": {
@@ -834,7 +851,21 @@ export const descriptor = {
         "restore": {
          "type": "ServiceRestore",
          "id": 101
+        },
+        "retry": {
+         "type": "FailureRetry",
+         "id": 500,
+         "options": {
+          "proto3_optional": true
+         }
         }
+       }
+      },
+      "FailureRetry": {
+       "values": {
+        "FAILURE_RETRY_UNSPECIFIED": 0,
+        "FAILURE_RETRY_ALWAYS": 1,
+        "FAILURE_RETRY_IF_UNCHANGED": 2
        }
       },
       "UpdateServiceResponse": {
@@ -1306,11 +1337,25 @@ export const descriptor = {
        }
       },
       "ServiceWanted": {
+       "oneofs": {
+        "_retry": {
+         "oneof": [
+          "retry"
+         ]
+        }
+       },
        "fields": {
         "spec": {
          "type": "ServiceSpec",
          "id": 1,
          "options": {}
+        },
+        "retry": {
+         "type": "FailureRetry",
+         "id": 500,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -1562,6 +1607,11 @@ export const descriptor = {
          "oneof": [
           "restartCount"
          ]
+        },
+        "_retried": {
+         "oneof": [
+          "retried"
+         ]
         }
        },
        "fields": {
@@ -1594,6 +1644,13 @@ export const descriptor = {
         "restartCount": {
          "type": "uint32",
          "id": 160,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "retried": {
+         "type": "bool",
+         "id": 500,
          "options": {
           "proto3_optional": true
          }
@@ -3523,6 +3580,11 @@ export const descriptor = {
          "oneof": [
           "endedAtMs"
          ]
+        },
+        "_skipped": {
+         "oneof": [
+          "skipped"
+         ]
         }
        },
        "fields": {
@@ -3571,6 +3633,13 @@ export const descriptor = {
         "desiredTasks": {
          "type": "uint32",
          "id": 10
+        },
+        "skipped": {
+         "type": "bool",
+         "id": 500,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -3779,6 +3848,13 @@ export const descriptor = {
        }
       },
       "Service": {
+       "oneofs": {
+        "_skippedSpecVersion": {
+         "oneof": [
+          "skippedSpecVersion"
+         ]
+        }
+       },
        "fields": {
         "id": {
          "type": "string",
@@ -3826,6 +3902,13 @@ export const descriptor = {
         "formerCredentials": {
          "type": "FormerCredentials",
          "id": 440
+        },
+        "skippedSpecVersion": {
+         "type": "uint64",
+         "id": 500,
+         "options": {
+          "proto3_optional": true
+         }
         }
        },
        "reserved": [

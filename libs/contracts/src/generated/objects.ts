@@ -66,6 +66,8 @@ export interface JobRun {
   /** The count when the run ended. 0 while it is running. */
   readonly completedTasks: number;
   readonly desiredTasks: number;
+  /** Whether a rollback recorded the run as succeeded without starting a task. Needs feature level 9. */
+  readonly skipped?: boolean;
 }
 
 /** The progress of a job's schedule. It is stored, so that a new leader can continue from it. */
@@ -186,6 +188,11 @@ export interface Service {
    * a service with credentials is updated at feature level 9.
    */
   readonly formerCredentials?: FormerCredentials;
+  /**
+   * The spec version that a rollback restored without running it. At that version a one-shot service counts as
+   * completed. Tasks up to it are stopped, and do not count for later versions. Needs feature level 9.
+   */
+  readonly skippedSpecVersion?: number;
 }
 
 export interface FormerCredentials {

@@ -130,6 +130,7 @@ export type {
   DisconnectNetworkResponse,
   ExplainTaskRequest,
   ExplainTaskResponse,
+  FailureRetry,
   ForceNewClusterRequest,
   ForceNewClusterResponse,
   GetClusterRequest,

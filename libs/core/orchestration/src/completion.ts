@@ -1,34 +1,85 @@
 import type { Service, Task } from '@skep/contracts';
-import { isJob, resolveReplicas, sameApartFromPlacement } from '@skep/objects';
+import { isJob, resolveReplicas, resolveRestartPolicy } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { compareNewestFirst } from './task-condition.ts';
+import { globalSlots } from './global.ts';
+import { latestRun, NO_RUNS } from './jobs/job-status.ts';
+import { computeRestart } from './restart.ts';
+import { compareNewestFirst, isSkipped, ServiceContext } from './task-condition.ts';
 
-/** Whether a job or a one-shot service has run to completion with its current spec. */
+/** Whether the service can end for good: a job without a schedule, or one that is not restarted after a success. */
+export function isOneShot({ spec }: Service): boolean {
+  return isJob(spec.mode) ? spec.schedule === undefined : resolveRestartPolicy(spec.task).condition !== 'any';
+}
+
+/** Whether a one-shot service or a job without a schedule has run to completion with its current spec. */
 export function hasCompleted(view: StoreView, service: Service): boolean {
-  if (isJob(service.spec.mode)) return hasSucceeded(service);
-  const present = view.tasksOfService(service.id).filter((task) => isPresent(service, task));
-  return haveAllCompleted(service, present);
+  if (!isOneShot(service)) return false;
+  return isJob(service.spec.mode) ? hasRunEnded(service, 'succeeded') : haveSlotsCompleted(view, service);
 }
 
-/** Whether a task is of the service's current spec. Older ones will be replaced. */
-export function isPresent(service: Service, task: Task): boolean {
-  return task.specVersion === service.specVersion || sameApartFromPlacement(task.spec, service.spec.task);
+/** Whether a one-shot service or a job without a schedule has failed with its current spec, and is not retried. */
+export function hasFailed(view: StoreView, service: Service): boolean {
+  if (!isOneShot(service)) return false;
+  if (isJob(service.spec.mode)) return hasRunEnded(service, 'failed');
+  const context = contextOf(view, service);
+  const slots = slotHistories(context);
+  const hasEnded = (tasks: readonly Task[]): boolean =>
+    !tasks.some((task) => context.isLive(task)) && computeRestart(context, tasks, service.specVersion).kind === 'rest';
+  return (
+    slots.every(hasEnded) &&
+    slots.some(([newest]) => newest !== undefined && newest.status.state !== 'complete' && !context.isOutdated(newest))
+  );
 }
 
-/** Whether the job's most recently started run that has ended used the current spec and succeeded. */
-function hasSucceeded(job: Service): boolean {
-  const latest = job.jobStatus?.runs.findLast((run) => run.endedAtMs !== undefined);
-  return latest?.state === 'succeeded' && latest.specVersion === job.specVersion;
+/** Whether the newest task of every slot has the current spec and has exited with 0. Not for jobs. */
+export function haveSlotsCompleted(view: StoreView, service: Service): boolean {
+  if (isSkipped(service)) return true;
+  const { completed, wanted } = countSlots(view, service);
+  return completed > 0 && completed >= wanted;
 }
 
-/** Whether the newest task of every slot has ended with exit code 0. */
-function haveAllCompleted(service: Service, present: readonly Task[]): boolean {
-  const newest = new Map<string, Task>();
-  for (const task of [...present].sort(compareNewestFirst)) {
-    const slotKey = task.slot === 0 ? task.nodeId : String(task.slot);
-    if (!newest.has(slotKey)) newest.set(slotKey, task);
+/** The number of a one-shot service's replicas that have completed. Not for jobs. */
+export function completedReplicas(view: StoreView, service: Service): number {
+  if (!isOneShot(service)) return 0;
+  const { completed, wanted } = countSlots(view, service);
+  return isSkipped(service) ? wanted : Math.min(completed, wanted);
+}
+
+function hasRunEnded(job: Service, state: 'succeeded' | 'failed'): boolean {
+  const run = latestRun(job.jobStatus ?? NO_RUNS);
+  return run?.state === state && run.specVersion === job.specVersion;
+}
+
+function countSlots(view: StoreView, service: Service): { readonly completed: number; readonly wanted: number } {
+  const replicas = resolveReplicas(service.spec.mode);
+  // Spares a large service that keeps running from being sorted.
+  if (replicas !== undefined && !view.tasksOfService(service.id).some(({ status }) => status.state === 'complete')) {
+    return { completed: 0, wanted: replicas };
   }
-  const completed = [...newest.values()].filter((task) => task.status.state === 'complete').length;
-  const wanted = resolveReplicas(service.spec.mode) ?? newest.size;
-  return completed >= wanted && completed > 0;
+  const context = contextOf(view, service);
+  const slots = slotHistories(context);
+  return { completed: slots.filter((tasks) => isComplete(context, tasks)).length, wanted: replicas ?? slots.length };
+}
+
+function isComplete(context: ServiceContext, [newest]: readonly Task[]): boolean {
+  return newest?.status.state === 'complete' && !context.isOutdated(newest);
+}
+
+/** Each slot's tasks, newest first. A node that gets no task of a global service counts only for what it has. */
+function slotHistories(context: ServiceContext): readonly (readonly Task[])[] {
+  const { view, service } = context;
+  if (service.spec.mode.kind !== 'global') {
+    const bySlot = Map.groupBy(context.historyAmong(view.tasksOfService(service.id)), ({ slot }) => slot);
+    return [...bySlot.values()].map((tasks) => tasks.sort(compareNewestFirst));
+  }
+  return globalSlots(context).flatMap((slot) => {
+    const tasks = context.historyAmong(slot.tasks);
+    const counts = slot.purpose === 'fill' || isComplete(context, tasks) || tasks.some((task) => context.isLive(task));
+    return counts ? [tasks] : [];
+  });
+}
+
+/** For reading only. Its time is after every deadline, so the answers depend on the store alone. */
+function contextOf(view: StoreView, service: Service): ServiceContext {
+  return new ServiceContext(view, service, Number.MAX_SAFE_INTEGER, () => '');
 }

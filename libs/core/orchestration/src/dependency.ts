@@ -1,9 +1,9 @@
 import type { DependencyCondition, Service, Task, UpdateState } from '@skep/contracts';
-import { isJob, type ResolvedDependency, resolveDependencies } from '@skep/objects';
+import { isJob, type ResolvedDependency, resolveDependencies, sameApartFromPlacement } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { hasCompleted, isPresent } from './completion.ts';
+import { haveSlotsCompleted } from './completion.ts';
 import { holdReason } from './hold.ts';
-import { isOrderedToStop } from './task-condition.ts';
+import { isOrderedToStop, isSkipped } from './task-condition.ts';
 
 const CONDITION_TEXTS: Readonly<Record<DependencyCondition, string>> = {
   started: 'to start',
@@ -38,18 +38,28 @@ function unmetReason(view: StoreView, { service: name, condition }: ResolvedDepe
 
 /** Whether `other` meets the condition. Only tasks of its current spec count, since older ones will be replaced. */
 function holds(view: StoreView, other: Service, condition: DependencyCondition): boolean {
-  if (isJob(other.spec.mode) && condition !== 'started') return hasCompleted(view, other);
+  if (isJob(other.spec.mode) && condition !== 'started') return hasSucceeded(other);
   const state = other.updateStatus?.state;
   if (condition !== 'completed' && (state === 'updating' || state === 'rollback-started')) return false;
   const present = view.tasksOfService(other.id).filter((task) => isPresent(other, task));
   switch (condition) {
     case 'started':
-      return present.some((task) => task.status.state === 'complete' || isStarted(task));
+      return isSkipped(other) || present.some((task) => task.status.state === 'complete' || isStarted(task));
     case 'healthy':
       return present.some((task) => task.status.state === 'running' && !isOrderedToStop(task));
     case 'completed':
-      return hasCompleted(view, other);
+      return haveSlotsCompleted(view, other);
   }
+}
+
+function isPresent(service: Service, task: Task): boolean {
+  return task.specVersion === service.specVersion || sameApartFromPlacement(task.spec, service.spec.task);
+}
+
+/** Whether the job's most recently started run that has ended used the current spec and succeeded. */
+function hasSucceeded(job: Service): boolean {
+  const latest = job.jobStatus?.runs.findLast((run) => run.endedAtMs !== undefined);
+  return latest?.state === 'succeeded' && latest.specVersion === job.specVersion;
 }
 
 function isStarted(task: Task): boolean {

@@ -13,6 +13,7 @@ export {
   historyOf,
   isSameVersion,
   rollbackTarget,
+  withRestoredSpec,
   withRollback,
   withSpec,
 } from './service-versions.ts';
@@ -36,4 +37,6 @@ export {
   reconcileContainer,
 } from './standalone-containers.ts';
 export { judgeRelease } from './judge-release.ts';
-export { hasCompleted } from './completion.ts';
+export { completedReplicas, hasCompleted } from './completion.ts';
+export { withResumedWait, withRetry } from './retry.ts';
+export { withSkippedRun } from './skip-run.ts';

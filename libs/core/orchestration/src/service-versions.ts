@@ -165,9 +165,27 @@ export function withRollback(
   target: { readonly version: number; readonly spec: ServiceSpec },
   options: { readonly now: number; readonly message: string },
 ): Service {
-  const { now, message } = options;
-  const spec = withReplicasOf(target.spec, service.spec);
-  const after = withSortedCredentials(withSpec(service, spec, { now, rolledBackTo: target.version }));
+  return rolledBack(service, { ...target, spec: withReplicasOf(target.spec, service.spec) }, options);
+}
+
+/**
+ * Like `withRollback`, for a spec that was kept elsewhere, with its own replica count. It is recorded as a rollback to
+ * the newest previous version that matches it, or else to the newest of all.
+ */
+export function withRestoredSpec(service: Service, spec: ServiceSpec, now: number): Service {
+  const former = formerVersions(service);
+  const { forceUpdate } = spec.task;
+  const match = former.find((one) => isSameVersion({ ...one.spec, task: { ...one.spec.task, forceUpdate } }, spec));
+  const { version } = match ?? former[0] ?? historyOf(service);
+  return rolledBack(service, { version, spec }, { now, message: 'rolled back with its stack' });
+}
+
+function rolledBack(
+  service: Service,
+  { version, spec }: { readonly version: number; readonly spec: ServiceSpec },
+  { now, message }: { readonly now: number; readonly message: string },
+): Service {
+  const after = withSortedCredentials(withSpec(service, spec, { now, rolledBackTo: version }));
   // Jobs have no rolling updates. Their next run uses the new spec.
   if (after.specVersion === service.specVersion || isJob(after.spec.mode)) return after;
   return { ...after, updateStatus: { state: 'rollback-started', startedAtMs: now, message } };

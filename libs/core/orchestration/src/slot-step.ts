@@ -5,7 +5,14 @@ import type { Slot } from './slot.ts';
 import { ChangeDraft } from './plan.ts';
 import { hasHoldCode } from './hold.ts';
 import { computeRestart } from './restart.ts';
-import { compareByProgress, isOrderedToStop, isRunning, type ServiceContext, specOf } from './task-condition.ts';
+import {
+  compareByProgress,
+  isOrderedToStop,
+  isRunning,
+  isSkipped,
+  type ServiceContext,
+  specOf,
+} from './task-condition.ts';
 
 /**
  * How long a prepared task waits for its predecessor to end, on top of the stop grace period. After that, the
@@ -42,7 +49,11 @@ export function stepSlot(context: ServiceContext, slot: Slot): SlotCondition {
     vacate(context, slot, draft);
     return none;
   }
-  const known = slot.tasks.filter((task) => task.desiredState !== 'remove');
+  if (isSkipped(context.service)) {
+    retireGone(context, slot.tasks, draft);
+    return none;
+  }
+  const known = context.historyAmong(slot.tasks);
   const live = known.filter((task) => context.isLive(task)).sort(compareByProgress);
   if (live.length > 0) return reconcileTasks(context, slot, live, draft);
   if (slot.purpose === 'keep') return none;
@@ -58,16 +69,16 @@ function refill(context: ServiceContext, slot: Slot, known: readonly Task[], dra
   const spec = specToKeep(context, newest);
   const verdict = computeRestart(context, known, spec?.version ?? service.specVersion);
   if (verdict.kind === 'rest') {
-    retireGone(context, known, draft, verdict.holdReason);
+    retireGone(context, slot.tasks, draft, verdict.holdReason);
     return { ...none, resting: true };
   }
   const isEarly = verdict.notBeforeMs > now;
   // A task that failed to prepare would be rejected again at once, so its replacement is not prepared in advance.
   if (newest?.status.state === 'rejected' && isEarly) {
-    retireGone(context, known, draft, isFirstStart(newest) ? undefined : verdict.holdReason);
+    retireGone(context, slot.tasks, draft, isFirstStart(newest) ? undefined : verdict.holdReason);
     return { ...none, requeueAtMs: verdict.notBeforeMs };
   }
-  retireGone(context, known, draft);
+  retireGone(context, slot.tasks, draft);
   const dependency = isFirstStart(newest) ? context.startHold : undefined;
   // This reads the tasks as they were before the draft. Those that it stops already count as stopping.
   const waits = isEarly || dependency !== undefined || slot.tasks.some((task) => context.isStopping(task));

@@ -8,6 +8,7 @@ import {
   parseConstraint,
   PresentSpec,
   resolveUpdateConfig,
+  sameApartFromPlacement,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasHoldCode } from './hold.ts';
@@ -63,6 +64,11 @@ export function compareByProgress(a: Task, b: Task): number {
   );
 }
 
+/** Whether a rollback restored the service's current spec without running it. */
+export function isSkipped(service: Service): boolean {
+  return service.skippedSpecVersion === service.specVersion;
+}
+
 /** A task spec with its spec version. */
 export interface TaskVersion {
   readonly task: TaskSpec;
@@ -111,9 +117,9 @@ export class ServiceContext {
   /** Like `dependencyHold`, but for new tasks. Once a service has started, its further tasks do not wait. */
   get startHold(): string | undefined {
     if (this.dependencyHold === undefined) return undefined;
-    this.started ??= this.view
-      .tasksOfService(this.service.id)
-      .some((task) => task.desiredState !== 'remove' && !hasHoldCode('dependency', task.holdReason));
+    this.started ??= this.historyAmong(this.view.tasksOfService(this.service.id)).some(
+      (task) => !hasHoldCode('dependency', task.holdReason),
+    );
     return this.started ? undefined : this.dependencyHold;
   }
 
@@ -148,7 +154,18 @@ export class ServiceContext {
     const model = tasks.find((task) => this.isLive(task) && this.isOutdated(task));
     if (model !== undefined) return { spec: specOf(model) };
     const target = rollbackTarget(this.service, { replacesTasks: true });
-    return target === undefined ? {} : { spec: { task: target.spec.task, version: target.specVersion } };
+    if (target === undefined || this.isUpToSkipped(target)) return {};
+    return { spec: { task: target.spec.task, version: target.specVersion } };
+  }
+
+  /** The tasks that decide what comes next in their slots: not those marked for removal, or before a skipped run. */
+  historyAmong(tasks: readonly Task[]): Task[] {
+    return tasks.filter((task) => task.desiredState !== 'remove' && !this.isUpToSkipped(task));
+  }
+
+  private isUpToSkipped({ specVersion }: { readonly specVersion: number }): boolean {
+    const { skippedSpecVersion } = this.service;
+    return skippedSpecVersion !== undefined && specVersion <= skippedSpecVersion;
   }
 
   nodeOf(task: Task): Node | undefined {
@@ -176,6 +193,7 @@ export class ServiceContext {
    * A down node keeps them for as long as the service's policy says.
    */
   evictionReason(task: Task): string | undefined {
+    if (this.isUpToSkipped(task)) return 'its service was rolled back';
     if (task.nodeId === '') return undefined;
     const node = this.nodeOf(task);
     if (node === undefined) return 'its node was removed';
@@ -253,7 +271,10 @@ export class ServiceContext {
 
   /** Whether the task no longer matches the service's current spec. */
   isOutdated(task: Task): boolean {
-    return !this.presentSpec.isServedBy(task);
+    if (this.presentSpec.isServedBy(task)) return false;
+    // A removed node fits no placement, but that is no reason to repeat the work that was completed on it.
+    const hasOutlivedNode = task.status.state === 'complete' && this.nodeOf(task) === undefined;
+    return !(hasOutlivedNode && sameApartFromPlacement(task.spec, this.service.spec.task));
   }
 
   /** Whether the time has passed. If not, and it is finite, the service is requeued for that time. */

@@ -59,6 +59,7 @@ export function previousVersion({ spec, history }: Service): FormerVersion | und
 
 /** For a job, Swarm counts the tasks that should be running now. */
 function desiredTasks({ spec: { mode } }: Service, { desiredTasks: total, completedTasks = 0 }: ServiceStatus): number {
+  if (mode.kind === 'replicated') return total;
   const left = Math.max(0, total - completedTasks);
   return mode.kind === 'replicated-job' ? Math.min(left, mode.maxConcurrent || left) : left;
 }

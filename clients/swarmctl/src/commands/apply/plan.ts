@@ -114,7 +114,7 @@ async function readChanges(flags: PlanFlags, terminal: Terminal): Promise<readon
     // What they hold plays no part in a plan, and is not sent.
     ...desired.files.map(({ kind, annotations }): HypotheticalChange => ({ kind, spec: { annotations, data: '' } })),
     ...desired.volumes.map((spec): HypotheticalChange => ({ kind: 'volume', spec })),
-    ...desired.services.map(({ spec }): HypotheticalChange => ({ kind: 'service', spec })),
+    ...desired.services.map(({ spec }): HypotheticalChange => ({ kind: 'service', spec, retry: 'always' })),
     ...(flags.rebalance === true ? [{ kind: 'rebalancing' } as const] : []),
     ...(flags.scale ?? []).map((text): HypotheticalChange => ({ kind: 'service-scaling', ...parseScaling(text) })),
   ];
@@ -138,7 +138,7 @@ async function pinned(
     else {
       const before = present.get(change.spec.annotations.name.toLowerCase());
       const spec = withKeptReplicas(change.spec, before);
-      resolved.push({ kind: 'service', spec: await resolveSpecImage(spec, flags, { terminal, connection }, before) });
+      resolved.push({ ...change, spec: await resolveSpecImage(spec, flags, { terminal, connection }, before) });
     }
   }
   return resolved;

@@ -112,6 +112,11 @@ function settleRun(context: ServiceContext, status: JobStatus, summary: RunSumma
   // A scheduled job never reopens a run. New nodes or completions wait for the next one.
   const goesOn = context.service.spec.schedule === undefined && run.specVersion === context.service.specVersion;
   if (!goesOn) return status;
+  if (run.skipped === true) {
+    const { desiredTasks } = summary;
+    const end: RunEnd = { state: 'succeeded', message: run.message, completedTasks: desiredTasks, desiredTasks };
+    return endRun(status, run.iteration, end, run.endedAtMs ?? context.now);
+  }
   if (!summary.isOver) return reopenRun(status, run.iteration);
   // The job was scaled down during the run and up again later, so the added slots may have completed already.
   const isLarger = summary.desiredTasks > run.desiredTasks;

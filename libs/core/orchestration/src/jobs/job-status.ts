@@ -66,7 +66,7 @@ function concurrencyOf(service: Service, cause: RunCause): 'allow' | 'forbid' | 
   return cause.kind === 'spec' ? 'replace' : 'forbid';
 }
 
-function replaceActive(status: JobStatus, by: number, now: number): JobStatus {
+export function replaceActive(status: JobStatus, by: number, now: number): JobStatus {
   const end: RunEnd = { state: 'replaced', message: `replaced by run ${by}`, completedTasks: 0, desiredTasks: 0 };
   return activeRuns(status).reduce((so, run) => endRun(so, run.iteration, end, now), status);
 }

@@ -1,12 +1,17 @@
 import type { Service, ServiceStatus, Task } from '@skep/contracts';
 import { isJob, resolveReplicas } from '@skep/objects';
-import { jobProgress, nextRunAtMs, updatedTasks } from '@skep/orchestration';
+import { completedReplicas, hasCompleted, jobProgress, nextRunAtMs, updatedTasks } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 
 /** How much of a service, or of a job's latest run, is there. `nowMs` is for when a job runs next. */
 export function serviceStatus(view: StoreView, service: Service, nowMs: number): ServiceStatus {
   const counts = taskCounts(view, service);
+  const completed = hasCompleted(view, service);
   if (!isJob(service.spec.mode)) {
+    if (completed) {
+      const completedTasks = completedReplicas(view, service);
+      return { ...counts, desiredTasks: completedTasks, completedTasks, completed };
+    }
     const state = service.updateStatus?.state ?? 'completed';
     const isFinished = state === 'completed' || state === 'rollback-completed';
     return isFinished ? counts : { ...counts, updatedTasks: updatedTasks(view, service).length };
@@ -15,6 +20,7 @@ export function serviceStatus(view: StoreView, service: Service, nowMs: number):
   return {
     ...counts,
     ...jobProgress(view, service, nowMs),
+    ...(completed ? { completed } : {}),
     ...(nextAtMs === undefined ? {} : { nextRunAtMs: nextAtMs }),
   };
 }

@@ -7,6 +7,7 @@ import type {
   PlanRefusal,
   ServiceMode,
   ServiceSpec,
+  ServiceWanted,
   VolumeSpec,
 } from '@skep/contracts';
 import { type FileKind, validateFileAnnotations } from '@skep/objects';
@@ -155,7 +156,7 @@ function storeChange(dryRun: DryRun, change: HypotheticalChange, circumstances: 
   const { store } = dryRun;
   switch (change.kind) {
     case 'service':
-      return changeOf(wantedService(dryRun, change.spec, circumstances.nowMs));
+      return changeOf(wantedService(dryRun, change, circumstances.nowMs));
     case 'network':
       return changeOf(wantedNetwork(dryRun, change.spec));
     case 'secret':
@@ -170,7 +171,7 @@ function storeChange(dryRun: DryRun, change: HypotheticalChange, circumstances: 
     case 'service-scaling': {
       const { spec } = resolveService(store, change.reference);
       const scaled: ServiceSpec = { ...spec, mode: scaledMode(spec.mode, change.replicas) };
-      return changeOf(wantedService(dryRun, scaled, circumstances.nowMs));
+      return changeOf(wantedService(dryRun, { spec: scaled }, circumstances.nowMs));
     }
     case 'node-availability': {
       const node = resolveNode(store, change.reference, circumstances.selfNodeId);
@@ -235,17 +236,18 @@ function wantedFile(dryRun: DryRun, kind: FileKind, annotations: Annotations): W
   return planFileUpdate(store, { kind, id: before.id, versionIndex: before.meta.versionIndex, spec: named });
 }
 
-function wantedService(dryRun: DryRun, spec: ServiceSpec, nowMs: number): WritePlan<unknown> {
+function wantedService(dryRun: DryRun, { spec, retry }: ServiceWanted, nowMs: number): WritePlan<unknown> {
   const { store } = dryRun;
   const before = store.byName('service', spec.annotations.name);
-  if (before === undefined) return planCreate(store, { spec, id: dryRun.newId(), registryCredentials: undefined });
+  if (before === undefined)
+    return planCreate(store, { spec, id: dryRun.newId(), registryCredentials: undefined }, nowMs);
   // As apply does it: the name as it is, and what counts replacements by force is not the file's to say.
   const kept: ServiceSpec = {
     ...spec,
     annotations: { ...spec.annotations, name: before.spec.annotations.name },
     task: { ...spec.task, forceUpdate: before.spec.task.forceUpdate },
   };
-  const request = { serviceId: before.id, versionIndex: before.meta.versionIndex, spec: kept };
+  const request = { serviceId: before.id, versionIndex: before.meta.versionIndex, spec: kept, retry };
   return planUpdate(store, request, nowMs);
 }
 

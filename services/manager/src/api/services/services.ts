@@ -1,4 +1,12 @@
-import type { ControlMethods, RegistryCredentials, Service, ServiceSpec, ServiceWarnings } from '@skep/contracts';
+import type {
+  ControlMethods,
+  FailureRetry,
+  RegistryCredentials,
+  Service,
+  ServiceRestore,
+  ServiceSpec,
+  ServiceWarnings,
+} from '@skep/contracts';
 import {
   applyChanges,
   changesOf,
@@ -7,13 +15,26 @@ import {
   NO_BACKUP_REPOSITORY,
   withSortedCredentials,
 } from '@skep/objects';
-import { isRolledOut, withSpec } from '@skep/orchestration';
+import {
+  isRolledOut,
+  withRestoredSpec,
+  withResumedWait,
+  withRetry,
+  withSkippedRun,
+  withSpec,
+} from '@skep/orchestration';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
-import { featureLevelOf, labelFilterOf, LEVEL_OF_FORMER_CREDENTIALS, type StoreView } from '@skep/store';
+import {
+  featureLevelOf,
+  labelFilterOf,
+  LEVEL_OF_FORMER_CREDENTIALS,
+  LEVEL_OF_REVISIONS,
+  type StoreView,
+} from '@skep/store';
 import { redactService } from '../../presentation.ts';
 import { filesPresent } from '../files/container-files.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { versionMismatch } from '../base/errors.ts';
+import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
 import { mergeById } from '../base/paging.ts';
 import { resolveService } from '../base/references.ts';
 import { prepareSpec } from './service-draft.ts';
@@ -28,12 +49,12 @@ export function serviceHandlers(
   { random, clock }: ControlDependencies,
 ): RpcHandlers<Pick<ControlMethods, ServiceMethod>> {
   return {
-    createService: ({ spec, registryCredentials, checkIndex }, context) => {
+    createService: ({ spec, registryCredentials, checkIndex, restore }, context) => {
       // Chosen once: a plan that is made again is for the same service.
       const id = random.objectId();
       return access.write(context, (view) => {
         refuseNewerStore(view, checkIndex);
-        return planCreate(view, { spec, id, registryCredentials });
+        return planCreate(view, { spec, id, registryCredentials, restore }, clock.wallTimeMs());
       });
     },
 
@@ -73,9 +94,12 @@ export function planCreate(
     readonly spec: ServiceSpec;
     readonly id: string;
     readonly registryCredentials: RegistryCredentials | undefined;
+    readonly restore?: ServiceRestore | undefined;
   },
+  now: number,
 ): WritePlan<{ service: Service }> {
-  const { spec: given, id, registryCredentials } = request;
+  const { spec: given, id, registryCredentials, restore } = request;
+  refuseEarlyRestore(view, restore);
   // Before the ports: who creates a service twice should hear of its name, not of the ports it publishes.
   const holder = view.byName('service', given.annotations.name);
   if (holder !== undefined) {
@@ -86,7 +110,7 @@ export function planCreate(
     );
   }
   const spec = prepareSpec(view, given, '');
-  const service: Service = {
+  const fresh: Service = {
     id,
     meta: EMPTY_META,
     spec,
@@ -94,6 +118,7 @@ export function planCreate(
     endpoint: { ports: [], virtualIps: [] },
     ...(registryCredentials === undefined ? {} : { registryCredentials }),
   };
+  const service = restore?.skipRun === true ? withSkippedRun(view, fresh, now) : fresh;
   return {
     kind: 'change',
     change: {
@@ -117,10 +142,13 @@ export function planUpdate(
     readonly spec: ServiceSpec;
     readonly registryCredentials?: RegistryCredentials;
     readonly clearFinishedUpdate?: boolean;
+    readonly restore?: ServiceRestore | undefined;
+    readonly retry?: FailureRetry | undefined;
   },
   now: number,
 ): WritePlan<{ service: Service }> {
-  const { serviceId, versionIndex } = request;
+  const { serviceId, versionIndex, restore, retry } = request;
+  refuseEarlyRestore(view, restore);
   const before = view.get('service', serviceId);
   if (before === undefined) throw new RpcError('not-found', `There is no service with the ID "${serviceId}".`);
   const found = before.meta.versionIndex;
@@ -129,13 +157,22 @@ export function planUpdate(
   }
   refuseIdentityChange(before.spec, request.spec);
   // Shares with the former spec what is equal, so that whoever compares the two need not look at that again.
-  const spec = applyChanges(before.spec, changesOf(before.spec, prepareSpec(view, request.spec, serviceId)));
+  const wanted = applyChanges(before.spec, changesOf(before.spec, prepareSpec(view, request.spec, serviceId)));
+  const retries =
+    restore === undefined && (retry === 'always' || (retry === 'if-unchanged' && deepEqual(wanted, before.spec)));
+  const spec = retries ? withRetry(view, before, wanted) : wanted;
   const given = request.registryCredentials;
-  const cleared = (service: Service): Service =>
-    request.clearFinishedUpdate ? withoutFinishedUpdate(service) : service;
-  if (deepEqual(spec, before.spec)) return planRenewal(before, cleared(withSortedCredentials(before, given)));
-  const changed = withSpec(before, spec, { now, isRolledOut: isRolledOut(view, before) });
-  const after = cleared(withCredentials(view, changed, given));
+  const finished = (service: Service): Service => {
+    if (restore?.skipRun === true) return withSkippedRun(view, service, now);
+    const resumed = retries ? withResumedWait(service, now) : service;
+    return request.clearFinishedUpdate ? withoutFinishedUpdate(resumed) : resumed;
+  };
+  if (deepEqual(spec, before.spec)) return planRenewal(before, finished(withSortedCredentials(before, given)));
+  const changed =
+    restore === undefined
+      ? withSpec(before, spec, { now, isRolledOut: isRolledOut(view, before) })
+      : withRestoredSpec(before, spec, now);
+  const after = finished(withCredentials(view, changed, given));
   return {
     kind: 'change',
     change: {
@@ -147,6 +184,10 @@ export function planUpdate(
       ...backupWarnings(view, spec),
     }),
   };
+}
+
+function refuseEarlyRestore(view: StoreView, restore: ServiceRestore | undefined): void {
+  if (restore !== undefined) refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'restore a service');
 }
 
 function backupWarnings(view: StoreView, { backups }: ServiceSpec): { readonly warnings?: ServiceWarnings } {
@@ -167,7 +208,7 @@ function withoutFormer(service: Service): Service {
   return service.history === undefined ? service : { ...service, history: { ...service.history, former: [] } };
 }
 
-/** Only the credentials change, if anything: tasks and an update under way go on as they are. */
+/** Writes a service whose spec stays as it is, if anything else about it has changed. */
 function planRenewal(before: Service, renewed: Service): WritePlan<{ service: Service }> {
   const { id, meta } = before;
   if (deepEqual(renewed, before)) return { kind: 'unchanged', result: { service: redactService(before) } };

@@ -1,0 +1,21 @@
+import type { Service, ServiceSpec } from '@skep/contracts';
+import { sameApartFromPlacement } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { hasFailed } from './completion.ts';
+import { hasHoldCode } from './hold.ts';
+import { steerUpdate } from './steering.ts';
+
+/** The spec with a forced update, if the service has failed and the spec would not run it again by itself. */
+export function withRetry(view: StoreView, service: Service, spec: ServiceSpec): ServiceSpec {
+  if (!sameApartFromPlacement(service.spec.task, spec.task) || !hasFailed(view, service)) return spec;
+  return { ...spec, task: { ...spec.task, forceUpdate: spec.task.forceUpdate + 1 } };
+}
+
+/** Resumes an update that missed its progress deadline only because it waited for a dependency. */
+export function withResumedWait(service: Service, now: number): Service {
+  const status = service.updateStatus;
+  const cause = /^update paused after no progress for [^:]+: (.*)/.exec(status?.message ?? '')?.[1];
+  if (status?.state !== 'paused' || !hasHoldCode('dependency', cause)) return service;
+  const verdict = steerUpdate(service, 'resume', now);
+  return verdict.kind === 'steered' ? verdict.service : service;
+}
