@@ -1,7 +1,7 @@
 import type { Environment } from '@skep/compose/values';
 import type { RegistryCredentials, ResolveImageResponse, ServiceSpec } from '@skep/contracts';
 import { pinImage } from '@skep/deploy/control';
-import { parseImageReference, registryOf } from '@skep/objects';
+import { parseImageReference, registryOf, withImageId } from '@skep/objects';
 import type { Command } from 'commander';
 import { failedWith } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
@@ -55,12 +55,28 @@ export async function resolveSpecImage(
   resolvers: Resolvers,
   before?: ServiceSpec,
 ): Promise<ServiceSpec> {
-  const { terminal } = resolvers;
   const { image } = spec.task.container;
   const reference = parseImageReference(image);
-  if (flags.resolveImage === false || reference === undefined || reference.digest !== '') return spec;
+  if (reference === undefined || reference.digest !== '') return spec;
   const named = reference.tag === '' ? `${image}:latest` : image;
-  if (await isPoolImage(named, resolvers)) return spec;
+  const poolId = await findPoolImage(named, resolvers);
+  // The leader pins these. Unlike a deploy, an image that the user names is taken even if it was rolled back.
+  if (poolId !== undefined) return withImageId(spec, before === undefined ? poolId : '');
+  const resolved = flags.resolveImage === false ? spec : await resolveInRegistry(spec, named, flags, resolvers, before);
+  const stored = (before ?? spec).task.container;
+  const isMoved = stored.image.startsWith(`${named}@`) && stored.image !== resolved.task.container.image;
+  return isMoved || stored.imageId !== undefined ? withImageId(resolved, '') : resolved;
+}
+
+async function resolveInRegistry(
+  spec: ServiceSpec,
+  named: string,
+  flags: ImageFlags,
+  resolvers: Resolvers,
+  before: ServiceSpec | undefined,
+): Promise<ServiceSpec> {
+  const { terminal } = resolvers;
+  const { image } = spec.task.container;
   const reasons: string[] = [];
   const noted = (error: unknown): undefined => void reasons.push(reasonOf(error));
   const found =
@@ -74,13 +90,13 @@ export async function resolveSpecImage(
   return kept;
 }
 
-/** Whatever a registry has under the name of an image that was built or loaded in the cluster is somebody else's. */
-async function isPoolImage(name: string, { connection }: Resolvers): Promise<boolean> {
+/** The ID of an image that was built or loaded in the cluster. What a registry has under its name is another image. */
+async function findPoolImage(name: string, { connection }: Resolvers): Promise<string | undefined> {
   try {
     const { names } = await connection.images.listImageNames({ names: [name] }, READ);
-    return names.some(({ imageId, inRegistry }) => imageId !== '' && !inRegistry);
+    return names.find(({ imageId, inRegistry }) => imageId !== '' && !inRegistry)?.imageId;
   } catch (error) {
-    if (failedWith(error, 'unimplemented')) return false;
+    if (failedWith(error, 'unimplemented')) return undefined;
     throw error;
   }
 }

@@ -3909,6 +3909,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "rolledBackImages": {
+         "type": "RolledBackImages",
+         "id": 520
         }
        },
        "reserved": [
@@ -4392,6 +4396,15 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        }
+       }
+      },
+      "RolledBackImages": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -5107,6 +5120,11 @@ export const descriptor = {
          "oneof": [
           "awaitAttach"
          ]
+        },
+        "_imageId": {
+         "oneof": [
+          "imageId"
+         ]
         }
        },
        "fields": {
@@ -5255,6 +5273,13 @@ export const descriptor = {
         "files": {
          "type": "ContainerFiles",
          "id": 40
+        },
+        "imageId": {
+         "type": "string",
+         "id": 520,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -10291,6 +10316,13 @@ export const descriptor = {
        }
       },
       "PrepullOrder": {
+       "oneofs": {
+        "_imageId": {
+         "oneof": [
+          "imageId"
+         ]
+        }
+       },
        "fields": {
         "taskId": {
          "type": "string",
@@ -10307,6 +10339,13 @@ export const descriptor = {
         "orderedAtMs": {
          "type": "int64",
          "id": 4
+        },
+        "imageId": {
+         "type": "string",
+         "id": 520,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -11581,6 +11620,11 @@ export const descriptor = {
          "oneof": [
           "acceptsUnnamed"
          ]
+        },
+        "_pinnedId": {
+         "oneof": [
+          "pinnedId"
+         ]
         }
        },
        "fields": {
@@ -11598,6 +11642,13 @@ export const descriptor = {
         "acceptsUnnamed": {
          "type": "bool",
          "id": 440,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "pinnedId": {
+         "type": "string",
+         "id": 520,
          "options": {
           "proto3_optional": true
          }

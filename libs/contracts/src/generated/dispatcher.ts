@@ -252,6 +252,8 @@ export interface PrepullOrder {
   readonly image: string;
   /** When the update started or was last resumed. A new value orders a new attempt. */
   readonly orderedAtMs: number;
+  /** See ContainerSpec. */
+  readonly imageId?: string;
 }
 
 export interface PoolImages {

@@ -85,6 +85,8 @@ export interface FetchImageRequest {
   readonly image?: string;
   /** The registry has failed, and the node accepts a copy without a name from a node that ran the image for the service. */
   readonly acceptsUnnamed?: boolean;
+  /** The ID to which the task or its service is pinned. The last response has its ID on the node. */
+  readonly pinnedId?: string;
 }
 
 /** Progress. The stream ends without an error once the engine has the image under the task's name for it. */

@@ -193,6 +193,8 @@ export interface Service {
    * completed. Tasks up to it are stopped, and do not count for later versions. Needs feature level 9.
    */
   readonly skippedSpecVersion?: number;
+  /** As of the last update. Later rollbacks are in `history`. Unset if there are none, and below feature level 9. */
+  readonly rolledBackImages?: RolledBackImages;
 }
 
 export interface FormerCredentials {
@@ -396,4 +398,10 @@ export interface Cluster {
   readonly backups?: BackupSettings;
   /** The IPv4 /14 that every node uses for its data plane. It never changes. Unset for the default, 10.196.0.0/14. */
   readonly reservedRange?: string;
+}
+
+/** The images that a rollback took from a service, which a deploy does not bring back by itself. */
+export interface RolledBackImages {
+  /** Each is a spec's image, followed by `@` and its image ID if it has one. At most 20, oldest first. */
+  readonly items: readonly string[];
 }

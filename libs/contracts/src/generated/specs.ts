@@ -56,6 +56,12 @@ export interface ContainerSpec {
   readonly awaitAttach?: boolean;
   /** Secrets and configs, mounted before the container starts. */
   readonly files?: ContainerFiles;
+  /**
+   * sha256:… of the image that every task runs. From feature level 9 on, the leader sets it if `image` was built or
+   * loaded in the cluster. It looks the name up again if `image` or `force_update` changes, or if an update has the
+   * name's present ID here. A deploy sends an empty ID, which does the same unless that image was rolled back.
+   */
+  readonly imageId?: string;
 }
 
 /** The template for a service's tasks. Changing it makes existing tasks outdated. */

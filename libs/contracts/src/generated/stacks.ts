@@ -52,7 +52,7 @@ export interface StackRevision {
   readonly restoredNumber?: number;
   /** A rollback has replaced it, so only a rollback that names it returns to it. */
   readonly rolledBack: boolean;
-  /** The images of its services, each once. */
+  /** The images of its services, and the IDs (sha256:…) to which they are pinned, each once. */
   readonly images: readonly string[];
   /** The IDs of the secrets and configs that its services use. */
   readonly fileIds: readonly string[];

@@ -489,6 +489,7 @@ export type {
   RestartRecord,
   RetiredRoot,
   RetiredRoots,
+  RolledBackImages,
   RootCa,
   RootRotation,
   Secret,

@@ -6,8 +6,10 @@ import {
   isArchiveFile,
   isBackupSecret,
   isLocalVolume,
+  listedImageName,
   resolvePort,
   STACK_LABEL,
+  withImageId,
 } from '@skep/objects';
 import { type Change, nameOf, type StoreAction, type StoredObject, type StoreView } from '@skep/store';
 import { findIn } from './fields/field-rules.ts';
@@ -82,15 +84,19 @@ function actionDenial(question: Question, action: StoreAction): string | undefin
 
 function serviceDenial(question: Question, service: Service, before: Service | undefined): string | undefined {
   // Scaling or restarting what an admin has deployed runs nothing new.
-  if (before !== undefined && runsTheSame(service.spec, before.spec)) return undefined;
+  if (before !== undefined && runsTheSame(question.view, service.spec, before.spec)) return undefined;
   // What the service already has was granted by whoever added it.
   const granted = new Set(before === undefined ? [] : grantsOf(question, before).map(({ key }) => key));
   const added = grantsOf(question, service).filter(({ key }) => !granted.has(key));
   return privilegeDenial(question, service, 'Remove it, or ask an admin.') ?? firstOf(added, ({ denial }) => denial());
 }
 
-function runsTheSame(spec: ServiceSpec, previous: ServiceSpec): boolean {
+function runsTheSame(view: StoreView, given: ServiceSpec, previous: ServiceSpec): boolean {
   const { mode, task } = previous;
+  // A restart follows the image's name, which only those who may change the service can move.
+  const { image, imageId } = given.task.container;
+  const followsName = imageId === view.get('image', listedImageName(image) ?? '')?.imageId;
+  const spec = followsName ? withImageId(given, task.container.imageId) : given;
   return deepEqual({ ...spec, mode, task: { ...spec.task, forceUpdate: task.forceUpdate } }, previous);
 }
 

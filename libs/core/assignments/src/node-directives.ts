@@ -110,7 +110,7 @@ function imagesOf(service: Service): readonly string[] {
   const known = images.get(service);
   if (known !== undefined) return known;
   const specs = [service.spec, ...formerVersions(service).map(({ spec }) => spec)];
-  const found = specs.map((spec) => spec.task.container.image);
+  const found = specs.flatMap(({ task: { container } }) => [container.image, container.imageId ?? []].flat());
   images.set(service, found);
   return found;
 }

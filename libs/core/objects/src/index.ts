@@ -231,3 +231,4 @@ export {
   volumeTags,
 } from './backups/volume-snapshots.ts';
 export { blockingFaultOf, isShuttingDown } from './node-condition.ts';
+export { buildTagOf, imageIdentityOf, isBuildName, rolledBackImagesOf, withImageId } from './service-images.ts';

@@ -1,4 +1,5 @@
 import type { PrepullOrder, Service, Task, UpdateStatus } from '@skep/contracts';
+import { imageIdentityOf } from './service-images.ts';
 import { isTerminal } from './task-state.ts';
 
 /** When an update started or was last resumed. It also identifies the update's orders to pull. */
@@ -11,7 +12,7 @@ export function hasFormerImage(service: Service, task: Task): boolean {
   return (
     task.desiredState === 'running' &&
     !isTerminal(task.status.state) &&
-    task.spec.container.image !== service.spec.task.container.image
+    imageIdentityOf(task.spec.container) !== imageIdentityOf(service.spec.task.container)
   );
 }
 
@@ -19,10 +20,12 @@ export function hasFormerImage(service: Service, task: Task): boolean {
 export function prepullOrderOf(service: Service, task: Task): PrepullOrder | undefined {
   const status = service.updateStatus;
   if (status?.state !== 'updating' || status.prepulling !== true || !hasFormerImage(service, task)) return undefined;
+  const { image, imageId } = service.spec.task.container;
   return {
     taskId: task.id,
     serviceId: service.id,
-    image: service.spec.task.container.image,
+    image,
+    ...(imageId === undefined ? {} : { imageId }),
     orderedAtMs: attemptStartedAtMs(status),
   };
 }

@@ -77,6 +77,9 @@ export const LEVEL_OF_TIME_REPAIR = 9;
 /** From this level on there may be revisions of stacks, and a service can be restored without running. */
 export const LEVEL_OF_REVISIONS = 9;
 
+/** From this level on services are pinned to the IDs of built and loaded images, and remember rolled-back ones. */
+export const LEVEL_OF_IMAGE_PINS = 9;
+
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
 

@@ -137,7 +137,7 @@ export function parseServiceUpdate(
   body: unknown,
   current: ServiceSpec,
   { networks, apiMinor }: { readonly networks: NetworkIndex; readonly apiMinor: number },
-): Parsed<ServiceSpec> {
+): Parsed<ServiceSpec> & { readonly isDeploy: boolean } {
   const reading = new Reading();
   const given = readBody(SERVICE_SPEC, body, reading);
   const { name } = current.annotations;
@@ -152,7 +152,16 @@ export function parseServiceUpdate(
     mode: current.autoscale !== undefined && leavesReplicasOpen ? current.mode : given.mode,
   };
   const merged = mergeSpec(views, normaliseServiceSpec(sent), current);
-  return { value: withoutBlanks(merged, current), warnings: reading.warnings };
+  const value = withoutBlanks(merged, current);
+  return { value, isDeploy: !isReadBack(body), warnings: reading.warnings };
+}
+
+/**
+ * Tells an edited copy of the service, as `docker service update` and `scale` send it, from a spec that was written
+ * from a file. Every service is shown with its runtime, which `docker stack deploy` never sets.
+ */
+function isReadBack(body: unknown): boolean {
+  return Boolean((body as { readonly TaskTemplate?: { readonly Runtime?: unknown } } | null)?.TaskTemplate?.Runtime);
 }
 
 /** Leaves out the sections that say nothing, as swarmctl and YAML do, unless the stored spec has them like that. */

@@ -9,7 +9,7 @@ const PROGRESS_PERIOD_MS = 1_000;
 
 export interface ImageFetchDependencies {
   readonly pool: Pick<EnginePool, 'engine'>;
-  readonly images: Pick<ImageSupply, 'ensure' | 'copyPrecedent'>;
+  readonly images: Pick<ImageSupply, 'ensure' | 'copyPinned' | 'copyPrecedent'>;
   readonly taskOf: (taskId: string, context: CallContext) => Promise<Task | undefined>;
   readonly serviceOf: (serviceId: string) => Service | undefined;
   readonly tasksOf: (serviceId: string) => readonly Task[];
@@ -20,14 +20,17 @@ export interface ImageFetchDependencies {
 export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHandlers<ImageCopiesMethods> {
   const { pool, images, taskOf, serviceOf, tasksOf, clock } = dependencies;
   return {
-    fetchImage: async ({ taskId, image: requested, acceptsUnnamed }, context, out) => {
+    fetchImage: async ({ taskId, image: requested, acceptsUnnamed, pinnedId }, context, out) => {
       const { caller, signal } = context;
       const task = await taskOf(taskId, context);
       if (caller.kind !== 'certificate' || task?.nodeId !== caller.nodeId) {
         throw new RpcError('permission-denied', `Task ${taskId} is not assigned to this node.`);
       }
       const image = requested ?? task.spec.container.image;
-      if (image !== task.spec.container.image && image !== serviceOf(task.serviceId)?.spec.task.container.image) {
+      const isUsed = [task.spec.container, serviceOf(task.serviceId)?.spec.task.container].some(
+        (used) => used?.image === image && (pinnedId === undefined || pinnedId === used.imageId),
+      );
+      if (!isUsed) {
         throw new RpcError('permission-denied', `Neither task ${taskId} nor its service uses image ${image}.`);
       }
       let dueAtMs = 0;
@@ -40,6 +43,11 @@ export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHan
       try {
         const engine = pool.engine(task.nodeId);
         const options = { signal, onProgress, isForTask: true };
+        if (pinnedId !== undefined) {
+          const imageId = await images.copyPinned(engine, image, pinnedId, options);
+          if (imageId !== undefined) return await out.write({ copiedBytes: 0, imageId });
+          throw new RpcError('not-found', `Image ${image} is in its registry. Ask for it by name.`);
+        }
         // A copy cannot be given a digest as its name.
         if (!image.includes('@') && (await images.ensure(engine, image, options))) return;
         const precedents = acceptsUnnamed === true ? computePrecedents(tasksOf(task.serviceId), image) : [];

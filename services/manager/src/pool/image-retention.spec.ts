@@ -1,7 +1,7 @@
 import { ImageInventory } from '@skep/docker-api';
 import { aService } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
-import { computeRetainedImages } from './image-retention.ts';
+import { computeRetainedImages, imageReferencesOf } from './image-retention.ts';
 
 const idOf = (digit) => `sha256:${digit.repeat(64)}`;
 const image = (digit, RepoTags, RepoDigests = []) => ({ Id: idOf(digit), Created: 1, RepoTags, RepoDigests });
@@ -24,5 +24,11 @@ it.each([
   ['no image that was pulled by digest', `nginx:1@${idOf('f')}`, []],
 ])('retains %s', (_, reference, digits) => {
   const service = aService({ spec: { task: { container: { image: reference } } } });
-  expect([...computeRetainedImages([service], scan)].sort()).toEqual(digits.map(idOf));
+  expect([...computeRetainedImages(imageReferencesOf([service], []), scan)].sort()).toEqual(digits.map(idOf));
+});
+
+it('retains the images to which a service or a revision is pinned, after their name has moved', () => {
+  const service = aService({ spec: { task: { container: { image: 'built', imageId: idOf('2') } } } });
+  const references = imageReferencesOf([service], [{ images: ['built', idOf('6')] }]);
+  expect([...computeRetainedImages(references, scan)].sort()).toEqual(['1', '2', '6'].map(idOf));
 });

@@ -1,14 +1,24 @@
-import type { Service } from '@skep/contracts';
+import type { Service, StackRevision } from '@skep/contracts';
 import { DockerError, type InventoryImage } from '@skep/docker-api';
 import { formerVersions, listedImageName } from '@skep/objects';
 import type { ImageScan } from './image-catalog.ts';
 import { isOwnName, wasPulled } from './image-supply.ts';
 
-/** The IDs of the images that a service or one of its rollback versions names, and that no registry can give back. */
-export function computeRetainedImages(services: readonly Service[], scan: ImageScan): ReadonlySet<string> {
-  const references = new Set(
-    services.flatMap((service) => [service, ...formerVersions(service)].map(({ spec }) => spec.task.container.image)),
+type Revision = Pick<StackRevision, 'images'>;
+
+/** The names and pinned IDs of the images of services, of their rollback versions, and of the revisions of stacks. */
+export function imageReferencesOf(services: readonly Service[], revisions: readonly Revision[]): ReadonlySet<string> {
+  const containers = services.flatMap((service) =>
+    [service, ...formerVersions(service)].map(({ spec }) => spec.task.container),
   );
+  return new Set([
+    ...containers.flatMap(({ image, imageId }) => (imageId === undefined ? [image] : [image, imageId])),
+    ...revisions.flatMap(({ images }) => images),
+  ]);
+}
+
+/** The IDs of the images that these references mean, and that no registry can give back. */
+export function computeRetainedImages(references: ReadonlySet<string>, scan: ImageScan): ReadonlySet<string> {
   const { inventory } = scan;
   const records = new Map(scan.records.map((record) => [record.id, record]));
   const retainedFor = (reference: string): readonly InventoryImage[] => {

@@ -77,6 +77,30 @@ export class ImageSupply {
   }
 
   /**
+   * Copies the image to which a service is pinned, and names it if the name still means it. Returns its ID on the
+   * engine, or undefined if it was pushed since, so that the name can be followed. Throws DockerError as `ensure` does.
+   */
+  async copyPinned(
+    engine: NodeEngine,
+    reference: string,
+    imageId: string,
+    options: CopyOptions,
+  ): Promise<string | undefined> {
+    const { signal } = options;
+    const known = await this.catalog.recordOf(reference, signal);
+    if (known?.imageId === imageId && known.inRegistry) return undefined;
+    const { inventory, silent } = await this.sharedLookUp(imageId);
+    if (inventory.find(imageId) === undefined) {
+      const subject = `image ${reference} (${shortId(imageId)}) was built or loaded in the cluster`;
+      throw lostImage(subject, silent, 'Build or load it again, and then deploy again or update with --force');
+    }
+    const localId = await this.copier.copy(imageId, engine, options);
+    const record = await this.catalog.recordOf(reference, signal);
+    if (record?.imageId === imageId) await tagImage(engine, localId, record.id, signal);
+    return localId;
+  }
+
+  /**
    * Copies the image that a node of the same architecture ran for a service. It gets no name: an archive cannot carry a
    * digest, and a tag would give the image to other services. Returns its ID on the engine, if a node still has it.
    */
@@ -118,12 +142,13 @@ export function refuseLost(reference: string, { records, silent }: ImageScan): v
   const record = records.find(({ id }) => id === name);
   if (!isOwnName(record)) return;
   const subject = `image ${record.id} (${shortId(record.imageId)}) was built or loaded in the cluster`;
-  if (silent.length > 0) {
-    const reasons = silent.map(({ warning }) => warning).join('; ');
-    throw new DockerError(503, `${subject}, and no node that answers has it (${reasons})`);
-  }
-  const remedy = `Build, load or pull it again, or release the name with "docker rmi ${record.id}"`;
-  throw new DockerError(409, `${subject}, and no node has it any more. ${remedy}`);
+  throw lostImage(subject, silent, `Build, load or pull it again, or release the name with "docker rmi ${record.id}"`);
+}
+
+function lostImage(subject: string, silent: ImageScan['silent'], remedy: string): DockerError {
+  if (silent.length === 0) return new DockerError(409, `${subject}, and no node has it any more. ${remedy}`);
+  const reasons = silent.map(({ warning }) => warning).join('; ');
+  return new DockerError(503, `${subject}, and no node that answers has it (${reasons})`);
 }
 
 /** Whether the name was given to an image of the cluster, which no registry has. */

@@ -1,10 +1,13 @@
 import type { ImageName } from '@skep/contracts';
+import { repositoryOf } from '@skep/docker-api';
+import { buildTagOf } from '@skep/objects';
 import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { StoreAction } from '@skep/store';
 import { PROPOSAL_DEADLINE_MS } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { deleteImage, inspectImage, tagImage } from './engine-images.ts';
 import type { EnginePool } from './engine-pool.ts';
+import { imageReferencesOf } from './image-retention.ts';
 
 const PERIOD_MS = 2_000;
 const REMOVAL_DEADLINE_MS = 30_000;
@@ -65,6 +68,10 @@ export class StaleNameSweeper implements Runnable {
     // The image may have another name in the cluster, and must then outlive this one.
     const other = store.view.list('image').find(({ imageId }) => imageId === image.Id);
     if (other !== undefined) await tagImage(engine, image.Id, other.id, signal);
+    else if (imageReferencesOf(store.view.list('service'), store.view.list('revision')).has(image.Id)) {
+      // An engine deletes an image with its last name, and a service is pinned to this one.
+      await tagImage(engine, image.Id, `${repositoryOf(record.id)}:${buildTagOf(image.Id)}`, signal);
+    }
     await deleteImage(engine, record.id, { force: true }, signal);
   }
 }

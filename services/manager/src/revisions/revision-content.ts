@@ -43,7 +43,7 @@ export function recordStack(view: StoreView, stack: string, file: string): Recor
   }
   const containers = services.map(({ spec }) => spec.task.container);
   const lists = {
-    images: distinct(containers.map(({ image }) => image)),
+    images: distinct(containers.flatMap(({ image, imageId }) => (imageId === undefined ? [image] : [image, imageId]))),
     fileIds: distinct(containers.flatMap((container) => containerFilesOf(container).map(({ id }) => id))),
   };
   for (const kept of new Set([file, ''])) {

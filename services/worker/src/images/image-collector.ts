@@ -101,7 +101,8 @@ export class ImageCollector implements Runnable {
     );
     for (const image of removable.slice(0, REMOVALS_PER_ROUND_MAX)) {
       // What was not needed a moment ago may be now.
-      if (order()?.references.has(image.reference) !== false) continue;
+      const needed = order()?.references;
+      if (needed === undefined || needed.has(image.reference) || needed.has(image.id)) continue;
       if (!(await this.remove(image, usage, signal))) continue;
       usage = await engine.diskUsage(signal);
       observer.noteDiskUsage(usage);

@@ -1,7 +1,10 @@
+import { evictOldest } from '@skep/base';
 import type { FetchImageRequest, ImageCopiesMethods, PoolImage } from '@skep/contracts';
 import { listedImageName } from '@skep/objects';
 import { EngineError, type RpcClient, RpcError } from '@skep/ports';
 import type { ImageRecord } from './image-record.ts';
+
+const LOCAL_IDS_MAX = 1_000;
 
 export interface ImageFetcherDependencies {
   readonly record: Pick<ImageRecord, 'poolImages' | 'notePoolImages'>;
@@ -18,6 +21,8 @@ export class ImageFetcher {
   private readonly dependencies: ImageFetcherDependencies;
   /** By name: an image that stands for the cluster's here, because this engine has another platform or image store. */
   private readonly substitutes = new Map<string, { readonly imageId: string; readonly localId: string }>();
+  /** By pinned ID: the ID of its copy, if this engine's image store computes another. */
+  private readonly localIds = new Map<string, string>();
   private managerAddress: string | undefined;
 
   constructor(dependencies: ImageFetcherDependencies) {
@@ -51,9 +56,13 @@ export class ImageFetcher {
     if (localId !== imageId) this.substitutes.set(name, { imageId, localId });
   }
 
+  localIdOf(pinnedId: string): string {
+    return this.localIds.get(pinnedId) ?? pinnedId;
+  }
+
   /** Undefined when the cluster has no such image. Rejects with EngineError, as a pull does. */
   async fetch(
-    request: Required<FetchImageRequest>,
+    request: FetchImageRequest & { readonly image: string },
     signal: AbortSignal,
     onProgress: (copiedBytes: number) => void,
   ): Promise<ImageCopy | undefined> {
@@ -66,6 +75,8 @@ export class ImageFetcher {
         if (imageId === undefined) onProgress(copiedBytes);
         else unnamedId = imageId;
       }
+      if (request.pinnedId !== undefined && unnamedId !== undefined) this.localIds.set(request.pinnedId, unnamedId);
+      evictOldest(this.localIds, LOCAL_IDS_MAX);
       return { unnamedId };
     } catch (cause) {
       if (!(cause instanceof RpcError) || signal.aborted) throw cause;

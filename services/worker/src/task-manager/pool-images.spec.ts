@@ -113,3 +113,25 @@ it.each(['app', `app@sha256:${'b'.repeat(64)}`])(
     expect([await node.prepare(image), node.asked]).toEqual(['sha256:copy', ['registry', 'pool']]);
   },
 );
+
+it.each([
+  { what: 'the name, if that means it', here: { app: 'pin', pin: 'pin' }, want: 'app', fetches: 0 },
+  { what: 'its ID, if the name has moved', here: { app: 'new', pin: 'pin' }, want: 'pin', fetches: 0 },
+  { what: 'a copy, which is fetched once', here: { app: 'new' }, want: 'alias', fetches: 1 },
+])('runs a pinned image by $what', async ({ here, want, fetches }) => {
+  const requests = [];
+  const fetchImage = async function* (request) {
+    requests.push(request.pinnedId);
+    here.alias = 'alias';
+    yield { copiedBytes: 0, imageId: 'alias' };
+  };
+  const record = new ImageRecord('');
+  const fetcher = new ImageFetcher({ record, connect: () => ({ client: { fetchImage }, close: () => undefined }) });
+  fetcher.followLeader('manager:2377');
+  const turns = { pulls: new Permits(1), traffic: new PullTraffic({ monotonicMs: () => 0 }) };
+  const parts = { engine: { findImage: async (reference) => here[reference] }, fetcher, ...turns };
+  const need = { image: 'app', imageId: 'pin', taskId: 't', serviceId: 's' };
+  const prepare = () => prepareImage(parts, need, new AbortController().signal, () => {});
+  expect([await prepare(), await prepare()]).toEqual([want, want]);
+  expect(requests).toEqual(Array(fetches).fill('pin'));
+});

@@ -20,7 +20,7 @@ export interface ImageDependencies {
   /** Told of every image that is used or was pulled. */
   readonly images: Pick<ImageRecord, 'notePulled' | 'noteUsed'>;
   /** Without it, images come from registries only. */
-  readonly fetcher?: Pick<ImageFetcher, 'meaningOf' | 'isCurrent' | 'noteObtained' | 'fetch'> | undefined;
+  readonly fetcher?: Pick<ImageFetcher, 'meaningOf' | 'isCurrent' | 'noteObtained' | 'localIdOf' | 'fetch'> | undefined;
   /** By the wall clock. */
   readonly nowMs: () => number;
   /** Bounds the pulls that run at a time. */
@@ -31,6 +31,8 @@ export interface ImageDependencies {
 /** An image, with the task that entitles this node to a copy and the service that has the registry's credentials. */
 export interface ImageNeed {
   readonly image: string;
+  /** The image that is meant, whatever the name means by now. */
+  readonly imageId?: string | undefined;
   readonly taskId: string;
   readonly serviceId: string;
 }
@@ -52,7 +54,9 @@ export async function prepareImage(
   onPull: OnPull,
 ): Promise<string> {
   const { engine, fetcher } = parts;
-  const { image } = need;
+  const { image, imageId } = need;
+  const pinned = imageId === undefined ? undefined : await preparePinned(parts, { ...need, imageId }, signal, onPull);
+  if (pinned !== undefined) return pinned;
   const isHere = async (): Promise<boolean> => {
     const id = await engine.findImage(image, signal);
     const meant = fetcher?.meaningOf(image);
@@ -75,6 +79,24 @@ export async function prepareImage(
   parts.images.noteUsed(image, parts.nowMs());
   if (await isHere()) return image;
   return await parts.traffic.follow(onPull, (onProgress) => parts.pulls.hold(signal, () => obtain(onProgress)));
+}
+
+/** Returns the name if it means the pinned image here, and else the ID. Undefined if the name is to be followed. */
+async function preparePinned(
+  parts: ImageDependencies,
+  { image, imageId, taskId }: ImageNeed & { readonly imageId: string },
+  signal: AbortSignal,
+  onPull: OnPull,
+): Promise<string | undefined> {
+  const { engine, fetcher } = parts;
+  const find = (): Promise<string | undefined> => engine.findImage(fetcher?.localIdOf(imageId) ?? imageId, signal);
+  const obtain = async (onProgress: PullProgress): Promise<string | undefined> =>
+    (await find()) ?? (await fetcher?.fetch({ taskId, image, pinnedId: imageId }, signal, onProgress))?.unnamedId;
+  const localId =
+    (await find()) ??
+    (await parts.traffic.follow(onPull, (onProgress) => parts.pulls.hold(signal, () => obtain(onProgress))));
+  if (localId === undefined) return undefined;
+  return (await engine.findImage(image, signal)) === localId ? image : localId;
 }
 
 /** The task with the reference that `prepareImage` returned. */

@@ -313,7 +313,8 @@ export class TaskRunner {
     const { parts, assigned } = this;
     switch (step) {
       case 'prepare': {
-        const need = { image: assigned.spec.container.image, taskId: assigned.id, serviceId: assigned.serviceId };
+        const { image: name, imageId } = assigned.spec.container;
+        const need = { image: name, imageId, taskId: assigned.id, serviceId: assigned.serviceId };
         const image = await prepareImage(parts, need, signals.step, (...bytes) => this.notePull(...bytes));
         const warning = await findWarning(parts, assigned, signals.step);
         if (warning !== '' && this.failures === 0) parts.logger.warn('task-warning', { taskId: this.taskId, warning });

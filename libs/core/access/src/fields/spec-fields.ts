@@ -63,6 +63,7 @@ const MOUNT_FIELDS: Rows<Mount> = {
 
 const CONTAINER_FIELDS: Rows<ContainerSpec> = {
   image: { docker: 'Image' },
+  ...open('imageId'),
   command: { docker: 'Entrypoint Shell ArgsEscaped' },
   args: { docker: 'Cmd' },
   env: { redact: redactEnvironment, docker: 'Env' },

@@ -17,17 +17,20 @@ import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
 import { dependenciesOf } from './service-dependencies.ts';
+import { withPinnedImage, withRestoredImage } from './service-image.ts';
 import { refuseOversizedService, refuseOversizedTask } from './service-size.ts';
 
 /**
  * The spec as it is stored: checked, with defaults written out, and with networks, secrets and configs by their ids.
  * Throws RpcError when it can't be. `serviceId` is that of the service it is for; empty for a new one.
+ * `isRestored` says that the spec was stored earlier, and keeps the image that it was pinned to.
  *
  * That a published port is free is checked against what the view holds. Two requests at the same moment may both pass;
  * the allocator, which gives ports one by one, has the last word.
  */
-export function prepareSpec(view: StoreView, given: ServiceSpec, serviceId: string): ServiceSpec {
-  const stored = view.get('service', serviceId)?.spec;
+export function prepareSpec(view: StoreView, given: ServiceSpec, serviceId: string, isRestored = false): ServiceSpec {
+  const before = view.get('service', serviceId);
+  const stored = before?.spec;
   // Before the rest, for where a file is to be may follow from its name.
   const named = withoutUnmountedPolicies(withKnownFiles(view, given), stored);
   refuseOversizedTask(named, stored);
@@ -46,8 +49,9 @@ export function prepareSpec(view: StoreView, given: ServiceSpec, serviceId: stri
     task: { ...spec.task, networks },
     ...(dependsOn === undefined ? {} : { dependsOn }),
   };
-  refuseOversizedService(view, prepared, serviceId);
-  return prepared;
+  const pinned = isRestored ? withRestoredImage(view, prepared) : withPinnedImage(view, prepared, before);
+  refuseOversizedService(view, pinned, serviceId);
+  return pinned;
 }
 
 /** A stored DNS setting that is invalid today does not block other changes: workers cut it at its line break. */

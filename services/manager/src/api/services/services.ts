@@ -38,6 +38,7 @@ import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
 import { mergeById } from '../base/paging.ts';
 import { resolveService } from '../base/references.ts';
 import { prepareSpec } from './service-draft.ts';
+import { withRolledBackImages } from './service-image.ts';
 import { serviceStatus } from '../base/service-status.ts';
 import { objectIn, refuseNewerStore, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
@@ -109,7 +110,7 @@ export function planCreate(
       `The name "${name}" is already used by service ${holder.id}. Choose another name.`,
     );
   }
-  const spec = prepareSpec(view, given, '');
+  const spec = prepareSpec(view, given, '', restore !== undefined);
   const fresh: Service = {
     id,
     meta: EMPTY_META,
@@ -156,8 +157,9 @@ export function planUpdate(
     throw versionMismatch({ objectKind: 'service', id: serviceId, wanted: versionIndex, found });
   }
   refuseIdentityChange(before.spec, request.spec);
+  const prepared = prepareSpec(view, request.spec, serviceId, restore !== undefined);
   // Shares with the former spec what is equal, so that whoever compares the two need not look at that again.
-  const wanted = applyChanges(before.spec, changesOf(before.spec, prepareSpec(view, request.spec, serviceId)));
+  const wanted = applyChanges(before.spec, changesOf(before.spec, prepared));
   const retries =
     restore === undefined && (retry === 'always' || (retry === 'if-unchanged' && deepEqual(wanted, before.spec)));
   const spec = retries ? withRetry(view, before, wanted) : wanted;
@@ -172,7 +174,7 @@ export function planUpdate(
     restore === undefined
       ? withSpec(before, spec, { now, isRolledOut: isRolledOut(view, before) })
       : withRestoredSpec(before, spec, now);
-  const after = finished(withCredentials(view, changed, given));
+  const after = finished(withCredentials(view, withRolledBackImages(view, changed), given));
   return {
     kind: 'change',
     change: {

@@ -1,3 +1,4 @@
+import type { StackRevision } from '@skep/contracts';
 import {
   danglingFilter,
   DockerError,
@@ -9,10 +10,10 @@ import {
   isLastName,
   refuseDeletion,
 } from '@skep/docker-api';
-import { listedImageName } from '@skep/objects';
+import { listedImageName, STACK_LABEL } from '@skep/objects';
 import { deleteImage, type RemovedItem, tagImage } from '../../pool/engine-images.ts';
 import type { ImageScan } from '../../pool/image-catalog.ts';
-import { computeRetainedImages } from '../../pool/image-retention.ts';
+import { computeRetainedImages, imageReferencesOf } from '../../pool/image-retention.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { askLiveEngines } from '../ask-engines.ts';
 import { listServices } from '../lists.ts';
@@ -66,7 +67,7 @@ export async function pruneImages(call: OperationCall, filters: Filters, query: 
   const isSelected = imageSelector(filters, call.process.clock.wallTimeMs());
   const all = danglingFilter(filters) === false;
   const before = await scanImages(call);
-  const retained = computeRetainedImages((await listServices(call, { stale: true })).services, before);
+  const retained = computeRetainedImages(await listImageReferences(call), before);
   const order = { scan: before, retained, isSelected, all, query, apiMinor: call.apiMinor };
   const { answers } = await askLiveEngines(call, async (engine, signal) => {
     // Without its list of images, it is unknown what the node must keep.
@@ -93,6 +94,15 @@ export async function pruneImages(call: OperationCall, filters: Filters, query: 
     ImagesDeleted: items.length === 0 ? null : items,
     SpaceReclaimed: reports.reduce((sum, { SpaceReclaimed }) => sum + SpaceReclaimed, 0),
   };
+}
+
+async function listImageReferences(call: OperationCall): Promise<ReadonlySet<string>> {
+  const { services } = await listServices(call, { stale: true });
+  const revisions: StackRevision[] = [];
+  for (const stack of new Set(services.flatMap(({ spec }) => spec.annotations.labels[STACK_LABEL] || []))) {
+    revisions.push(...(await call.cluster.api.Stacks.listRevisions({ stack, stale: true }, call.context)).revisions);
+  }
+  return imageReferencesOf(services, revisions);
 }
 
 async function usersOf(

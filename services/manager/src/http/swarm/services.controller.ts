@@ -17,7 +17,7 @@ import {
   withGeneratedName,
 } from '@skep/docker-api';
 import { serviceWarningsOf } from '@skep/deploy/control';
-import { isPredefinedNetwork } from '@skep/objects';
+import { isPredefinedNetwork, withImageId } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { filterInSlices, listServices } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
@@ -114,7 +114,8 @@ export class ServicesController {
   private async change(call: DockerCall, service: Service, body: unknown): Promise<readonly string[]> {
     const { id: serviceId, meta } = service;
     const { networks } = await this.formats.current(call);
-    const { value: spec, warnings } = parseServiceUpdate(body, service.spec, { networks, apiMinor: call.apiMinor });
+    const { value, isDeploy, warnings } = parseServiceUpdate(body, service.spec, { networks, apiMinor: call.apiMinor });
+    const spec = isDeploy ? withImageId(value, '') : value;
     // The CLI takes the outcome of an earlier update for that of this one, and would stop waiting.
     const request = { serviceId, versionIndex: meta.versionIndex, spec, clearFinishedUpdate: true };
     const update = call.api.Control.updateService({ ...request, ...credentialsOf(call, spec) }, call.context);

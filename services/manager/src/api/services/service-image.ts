@@ -1,0 +1,103 @@
+import type { ImageName, Service, ServiceSpec } from '@skep/contracts';
+import {
+  imageIdentityOf,
+  isBuildName,
+  listedImageName,
+  rolledBackImagesOf,
+  sameTasksServe,
+  withDefaultTag,
+  withImageId,
+} from '@skep/objects';
+import { RpcError } from '@skep/ports';
+import { featureLevelOf, LEVEL_OF_IMAGE_PINS, type StoreView } from '@skep/store';
+
+/** Decides which image a prepared spec runs. See ContainerSpec.image_id for what a request can ask for. */
+export function withPinnedImage(view: StoreView, spec: ServiceSpec, before: Service | undefined): ServiceSpec {
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS) return withImageId(spec, undefined);
+  const { image, imageId } = spec.task.container;
+  const record = ownRecordOf(view, image);
+  const latest = withImageId(spec, record?.imageId);
+  if (before === undefined) return latest;
+  if (isHeldBack(view, spec, before)) return withImageOf(spec, before.spec);
+  const stored = before.spec.task.container;
+  if (image !== stored.image) return latest;
+  const asksForLatest = followsName(spec, before) || (imageId !== undefined && imageId === record?.imageId);
+  if (stored.imageId !== undefined) return asksForLatest ? latest : withImageId(spec, stored.imageId);
+  // A pin replaces tasks, so a service without one gets it only when they are replaced anyway, or are outdated.
+  const unpinned = withImageId(spec, undefined);
+  const isOutdated = asksForLatest && record !== undefined && hasTasksOlderThan(view, before, record);
+  return isOutdated || !sameTasksServe(before.spec, unpinned) ? latest : unpinned;
+}
+
+/** A spec that was stored earlier keeps its pin. */
+export function withRestoredImage(view: StoreView, spec: ServiceSpec): ServiceSpec {
+  const { imageId } = spec.task.container;
+  if (!imageId || featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS) return withImageId(spec, undefined);
+  if (/^sha256:[0-9a-f]{64}$/.test(imageId)) return spec;
+  throw new RpcError('invalid-argument', 'task.container.imageId: this is not an image ID. Use sha256:<64 digits>.');
+}
+
+/** Stores what the history says about rolled-back images, because later updates push those versions out of it. */
+export function withRolledBackImages(view: StoreView, service: Service): Service {
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS) return service;
+  const { rolledBackImages: _, ...rest } = service;
+  const items = rolledBackImagesOf(service);
+  return items.length === 0 ? rest : { ...rest, rolledBackImages: { items } };
+}
+
+/** Says that an update with this spec keeps the service's image, and how to insist. */
+export function heldImageWarnings(view: StoreView, given: ServiceSpec, before: Service): readonly string[] {
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS || !isHeldBack(view, given, before)) return [];
+  const name = withoutDigest(given.task.container.image);
+  const command = `run "swarmctl service update --image ${name} ${before.spec.annotations.name}"`;
+  const remedy = isBuildName(name) ? `deploy with --build, or ${command}` : command;
+  return [`The image ${name} was rolled back, so the service keeps its present image. To use it anyway, ${remedy}.`];
+}
+
+/** A deploy or a forced update. */
+function followsName({ task }: ServiceSpec, before: Service): boolean {
+  return task.container.imageId === '' || task.forceUpdate !== before.spec.task.forceUpdate;
+}
+
+/** Whether following the name leads to an image that was rolled back. Another tag is the user's own choice. */
+function isHeldBack(view: StoreView, spec: ServiceSpec, before: Service): boolean {
+  const image = withDefaultTag(spec.task.container.image);
+  const stored = before.spec.task.container.image;
+  const imageId = ownRecordOf(view, image)?.imageId;
+  const isDeploy = spec.task.container.imageId === '';
+  const isImplied = isDeploy
+    ? isBuildName(image) || withoutDigest(image) === withoutDigest(stored)
+    : followsName(spec, before) && image === stored && spec.task.container.imageId !== imageId;
+  return isImplied && rolledBackImagesOf(before).includes(imageIdentityOf({ image, imageId }));
+}
+
+/** The record of a name that was built or loaded in the cluster. A build's own tag never moves, and needs no pin. */
+function ownRecordOf(view: StoreView, image: string): ImageName | undefined {
+  const record = view.get('image', listedImageName(image) ?? '');
+  if (record === undefined || record.imageId === '' || record.inRegistry) return undefined;
+  return isBuildName(record.id, record.imageId) ? undefined : record;
+}
+
+function hasTasksOlderThan(view: StoreView, { id }: Service, record: ImageName): boolean {
+  return view
+    .tasksOfService(id)
+    .some(
+      ({ desiredState, meta }) =>
+        (desiredState === 'running' || desiredState === 'complete') && meta.createdAtMs < record.meta.updatedAtMs,
+    );
+}
+
+/** The platforms belong to the image. */
+function withImageOf(spec: ServiceSpec, { task: kept }: ServiceSpec): ServiceSpec {
+  const { container, placement } = spec.task;
+  const task = {
+    ...spec.task,
+    container: { ...container, image: kept.container.image },
+    ...(placement === undefined ? {} : { placement: { ...placement, platforms: kept.placement?.platforms ?? [] } }),
+  };
+  return withImageId({ ...spec, task }, kept.container.imageId);
+}
+
+function withoutDigest(image: string): string {
+  return image.replace(/@.*/, '');
+}
