@@ -9,6 +9,7 @@ import { createControllers } from '../controllers/controllers.ts';
 import { VolumeController } from '../controllers/volume-controller.ts';
 import { Dispatcher } from '../dispatcher/dispatcher.ts';
 import { LogBroker } from '../logs/log-broker.ts';
+import { BuildTagCollector } from '../pool/build-tag-collector.ts';
 import { EngineObserver } from '../pool/engine-observer.ts';
 import { StaleNameSweeper } from '../pool/stale-name-sweeper.ts';
 import { SteadyClock } from '../reconcile/steady-clock.ts';
@@ -39,6 +40,7 @@ export function createLeaderComponents(options: ClusterRuntimeOptions, wiring: A
     ...createMoveComponents(volumeData),
     ...createBackupComponents({ ...volumeData, ...steady, captureState: () => store.captureState() }),
     new RevisionController({ ...steady, control: wiring.api.Control }),
+    new BuildTagCollector(dependencies),
     new StaleNameSweeper({ ...dependencies, pool }),
     leading.dispatcher.hold(dispatcher),
     leading.logBroker.hold(new LogBroker(dependencies)),
