@@ -131,6 +131,18 @@ secrets: { key: { file: ./absent } }
     expect(await content()).toBe('two');
     await must('service', 'rollback', 'app_web');
     expect(await content()).toBe('one');
+    expect((await stack('deploy', 'app')).stderr).toContain('was rolled back');
+    expect(await content()).toBe('one');
+  });
+
+  it('builds with BuildKit, and plans a build without naming its image', async () => {
+    write({ Dockerfile: 'FROM skep/web:1\nRUN --mount=target=/source mkdir /app && cp /source/mark /app\n' });
+    write({ mark: 'three' });
+    expect(await stack('plan', 'app', '--build')).toMatchObject({ code: 1 });
+    expect(await stack('plan', 'app')).toMatchObject({ code: 0, stdout: expect.stringContaining('--build') });
+    expect(await deploy('app', '--build')).toContain('app_web: updated');
+    expect(await must('exec', 'app_web.1', 'cat', '/app/mark')).toBe('three');
+    expect(await stack('plan', 'app', '--build')).toMatchObject({ code: 0 });
   });
 
   it('is removed in two steps with --detach', async () => {

@@ -1,4 +1,4 @@
-import { type IncomingMessage, request as httpRequest } from 'node:http';
+import { type IncomingMessage, type OutgoingHttpHeaders, request as httpRequest } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { TunnelTarget } from '@skep/contracts';
@@ -10,6 +10,7 @@ export interface EngineRequest {
   readonly method: string;
   /** With its query. */
   readonly path: string;
+  readonly headers?: OutgoingHttpHeaders;
   readonly json?: unknown;
   /** A tar archive. */
   readonly archive?: Readable;
@@ -66,13 +67,26 @@ export class EngineClient {
     return socket;
   }
 
+  /** The raw connection, or undefined if the engine does not offer the protocol. Throws CliError if access is denied. */
+  async tryUpgrade(request: EngineRequest, protocol: string): Promise<Duplex | undefined> {
+    const { response, socket } = await this.exchange(request, { connection: 'Upgrade', upgrade: protocol });
+    if (response.statusCode === 101) return socket;
+    if (response.statusCode === 403) throw await refusalOf(response);
+    response.resume();
+    return undefined;
+  }
+
   private async exchange(
-    { method, path, json, archive }: EngineRequest,
+    { method, path, json, archive, headers: own }: EngineRequest,
     headers: Readonly<Record<string, string>>,
   ): Promise<{ readonly response: IncomingMessage; readonly socket: Duplex }> {
     const socket = await this.connect();
     const type = archive === undefined ? 'application/json' : 'application/x-tar';
-    const options = { method, path, headers: { host: 'docker', 'content-type': type, ...this.headers, ...headers } };
+    const options = {
+      method,
+      path,
+      headers: { host: 'docker', 'content-type': type, ...this.headers, ...own, ...headers },
+    };
     return new Promise((resolve, reject) => {
       const outgoing = httpRequest({ ...options, createConnection: () => socket });
       outgoing.on('error', (error) => reject(lost(error)));

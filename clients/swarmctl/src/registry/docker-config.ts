@@ -22,27 +22,58 @@ interface DockerAuth {
   readonly identitytoken?: string;
 }
 
+/** The credentials for one registry, as an engine takes them. */
+export interface RegistryLogin extends Omit<DockerAuth, 'auth'> {
+  readonly serveraddress: string;
+}
+
 /**
  * The user's credentials for a registry, for X-Registry-Auth; undefined if there are none. Read from $DOCKER_CONFIG or
  * ~/.docker, and from the credential helper configured there.
  */
 export async function readRegistryAuth(registry: string, environment: Environment): Promise<string | undefined> {
-  const path = configPath(environment);
-  const config = await readConfig(path);
+  const login = await readRegistryLogin(registry, environment);
+  return login === undefined ? undefined : toHeader(login);
+}
+
+/** The user's credentials for the selected registries, for X-Registry-Config. */
+export async function readRegistryConfig(
+  isSelected: (registry: string) => boolean,
+  environment: Environment,
+): Promise<string> {
+  const { auths, credHelpers } = await readConfig(configPath(environment));
+  const known = Object.keys({ ...auths, ...credHelpers }).map((key) => (key === HUB_KEY ? 'docker.io' : hostOf(key)));
+  const logins: Record<string, RegistryLogin> = {};
+  for (const registry of new Set(known.filter(isSelected))) {
+    const login = await readRegistryLogin(registry, environment);
+    if (login !== undefined) logins[login.serveraddress] = login;
+  }
+  return toHeader(logins);
+}
+
+/** As `readRegistryAuth`, but not encoded. */
+export async function readRegistryLogin(
+  registry: string,
+  environment: Environment,
+): Promise<RegistryLogin | undefined> {
+  const config = await readConfig(configPath(environment));
   const keys = registry === 'docker.io' ? [HUB_KEY, 'docker.io'] : [registry, `https://${registry}`];
   const helper = keys.map((key) => config.credHelpers?.[key]).find(Boolean) ?? config.credsStore;
   for (const key of keys) {
     const auth = helper ? await askHelper(helper, key, environment) : storedAuth(config, key);
-    const encoded = auth ? encodeAuth(auth, key) : undefined;
-    if (encoded !== undefined) return encoded;
+    const login = auth ? toLogin(auth, key) : undefined;
+    if (login !== undefined) return login;
   }
   return undefined;
 }
 
 /** As the docker CLI looks: the exact key, else any key with this host and port, such as "https://HOST/v1/". */
 function storedAuth(config: DockerConfig, key: string): DockerAuth | undefined {
-  const hostOf = (address: string): string | undefined => address.replace(/^\w+:\/\//, '').split('/', 1)[0];
   return config.auths?.[key] ?? Object.entries(config.auths ?? {}).find(([other]) => hostOf(other) === key)?.[1];
+}
+
+function hostOf(address: string): string {
+  return address.replace(/^\w+:\/\//, '').split('/', 1)[0] ?? '';
 }
 
 function configPath(environment: Environment): string {
@@ -76,18 +107,18 @@ function unreadable(path: string, reason: string): CliError {
 }
 
 /** `auth` holds "user:password" in base64. Undefined for an entry that says nothing. */
-function encodeAuth(auth: DockerAuth, serveraddress: string): string | undefined {
-  if (auth.identitytoken) return toHeader({ identitytoken: auth.identitytoken, serveraddress });
+function toLogin(auth: DockerAuth, serveraddress: string): RegistryLogin | undefined {
+  if (auth.identitytoken) return { identitytoken: auth.identitytoken, serveraddress };
   const [user = '', ...rest] = Buffer.from(typeof auth.auth === 'string' ? auth.auth : '', 'base64')
     .toString('utf8')
     .split(':');
   const username = auth.username || user;
   const password = auth.password || rest.join(':').replace(/\0+$/, '');
-  return username === '' ? undefined : toHeader({ username, password, serveraddress });
+  return username === '' ? undefined : { username, password, serveraddress };
 }
 
 /** With its padding: an engine takes a header that lacks it for none at all. */
-function toHeader(auth: Readonly<Record<string, string>>): string {
+function toHeader(auth: object): string {
   const text = Buffer.from(JSON.stringify(auth)).toString('base64url');
   return text.padEnd(Math.ceil(text.length / 4) * 4, '=');
 }

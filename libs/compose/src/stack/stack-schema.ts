@@ -27,7 +27,7 @@ const ADDRESS = ignored('The cluster assigns the addresses of tasks. Connect by 
 const INTERFACE = ignored("The cluster configures a task's interfaces and routes");
 const HOOK = refused('Tasks have no lifecycle hooks. Run the command in the entrypoint or as a job');
 const MODELS = refused('Skep has no model runner. Run the model as a service');
-const BUILDKIT = ignored('Stack builds have no BuildKit features');
+const BUILDKIT = ignored('Stack builds do not pass it to BuildKit');
 
 const hosts: Schema = {
   ...pairs('a mapping, or a list of HOST:IP'),

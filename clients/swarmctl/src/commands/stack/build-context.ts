@@ -13,6 +13,7 @@ export interface BuildContext {
   readonly archive: Readable;
   /** The Dockerfile's path in the archive. */
   readonly dockerfile: string;
+  readonly dockerfileText: string;
 }
 
 /** A tar archive of a local context, without what .dockerignore excludes. Throws if a file cannot be read. */
@@ -43,7 +44,8 @@ export async function packContext(
     if (paths.length === 0) yield Buffer.alloc(2 * BLOCK_BYTES);
     else yield* create({ cwd: context, noDirRecurse: true, portable: true, strict: true }, paths);
   }
-  return { archive: Readable.from(blocks(), { objectMode: false }), dockerfile: isAdded ? ADDED_DOCKERFILE : relative };
+  const archive = Readable.from(blocks(), { objectMode: false });
+  return { archive, dockerfile: isAdded ? ADDED_DOCKERFILE : relative, dockerfileText: text };
 }
 
 async function listEntries(context: string, rules: string): Promise<readonly string[]> {

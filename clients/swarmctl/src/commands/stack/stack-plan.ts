@@ -1,7 +1,7 @@
 import { planStack } from '@skep/deploy';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
-import type { Terminal } from '../../cli/terminal.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { checkFormat, printJson } from '../../output/format.ts';
@@ -13,8 +13,9 @@ import { addComposeFlags, type ComposeFlags, readStack, STACK_ARGUMENT } from '.
 import { type RequestFlags, toStackRequest } from './stack-request.ts';
 
 const HELP = `
-Symbols: + created, ~ updated, > moved, - removed, ! unschedulable. The content of secrets is never shown. Nothing is
-built: a service with "build" is planned with the image that was built last.
+Symbols: + created, ~ updated, > moved, - removed, ! unschedulable. The content of secrets is never shown.
+A service with "build" is planned with the image that was built last. --build builds the present source instead. Those
+images get no names, so no later deploy without --build uses them.
 
 Exit codes:
   0  Nothing would change
@@ -23,7 +24,10 @@ Exit codes:
 
 Examples:
   swarmctl stack plan -c compose.yml shop
+  swarmctl stack plan -c compose.yml --build shop
   swarmctl stack plan -c compose.yml --prune --format json shop`;
+
+const BUILDS_NOT_PLANNED = 'This plan did not look at builds. Add --build to include changes of source.';
 
 /** `swarmctl stack plan` */
 export function addStackPlan(parent: Command, terminal: Terminal): void {
@@ -32,6 +36,7 @@ export function addStackPlan(parent: Command, terminal: Terminal): void {
     .description('Show what a deploy would create, restart and remove, without changing anything')
     .argument('[stack]', STACK_ARGUMENT);
   addComposeFlags(command)
+    .option('--build', 'Include changes of source, by building images without naming them')
     .option('--prune', 'Include the removal of services that are no longer in the file')
     .option('--format <format>', 'Output format: table or json');
   addImageFlags(command);
@@ -43,10 +48,13 @@ export function addStackPlan(parent: Command, terminal: Terminal): void {
         checkFormat(flags);
         const input = await readStack(stack, flags, terminal, 'plan');
         return withConnection(addressFor(command, terminal), async (connection) => {
-          const request = await toStackRequest(connection, input, flags, terminal);
+          const request = await toStackRequest(connection, input, { ...flags, isPlan: true }, terminal);
           const plan = await planStack(connection.control, request).catch(rethrowProblems('plan'));
           if (flags.format === 'json') printJson(terminal.out, plan);
           else await printPlan(connection, plan, terminal, { showsRestarts: true });
+          if (input.builds.length > 0 && flags.build !== true) {
+            printLine(flags.format === 'json' ? terminal.err : terminal.out, BUILDS_NOT_PLANNED);
+          }
           rejectIncompletePlan(plan);
           return verdictOf(plan);
         });

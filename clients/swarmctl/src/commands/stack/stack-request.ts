@@ -1,4 +1,5 @@
 import type { StackRequest } from '@skep/deploy';
+import { withImageId } from '@skep/objects';
 import type { Terminal } from '../../cli/terminal.ts';
 import type { Connection } from '../../client/connection.ts';
 import type { ImageFlags } from '../../registry/image-flags.ts';
@@ -12,6 +13,8 @@ export interface RequestFlags extends ImageFlags {
   readonly prune?: boolean;
   readonly build?: boolean;
   readonly quiet?: boolean;
+  /** Not a flag: `stack plan` sets it. */
+  readonly isPlan?: boolean;
 }
 
 /** Does the work that needs the disk or the Docker API. Its problems go into the request. */
@@ -26,7 +29,7 @@ export async function toStackRequest(
   const missingVolumes = await findMissingVolumes(connection, defined.services, terminal);
   const built =
     flags.build === true
-      ? await buildImages(connection, input, terminal, flags.quiet === true)
+      ? await buildImages(connection, input, terminal, { isQuiet: flags.quiet === true, isPlan: flags.isPlan === true })
       : await findBuiltImages(connection, input);
   const resolveInRegistry = imageResolver(connection, flags, terminal);
   return {
@@ -38,7 +41,9 @@ export async function toStackRequest(
       const { spec } = service;
       const image = built.images.get(spec.annotations.name);
       if (image === undefined) return resolveInRegistry(service, current);
-      return { ...service, spec: { ...spec, task: { ...spec.task, container: { ...spec.task.container, image } } } };
+      const named = { ...spec, task: { ...spec.task, container: { ...spec.task.container, image } } };
+      // With an empty ID, the leader keeps the service's image if this one was rolled back.
+      return { ...service, spec: flags.build === true ? named : withImageId(named, '') };
     },
   };
 }

@@ -1,0 +1,21 @@
+import protobuf from 'protobufjs';
+
+/** The fields of BuildKit's messages that a stack build uses. */
+const MESSAGES = protobuf.parse(`
+  syntax = "proto3";
+  message Health { uint32 status = 1; }
+  message CredentialsRequest { string host = 1; }
+  message Credentials { string username = 1; string secret = 2; }
+  message Time {}
+  message Step { string digest = 1; string name = 3; bool cached = 4; Time started = 5; }
+  message Output { bytes data = 4; }
+  message Trace { repeated Step steps = 1; repeated Output outputs = 3; }
+`).root;
+
+export function encodeMessage(type: string, fields: object): Uint8Array {
+  return MESSAGES.lookupType(type).encode(fields).finish();
+}
+
+export function decodeMessage<T>(type: string, bytes: Uint8Array): T {
+  return MESSAGES.lookupType(type).decode(bytes) as T;
+}
