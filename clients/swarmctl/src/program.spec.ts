@@ -205,7 +205,7 @@ describe('service scale and rm', () => {
     for (const name of ['web', 'api']) await swarmctl(['service', 'create', '-d', '--name', name, 'nginx']);
     const { code, out, err } = await swarmctl(['service', 'scale', 'web=3', 'api=0']);
     expect({ code, out }).toEqual({ code: 0, out: 'web scaled to 3\napi scaled to 0\n' });
-    expect(err).toContain('web 3/3: running');
+    expect(err).toContain('web: 3 of 3 tasks running');
     expect(manager.service('api').spec.mode).toEqual({ kind: 'replicated', replicas: 0 });
   });
 
@@ -426,7 +426,7 @@ describe('apply', () => {
   it('creates, then changes nothing the second time', async () => {
     const first = await swarmctl(['apply', '-f', '-'], { input: FILE });
     expect(first).toMatchObject({ code: 0, out: 'web: created\napi: created\n2 created, 0 updated, 0 unchanged\n' });
-    expect(first.err).toContain('api 2/2: running');
+    expect(first.err).toContain('api: 2 of 2 tasks running');
     const versions = [...manager.services.values()].map(({ meta }) => meta.versionIndex);
     const second = await swarmctl(['apply', '-q', '-f', '-'], { input: FILE });
     expect(second).toEqual({

@@ -15,7 +15,7 @@ Exit codes:
   0  Success
   1  The request failed
   2  Usage error, such as an unknown flag or an invalid value
-  3  The change was accepted but the service has not converged (the cluster keeps trying), or the job failed
+  3  The change was accepted but the service has not converged, or the job failed
   4  No manager is reachable
 "swarmctl run" and "swarmctl exec" exit with the exit code of what they ran.`;
 

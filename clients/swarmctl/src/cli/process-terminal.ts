@@ -37,6 +37,7 @@ function sinkOf(stream: NodeJS.WriteStream): TextSink {
     writeRaw: (chunk) => void stream.write(chunk),
     isTty: stream.isTTY === true,
     columns: stream.columns || DEFAULT_COLUMNS,
+    rows: stream.rows || undefined,
   });
 }
 

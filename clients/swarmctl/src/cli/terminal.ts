@@ -11,6 +11,8 @@ export interface TextSink {
   readonly isTty: boolean;
   /** Width of the terminal in characters; a default when there is none. */
   readonly columns: number;
+  /** Height of the terminal in lines, if it is known. */
+  readonly rows?: number | undefined;
 }
 
 /** The process's own streams, for commands that relay bytes with back-pressure. The extra members are a terminal's. */

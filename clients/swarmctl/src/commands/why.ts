@@ -1,9 +1,10 @@
-import type { ExplainTaskResponse, Service, Task } from '@skep/contracts';
+import type { ExplainTaskResponse, Node, Service, Task } from '@skep/contracts';
 import { compareTaskStates, isJob, isTerminal } from '@skep/objects';
 import type { Command } from 'commander';
 import { failedWith } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
+import { describeLogLines, readLastLogLines } from '../client/last-log-lines.ts';
 import { listNodes, listTasks, nodeNamer, READ } from '../client/listing.ts';
 import { checkFormat, printJson } from '../output/format.ts';
 import { sortTasks } from '../output/task-rows.ts';
@@ -55,7 +56,9 @@ async function whyTask(connection: Connection, reference: string, flags: WhyFlag
   const { nodes } = await listNodes(connection.control);
   terminal.out.write(describeWhy(answer, nodeNamer(nodes)));
   const faults = faultsAffecting({ tasks: [answer.task], answers: [answer] }, nodes, terminal.now());
-  for (const line of [...taskLines(answer.task), ...faultLines(faults)]) printLine(terminal.out, line);
+  const failed = answer.task.status.state === 'failed' ? answer.task : undefined;
+  const log = describeLogLines(failed, await readLastLogLines(connection, failed));
+  for (const line of [...taskLines(answer.task), ...log, ...faultLines(faults)]) printLine(terminal.out, line);
 }
 
 async function whyService(
@@ -67,19 +70,26 @@ async function whyService(
   const isAutoscaled = service.spec.autoscale !== undefined;
   if (flags.format === 'json' && isAutoscaled) return printJson(terminal.out, service.autoscaleStatus ?? {});
   const nowMs = terminal.now();
-  const answer = await explainService(connection, service, nowMs);
+  const { nodes } = await listNodes(connection.control);
+  const answer = await explainService(connection, service, nodes, nowMs);
   if (flags.format === 'json') return printJson(terminal.out, answer);
   const run = service.jobStatus?.runs.at(-1);
   const count = `${answer.runningTasks} of ${answer.desiredTasks} tasks running`;
   const job = `latest run ${run?.state ?? 'not started'}, ${answer.runningTasks} tasks running`;
   const headline = whyReplicas(service, nowMs) ?? `${answer.name}: ${isJob(service.spec.mode) ? job : count}.`;
-  for (const line of [headline, ...serviceLines(answer, nowMs)]) printLine(terminal.out, line);
+  for (const line of [headline, ...serviceLines(answer, nodeNamer(nodes), nowMs)]) printLine(terminal.out, line);
 }
 
 /** Each costs the leader a pass over all nodes, and the tasks of one service mostly wait for the same reason. */
 const EXPLAINED_TASKS_MAX = 5;
 
-async function explainService({ control }: Connection, service: Service, nowMs: number): Promise<ServiceExplanation> {
+async function explainService(
+  connection: Connection,
+  service: Service,
+  nodes: readonly Node[],
+  nowMs: number,
+): Promise<ServiceExplanation> {
+  const { control } = connection;
   const listing = { references: [service.id], labels: {}, pageSize: 0, pageToken: '' };
   const { statuses } = await control.listServices(listing, READ);
   const status = statuses.find(({ serviceId }) => serviceId === service.id);
@@ -96,6 +106,7 @@ async function explainService({ control }: Connection, service: Service, nowMs: 
     }
   }
   const failed = tasks.filter(({ status: { state } }) => state === 'failed' || state === 'rejected');
+  const [lastFailure] = failed.toSorted((a, b) => b.status.timestampMs - a.status.timestampMs);
   const update = service.updateStatus;
   const running = wanted.filter((task) => task.status.state === 'running');
   return {
@@ -105,16 +116,17 @@ async function explainService({ control }: Connection, service: Service, nowMs: 
     waitingCount: unstarted.length,
     waiting,
     exhausted: exhaustedSlots(tasks),
-    lastFailure: failed.toSorted((a, b) => b.status.timestampMs - a.status.timestampMs)[0],
+    lastFailure,
+    lastLogLines: await readLastLogLines(connection, lastFailure),
     warnings: [...new Set(running.flatMap((task) => task.status.warning ?? []))],
-    faults: faultsAffecting({ tasks: wanted, answers: waiting }, (await listNodes(control)).nodes, nowMs),
+    faults: faultsAffecting({ tasks: wanted, answers: waiting }, nodes, nowMs),
   };
 }
 
 const HELP = `
 The explanation reflects the current cluster state. For a task, it gives a summary, the reasons nodes were rejected, and
 the nodes in order of preference. For a service, it shows how many tasks are running, what the others are waiting for,
-the last failure and any faults on its nodes.
+the last failure with the end of its log, and any faults on its nodes.
 
 Examples:
   swarmctl why web.3

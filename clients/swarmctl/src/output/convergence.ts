@@ -99,6 +99,18 @@ function remarkOn({ updateStatus }: Service): string {
   return isInProgress(updateStatus) && message !== 'update in progress' ? message : '';
 }
 
+/** The service that this one's tasks or its update wait for, with the managers' words. */
+export function dependencyHoldOf({
+  slots,
+  remark,
+}: ServiceProgress): { readonly service: string; readonly text: string } | undefined {
+  for (const reason of [remark, ...slots.map(({ error }) => error)]) {
+    const [, text, service] = /^dependency: (waiting for service ([^\s,]+).*)/.exec(reason) ?? [];
+    if (text !== undefined && service !== undefined) return { service, text };
+  }
+  return undefined;
+}
+
 /** Whether the managers are still replacing or monitoring tasks for an update or a rollback. */
 export function isInProgress(status: UpdateStatus | undefined): boolean {
   return status?.state === 'updating' || status?.state === 'rollback-started';

@@ -9,7 +9,7 @@ describe('progress on a terminal', () => {
     let text = '';
     const sink = { isTty: true, columns: 80, writeRaw: (data) => (text += data) };
     const progress = { kind: 'service', slots, settledCount: 0, desiredCount: count, surplusCount: 0, remark: '' };
-    progressDisplay(sink, { quiet: false, prefix: '' }).show(progress);
+    progressDisplay(sink).show(progress);
     expect(text.replaceAll('\n', ' ').split(error)).toHaveLength(2);
     expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThan(80);
   });
@@ -19,7 +19,7 @@ describe('progress on a terminal', () => {
     let text = '';
     const sink = { isTty: true, columns: 80, writeRaw: (data) => (text += data) };
     const progress = { kind: 'service', slots: [], settledCount: 0, desiredCount: 1, surplusCount: 0, remark };
-    progressDisplay(sink, { quiet: false, prefix: '' }).show(progress);
+    progressDisplay(sink).show(progress);
     expect(text.replaceAll('\n', ' ')).toContain(remark);
   });
 });

@@ -14,20 +14,18 @@ const STATE_WIDTH = 10;
 /** Shows the progress of a service. */
 export interface ProgressDisplay {
   show(progress: ServiceProgress): void;
+  /** The state of the service as a whole, which later progress may replace. */
+  status(line: string): void;
   /** A remark that stays. */
   note(line: string): void;
 }
 
-/**
- * Lines that change in place on a terminal; elsewhere a line for each change, as also with a prefix, which tells the
- * lines of several services apart; nothing when quiet.
- */
-export function progressDisplay(
-  sink: TextSink,
-  options: { readonly quiet: boolean; readonly prefix: string },
-): ProgressDisplay {
-  if (options.quiet) return { show: () => undefined, note: () => undefined };
-  return sink.isTty && options.prefix === '' ? new TtyDisplay(sink) : new PlainDisplay(sink, options.prefix);
+/** Shows nothing. */
+export const QUIET_DISPLAY: ProgressDisplay = { show: () => undefined, status: () => undefined, note: () => undefined };
+
+/** A line for each task of one service: they change in place on a terminal, and are repeated elsewhere. */
+export function progressDisplay(sink: TextSink): ProgressDisplay {
+  return sink.isTty ? new TtyDisplay(sink) : new PlainDisplay(sink);
 }
 
 class TtyDisplay implements ProgressDisplay {
@@ -62,6 +60,10 @@ class TtyDisplay implements ProgressDisplay {
     this.#shown = [];
   }
 
+  status(line: string): void {
+    this.note(line);
+  }
+
   #replace(lines: readonly string[]): void {
     if (lines.join('\n') === this.#shown.join('\n')) return;
     const up = this.#shown.length === 0 ? '' : `\u001b[${this.#shown.length}A\r\u001b[J`;
@@ -72,12 +74,10 @@ class TtyDisplay implements ProgressDisplay {
 
 class PlainDisplay implements ProgressDisplay {
   readonly #sink: TextSink;
-  readonly #prefix: string;
   readonly #shown = new Map<string, string>();
 
-  constructor(sink: TextSink, prefix: string) {
+  constructor(sink: TextSink) {
     this.#sink = sink;
-    this.#prefix = prefix;
   }
 
   show(progress: ServiceProgress): void {
@@ -91,10 +91,14 @@ class PlainDisplay implements ProgressDisplay {
     printLine(this.#sink, line);
   }
 
+  status(line: string): void {
+    this.note(line);
+  }
+
   #print(key: string, line: string): void {
     if (this.#shown.get(key) === line) return;
     this.#shown.set(key, line);
-    printLine(this.#sink, `${this.#prefix}${line}`);
+    printLine(this.#sink, line);
   }
 }
 

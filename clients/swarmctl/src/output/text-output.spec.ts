@@ -64,10 +64,10 @@ describe('progress', () => {
     remark: '',
   });
 
-  function shown(options: { isTty: boolean; quiet?: boolean; prefix?: string }): string {
+  function shown(options: { isTty: boolean }): string {
     let text = '';
     const sink = escapingSink({ writeRaw: (chunk) => void (text += String(chunk)), isTty: options.isTty, columns: 80 });
-    const display = progressDisplay(sink, { quiet: options.quiet ?? false, prefix: options.prefix ?? '' });
+    const display = progressDisplay(sink);
     for (const step of [
       progress('preparing'),
       progress('preparing'),
@@ -90,7 +90,6 @@ describe('progress', () => {
       'done',
       '',
     ]);
-    expect(shown({ isTty: true, prefix: 'web ' })).toContain('web 1/1: running\n');
   });
 
   it('overwrites its lines on a terminal, only when they change', () => {
@@ -99,9 +98,5 @@ describe('progress', () => {
       'overall progress: 0 out of 1 tasks\n1/1: no such image\n',
       'overall progress: 1 out of 1 tasks\n1/1: running    [=============================>]\ndone\n',
     ]);
-  });
-
-  it('is nothing when quiet', () => {
-    expect(shown({ isTty: true, quiet: true })).toBe('');
   });
 });

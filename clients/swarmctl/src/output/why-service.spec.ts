@@ -34,6 +34,30 @@ describe('why SERVICE', () => {
     expect((await swarmctl('why', task.id)).out).toContain('Error: no network\nNode w7: No network "a".\n');
   });
 
+  it('names the nodes that refuse a task, and shows the log of the last failure', async () => {
+    const serviceId = (await swarmctl('service', 'create', '-dq', '--name', 'web', 'nginx')).out.trim();
+    const task = aTask({ serviceId, id: anId('t1'), nodeId: '', status: { state: 'pending' } });
+    const status = { state: 'failed', error: 'exit 3', container: { containerId: 'c' } };
+    manager.tasks = [task, aTask({ serviceId, id: anId('t0'), desiredState: 'shutdown', status })];
+    manager.nodes.push(aNode({ id: anId('small'), description: { hostname: 'w7' } }));
+    const reasons = [{ code: 'memory', nodeCount: 3, text: 'too little memory', nodeIds: [anId('small')] }];
+    const answer = {
+      task,
+      summary: 'no suitable node (3 nodes)',
+      nodeCount: 3,
+      reasons,
+      nodes: [],
+      strategy: 'spread',
+    };
+    manager.operations = { explainTask: async () => answer };
+    const line = { serviceId, taskId: '', nodeId: '', timestampMs: 1, stream: 'stderr', data: Buffer.from('boom\n') };
+    manager.logResponses = [{ lines: [line], warning: '' }];
+    const { out } = await swarmctl('why', 'web');
+    expect(out).toContain('(3 nodes).\n  w7 and 2 more: too little memory\n');
+    expect(out).toMatch(/exit 3\nLast log lines of web\.1:\n {2}\| boom\n$/);
+    expect(manager.logRequests).toMatchObject([{ tasks: [anId('t0')], tail: 10 }]);
+  });
+
   it('says which slots have used up their attempts, until they have another task', async () => {
     const serviceId = (await swarmctl('service', 'create', '-dq', '--name', 'web', 'nginx')).out.trim();
     const holdReason = 'max-attempts: the task was restarted 2 times';

@@ -1,9 +1,13 @@
 import type { ExplainTaskResponse, Node, NodeFault, ServiceStatus, Task } from '@skep/contracts';
 import { hostnameOf } from '@skep/objects';
+import { describeLogLines } from '../client/last-log-lines.ts';
 import { describeAge } from './age.ts';
 import { asSentence } from './format.ts';
 import { faultsOf } from './node-faults.ts';
 import { taskName } from './task-rows.ts';
+
+/** Further nodes are only counted. */
+const NODES_NAMED_MAX = 5;
 
 /** A fault of a node, with the node. */
 export interface FaultOnNode extends NodeFault {
@@ -23,6 +27,8 @@ export interface ServiceExplanation extends ServiceStatus {
   readonly exhausted: readonly Task[];
   /** The newest task that failed or was rejected. */
   readonly lastFailure?: Task | undefined;
+  /** The end of that task's log, if it could be read. */
+  readonly lastLogLines: readonly string[];
   readonly warnings: readonly string[];
   readonly faults: readonly FaultOnNode[];
 }
@@ -65,15 +71,36 @@ export function taskLines({ nodeId, status, holdReason }: Task): readonly string
   ];
 }
 
+type NodeNamer = (nodeId: string) => string;
+
+/** Names the nodes that a summary only counts: those that fit, or those that refuse the task. */
+function countedNodeLines(
+  { summary, reasons, nodes, nodeCount }: Omit<ExplainTaskResponse, 'task'>,
+  nameOf: NodeNamer,
+): readonly string[] {
+  const named = (ids: readonly string[], count: number): string => {
+    const names = ids.slice(0, NODES_NAMED_MAX).map(nameOf);
+    return `${names.join(', ')}${count > names.length ? ` and ${count - names.length} more` : ''}`;
+  };
+  if (summary.includes('no suitable node')) {
+    return reasons.map((reason) => `${named(reason.nodeIds, reason.nodeCount)}: ${reason.text}`);
+  }
+  if (!summary.includes('nodes that fit')) return [];
+  const fitting = nodes.filter(({ fits }) => fits).map(({ nodeId }) => nodeId);
+  const refusedCount = reasons.reduce((sum, reason) => sum + reason.nodeCount, 0);
+  return [`Nodes that fit: ${named(fitting, nodeCount - refusedCount)}`];
+}
+
 /** The lines below the one that counts a service's tasks; none when all is well. */
-export function serviceLines(answer: ServiceExplanation, nowMs: number): readonly string[] {
+export function serviceLines(answer: ServiceExplanation, nodeNameOf: NodeNamer, nowMs: number): readonly string[] {
   const { update, waiting, waitingCount, exhausted, lastFailure: failed, warnings, faults } = answer;
   const nameOf = (task: Task): string => taskName(task, { noResolve: false });
   const more = waitingCount - waiting.length;
   return [
     ...(update === '' ? [] : [`Update: ${update}`]),
-    ...waiting.flatMap(({ task, summary }) => [
-      `${nameOf(task)} (${task.status.state}): ${asSentence(summary)}`,
+    ...waiting.flatMap(({ task, ...placement }) => [
+      `${nameOf(task)} (${task.status.state}): ${asSentence(placement.summary)}`,
+      ...countedNodeLines(placement, nodeNameOf).map((line) => `  ${line}`),
       ...(task.status.state === 'pending' || task.status.message === '' ? [] : [`  Status: ${task.status.message}`]),
       ...taskLines(task).map((line) => `  ${line}`),
     ]),
@@ -82,6 +109,7 @@ export function serviceLines(answer: ServiceExplanation, nowMs: number): readonl
     ...(failed === undefined
       ? []
       : [`Last failure: ${nameOf(failed)}, ${describeAge(failed.status.timestampMs, nowMs)}: ${failed.status.error}`]),
+    ...describeLogLines(failed, answer.lastLogLines),
     ...warnings.map((warning) => `Warning: ${warning}`),
     ...faultLines(faults),
   ];

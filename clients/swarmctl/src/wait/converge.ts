@@ -1,10 +1,11 @@
 import { formatDuration } from '@skep/compose/values';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Service, Task, UpdateStatus } from '@skep/contracts';
-import { isJob, resolveRestartPolicy, resolveUpdateConfig, watchOf } from '@skep/objects';
-import { CliError, failedWith, isFailedCall } from '../cli/cli-error.ts';
+import { isJob, resolveUpdateConfig, watchOf } from '@skep/objects';
+import { failedWith, isFailedCall } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import {
+  dependencyHoldOf,
   isInProgress,
   MovementMeter,
   measureProgress,
@@ -13,8 +14,11 @@ import {
 } from '../output/convergence.ts';
 import { awaitedRun, measureJobProgress } from '../output/job-progress.ts';
 import { listNodes, listTasks, READ } from '../client/listing.ts';
-import { describeState, type ProgressDisplay } from '../output/progress.ts';
+import type { ProgressDisplay } from '../output/progress.ts';
 import { withoutDigest } from '../output/service-rows.ts';
+import { describeGivenUp, findSuspect } from './failed-tasks.ts';
+import { describeFailure, NotConverged, type Outcome } from './not-converged.ts';
+import type { Peers } from './peers.ts';
 import { EARLY_EXITS_MAX, TaskMonitor } from './task-monitor.ts';
 import { TaskWarnings } from './task-warnings.ts';
 
@@ -41,6 +45,7 @@ export interface ConvergeOptions {
   readonly needsRollout: boolean;
   readonly wallTimeMs: () => number;
   readonly display: ProgressDisplay;
+  readonly peers: Peers;
   /** Warnings that the command has printed, and that tasks need not repeat. */
   readonly printedWarnings?: readonly string[];
   /** The run of a job to wait for; absent: that of the spec given. */
@@ -51,7 +56,7 @@ export interface ConvergeOptions {
 
 /**
  * Waits until the service's tasks match its current spec. `service` is the manager's response to the write, so that the
- * result of an earlier update is not mistaken for this one's. Throws CliError `not-converged` with the reason.
+ * result of an earlier update is not mistaken for this one's. Throws NotConverged with the reason.
  */
 export async function converge(connection: Connection, service: Service, options: ConvergeOptions): Promise<void> {
   const stop = new AbortController();
@@ -80,6 +85,9 @@ class Waiting {
   /** When a settled service will have run long enough; undefined while it is not settled. */
   private stableAtMs: number | undefined;
   private progress: ServiceProgress | undefined;
+  /** The tasks of the spec or the run that the command asked for. */
+  private ownTasks: readonly Task[] = [];
+  private stalledOutcome: Outcome = 'trying';
 
   constructor(connection: Connection, service: Service, options: ConvergeOptions, changes: Changes) {
     this.connection = connection;
@@ -98,7 +106,7 @@ class Waiting {
       if (snapshot !== undefined && this.look(snapshot, nowMs)) return;
       this.endWhenStalled(nowMs);
       await this.changes.next(this.nextLookInMs(nowMs), this.options.interrupted);
-      if (this.options.interrupted.aborted) this.end('waiting was interrupted');
+      if (this.options.interrupted.aborted) this.end('waiting was interrupted', 'interrupted');
     }
   }
 
@@ -120,16 +128,19 @@ class Waiting {
     // At once, because the service may never converge. An older task's warning may be what this update fixes.
     this.noteWarnings(snapshot.tasks.filter(({ specVersion }) => specVersion === service.specVersion));
     if (isJob(service.spec.mode)) return this.lookAtJob(snapshot, nowMs);
+    this.ownTasks = snapshot.tasks.filter(({ specVersion }) => specVersion === this.service.specVersion);
     const progress = measureProgress(snapshot);
+    const isCompleting = this.options.peers.mustComplete(service) && runsTask(progress);
     this.progress = progress;
-    if (this.meter.moved(progress)) this.movedAtMs = nowMs;
+    if (this.meter.moved(progress) || isCompleting) this.movedAtMs = nowMs;
     this.options.display.show(progress);
     this.endWhenUpdateFailed(service.updateStatus, snapshot.tasks);
-    for (const task of this.monitor.observe(snapshot.tasks, nowMs)) this.endWhenTaskFailed(task, service);
-    if (!this.isStable(progress, service, nowMs) || isInProgress(service.updateStatus)) return false;
+    this.endWhenTaskFailed(snapshot, this.monitor.observe(snapshot.tasks, nowMs));
+    this.followDependency(progress);
+    if (isCompleting || !this.isStable(progress, service, nowMs) || isInProgress(service.updateStatus)) return false;
     this.endWhenImageReplaced(service);
     this.noteWarnings(snapshot.tasks);
-    this.options.display.note(describeSuccess(service, progress));
+    this.options.display.status(describeSuccess(service, progress));
     return true;
   }
 
@@ -155,7 +166,7 @@ class Waiting {
     this.stableAtMs = Math.max(this.settledAtMs + this.options.stableMs, this.monitor.lastStartMs + monitorMs);
     if (this.stableAtMs - nowMs > STABLE_MS && !this.isMonitoringAnnounced) {
       this.isMonitoringAnnounced = true;
-      this.options.display.note(
+      this.options.display.status(
         `${nameOf(this.service)}: verifying that tasks are stable for ${formatDuration(monitorMs)}`,
       );
     }
@@ -163,16 +174,28 @@ class Waiting {
   }
 
   /** Ends the wait when a task that exited will not be replaced, or its replacements keep exiting. */
-  private endWhenTaskFailed(task: Task, service: Service): void {
-    // An old task's exit is no verdict on the new spec, and the managers judge an update under way.
-    if (task.specVersion !== service.specVersion || isInProgress(service.updateStatus)) return;
-    const { condition } = resolveRestartPolicy(service.spec.task);
-    if (condition === 'none' && task.status.state === 'failed') {
-      this.end(`task ${task.id} failed, and its restart condition is none`);
+  private endWhenTaskFailed(snapshot: ServiceSnapshot, exited: readonly Task[]): void {
+    const { service } = snapshot;
+    const givenUp = describeGivenUp(snapshot);
+    this.stalledOutcome = givenUp !== undefined ? 'given-up' : isPaused(service.updateStatus) ? 'paused' : 'trying';
+    // The managers judge an update under way, and an old task's exit is no verdict on the new spec.
+    if (isInProgress(service.updateStatus)) return;
+    if (givenUp !== undefined) this.end(givenUp, 'given-up');
+    const current = exited.filter(({ specVersion }) => specVersion === service.specVersion);
+    if (current.some((task) => this.monitor.exitCountOf(task) >= EARLY_EXITS_MAX)) {
+      this.end(`a replica started and then exited ${EARLY_EXITS_MAX} times`, this.stalledOutcome);
     }
-    if (this.monitor.exitCountOf(task) >= EARLY_EXITS_MAX) {
-      this.end(`a replica started and then exited ${EARLY_EXITS_MAX} times`);
+  }
+
+  /** A service that waits for another one shares its progress, and its failure. */
+  private followDependency(progress: ServiceProgress): void {
+    const { movedAtMs, failed } = this.options.peers;
+    const awaited = dependencyHoldOf(progress)?.service;
+    if (awaited !== undefined) {
+      if (failed.has(awaited)) this.end(`it waits for service ${awaited}`, 'blocked');
+      this.movedAtMs = Math.max(this.movedAtMs, movedAtMs.get(awaited) ?? 0);
     }
+    movedAtMs.set(nameOf(this.service), Math.max(this.movedAtMs, this.stableAtMs ?? 0));
   }
 
   /** Another update's success is not this command's, if it has undone the image that this one asked for. */
@@ -181,7 +204,7 @@ class Waiting {
     if (!this.options.needsRollout || withoutDigest(image) === withoutDigest(this.service.spec.task.container.image)) {
       return;
     }
-    this.end(`another update changed its image to ${image}`);
+    this.end(`another update changed its image to ${image}`, 'superseded');
   }
 
   private isRollbackOrdered(): boolean {
@@ -194,29 +217,30 @@ class Waiting {
     const { iteration } = this.options;
     const name = nameOf(service);
     if (iteration === undefined && service.spec.schedule !== undefined) {
-      this.options.display.note(`${name}: scheduled; see "swarmctl job ls"`);
+      this.options.display.status(`${name}: scheduled; see "swarmctl job ls"`);
       return true;
     }
     const { specVersion } = this.service;
     const run = awaitedRun(service, iteration === undefined ? { specVersion } : { specVersion, iteration });
     const progress = measureJobProgress(snapshot, run);
     this.progress = progress;
+    this.ownTasks = snapshot.tasks.filter(({ jobIteration }) => jobIteration === run?.iteration);
     // A task that runs may take its time: what does not move is what does not even run.
-    const runs = progress.slots.some((slot) => slot.state === 'running');
-    if (this.meter.moved(progress) || runs) this.movedAtMs = nowMs;
+    if (this.meter.moved(progress) || runsTask(progress)) this.movedAtMs = nowMs;
     this.options.display.show(progress);
+    this.followDependency(progress);
     if (run === undefined) {
       if ((service.jobStatus?.iteration ?? 0) > (iteration ?? Number.POSITIVE_INFINITY)) {
-        this.end(`run ${iteration} is no longer retained`);
+        this.end(`run ${iteration} is no longer retained`, 'superseded');
       }
       return false;
     }
-    if (run.state === 'failed') this.end(`run ${run.iteration} failed: ${run.message}`);
-    if (run.state === 'replaced') this.end(`run ${run.iteration} was stopped: ${run.message}`);
+    if (run.state === 'failed') this.end(`run ${run.iteration} failed: ${run.message}`, 'given-up');
+    if (run.state === 'replaced') this.end(`run ${run.iteration} was stopped: ${run.message}`, 'superseded');
     if (run.state === 'running') return false;
     // More was asked of it just now, and it goes on as soon as the orchestrator has seen that.
     if (iteration === undefined && run.completedTasks < progress.slots.length) return false;
-    this.options.display.note(
+    this.options.display.status(
       `${name}: run ${run.iteration} succeeded, ${run.completedTasks} of ${run.desiredTasks} tasks completed`,
     );
     return true;
@@ -227,8 +251,8 @@ class Waiting {
     const isOld = isSameUpdate(status, this.service.updateStatus);
     if (isOld && !(this.options.needsRollout && isPaused(status))) return;
     const why = status.message === '' ? '' : `: ${status.message}`;
-    if (status.state === 'paused') this.end(`its update is paused${why}`);
-    if (status.state === 'rollback-paused') this.end(`its rollback is paused${why}`);
+    if (status.state === 'paused') this.end(`its update is paused${why}`, 'paused');
+    if (status.state === 'rollback-paused') this.end(`its rollback is paused${why}`, 'paused');
     // Who ordered the roll-back is glad of its end.
     if (this.isRollbackOrdered()) return;
     if (status.state === 'rollback-started') this.rollbackReason ??= why;
@@ -236,11 +260,13 @@ class Waiting {
     // A quick rollback starts and completes between two looks, but the task that caused it stays in the history.
     const cause = tasks.find((task) => task.specVersion === this.service.specVersion && task.status.error !== '');
     const reason = cause && `: task ${cause.id} failed: ${cause.status.error}`;
-    this.end(`it was rolled back${reason ?? this.rollbackReason ?? why}`);
+    this.end(`it was rolled back${reason ?? this.rollbackReason ?? why}`, 'rolled-back');
   }
 
   private endWhenStalled(nowMs: number): void {
-    if (nowMs >= this.stalledAtMs()) this.end(`no progress for ${formatDuration(this.options.stallMs)}`);
+    if (nowMs < this.stalledAtMs()) return;
+    const rollback = this.rollbackReason === undefined ? '' : ` while it is rolled back${this.rollbackReason}`;
+    this.end(`no progress for ${formatDuration(this.options.stallMs)}${rollback}`, this.stalledOutcome);
   }
 
   /** The monitor period does not count as a standstill. */
@@ -253,20 +279,14 @@ class Waiting {
     return Math.max(this.movedAtMs, stableAtMs) + Math.max(stallMs, READ_PERIOD_MS);
   }
 
-  private end(reason: string): never {
-    const name = nameOf(this.service);
-    if (this.progress?.kind === 'job') {
-      throw new CliError(
-        'not-converged',
-        `Job ${name} has not completed: ${reason}${describeLack(this.progress)}. ` +
-          `See "swarmctl service ps ${name}" and "swarmctl service logs ${name}".`,
-      );
+  private end(reason: string, outcome: Outcome): never {
+    // What a service goes back to may be what its dependents wait for.
+    if (!['interrupted', 'rolled-back', 'superseded'].includes(outcome)) {
+      this.options.peers.failed.add(nameOf(this.service));
     }
-    throw new CliError(
-      'not-converged',
-      `Service ${name} was accepted but has not converged: ${reason}${describeLack(this.progress)}. ` +
-        `The cluster keeps trying. See "swarmctl service ps ${name}".`,
-    );
+    const isExplained = ['interrupted', 'blocked', 'superseded'].includes(outcome);
+    const suspect = isExplained ? undefined : findSuspect(this.ownTasks);
+    throw new NotConverged(describeFailure(this.service, this.progress, { reason, outcome }), outcome, suspect);
   }
 
   /** Undefined when the managers could not be asked just now. */
@@ -280,7 +300,7 @@ class Waiting {
       ]);
       return { service, tasks, nodes };
     } catch (error) {
-      if (failedWith(error, 'not-found')) this.end('it was removed');
+      if (failedWith(error, 'not-found')) this.end('it was removed', 'superseded');
       if (isFailedCall(error) && PASSING_FAILURES.has(error.code)) return undefined;
       throw error;
     }
@@ -291,7 +311,11 @@ function nameOf(service: Service): string {
   return service.spec.annotations.name;
 }
 
-function describeSuccess(service: Service, { settledCount, desiredCount }: ServiceProgress): string {
+function runsTask({ slots }: ServiceProgress): boolean {
+  return slots.some(({ state }) => state === 'running');
+}
+
+function describeSuccess(service: Service, { slots, settledCount, desiredCount }: ServiceProgress): string {
   const name = nameOf(service);
   if (service.updateStatus?.state === 'canary') {
     return (
@@ -299,6 +323,7 @@ function describeSuccess(service: Service, { settledCount, desiredCount }: Servi
       `Continue with "swarmctl service update --promote ${name}", or roll back with --abort.`
     );
   }
+  if (slots.length > 0 && slots.every(({ state }) => state === 'complete')) return `${name}: completed`;
   const paused = isPaused(service.updateStatus) ? '; its update is still paused' : '';
   return `${name}: converged, ${settledCount} of ${desiredCount} tasks running${paused}`;
 }
@@ -309,22 +334,6 @@ function isPaused(status: UpdateStatus | undefined): boolean {
 
 function isSameUpdate(a: UpdateStatus, b: UpdateStatus | undefined): boolean {
   return b !== undefined && a.startedAtMs === b.startedAtMs && a.state === b.state;
-}
-
-/** The slots that lack a running task, each with its reason; the first few of them. */
-function describeLack(progress: ServiceProgress | undefined): string {
-  const REASONS_MAX = 3;
-  if (progress === undefined) return '';
-  const lacking = progress.slots.filter((slot) => !slot.isSettled);
-  // An update that a volume blocks has no waiting task that could say so.
-  const held = progress.remark.startsWith('volume: ') ? [progress.remark] : [];
-  const reasons = [
-    ...new Set([...held, ...lacking.map((slot) => slot.error || `${slot.label} is ${describeState(slot)}`)]),
-  ];
-  const shown = reasons.slice(0, REASONS_MAX).map((reason) => `; ${reason.replace(/\.$/, '')}`);
-  const more = reasons.length > REASONS_MAX ? `; and ${reasons.length - REASONS_MAX} more` : '';
-  const done = progress.kind === 'job' ? 'completed' : 'running';
-  return `; ${progress.settledCount} of ${progress.desiredCount} tasks ${done}${shown.join('')}${more}`;
 }
 
 /** Follows what the managers report of a service, as a hint to look again. It never fails: looks are taken anyway. */

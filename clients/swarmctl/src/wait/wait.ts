@@ -1,13 +1,19 @@
 import { parseDuration, present } from '@skep/compose/values';
 import type { Service } from '@skep/contracts';
-import { CliError } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
+import { describeLogLines, readLastLogLines } from '../client/last-log-lines.ts';
+import { NotConverged, type Outcome } from './not-converged.ts';
+import { Peers } from './peers.ts';
 import { converge, STABLE_MS } from './converge.ts';
 import { escapeLine } from '../cli/escape.ts';
-import { progressDisplay } from '../output/progress.ts';
+import { ProgressBoard } from '../output/progress-board.ts';
+import { type ProgressDisplay, progressDisplay, QUIET_DISPLAY } from '../output/progress.ts';
 import { accept } from '../spec/flag-reader.ts';
 import type { Terminal } from '../cli/terminal.ts';
 import { printedWarnings } from '../cli/warning.ts';
+
+/** Failures beyond these are reported without their logs. */
+const LOGS_SHOWN_MAX = 3;
 
 /** The flags of `addProgressFlags`. */
 export interface ProgressFlags {
@@ -22,6 +28,8 @@ export interface WaitOptions {
   readonly quiet: boolean;
   /** Without any movement for so long, waiting ends; 0: never. */
   readonly stallMs: number;
+  /** Show one line for a service, not one for each task. That is always so for several services. */
+  readonly summarises?: boolean;
 }
 
 /** A service to wait for. */
@@ -60,15 +68,18 @@ export async function waitForAll(
   terminal: Terminal,
 ): Promise<void> {
   if (options.detach) return;
+  const services = awaited.map(({ service }) => service);
+  const displayOf = displaysOf(services, options, terminal);
+  const peers = new Peers(services);
   const results = await terminal.interruptible((interrupted) =>
     Promise.allSettled(
       awaited.map(({ service, stableMs = STABLE_MS, needsRollout = false, iteration }) => {
-        const prefix = awaited.length > 1 ? `${service.spec.annotations.name} ` : '';
-        const display = progressDisplay(terminal.err, { quiet: options.quiet, prefix });
+        const display = displayOf(service.spec.annotations.name);
         const { stallMs } = options;
         const wanted = { stallMs, stableMs, needsRollout, display, interrupted, ...present('iteration', iteration) };
         return converge(connection, service, {
           ...wanted,
+          peers,
           printedWarnings: printedWarnings(terminal),
           wallTimeMs: () => terminal.now(),
         });
@@ -77,7 +88,41 @@ export async function waitForAll(
   );
   const failures = results.filter((result) => result.status === 'rejected').map((result): unknown => result.reason);
   if (failures.length === 0) return;
-  const foreign = failures.find((failure) => !(failure instanceof CliError));
+  const foreign = failures.find((failure) => !(failure instanceof NotConverged));
   if (foreign instanceof Error) throw foreign;
-  throw new CliError('not-converged', failures.map((failure) => escapeLine((failure as Error).message)).join('\n'));
+  throw await explainAll(
+    connection,
+    failures.filter((failure) => failure instanceof NotConverged),
+  );
+}
+
+/** Whether a wait ended only because the user pressed Ctrl-C. */
+export function isInterruption(error: unknown): boolean {
+  return error instanceof NotConverged && error.outcome === 'interrupted';
+}
+
+function displaysOf(
+  services: readonly Service[],
+  { quiet, summarises = false }: WaitOptions,
+  { err }: Terminal,
+): (name: string) => ProgressDisplay {
+  if (quiet) return () => QUIET_DISPLAY;
+  if (services.length === 1 && !summarises) return () => progressDisplay(err);
+  const names = services.map(({ spec }) => spec.annotations.name);
+  const board = new ProgressBoard(err, names);
+  return (name) => board.displayOf(name);
+}
+
+/** One error for all failures. Causes come first, each with the end of its log. */
+async function explainAll(connection: Connection, failures: readonly NotConverged[]): Promise<NotConverged> {
+  const lateOutcomes: readonly Outcome[] = ['trying', 'blocked', 'interrupted'];
+  const ordered = failures.toSorted((a, b) => lateOutcomes.indexOf(a.outcome) - lateOutcomes.indexOf(b.outcome));
+  const logged = ordered.filter(({ suspect }) => suspect !== undefined).slice(0, LOGS_SHOWN_MAX);
+  const parts = await Promise.all(
+    ordered.map(async (failure) => {
+      const lines = logged.includes(failure) ? await readLastLogLines(connection, failure.suspect) : [];
+      return [escapeLine(failure.message), ...describeLogLines(failure.suspect, lines)];
+    }),
+  );
+  return new NotConverged(parts.flat().join('\n'), ordered[0]?.outcome ?? 'trying');
 }

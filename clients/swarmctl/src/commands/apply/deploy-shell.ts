@@ -39,7 +39,7 @@ export function waitForApplied(
   const awaited = applied.map(({ service, action }) => {
     return { service, stableMs: action === 'unchanged' ? 0 : STABLE_MS, needsRollout: true };
   });
-  return waitForAll(connection, awaited, waiting, terminal);
+  return waitForAll(connection, awaited, { ...waiting, summarises: true }, terminal);
 }
 
 /** Turns a DeployError into a CliError with a line for each problem. With a verb, it adds that nothing was changed. */
