@@ -97,6 +97,8 @@ export class FakeManager {
   /** Sent with each write of a service. */
   serviceWarnings: readonly string[] = [];
   /** What a subscription to logs is answered with; when it follows, it then stays open. */
+  /** Added to the status of every service in a list. */
+  extraStatus: { readonly completed?: boolean } = {};
   logResponses: readonly SubscribeLogsResponse[] = [];
   watchUsage: RpcHandlers<UsageMethods>['watchUsage'] = async () => undefined;
   readonly logRequests: SubscribeLogsRequest[] = [];
@@ -231,7 +233,8 @@ export class FakeManager {
         const index = Number(pageToken || '0');
         const page = all.slice(index, index + 1);
         const nextPageToken = index + 1 < all.length ? String(index + 1) : '';
-        return { services: page, statuses: page.map(statusOf), nextPageToken };
+        const statuses = page.map((one) => ({ ...statusOf(one), ...this.extraStatus }));
+        return { services: page, statuses, nextPageToken };
       },
       updateService: async (request) => ({ ...this.update(request), warnings: { items: this.serviceWarnings } }),
       removeService: async ({ reference }) => {

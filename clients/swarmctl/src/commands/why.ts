@@ -76,7 +76,8 @@ async function whyService(
   const run = service.jobStatus?.runs.at(-1);
   const count = `${answer.runningTasks} of ${answer.desiredTasks} tasks running`;
   const job = `latest run ${run?.state ?? 'not started'}, ${answer.runningTasks} tasks running`;
-  const headline = whyReplicas(service, nowMs) ?? `${answer.name}: ${isJob(service.spec.mode) ? job : count}.`;
+  const state = answer.completed === true ? 'completed' : isJob(service.spec.mode) ? job : count;
+  const headline = whyReplicas(service, nowMs) ?? `${answer.name}: ${state}.`;
   for (const line of [headline, ...serviceLines(answer, nodeNamer(nodes), nowMs)]) printLine(terminal.out, line);
 }
 
@@ -105,7 +106,9 @@ async function explainService(
       if (!failedWith(error, 'not-found')) throw error;
     }
   }
-  const failed = tasks.filter(({ status: { state } }) => state === 'failed' || state === 'rejected');
+  // A later success has made a completed service's failures irrelevant.
+  const unresolved = status?.completed === true ? [] : tasks;
+  const failed = unresolved.filter(({ status: { state } }) => state === 'failed' || state === 'rejected');
   const [lastFailure] = failed.toSorted((a, b) => b.status.timestampMs - a.status.timestampMs);
   const update = service.updateStatus;
   const running = wanted.filter((task) => task.status.state === 'running');
@@ -115,7 +118,7 @@ async function explainService(
     update: update === undefined || update.state === 'completed' ? '' : `${update.state}: ${update.message}`,
     waitingCount: unstarted.length,
     waiting,
-    exhausted: exhaustedSlots(tasks),
+    exhausted: exhaustedSlots(unresolved),
     lastFailure,
     lastLogLines: await readLastLogLines(connection, lastFailure),
     warnings: [...new Set(running.flatMap((task) => task.status.warning ?? []))],

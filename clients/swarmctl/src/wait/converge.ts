@@ -1,7 +1,7 @@
 import { formatDuration } from '@skep/compose/values';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Service, Task, UpdateStatus } from '@skep/contracts';
-import { isJob, resolveUpdateConfig, watchOf } from '@skep/objects';
+import { isJob, isTerminal, resolveRestartPolicy, resolveUpdateConfig, watchOf } from '@skep/objects';
 import { failedWith, isFailedCall } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import {
@@ -68,6 +68,11 @@ export async function converge(connection: Connection, service: Service, options
   }
 }
 
+interface Reading extends ServiceSnapshot {
+  /** By the managers' word. A one-shot service that a rollback restored has completed without a task. */
+  readonly isCompleted: boolean;
+}
+
 class Waiting {
   private readonly connection: Connection;
   private readonly service: Service;
@@ -119,7 +124,7 @@ class Waiting {
   }
 
   /** True when the service has converged. */
-  private look(snapshot: ServiceSnapshot, nowMs: number): boolean {
+  private look(snapshot: Reading, nowMs: number): boolean {
     const { service } = snapshot;
     if (service.specVersion !== this.specVersion) {
       this.specVersion = service.specVersion;
@@ -129,6 +134,12 @@ class Waiting {
     this.noteWarnings(snapshot.tasks.filter(({ specVersion }) => specVersion === service.specVersion));
     if (isJob(service.spec.mode)) return this.lookAtJob(snapshot, nowMs);
     this.ownTasks = snapshot.tasks.filter(({ specVersion }) => specVersion === this.service.specVersion);
+    if (snapshot.isCompleted && !isInProgress(service.updateStatus)) {
+      this.endWhenUpdateFailed(service.updateStatus, snapshot.tasks);
+      this.endWhenImageReplaced(service);
+      this.options.display.status(`${nameOf(service)}: completed`);
+      return true;
+    }
     const progress = measureProgress(snapshot);
     const isCompleting = this.options.peers.mustComplete(service) && runsTask(progress);
     this.progress = progress;
@@ -238,6 +249,10 @@ class Waiting {
     if (run.state === 'failed') this.end(`run ${run.iteration} failed: ${run.message}`, 'given-up');
     if (run.state === 'replaced') this.end(`run ${run.iteration} was stopped: ${run.message}`, 'superseded');
     if (run.state === 'running') return false;
+    if (run.skipped === true) {
+      this.options.display.status(`${name}: completed`);
+      return true;
+    }
     // More was asked of it just now, and it goes on as soon as the orchestrator has seen that.
     if (iteration === undefined && run.completedTasks < progress.slots.length) return false;
     this.options.display.status(
@@ -290,7 +305,7 @@ class Waiting {
   }
 
   /** Undefined when the managers could not be asked just now. */
-  private async read(): Promise<ServiceSnapshot | undefined> {
+  private async read(): Promise<Reading | undefined> {
     const { control } = this.connection;
     try {
       const [{ service }, tasks, { nodes }] = await Promise.all([
@@ -298,7 +313,12 @@ class Waiting {
         listTasks(control, { services: [this.service.id] }),
         listNodes(control),
       ]);
-      return { service, tasks, nodes };
+      const hasEnded = tasks.every(({ status }) => isTerminal(status.state));
+      const mayBeCompleted = hasEnded && resolveRestartPolicy(service.spec.task).condition !== 'any';
+      const listing = { references: [service.id], labels: {}, pageSize: 0, pageToken: '' };
+      const statuses = mayBeCompleted ? (await control.listServices(listing, READ)).statuses : [];
+      const isCompleted = statuses.some(({ serviceId, completed }) => serviceId === service.id && completed === true);
+      return { service, tasks, nodes, isCompleted };
     } catch (error) {
       if (failedWith(error, 'not-found')) this.end('it was removed', 'superseded');
       if (isFailedCall(error) && PASSING_FAILURES.has(error.code)) return undefined;

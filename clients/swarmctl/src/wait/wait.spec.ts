@@ -80,3 +80,14 @@ describe('a failed deploy', () => {
     expect(err).toMatch(/^Service web .* has used up its restart attempts.* The task is not restarted\.[^\n]*\n$/);
   });
 });
+
+it('takes a one-shot service for completed on the word of the managers, although it has no task', async () => {
+  const run = (line) => runCommandLine(line.split(' '), { environment: { SKEP_HOST: manager.address } });
+  manager.extraStatus = { completed: true };
+  manager.onListTasks = () => void (manager.tasks = []);
+  expect(await run('service create --name once --restart-condition none app')).toMatchObject({
+    code: 0,
+    err: 'once: completed\n',
+  });
+  expect((await run('why once')).out).toBe('once: completed.\n');
+});
