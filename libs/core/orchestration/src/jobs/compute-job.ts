@@ -18,6 +18,7 @@ import {
 } from './job-status.ts';
 import { mayRun, type RunSummary, summariseRun } from './run-summary.ts';
 import { stepRun } from './step-run.ts';
+import { stuckTaskOf } from './stuck-run.ts';
 
 /**
  * The longest requeue delay for a scheduled job. It bounds the effect of a clock change, and avoids timers that are set
@@ -30,7 +31,7 @@ const REQUEUE_MS_MAX = 60_000;
  *
  * ```
  *   (due, requested, spec changed) ──► running ──► succeeded   every desired task has completed
- *                                         ├──────► failed      the rest have no more attempts
+ *                                         ├──────► failed      the rest have no more attempts, or block the next run
  *                                         └──────► replaced    a newer run replaces it
  * ```
  *
@@ -96,11 +97,24 @@ function stepStatus(context: ServiceContext, summaries: readonly RunSummary[], p
     }
   } else {
     const own = service.jobStatus === undefined ? service : { ...service, jobStatus: status };
-    const step = stepSchedule(own, schedule, now);
+    const step = stepSchedule(own, schedule, now, (held) => endStuckRuns(context, held, summaries));
     status = step.status;
     if (!schedule.suspend) plan.requeueAt(Math.min(step.nextAtMs ?? Number.POSITIVE_INFINITY, now + REQUEUE_MS_MAX));
   }
   return pruneRuns(status, service);
+}
+
+/** Fails the active runs that must not hold up a scheduled one. */
+function endStuckRuns(context: ServiceContext, before: JobStatus, summaries: readonly RunSummary[]): JobStatus {
+  let status = before;
+  for (const summary of summaries) {
+    const failed = isActive(summary.run) && !summary.isOver ? stuckTaskOf(context, summary) : undefined;
+    if (failed === undefined) continue;
+    const end = endOf({ ...summary, failed });
+    const message = `given up for the next scheduled run; ${end.message}`;
+    status = endRun(status, summary.run.iteration, { ...end, message }, context.now);
+  }
+  return status;
 }
 
 function settleRun(context: ServiceContext, status: JobStatus, summary: RunSummary): JobStatus {

@@ -27,8 +27,15 @@ export interface ScheduleStep {
  * the times that are left. If several times were missed, only the latest runs.
  *
  * Times before the service was created, or before this schedule was first seen, do not count as missed.
+ *
+ * If active runs are in the way of the due one, `makeRoom` may end some of them.
  */
-export function stepSchedule(service: Service, schedule: JobSchedule, now: number): ScheduleStep {
+export function stepSchedule(
+  service: Service,
+  schedule: JobSchedule,
+  now: number,
+  makeRoom: (status: JobStatus) => JobStatus = (same) => same,
+): ScheduleStep {
   const status = service.jobStatus ?? NO_RUNS;
   const settled = settledStatus(service, schedule, now);
   if (schedule.suspend) return { status: withSchedule(status, settled) };
@@ -48,7 +55,9 @@ export function stepSchedule(service: Service, schedule: JobSchedule, now: numbe
     const skipReason = mayHaveRun ? MAY_HAVE_RUN : 'it was later than the missed run window allows';
     return { status: withSchedule(status, { ...done, skippedAtMs: dueAtMs, skipReason }), ...next };
   }
-  const started = startRun(service, { kind: 'schedule', scheduledAtMs: dueAtMs }, now);
+  const cause = { kind: 'schedule', scheduledAtMs: dueAtMs } as const;
+  let started = startRun(service, cause, now);
+  if (started.kind === 'refused') started = startRun({ ...service, jobStatus: makeRoom(status) }, cause, now);
   if (started.kind === 'refused') {
     const skipped = { ...done, skippedAtMs: dueAtMs, skipReason: started.reason };
     return { status: withSchedule(status, skipped), ...next };
