@@ -107,6 +107,7 @@ function isFirstStart(newest: Task | undefined): boolean {
 function specToKeep(context: ServiceContext, predecessor: Task | undefined): NewTaskOptions['spec'] {
   if (!context.holdsSpecBack) return undefined;
   if (predecessor === undefined) return context.specBefore;
+  if (isFirstStart(predecessor)) return undefined;
   return context.isOutdated(predecessor) ? specOf(predecessor) : undefined;
 }
 

@@ -194,6 +194,8 @@ export class ServiceContext {
    */
   evictionReason(task: Task): string | undefined {
     if (this.isUpToSkipped(task)) return 'its service was rolled back';
+    // It has never started, so there is nothing to roll. Left to an update, it could run its old spec first.
+    if (hasHoldCode('dependency', task.holdReason) && this.isOutdated(task)) return 'the service was updated';
     if (task.nodeId === '') return undefined;
     const node = this.nodeOf(task);
     if (node === undefined) return 'its node was removed';
