@@ -88,3 +88,16 @@ it('gives the whole reason of a task or an update that waits for a volume', () =
   const services = [web({ update: { state: 'updating', message: `volume: ${error}` } })];
   expect(problemsOf({ services, tasks: RUNNING })).toEqual([`warning: The update of web waits for a volume: ${error}`]);
 });
+
+const exited = (slot, timestampMs) => task(slot, 'complete', { timestampMs, desiredState: 'shutdown' });
+const earlier = (row) => [`old-${row[0]}`, ...row.slice(1)];
+
+it.each([
+  ['has completed', { mayComplete: true }, [exited(1, 5), exited(2, 5), earlier(failed(1, 'exit 1', 1))], 0],
+  ['still runs one replica', { mayComplete: true }, [exited(1, 5), task(2, 'running')], 0],
+  ['was restored without running', { mayComplete: true, isSkipped: true }, [failed(1, 'exit 1', 1)], 0],
+  ['failed after a success', { mayComplete: true }, [earlier(exited(1, 1)), failed(1, 'exit 1', 5), exited(2, 1)], 1],
+  ['is to be restarted', { mayComplete: false }, [exited(1, 5), exited(2, 5)], 1],
+])('judges a service that exits and %s', (_, parts, tasks, count) => {
+  expect(problemsOf({ services: [web(parts)], tasks })).toHaveLength(count);
+});

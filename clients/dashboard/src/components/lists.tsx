@@ -35,6 +35,10 @@ export function describeCounts(service: ServiceSummary): string {
   const { lastRun, mode } = service;
   if (mode.endsWith('job'))
     return lastRun ? `${lastRun.completedTasks} of ${lastRun.desiredTasks} completed` : 'not run yet';
+  if (cluster().hasCompleted(service)) {
+    const completed = cluster().completedOf(service);
+    return completed === 0 ? 'completed' : `${completed} of ${completed} completed`;
+  }
   const { running, desired } = cluster().countsOf(service);
   return `${running} of ${desired}${mode === 'global' ? ' (global)' : ''}`;
 }

@@ -35,7 +35,7 @@ export function Plan({ plan, nothing }: { readonly plan: PlanChangesResponse; re
       {plan.waitingTasks > 0 && <Notice tone="warn">{countOf(plan.waitingTasks, 'task')} would find no node.</Notice>}
       {plan.incomplete && <Notice tone="warn">The dry run was cut short, so more tasks may be affected.</Notice>}
       <ul class="card entries">
-        {objects.map(({ kind, name, deed, fields, tasks, taskCount, restartCount = 0 }) => (
+        {objects.map(({ kind, name, deed, fields, tasks, taskCount, restartCount = 0, retried }) => (
           <li key={kind + name}>
             <div class="title">
               {deed !== 'affect' && <Badge tone={TONES[deed] ?? 'idle'}>{deed}</Badge>}
@@ -43,7 +43,9 @@ export function Plan({ plan, nothing }: { readonly plan: PlanChangesResponse; re
                 {kind} {name}
               </strong>
               {deed === 'update' && kind === 'service' && (
-                <span class="muted">restarts {countOf(restartCount, 'task')}</span>
+                <span class="muted">
+                  {retried === true ? 'runs again because it failed' : `restarts ${countOf(restartCount, 'task')}`}
+                </span>
               )}
             </div>
             <Diff fields={fields} />

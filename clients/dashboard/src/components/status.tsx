@@ -57,6 +57,7 @@ export function ServiceBadge({ service }: { readonly service: ServiceSummary }):
     return <Badge tone="warn">{update?.state.endsWith('paused') ? 'paused' : 'degraded'}</Badge>;
   if (mode.endsWith('job'))
     return <Badge tone={lastRun?.state === 'running' ? 'busy' : 'idle'}>{lastRun?.state ?? 'scheduled'}</Badge>;
+  if (cluster().hasCompleted(service)) return <Badge tone="idle">completed</Badge>;
   return replicas === 0 ? <Badge tone="idle">stopped</Badge> : <Badge tone="good">healthy</Badge>;
 }
 

@@ -1,8 +1,9 @@
 import { computeIpv6PoolFill, computeNetworkFills, computePoolFill, computeRouteConflicts } from '@skep/allocation';
 import { Counter, Gauge, Histogram, LATENCY_BUCKETS_SECONDS, type Registry } from '@skep/adapter-prometheus';
 import { inSteps, raise, type Steps } from '@skep/base';
-import { type AutoscaleOutcome, enums, type VolumeDeed } from '@skep/contracts';
+import { type AutoscaleOutcome, enums, type Service, type VolumeDeed } from '@skep/contracts';
 import { isJob } from '@skep/objects';
+import { completedReplicas } from '@skep/orchestration';
 import type { ArchiveStream, Clock } from '@skep/ports';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import type { AutoscaleObserver } from '../controllers/autoscaling/autoscaler.ts';
@@ -237,23 +238,33 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
   }
 
   private registerServices(store: ReplicatedStore): void {
-    const byService = (name: string, help: string, count: 'desiredTasks' | 'runningTasks'): void => {
+    const byService = (name: string, help: string, countOf: (service: Service) => number): void => {
       this.gaugeBy('service', { name, help }, function* () {
         const counts = new Map<string, number>();
         for (const service of store.view.list('service')) {
           // Jobs are not meant to keep running, and would look as if they had failed to.
           if (isJob(service.spec.mode)) continue;
-          counts.set(service.spec.annotations.name, taskCounts(store.view, service)[count]);
+          counts.set(service.spec.annotations.name, countOf(service));
           yield;
         }
         return counts;
       });
     };
-    byService('skep_service_tasks_desired', 'Desired tasks, by service.', 'desiredTasks');
+    byService(
+      'skep_service_tasks_desired',
+      'Desired tasks, by service. Completed replicas are not counted.',
+      (service) => {
+        const { desiredTasks } = taskCounts(store.view, service);
+        // A global service counts only the tasks that are to run.
+        return service.spec.mode.kind === 'global'
+          ? desiredTasks
+          : desiredTasks - completedReplicas(store.view, service);
+      },
+    );
     byService(
       'skep_service_tasks_running',
       'Running tasks whose desired state is running, by service.',
-      'runningTasks',
+      (service) => taskCounts(store.view, service).runningTasks,
     );
     new Gauge({
       name: 'skep_job_failed',
