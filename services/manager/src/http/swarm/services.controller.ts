@@ -17,7 +17,7 @@ import {
   withGeneratedName,
 } from '@skep/docker-api';
 import { serviceWarningsOf } from '@skep/deploy/control';
-import { isPredefinedNetwork, withImageId } from '@skep/objects';
+import { isPredefinedNetwork, STACK_LABEL, withImageId } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { filterInSlices, listServices } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
@@ -118,7 +118,9 @@ export class ServicesController {
     const spec = isDeploy ? withImageId(value, '') : value;
     // The CLI takes the outcome of an earlier update for that of this one, and would stop waiting.
     const request = { serviceId, versionIndex: meta.versionIndex, spec, clearFinishedUpdate: true };
-    const update = call.api.Control.updateService({ ...request, ...credentialsOf(call, spec) }, call.context);
+    // "docker stack deploy" sends each service of the stack, also if it has not changed.
+    const retry = STACK_LABEL in spec.annotations.labels ? ({ retry: 'if-unchanged' } as const) : {};
+    const update = call.api.Control.updateService({ ...request, ...retry, ...credentialsOf(call, spec) }, call.context);
     return [...warnings, ...serviceWarningsOf(await about('service', serviceId, this.explained(call, spec, update)))];
   }
 
