@@ -57,11 +57,14 @@ function describeFields(fields: readonly PlannedField[]): readonly string[] {
   return fields.map(({ path, before, after }) => `    ${escapeLine(path)}: ${quote(before)} → ${quote(after)}\n`);
 }
 
-function describeRestarts({ deed, restartCount, tasks }: PlannedService): string {
+function describeRestarts({ deed, restartCount, tasks, fields }: PlannedService): string {
   if (deed !== 'update') return '';
   // Older managers send no count.
   const count = restartCount ?? tasks.filter((task) => task.deed === 'update' || task.deed === 'move').length;
-  return count === 0 ? ', restarts nothing' : `, restarts ${count} ${count === 1 ? 'task' : 'tasks'}`;
+  if (count > 0) return `, restarts ${count} ${count === 1 ? 'task' : 'tasks'}`;
+  // A one-shot service or a job has no task to restart, but its new spec runs.
+  const runs = tasks.some((task) => task.deed === 'create') && fields.some(({ path }) => path.startsWith('task.'));
+  return runs ? ', runs its new spec' : ', restarts nothing';
 }
 
 function describeService(service: PlannedService, nameOf: (nodeId: string) => string, showsRestarts: boolean): string {
@@ -71,9 +74,10 @@ function describeService(service: PlannedService, nameOf: (nodeId: string) => st
     return [`  ${taskMark} ${taskName(service.name, task, nameOf)}`, whereabouts(task, nameOf), taskWord, task.reason];
   });
   const left = service.taskCount - service.tasks.length;
+  const restarts = showsRestarts ? describeRestarts(service) : '';
   const more = left === 0 ? '' : `    and ${left} more\n`;
   return [
-    `${mark} service ${service.name}: ${word}${showsRestarts ? describeRestarts(service) : ''}\n`,
+    `${mark} service ${service.name}: ${word}${service.retried === true ? ', runs again because it failed' : restarts}\n`,
     ...describeFields(service.fields),
     renderColumns(rows),
     more,

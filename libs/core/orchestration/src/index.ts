@@ -5,6 +5,7 @@ export type { UsageSample } from './autoscaling/replica-usage.ts';
 export { computeOrphansInSteps, findLostOwners } from './compute-orphans.ts';
 export { computeServiceInSteps } from './compute-service.ts';
 export { isStepOfFirstStart } from './first-start.ts';
+export { hasHoldCode } from './hold.ts';
 export { nextRunAtMs } from './jobs/due-run.ts';
 export { jobProgress } from './jobs/job-progress.ts';
 export { startRun } from './jobs/job-status.ts';
@@ -37,6 +38,6 @@ export {
   reconcileContainer,
 } from './standalone-containers.ts';
 export { judgeRelease } from './judge-release.ts';
-export { completedReplicas, hasCompleted } from './completion.ts';
+export { completedReplicas, hasCompleted, hasFailed, isOneShot } from './completion.ts';
 export { withResumedWait, withRetry } from './retry.ts';
 export { withSkippedRun } from './skip-run.ts';

@@ -13,6 +13,7 @@ import {
 } from '@skep/store';
 import { createDecisions } from '../../controllers/controllers.ts';
 import { type KeyedDecision, planOf } from '../../reconcile/keyed-controller.ts';
+import { endingServices } from './ending-services.ts';
 
 /**
  * How long the cluster of a dry run may do nothing before it counts as having come to rest. Longer than the delays of
@@ -21,18 +22,21 @@ import { type KeyedDecision, planOf } from '../../reconcile/keyed-controller.ts'
 const QUIET_MS = 10 * 60_000;
 
 /**
- * Runs the controllers on a copy of the store with a private clock, assuming that workers obey at once. It has no side
- * effects and is deterministic.
+ * Runs the controllers on a copy of the store with a private clock, assuming that workers obey at once and that no task
+ * fails. It has no side effects and is deterministic.
  */
 export class DryRun {
   readonly store: Store;
   /** The last reason that was given for each task. */
   readonly reasons = new Map<string, string>();
+  /** The services that `change` has written. */
+  readonly changedIds = new Set<string>();
   private readonly decisions: readonly KeyedDecision[];
   private readonly dirty: readonly Set<string>[];
   private readonly dueAtMs: readonly Map<string, number>[];
   /** Tasks whose worker may still have something to do. */
   private readonly unsettled = new Set<string>();
+  private endingIds: ReadonlySet<string> = new Set();
   private nowMs: number;
   private lastChangeAtMs: number;
   private idsGiven = 0;
@@ -55,6 +59,9 @@ export class DryRun {
 
   /** Makes a change as a user would; false when it is refused. */
   change(change: Change): boolean {
+    for (const action of change.actions) {
+      if (action.kind === 'service' && action.action !== 'remove') this.changedIds.add(action.object.id);
+    }
     return this.apply(change);
   }
 
@@ -63,6 +70,7 @@ export class DryRun {
    * caller may do something else for a while.
    */
   *run(stepsMax: number): Steps<boolean> {
+    this.endingIds = endingServices(this.store, this.changedIds);
     yield* inSteps(this.store.capture('task'), ({ id }) => this.unsettled.add(id));
     for (const [at, decision] of this.decisions.entries()) {
       if (decision.initialSync !== undefined)
@@ -107,14 +115,15 @@ export class DryRun {
         else dirty.add(key);
         yield;
       }
-      if (plan.requeueAtMs !== undefined && !this.isScheduledJob(key)) due.set(key, plan.requeueAtMs);
+      if (plan.requeueAtMs !== undefined && !this.hasOwnTimer(key)) due.set(key, plan.requeueAtMs);
     }
     return changed;
   }
 
-  /** Its runs to come are no consequence of a change, and have no end. */
-  private isScheduledJob(key: string): boolean {
-    return this.store.get('service', key)?.spec.schedule !== undefined;
+  /** The future runs of a scheduled job and the removal of a finished one are no consequence of a change. */
+  private hasOwnTimer(key: string): boolean {
+    const spec = this.store.get('service', key)?.spec;
+    return spec?.schedule !== undefined || spec?.removeAfterMs !== undefined;
   }
 
   private *work(): Steps<boolean> {
@@ -145,6 +154,7 @@ export class DryRun {
     const node = this.store.get('node', task.nodeId);
     if (node?.status.state !== 'ready') return undefined;
     if (TASK_STATE_RANK[task.desiredState] > TASK_STATE_RANK.complete) return 'shutdown';
+    if (state === 'running' && this.endingIds.has(task.serviceId)) return 'complete';
     const wanted = task.desiredState === 'ready' ? 'ready' : 'running';
     return TASK_STATE_RANK[wanted] > TASK_STATE_RANK[state] ? wanted : undefined;
   }

@@ -23,7 +23,9 @@ import {
   isTerminal,
   TASK_STATE_RANK,
 } from '@skep/objects';
+import { hasFailed, hasHoldCode } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
+import type { DryRun } from './dry-run.ts';
 
 /** Slots listed for one service; all are counted. */
 const TASKS_LISTED_MAX = 1_000;
@@ -71,8 +73,7 @@ function inOrder<T extends { readonly name: string }>(planned: readonly T[]): re
 /** Services of which anything differs between the store and what a dry run made of it. */
 export function* plannedServices(
   before: StoreView,
-  after: StoreView,
-  reasons: ReadonlyMap<string, string>,
+  { store: after, reasons, changedIds }: DryRun,
 ): Steps<readonly PlannedService[]> {
   const ids = new Set([...before.list('service'), ...after.list('service')].map((service) => service.id));
   // Tasks whose service was gone before have nothing to do with the plan.
@@ -80,11 +81,17 @@ export function* plannedServices(
   const planned: PlannedService[] = [];
   for (const id of ids) {
     const slots = yield* plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons);
-    const service = plannedService(before.get('service', id), after.get('service', id), slots, named);
-    if (service !== undefined) planned.push(service);
+    const [was, is] = [before.get('service', id), after.get('service', id)];
+    const service = plannedService(was, is, { slots, isWritten: changedIds.has(id) }, named);
+    if (service !== undefined) planned.push(isRetried(before, was, is) ? { ...service, retried: true } : service);
     yield;
   }
   return inOrder(planned);
+}
+
+function isRetried(view: StoreView, before: Service | undefined, after: Service | undefined): boolean {
+  if (before === undefined || after === undefined) return false;
+  return after.spec.task.forceUpdate > before.spec.task.forceUpdate && hasFailed(view, before);
 }
 
 /** The spec with names in place of IDs, because the ID of an object that a dry run created means nothing. */
@@ -103,14 +110,14 @@ function withNames(spec: ServiceSpec, view: StoreView): ServiceSpec {
 function plannedService(
   before: Service | undefined,
   after: Service | undefined,
-  slots: readonly PlannedTask[],
+  { slots, isWritten }: { readonly slots: readonly PlannedTask[]; readonly isWritten: boolean },
   named: (spec: ServiceSpec) => ServiceSpec,
 ): PlannedService | undefined {
   const service = after ?? before;
   if (service === undefined) return undefined;
   const isChanged = before !== undefined && after !== undefined && !deepEqual(before.spec, after.spec);
   const deed: PlannedDeed =
-    before === undefined ? 'create' : after === undefined ? 'remove' : isChanged ? 'update' : 'affect';
+    before === undefined ? 'create' : after === undefined ? 'remove' : isChanged || isWritten ? 'update' : 'affect';
   if (deed === 'affect' && slots.length === 0) return undefined;
   const restartCount = slots.filter((slot) => slot.deed === 'update' || slot.deed === 'move').length;
   return {
@@ -132,8 +139,10 @@ function* plannedTasks(
   const stoppedFor = new Map(
     after.flatMap(({ id, stopReason }) => (stopReason === undefined ? [] : [[id, stopReason]])),
   );
-  const was = yield* liveBySlot(before);
-  const is = yield* liveBySlot(after);
+  const ended = new Set(before.flatMap(({ id, status }) => (isTerminal(status.state) ? [id] : [])));
+  const was = yield* bySlot(before, isLive);
+  // A task that completes in the dry run has done what it was to do. It was not stopped.
+  const is = yield* bySlot(after, (task) => isLive(task) || (task.status.state === 'complete' && !ended.has(task.id)));
   const planned: PlannedTask[] = [];
   yield* inSteps(new Set([...was.keys(), ...is.keys()]), (slot) => {
     const old = was.get(slot);
@@ -146,7 +155,7 @@ function* plannedTasks(
       slot: (present ?? old)?.slot ?? 0,
       fromNodeId: old?.nodeId ?? '',
       toNodeId: deed === 'wait' || deed === 'stop' ? '' : (present?.nodeId ?? ''),
-      taskId: old?.id ?? '',
+      taskId: old === undefined || old.id === present?.id ? '' : old.id,
       reason: deed === 'wait' ? waitReason(present) : (stopReason ?? reasons.get(present?.id ?? '') ?? ''),
     });
   });
@@ -166,6 +175,7 @@ function deedOf(old: Task | undefined, present: Task | undefined): PlannedDeed |
   if (present === undefined) return old === undefined ? undefined : 'stop';
   if (isWaiting(present)) return old !== undefined && isWaiting(old) ? undefined : 'wait';
   if (old === undefined || isWaiting(old)) return 'create';
+  if (isHeld(old) && !isHeld(present)) return 'create';
   if (old.nodeId !== present.nodeId) return 'move';
   return old.id === present.id ? undefined : 'update';
 }
@@ -174,14 +184,22 @@ function isWaiting(task: Task): boolean {
   return TASK_STATE_RANK[task.status.state] < TASK_STATE_RANK.assigned;
 }
 
-/** The live task of each slot. A global service has one slot on each node, and a job has its own for each run. */
-function* liveBySlot(tasks: readonly Task[]): Steps<ReadonlyMap<string, Task>> {
-  const bySlot = new Map<string, Task>();
+function isHeld(task: Task): boolean {
+  return hasHoldCode('dependency', task.holdReason);
+}
+
+function isLive(task: Task): boolean {
+  return !isTerminal(task.status.state) && TASK_STATE_RANK[task.desiredState] <= TASK_STATE_RANK.complete;
+}
+
+/** One task for each slot. A global service has one slot on each node, and a job has its own for each run. */
+function* bySlot(tasks: readonly Task[], counts: (task: Task) => boolean): Steps<ReadonlyMap<string, Task>> {
+  const found = new Map<string, Task>();
   yield* inSteps(tasks, (task) => {
-    if (isTerminal(task.status.state) || TASK_STATE_RANK[task.desiredState] > TASK_STATE_RANK.complete) return;
+    if (!counts(task)) return;
     const slot = `${task.slot} ${task.slot === 0 ? task.nodeId : ''} ${task.jobIteration ?? ''}`;
-    const rival = bySlot.get(slot);
-    if (rival === undefined || compareTaskStates(task.status.state, rival.status.state) > 0) bySlot.set(slot, task);
+    const rival = found.get(slot);
+    if (rival === undefined || compareTaskStates(task.status.state, rival.status.state) > 0) found.set(slot, task);
   });
-  return bySlot;
+  return found;
 }

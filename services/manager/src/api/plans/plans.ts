@@ -84,7 +84,7 @@ export function planHandlers(
       const incomplete =
         !validateOnly && items.length === 0 && (await timeSliced(dryRun.run(STEPS_MAX), limit)) !== true;
       const after = dryRun.store;
-      const services = await timeSliced(plannedServices(before, after, dryRun.reasons), {
+      const services = await timeSliced(plannedServices(before, dryRun), {
         clock,
         signal: context.signal,
       });

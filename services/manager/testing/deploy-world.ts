@@ -1,0 +1,148 @@
+import { assert, atOnce, SeededRandom } from '@skep/base';
+import type { Service, ServiceSpec, ServiceStatus, Task, TaskState } from '@skep/contracts';
+import { deployStack, planStack } from '@skep/deploy';
+import type { Control } from '@skep/deploy/control';
+import { emptyServiceSpec, isTerminal, STACK_LABEL } from '@skep/objects';
+import { aCluster, aNode, anId } from '@skep/objects/testing';
+import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
+import { resolveService } from '../src/api/base/references.ts';
+import { serviceStatus } from '../src/api/base/service-status.ts';
+import { createControlHandlers } from '../src/api/control-handlers.ts';
+import { createDecisions } from '../src/controllers/controllers.ts';
+import { planOf } from '../src/reconcile/keyed-controller.ts';
+import { aCall, controlFixture } from './control-fixture.ts';
+
+const ROUNDS_MAX = 2_000;
+
+/** A service of the stack "shop". An image named "once" exits, "bad" fails, and any other keeps running. */
+export function member(name: string, image: string, parts: Partial<ServiceSpec> = {}, task = {}): ServiceSpec {
+  const spec = emptyServiceSpec(name, image);
+  const annotations = { name, labels: { [STACK_LABEL]: 'shop' } };
+  return { ...spec, annotations, ...parts, task: { ...spec.task, ...task } };
+}
+
+/**
+ * The real handlers and controllers, with fake workers that act late. It shares no code with the dry run of plans: each
+ * round starts the controllers afresh, as a new leader would.
+ */
+export class DeployWorld {
+  readonly fixture = controlFixture();
+  readonly store = this.fixture.store;
+  readonly control: Control;
+  readonly random: SeededRandom;
+  /** The tasks whose container was started, and those that were shut down, since the last deploy began. */
+  started: Task[] = [];
+  stopped: Task[] = [];
+  /** What containers of the image "once" do. */
+  outcome: 'complete' | 'failed' | 'running' = 'complete';
+  private idCount = 0;
+
+  constructor(seed = 1, featureLevel = FEATURE_LEVEL_SUPPORTED) {
+    this.random = new SeededRandom(seed);
+    const { dependencies } = this.fixture;
+    const random = { ...dependencies.random, objectId: () => this.newId() };
+    const handlers = Object.entries(createControlHandlers({ ...dependencies, random }));
+    this.control = Object.fromEntries(
+      handlers.map(([name, handler]) => [
+        name,
+        (request: never) => (handler as (...call: unknown[]) => unknown)(request, aCall()),
+      ]),
+    ) as unknown as Control;
+    this.store.seed({ action: 'update', kind: 'cluster', object: { ...aCluster(), featureLevel } });
+    for (const [at, hostname] of ['wa', 'wb'].entries()) {
+      const object = aNode({ id: anId(hostname), meshIndex: at + 2, description: { hostname } });
+      this.store.seed({ action: 'create', kind: 'node', object });
+    }
+  }
+
+  service(name: string): Service {
+    return resolveService(this.store.view, name);
+  }
+
+  status(name: string): ServiceStatus {
+    return serviceStatus(this.store.view, this.service(name), this.fixture.clock.nowMs);
+  }
+
+  plan(specs: readonly ServiceSpec[]): ReturnType<typeof planStack> {
+    return planStack(this.control, requestOf(specs));
+  }
+
+  /** Deploys and lets time pass. Returns the action that was reported for each service. */
+  async deploy(specs: readonly ServiceSpec[], forMs = 120_000): Promise<Record<string, string>> {
+    this.started = [];
+    this.stopped = [];
+    const actions: Record<string, string> = {};
+    await deployStack(this.control, requestOf(specs), {
+      onStep: (step) => {
+        if (step.kind === 'service') actions[step.name] = step.action;
+      },
+    });
+    await this.run(forMs);
+    return actions;
+  }
+
+  async run(forMs = 120_000): Promise<void> {
+    const { clock } = this.fixture;
+    const endMs = clock.nowMs + forMs;
+    for (let round = 0; clock.nowMs < endMs; round += 1) {
+      assert(round < ROUNDS_MAX, 'the cluster must come to rest');
+      const nextMs = await this.decide();
+      const isBusy = this.work();
+      clock.nowMs = isBusy ? clock.nowMs + 10 : Math.min(endMs, Math.max(nextMs, clock.nowMs + 1));
+    }
+  }
+
+  /** Returns when the controllers want to run again. */
+  private async decide(): Promise<number> {
+    const { view } = this.store;
+    const { nowMs } = this.fixture.clock;
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const decision of createDecisions(() => this.newId())) {
+      const keys = decision.allKeys(view);
+      const found = decision.initialSync === undefined ? [] : atOnce(decision.initialSync(view));
+      for (const key of new Set([...keys, ...found])) {
+        const { changes, requeueAtMs = nextMs } = atOnce(planOf(decision, view, key, nowMs));
+        for (const change of changes) await this.store.propose(change);
+        nextMs = Math.min(nextMs, changes.length > 0 ? nowMs : requeueAtMs);
+      }
+    }
+    return nextMs;
+  }
+
+  /** Returns whether any worker had something to do. */
+  private work(): boolean {
+    const { nowMs } = this.fixture.clock;
+    let isBusy = false;
+    for (const task of this.store.view.list('task')) {
+      const state = this.nextState(task);
+      if (state === undefined) continue;
+      isBusy = true;
+      if (this.random.chance(0.3)) continue;
+      if (state === 'running') this.started.push(task);
+      if (state === 'shutdown') this.stopped.push(task);
+      const error = state === 'failed' ? 'exit 1' : '';
+      const status = { ...task.status, state, error, timestampMs: nowMs, appliedAtMs: nowMs };
+      this.store.seed({ action: 'update', kind: 'task', object: { ...task, status } });
+    }
+    return isBusy;
+  }
+
+  private nextState({ status: { state }, desiredState, spec }: Task): TaskState | undefined {
+    if (isTerminal(state) || state === 'new' || state === 'pending') return undefined;
+    if (desiredState === 'shutdown' || desiredState === 'remove') return 'shutdown';
+    if (state === 'assigned') return 'ready';
+    if (state === 'ready') return desiredState === 'running' ? 'running' : undefined;
+    if (spec.container.image.startsWith('bad')) return 'failed';
+    return spec.container.image.startsWith('once') && this.outcome !== 'running' ? this.outcome : undefined;
+  }
+
+  private newId(): string {
+    this.idCount += 1;
+    return String(this.idCount).padStart(25, 'x');
+  }
+}
+
+function requestOf(specs: readonly ServiceSpec[]): Parameters<typeof deployStack>[1] {
+  const services = specs.map((spec) => ({ spec, modePlace: 'compose.yaml:1:1' }));
+  return { stack: 'shop', prune: true, desired: { networks: [], volumes: [], files: [], services } };
+}
