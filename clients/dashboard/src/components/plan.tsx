@@ -25,7 +25,7 @@ export function Plan({ plan, nothing }: { readonly plan: PlanChangesResponse; re
   const kinds = ['network', 'volume', 'secret', 'config'] as const;
   const objects = [
     ...kinds.flatMap((kind) =>
-      plan[`${kind}s`].map((one) => ({ ...one, kind, tasks: [], taskCount: 0, restartCount: 0 })),
+      plan[`${kind}s`].map((one) => ({ ...one, kind, tasks: [], taskCount: 0, restartCount: 0, retried: false })),
     ),
     ...plan.services.map((one) => ({ ...one, kind: 'service' })),
   ];
