@@ -12,7 +12,7 @@ export interface RestoredService extends RecordedService {
 export interface RestoreSteps {
   /** These come first, to free their ports. */
   readonly removed: readonly Service[];
-  /** Only those that differ, each after its dependencies. */
+  /** Only those that differ, each after the dependencies that must be created. */
   readonly restored: readonly RestoredService[];
 }
 
@@ -42,7 +42,12 @@ export function computeRestoreSteps(
     const isDone = current && deepEqual(spec, current.spec) && (!skipRun || hasCompleted(view, current));
     return isDone ? [] : [{ ...one, spec, skipRun }];
   });
-  return { removed: present.filter((service) => !isKept(service)), restored };
+  // A migration that counts as completed releases the updates that wait for it, so those are rolled back first.
+  const last = restored.filter(({ spec, skipRun }) => skipRun && kept.has(spec.annotations.name)).reverse();
+  return {
+    removed: present.filter((service) => !isKept(service)),
+    restored: [...restored.filter((one) => !last.includes(one)), ...last],
+  };
 }
 
 /** The replica count goes back only if a later revision changed it. Scaling by hand or by the autoscaler stays. */
