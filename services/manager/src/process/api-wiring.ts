@@ -121,7 +121,7 @@ export class ApiWiring {
       audit: this.audit,
       signer,
       leaderClient: (service) => this.leaderLink.client(service),
-      subscribeLogs: logSubscriber(logBroker, store, this.history),
+      subscribeLogs: logSubscriber(logBroker, store, this.history, clock),
       history: this.history,
       watchUsage: (...call) => this.watchUsage(...call),
       dialNode: tunnels.dialNode,
