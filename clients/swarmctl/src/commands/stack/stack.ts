@@ -10,6 +10,7 @@ const COMMANDS: CommandTable = [
   ['ls', async () => (await import('./stack-listings.ts')).addStackLs],
   ['services', async () => (await import('./stack-listings.ts')).addStackServices],
   ['ps', async () => (await import('./stack-listings.ts')).addStackPs],
+  ['logs', async () => (await import('./stack-logs.ts')).addStackLogs],
   ['rm', async () => (await import('./stack-rm.ts')).addStackRm],
 ];
 
