@@ -14,7 +14,11 @@ export function rebaseService(service: SourceNode, directory: string): SourceNod
     if (mount.kind !== 'scalar') return textAt(mount, 'type') === 'bind' ? mapAt(mount, ['source'], rebase) : mount;
     const colon = mount.text.indexOf(':');
     if (colon < 0 || !mount.text.startsWith('.')) return mount;
-    return { ...mount, text: path.resolve(directory, mount.text.slice(0, colon)) + mount.text.slice(colon) };
+    return {
+      ...mount,
+      isRebased: true,
+      text: path.resolve(directory, mount.text.slice(0, colon)) + mount.text.slice(colon),
+    };
   });
 }
 
@@ -39,5 +43,5 @@ function withContext(build: SourceNode): SourceNode {
 function rebasePath(node: SourceNode, directory: string): SourceNode {
   const text = textAt(node);
   if (text === undefined || NOT_RELATIVE.test(text)) return node;
-  return { ...node, ...stringNode(path.resolve(directory, text), node.place) };
+  return { ...node, ...stringNode(path.resolve(directory, text), node.place), isRebased: true };
 }

@@ -17,6 +17,8 @@ export interface ScalarNode {
   readonly text: string;
   /** The type that YAML gives the text as written. Quoted and interpolated values are strings. */
   readonly written: 'string' | 'number' | 'boolean' | 'null';
+  /** The text has an absolute path that was written as a relative one, in another directory's file. */
+  readonly isRebased?: true;
   readonly place: Place;
 }
 

@@ -10,6 +10,7 @@ import type { DesiredService, ReadServices } from '../service-files.ts';
 import type { MappingNode, SourceNode } from '../source/source-node.ts';
 import { isNull, mappingNode } from '../source/tree.ts';
 import { normaliseService } from './normalise-service.ts';
+import { type InspectPath, SentFiles } from './sent-files.ts';
 import { StackInputs } from './stack-inputs.ts';
 import { linkAliases, type ServiceEntry } from './service-networks.ts';
 import { type StackBuild, toStackBuild } from './stack-build.ts';
@@ -26,6 +27,8 @@ import { withBackupPolicies } from './volume-backups.ts';
 export interface StackOptions extends LoadOptions {
   /** The stack's name, which prefixes the names of its objects. */
   readonly stack: string;
+  /** If given, bind mounts with a relative source become configs. */
+  readonly sendFiles?: InspectPath | undefined;
 }
 
 type StackObjects = Extract<ReadServices, { kind: 'services' }> & {
@@ -63,7 +66,8 @@ const RESOURCE_CHECKS = {
 export function readStackFile(files: readonly SourceBytes[], options: StackOptions): ReadStack {
   const project = loadProject(files, options);
   if ('problems' in project) return { kind: 'problems', lines: findingLines(project.problems) };
-  const reading = new StackReading(project.root, options.stack, new StackInputs(project, options.readBytes));
+  const sent = new SentFiles(options.stack, project.directory, options.sendFiles);
+  const reading = new StackReading(project.root, options.stack, new StackInputs(project, options.readBytes), sent);
   const objects = reading.read();
   const { problems, warnings } = reading.findings;
   if (problems.length > 0) return { kind: 'problems', lines: findingLines(problems) };
@@ -75,11 +79,13 @@ class StackReading {
   private readonly root: MappingNode;
   private readonly stack: string;
   private readonly inputs: StackInputs;
+  private readonly sent: SentFiles;
 
-  constructor(root: MappingNode, stack: string, inputs: StackInputs) {
+  constructor(root: MappingNode, stack: string, inputs: StackInputs, sent: SentFiles) {
     this.root = root;
     this.stack = stack;
     this.inputs = inputs;
+    this.sent = sent;
   }
 
   /** The result is valid only if there are no problems. */
@@ -89,8 +95,9 @@ class StackReading {
     const networks = this.readResources('networks');
     const volumes = this.readResources('volumes');
     const secrets = this.readResources('secrets');
-    const configs = this.readResources('configs');
+    const ownConfigs = this.readResources('configs');
     const entries = this.readServices();
+    const configs = new Map([...ownConfigs, ...this.sent.configs]);
     const names: StackNames = {
       stack,
       services: this.nameServices(),
@@ -183,7 +190,8 @@ class StackReading {
       this.definitions('services').flatMap(([key, node]) => {
         const report = this.report('services', key);
         const given = report.acceptShape(checkService(node));
-        return given === undefined ? [] : [[key, { report, service: normaliseService(given, this.inputs, report) }]];
+        if (given === undefined) return [];
+        return [[key, { report, service: this.sent.apply(normaliseService(given, this.inputs, report), report) }]];
       }),
     );
   }

@@ -1,7 +1,7 @@
 import { type DocumentPath, formatPath, invalidValue, type PathProblem } from '../document-path.ts';
 import type { CheckedShape } from '../schema-check.ts';
 import type { Finding, Place, SourceNode } from '../source/source-node.ts';
-import { placeOf } from '../source/tree.ts';
+import { nodeAt, placeOf } from '../source/tree.ts';
 import type { Parsed } from '../values/parsed.ts';
 
 export interface Findings {
@@ -25,6 +25,11 @@ export class Report {
 
   place(path: DocumentPath, part: 'key' | 'value' = 'value'): Place {
     return placeOf(this.root, [...this.base, ...this.origin(path)], part);
+  }
+
+  /** The value as it was written. */
+  node(path: DocumentPath): SourceNode | undefined {
+    return nodeAt(this.root, [...this.base, ...this.origin(path)]);
   }
 
   problem(path: DocumentPath, text: string): void {

@@ -36,6 +36,7 @@ export {
 } from './container-files.ts';
 export {
   TEMPLATE_DRIVER,
+  FILE_BYTES_MAX,
   validateConfigSpec,
   validateFileAnnotations,
   validateSecretSpec,

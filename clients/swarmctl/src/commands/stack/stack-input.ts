@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
-import { readBytes } from '../../client/source-files.ts';
+import { inspectPath, readBytes } from '../../client/source-files.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 import { type DefinedState, toDesiredState } from '../apply/apply.ts';
 import type { Verb } from '../apply/deploy-shell.ts';
@@ -16,6 +16,7 @@ const NO_FILE = 'No compose.yaml or docker-compose.yml was found in this directo
 
 export interface ComposeFlags extends ProjectFlags {
   readonly profile?: readonly string[];
+  readonly sendFiles?: boolean;
 }
 
 /** What a stack's Compose files define. */
@@ -33,7 +34,8 @@ export function addComposeFlags(command: Command): Command {
       ),
     )
     .addOption(repeatable('--env-file <file>', 'File of variables to read instead of .env'))
-    .addOption(repeatable('--profile <name>', 'Also include the services of this profile'));
+    .addOption(repeatable('--profile <name>', 'Also include the services of this profile'))
+    .option('--send-files', 'Deliver read-only bind mounts with a relative source as configs');
 }
 
 /** Reads and merges the files, and prints their notes and warnings. Throws CliError `usage` listing every problem. */
@@ -61,6 +63,7 @@ export async function readStack(
     envFiles,
     profiles: flags.profile ?? [],
     readBytes,
+    sendFiles: flags.sendFiles === true ? inspectPath : undefined,
   });
   const { notes, warnings, builds, config } =
     read.kind === 'services' ? read : { notes: [], warnings: [], builds: [], config: {} };
