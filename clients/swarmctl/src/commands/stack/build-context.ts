@@ -16,20 +16,37 @@ export interface BuildContext {
   readonly dockerfileText: string;
 }
 
-/** A tar archive of a local context, without what .dockerignore excludes. Throws if a file cannot be read. */
-export async function packContext(
-  build: Pick<StackBuild, 'context' | 'dockerfile' | 'dockerfileInline'>,
-): Promise<BuildContext> {
-  const { context, dockerfileInline } = build;
-  const dockerfilePath = path.resolve(context, build.dockerfile ?? 'Dockerfile');
-  const relative = path.relative(context, dockerfilePath).split(path.sep).join('/');
+/** What a build may read of a local context. */
+export interface ContextListing {
+  readonly context: string;
+  /** The Dockerfile's content. */
+  readonly text: string;
+  /** The content of the ignore file. */
+  readonly rules: string;
+  /** The paths that the rules do not exclude. */
+  readonly entries: readonly string[];
+}
+
+type LocalBuild = Pick<StackBuild, 'context' | 'dockerfile' | 'dockerfileInline'>;
+
+/** Throws if a file cannot be read. */
+export async function listContext({ context, dockerfile, dockerfileInline }: LocalBuild): Promise<ContextListing> {
+  const dockerfilePath = path.resolve(context, dockerfile ?? 'Dockerfile');
   const text = dockerfileInline ?? (await readFile(dockerfilePath, 'utf8'));
-  const isAdded = dockerfileInline !== undefined || relative.startsWith('../') || path.isAbsolute(relative);
   const rules =
     (await readOptional(`${dockerfilePath}.dockerignore`)) ??
     (await readOptional(path.join(context, '.dockerignore'))) ??
     '';
-  const entries = new Set(await listEntries(context, rules));
+  return { context, text, rules, entries: await listEntries(context, rules) };
+}
+
+/** A tar archive of a local context, for the classic builder. Throws if a file cannot be read. */
+export async function packContext(build: LocalBuild): Promise<BuildContext> {
+  const { context, text, rules, entries: listed } = await listContext(build);
+  const dockerfilePath = path.resolve(context, build.dockerfile ?? 'Dockerfile');
+  const relative = path.relative(context, dockerfilePath).split(path.sep).join('/');
+  const isAdded = build.dockerfileInline !== undefined || relative.startsWith('../') || path.isAbsolute(relative);
+  const entries = new Set(listed);
   // The engine needs the Dockerfile even if it is excluded. It drops an excluded one before any COPY.
   const added = new Map([
     ['.dockerignore', isAdded ? `${rules}\n${ADDED_DOCKERFILE}\n${rules === '' ? '.dockerignore\n' : ''}` : rules],

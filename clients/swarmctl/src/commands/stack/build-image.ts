@@ -3,7 +3,8 @@ import type { StackBuild } from '@skep/compose';
 import { type Environment, present } from '@skep/compose/values';
 import type { EngineClient } from '../../client/node-engine.ts';
 import { readRegistryConfig } from '../../registry/docker-config.ts';
-import { packContext } from './build-context.ts';
+import { listContext, packContext } from './build-context.ts';
+import { SERVED_DOCKERFILE } from './build-files.ts';
 import { followBuild } from './build-output.ts';
 import { openBuildSession } from './build-session.ts';
 
@@ -19,50 +20,57 @@ export interface BuildOptions {
 
 /** Builds one image in the cluster, with BuildKit if possible. Returns its ID. */
 export async function buildImage(api: EngineClient, build: StackBuild, options: BuildOptions): Promise<string> {
-  const { names, environment, print } = options;
   if (build.platforms.length > 1) throw new Error('only one platform can be built. List one under "platforms".');
   const isLocal = path.isAbsolute(build.context);
   if (!isLocal && build.dockerfileInline !== undefined) throw new Error('"dockerfile_inline" needs a local context.');
-  const local = isLocal ? await packContext(build) : undefined;
-  const query = toQuery(build, local?.dockerfile);
-  for (const name of names) query.append('t', name);
-  const wantsBuildKit =
+  const { environment } = options;
+  const suitsBuildKit =
     environment['DOCKER_BUILDKIT'] !== '0' && BUILDKIT_NETWORKS.includes(build.network ?? 'default');
-  const session = wantsBuildKit ? await openBuildSession(api, environment) : undefined;
+  const listing = suitsBuildKit && isLocal ? await listContext(build) : undefined;
+  const session = suitsBuildKit ? await openBuildSession(api, listing, environment) : undefined;
+  if (session === undefined) return buildClassically(api, build, options);
   try {
-    const headers: Record<string, string> = {};
-    if (session === undefined) {
-      // The classic builder cannot ask, so it gets the credentials of the registries that the build may name.
-      const text = [local?.dockerfileText, ...Object.values(build.args)].join('\n');
-      const isNamed = (registry: string): boolean => !isLocal || registry === 'docker.io' || text.includes(registry);
-      headers['x-registry-config'] = await readRegistryConfig(isNamed, environment);
-    } else {
-      query.set('version', '2');
-      query.set('session', session.id);
-    }
-    const request = { method: 'POST', path: `/build?${query.toString()}`, headers };
-    return await followBuild(await api.open({ ...request, ...present('archive', local?.archive) }), print);
+    const source = isLocal ? { remote: 'client-session', dockerfile: SERVED_DOCKERFILE } : remoteSourceOf(build);
+    const route = toRoute(build, options.names, { ...source, version: '2', session: session.id });
+    return await followBuild(await api.open({ method: 'POST', path: route }), options.print);
   } finally {
-    session?.close();
+    session.close();
   }
 }
 
-/** `packedDockerfile` is the Dockerfile's path in the archive, and undefined for a remote context. */
-function toQuery(build: StackBuild, packedDockerfile: string | undefined): URLSearchParams {
+async function buildClassically(api: EngineClient, build: StackBuild, options: BuildOptions): Promise<string> {
+  const local = path.isAbsolute(build.context) ? await packContext(build) : undefined;
+  // This builder cannot ask for credentials, so it gets those of the registries that the build may name.
+  const text = [local?.dockerfileText, ...Object.values(build.args)].join('\n');
+  const isNamed = (registry: string): boolean => !local || registry === 'docker.io' || text.includes(registry);
+  const response = await api.open({
+    method: 'POST',
+    path: toRoute(build, options.names, local ? { dockerfile: local.dockerfile } : remoteSourceOf(build)),
+    headers: { 'x-registry-config': await readRegistryConfig(isNamed, options.environment) },
+    ...present('archive', local?.archive),
+  });
+  return followBuild(response, options.print);
+}
+
+function remoteSourceOf({ context, dockerfile }: StackBuild): Record<string, string> {
+  return { remote: context, ...present('dockerfile', dockerfile) };
+}
+
+function toRoute(build: StackBuild, names: readonly string[], source: Record<string, string>): string {
   const query = new URLSearchParams({
+    ...source,
     forcerm: '1',
     buildargs: JSON.stringify(build.args),
     labels: JSON.stringify(build.labels),
     cachefrom: JSON.stringify(build.cacheFrom),
     nocache: String(build.noCache),
     pull: String(build.pull),
-    ...present('remote', packedDockerfile === undefined ? build.context : undefined),
-    ...present('dockerfile', packedDockerfile ?? build.dockerfile),
     ...present('target', build.target),
     ...present('networkmode', build.network),
     ...present('shmsize', build.shmSizeBytes?.toString()),
     ...present('platform', build.platforms[0]),
   });
+  for (const name of names) query.append('t', name);
   for (const host of build.extraHosts) query.append('extrahosts', host);
-  return query;
+  return `/build?${query.toString()}`;
 }

@@ -6,6 +6,8 @@ const MESSAGES = protobuf.parse(`
   message Health { uint32 status = 1; }
   message CredentialsRequest { string host = 1; }
   message Credentials { string username = 1; string secret = 2; }
+  message Stat { string path = 1; uint32 mode = 2; int64 size = 5; int64 modifiedNs = 6; string linkTarget = 7; }
+  message Packet { uint32 type = 1; Stat stat = 2; uint32 id = 3; bytes data = 4; }
   message Time {}
   message Step { string digest = 1; string name = 3; bool cached = 4; Time started = 5; }
   message Output { bytes data = 4; }
