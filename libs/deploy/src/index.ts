@@ -3,7 +3,7 @@ export type { DesiredService, DesiredState, ImageResolver } from './desired-stat
 export { withKeptReplicas } from './kept-replicas.ts';
 export { stackOf } from './members.ts';
 export { DeployError, type Problem } from './problems.ts';
-export { deployStack, planStack, type StackRequest } from './stack-deploy.ts';
+export { type DeployOptions, deployStack, planStack, type StackRequest } from './stack-deploy.ts';
 export { removeStack } from './stack-removal.ts';
 export type { Step } from './steps.ts';
 export type { Stacks } from './deploy-lease.ts';

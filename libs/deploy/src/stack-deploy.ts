@@ -57,7 +57,10 @@ export async function deployStack(control: Control, request: StackRequest, optio
     lease?.mustHold();
   };
   try {
-    const { desired, superseded, pruned } = await checkStack(control, request, true);
+    const { desired, superseded, pruned } = await checkStack(control, request, true).catch(async (error: unknown) => {
+      await lease?.end('unchanged');
+      throw error;
+    });
     lease?.mustHold();
     if (revision?.rollbackOnFailure === true && lease?.fallbackNumber === undefined) {
       onStep({ kind: 'warning', message: 'No revision of this stack has succeeded, so a failure is not rolled back.' });

@@ -84,6 +84,7 @@ export class RevisionHistory {
     const recording = recordStack(view, this.stack, '');
     if (recording.content === '') return;
     this.add({ cause: 'found', user: '', ...recording, state: 'superseded' });
+    this.closeOlder();
     if (isRunning) this.succeed();
   }
 
@@ -93,14 +94,8 @@ export class RevisionHistory {
 
   /** Records the services that the newest revision has written. */
   markApplied(file: string): void {
-    const [newest, ...older] = this.revisions;
-    if (newest === undefined) return;
-    const lastGood = older.find(({ state, rolledBack }) => state === 'succeeded' && !rolledBack);
-    const kept = older.filter(
-      (one, index) => index < REVISIONS_MAX - 1 || one === lastGood || one.number === newest.restoredNumber,
-    );
-    const applied = { ...newest, ...recordStack(this.view, this.stack, file), state: 'converging' } as const;
-    this.revisions = [applied, ...kept.map(withoutWatch)];
+    this.change(() => ({ ...recordStack(this.view, this.stack, file), state: 'converging' }));
+    this.closeOlder();
   }
 
   dropNewest(): void {
@@ -126,11 +121,27 @@ export class RevisionHistory {
   }
 
   /** The newest revision that a rollback may return to by itself. */
-  lastGood(differentFrom?: readonly RecordedService[]): StackRevision | undefined {
-    return this.revisions.find((revision) => {
-      if (revision.state !== 'succeeded' || revision.rolledBack || revision.content === '') return false;
-      return differentFrom === undefined || !areSameServices(contentOf(revision)?.services ?? [], differentFrom);
-    });
+  lastGood(beforeNumber = Infinity): StackRevision | undefined {
+    return this.revisions.find(
+      ({ number, state, rolledBack, content }) =>
+        number < beforeNumber && state === 'succeeded' && !rolledBack && content !== '',
+    );
+  }
+
+  /**
+   * Where a rollback goes by default: one step back. Changes since the newest revision are such a step, unless they
+   * were rollbacks of single services. A rollback stands where the revision that it restored stood.
+   */
+  previous(): StackRevision | undefined {
+    const { newest, services, revisions } = this;
+    const recorded = (newest && contentOf(newest)?.services) ?? [];
+    const hasChanged = !areSameServices(recorded, services);
+    const undone = new Set(services.flatMap(({ history, spec }) => (history?.rolledBackTo ? [nameOf({ spec })] : [])));
+    const isKept = (service: RecordedService): boolean => !undone.has(nameOf(service));
+    if (!areSameServices(recorded.filter(isKept), services.filter(isKept))) return this.lastGood();
+    let position = newest?.number;
+    for (const { number, restoredNumber } of revisions) if (number === position) position = restoredNumber ?? number;
+    return this.lastGood(position) ?? (hasChanged ? this.lastGood() : undefined);
   }
 
   /** Undefined if nothing has changed. A concurrent change of the stack's revisions makes it conflict. */
@@ -160,6 +171,14 @@ export class RevisionHistory {
     this.revisions = [revision, ...this.revisions];
   }
 
+  /** Nobody follows the revisions before the newest any more, and the oldest are dropped. */
+  private closeOlder(): void {
+    const lastGood = this.lastGood();
+    this.revisions = this.revisions
+      .filter((one, index) => index < REVISIONS_MAX || one === lastGood)
+      .map((one, index) => (index === 0 ? one : withoutWatch(one)));
+  }
+
   private change(fieldsOf: (newest: StackRevision) => Partial<StackRevision>): void {
     this.revisions = this.revisions.map((one, index) => (index === 0 ? { ...one, ...fieldsOf(one) } : one));
   }
@@ -169,7 +188,10 @@ export class RevisionHistory {
   }
 }
 
-/** A revision that nobody follows any more. */
+function nameOf({ spec }: RecordedService): string {
+  return spec.annotations.name;
+}
+
 function withoutWatch(revision: StackRevision): StackRevision {
   const { watch, ...rest } = revision;
   return watch === undefined ? revision : { ...rest, state: 'superseded' };

@@ -17,8 +17,12 @@ export function addStackConfig(parent: Command, terminal: Terminal): void {
   command.action(async (given: string | undefined, flags: ComposeFlags) => {
     const stack = given ?? (flags.composeFile === undefined ? undefined : 'stack');
     const { config } = await readStack(stack, flags, terminal, 'read');
-    const { stringify } = await import('yaml');
-    // Quotes what a YAML 1.1 reader would take for another type, such as "no" and "22:22".
-    terminal.out.write(stringify(config, { aliasDuplicateObjects: false, lineWidth: 0, compat: 'yaml-1.1' }));
+    await printComposeFile(terminal, config);
   });
+}
+
+export async function printComposeFile(terminal: Terminal, model: object): Promise<void> {
+  const { stringify } = await import('yaml');
+  // Quotes what a YAML 1.1 reader would take for another type, such as "no" and "22:22".
+  terminal.out.write(stringify(model, { aliasDuplicateObjects: false, lineWidth: 0, compat: 'yaml-1.1' }));
 }

@@ -1,25 +1,39 @@
-import { deployStack } from '@skep/deploy';
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { StackRevision } from '@skep/contracts';
+import { type DeployOptions, deployStack } from '@skep/deploy';
 import type { Command } from 'commander';
-import type { Terminal } from '../../cli/terminal.ts';
-import { withConnection } from '../../client/connection.ts';
+import { CliError, isFailedCall } from '../../cli/cli-error.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { addImageFlags } from '../../registry/image-flags.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
-import { type ProgressFlags, readProgressFlags } from '../../wait/wait.ts';
+import { isInterruption, type ProgressFlags, readProgressFlags, type WaitOptions } from '../../wait/wait.ts';
 import { printStep, rethrowProblems, waitForApplied } from '../apply/deploy-shell.ts';
 import { addComposeFlags, type ComposeFlags, readStack, STACK_ARGUMENT } from './stack-input.ts';
 import { type RequestFlags, toStackRequest } from './stack-request.ts';
+import { busyNotice, DATA_NOTE, waitForRollback } from './stack-rollback.ts';
 
 const EXAMPLES = `
 Services are named STACK_NAME and reach each other by NAME. Networks, volumes, secrets and configs get the same prefix
 unless they are external or set their own name. Variables such as \${TAG:-latest} come from the environment and .env.
 Redeploying changes only what differs. A service without deploy.replicas keeps its current number of replicas.
 A secret or config whose content has changed gets a new version, and its services are updated.
+A deploy that changes something is a revision in "stack history". It waits for another deploy of the stack to end.
 
 Examples:
-  swarmctl stack deploy -c compose.yml shop
+  swarmctl stack deploy --build --rollback-on-failure
   swarmctl stack deploy -c compose.yml -c production.yml --build shop
   TAG=1.8 swarmctl stack deploy -c compose.yml --prune --with-registry-auth shop`;
+
+type DeployFlags = ComposeFlags & RequestFlags & ProgressFlags & { readonly rollbackOnFailure?: boolean };
+
+/** What the leader said last about the deploy. Empty if it has left no revision. */
+interface Outcome {
+  readonly newest?: StackRevision;
+  readonly fallbackNumber?: number;
+}
 
 /** `swarmctl stack deploy` */
 export function addStackDeploy(parent: Command, terminal: Terminal): void {
@@ -30,19 +44,65 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
     .argument('[stack]', STACK_ARGUMENT);
   addComposeFlags(command)
     .option('--build', 'Build the images of services that have "build" in the cluster')
-    .option('--prune', 'Remove services that are no longer in the file');
+    .option('--prune', 'Remove services that are no longer in the file')
+    .option('--rollback-on-failure', 'Roll the stack back if the deploy fails, also if this command has ended');
   addProgressFlags(command);
   addImageFlags(command);
   addHostFlag(command);
   command.addHelpText('after', EXAMPLES);
-  command.action(async (stack: string | undefined, flags: ComposeFlags & RequestFlags & ProgressFlags) => {
+  command.action(async (stack: string | undefined, flags: DeployFlags) => {
     const waiting = readProgressFlags(flags);
     const input = await readStack(stack, flags, terminal, 'deploy');
     await withConnection(addressFor(command, terminal), async (connection) => {
-      await deployStack(connection.control, await toStackRequest(connection, input, flags, terminal), {
+      const request = await toStackRequest(connection, input, flags, terminal);
+      const outcome: Outcome = {};
+      const wait: DeployOptions['wait'] = (applied) => waitForApplied(connection, applied, waiting, terminal);
+      await deployStack(connection.control, request, {
         onStep: printStep(terminal),
-        wait: (applied) => waitForApplied(connection, applied, waiting, terminal),
-      }).catch(rethrowProblems('deploy'));
+        ...(waiting.detach ? {} : { wait, isInterruption }),
+        revision: {
+          stacks: connection.stacks,
+          token: randomUUID(),
+          file: input.config,
+          rollbackOnFailure: flags.rollbackOnFailure === true,
+          timeoutMs: waiting.stallMs,
+          sleep: (durationMs, signal) => sleep(durationMs, undefined, { signal }).catch(() => undefined),
+          onBusy: busyNotice(terminal),
+          onRevision: (newest, fallbackNumber) => Object.assign(outcome, { newest, fallbackNumber }),
+        },
+      })
+        .catch(rethrowProblems('deploy'))
+        .catch(async (error: unknown) => {
+          if (!(error instanceof CliError || isFailedCall(error))) throw error;
+          const wayBack = await goBack(connection, outcome, waiting, terminal);
+          if (wayBack !== undefined) error.message += `\n${wayBack}`;
+          throw error;
+        });
+      if (outcome.newest === undefined || waiting.quiet) return;
+      printLine(terminal.err, `Deployed ${input.stack} as revision ${outcome.newest.number}.`);
     });
   });
+}
+
+/** Follows the rollback of a failed deploy. Returns what became of it, or else the command that would go back. */
+async function goBack(
+  connection: Connection,
+  { newest, fallbackNumber }: Outcome,
+  waiting: WaitOptions,
+  terminal: Terminal,
+): Promise<string | undefined> {
+  if (newest === undefined || fallbackNumber === undefined) return undefined;
+  const { stack, cause, state, watch } = newest;
+  if (cause === 'rollback') {
+    if (!waiting.quiet) printLine(terminal.err, `The deploy failed. Rolling back to revision ${fallbackNumber}.`);
+    return waitForRollback(connection, newest, waiting, terminal).then(
+      () => `Stack ${stack} was rolled back to revision ${fallbackNumber}. ${DATA_NOTE}`,
+      (error: Error) => `The rollback to revision ${fallbackNumber} has not converged either.\n${error.message}`,
+    );
+  }
+  if (state === 'converging' && watch?.rollbackOnFailure === true) {
+    return `If the deploy fails, the cluster rolls it back. See "swarmctl stack history ${stack}".`;
+  }
+  if (state !== 'failed' && state !== 'converging') return undefined;
+  return `To go back to revision ${fallbackNumber}, run "swarmctl stack rollback ${stack}".`;
 }

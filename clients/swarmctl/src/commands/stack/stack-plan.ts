@@ -49,7 +49,7 @@ export function addStackPlan(parent: Command, terminal: Terminal): void {
         const input = await readStack(stack, flags, terminal, 'plan');
         return withConnection(addressFor(command, terminal), async (connection) => {
           const request = await toStackRequest(connection, input, { ...flags, isPlan: true }, terminal);
-          const plan = await planStack(connection.control, request).catch(rethrowProblems('plan'));
+          const plan = await planStack(connection.control, request, connection.stacks).catch(rethrowProblems('plan'));
           if (flags.format === 'json') printJson(terminal.out, plan);
           else await printPlan(connection, plan, terminal, { showsRestarts: true });
           if (input.builds.length > 0 && flags.build !== true) {

@@ -137,14 +137,9 @@ function advance(
   history.renew(step === 'detached' ? 0 : nowMs + LEASE_MS);
 }
 
-/** By default the release before the newest. If there is none, the newest, in case its services were changed since. */
 function chooseTarget(history: RevisionHistory, stack: string, number: number | undefined): StackRevision {
-  const { revisions, newest, services } = history;
-  const recorded = newest && contentOf(newest)?.services;
-  const target =
-    number === undefined
-      ? (history.lastGood(recorded ?? services) ?? history.lastGood(services))
-      : mustFind(revisions, stack, number);
+  const { revisions, newest } = history;
+  const target = number === undefined ? history.previous() : mustFind(revisions, stack, number);
   if (target?.content) return target;
   if (newest === undefined) throw noHistory(stack);
   const problem =

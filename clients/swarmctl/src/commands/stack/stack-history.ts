@@ -1,0 +1,88 @@
+import type { StackRevision } from '@skep/contracts';
+import type { Command } from 'commander';
+import { CliError } from '../../cli/cli-error.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { READ } from '../../client/listing.ts';
+import { describeAge } from '../../output/age.ts';
+import { checkListFormat, LIST_FORMATS, type ListFlags, printListing, truncate } from '../../output/format.ts';
+import { withoutDigest } from '../../output/service-rows.ts';
+import { printComposeFile } from './stack-config.ts';
+import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
+
+const HEADER = ['REVISION', 'CREATED', 'USER', 'STATUS', 'CHANGE'];
+const CHANGE_LENGTH_MAX = 100;
+
+const HELP = `
+CHANGE lists the images that the revision before did not have. The newest 10 revisions are kept, and the newest one that
+succeeded. The history ends when the stack is removed.
+
+Examples:
+  swarmctl stack history shop
+  swarmctl stack history --revision 3 shop`;
+
+interface HistoryFlags extends ListFlags {
+  readonly trunc: boolean;
+  readonly revision?: string;
+}
+
+/** `swarmctl stack history` */
+export function addStackHistory(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('history')
+    .description('List the revisions of a stack, newest first')
+    .argument('[stack]', STACK_ARGUMENT)
+    .option('--revision <number>', 'Print the resolved Compose file of this revision instead')
+    .option('-q, --quiet', 'Only show revision numbers')
+    .option('--no-trunc', 'Do not truncate output')
+    .option('--format <format>', LIST_FORMATS);
+  addHostFlag(command).addHelpText('after', HELP);
+  command.action(async (given: string | undefined, flags: HistoryFlags) => {
+    checkListFormat(flags);
+    const number = parseRevisionNumber('revision', flags.revision);
+    if (number !== undefined && (flags.format ?? flags.quiet) !== undefined) {
+      throw new CliError('usage', '--revision prints a Compose file. Use it without --format and --quiet.');
+    }
+    const stack = await resolveStackName(given, terminal);
+    await withConnection(addressFor(command, terminal), async ({ stacks }) => {
+      if (number !== undefined) {
+        const { file } = await stacks.getRevisionFile({ stack, number }, READ);
+        return printComposeFile(terminal, JSON.parse(file) as object);
+      }
+      const { revisions } = await stacks.listRevisions({ stack }, READ);
+      if (revisions.length === 0) {
+        throw new CliError('failed', `Stack "${stack}" has no history. It starts with a "swarmctl stack deploy".`);
+      }
+      const rows = revisions.map((revision, index) => {
+        const change = describeChange(revision, revisions[index + 1]);
+        return [
+          String(revision.number),
+          describeAge(revision.meta.createdAtMs, terminal.now()),
+          revision.user || (revision.cause === 'rollback' ? '(automatic)' : '(unknown)'),
+          revision.rolledBack ? `${revision.state}, rolled back` : revision.state,
+          flags.trunc ? truncate(change, CHANGE_LENGTH_MAX) : change,
+        ];
+      });
+      const ids = revisions.map((revision) => String(revision.number));
+      printListing(terminal.out, flags, { header: HEADER, rows, objects: revisions, ids });
+    });
+  });
+}
+
+export function parseRevisionNumber(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
+  throw new CliError('usage', `Invalid value "${text}" for --${flag}. Expected the number of a revision, such as 3.`);
+}
+
+function describeChange(revision: StackRevision, before: StackRevision | undefined): string {
+  const { cause, restoredNumber, error } = revision;
+  const images = revision.images.filter((image) => before?.images.includes(image) !== true).map(withoutDigest);
+  const change = {
+    deploy: images.join(', ') || (revision.state === 'applying' ? '' : 'same images'),
+    rollback: `rollback to ${restoredNumber ?? ''}`,
+    found: ['changed outside a deploy', ...images].join(', '),
+  }[cause];
+  return error === '' ? change : `${change}; ${error}`;
+}

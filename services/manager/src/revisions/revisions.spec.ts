@@ -1,0 +1,303 @@
+import { deployStack } from '@skep/deploy';
+import { emptyServiceSpec, STACK_LABEL } from '@skep/objects';
+import { aTask } from '@skep/objects/testing';
+import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
+import { describe, expect, it } from 'vitest';
+import { aCall, controlFixture, failureOf, operatorApiOf } from '../../testing/control-fixture.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
+import { RevisionController } from './revision-controller.ts';
+import { LEASE_MS, REVISIONS_MAX } from './revision-history.ts';
+
+const labels = { [STACK_LABEL]: 'shop' };
+
+function service(name, image, { container = {}, task = {}, ...rest } = {}) {
+  const spec = emptyServiceSpec(`shop_${name}`, image);
+  const whole = { ...spec.task, ...task, container: { ...spec.task.container, ...container } };
+  return { spec: { ...spec, annotations: { name: `shop_${name}`, labels }, task: whole, ...rest }, modePlace: '' };
+}
+
+const web = (image, more) => service('web', image, more);
+const replicas = (count) => ({ mode: { kind: 'replicated', replicas: count } });
+const migrate = (image) =>
+  service('migrate', image, { task: { restart: { condition: 'none', maxAttempts: 0, windowMs: 0 } } });
+
+/** The deploy library, the operator API and the controller. `settle` stands in for the orchestrator and the nodes. */
+function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
+  const { dependencies, store, clock } = controlFixture();
+  let made = 0;
+  const objectId = () => String((made += 1)).padStart(25, 'x');
+  const users = { ci: ['operator', ['shop']], other: ['operator', ['blog']], support: ['viewer', []] };
+  store.seed(
+    { action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } },
+    ...Object.entries(users).map(([id, [role, stacks]]) => ({
+      action: 'create',
+      kind: 'user',
+      object: { id, spec: { annotations: { name: id, labels: {} }, role, stacks }, certificateFingerprint: '' },
+    })),
+  );
+  const api = operatorApiOf({ ...dependencies, random: { ...dependencies.random, objectId } });
+  const as = (userId) => aCall(userId && { caller: { kind: 'user', userId, fingerprint: '', address: 'a:1' } });
+  const client = (name, user) =>
+    Object.fromEntries(Object.entries(api[name]).map(([method, run]) => [method, (request) => run(request, as(user))]));
+  const controller = new RevisionController({ store, clock, logger: silentLogger(), control: api.Control });
+  const reconcile = () => controller.reconcile(new AbortController().signal);
+
+  const settle = (stateOf = ({ task }) => (task.restart?.condition === 'none' ? 'complete' : 'running')) => {
+    store.seed(...store.view.list('task').map(({ id }) => ({ action: 'remove', kind: 'task', id })));
+    for (const { updateStatus: _, ...object } of store.view.list('service')) {
+      const { id: serviceId, spec, specVersion } = object;
+      const state = stateOf(spec);
+      const status = { state, error: state === 'failed' ? 'exit code 1' : '', runningSinceMs: clock.nowMs };
+      const tasks = Array.from({ length: spec.mode.replicas ?? 1 }, (_, at) => ({
+        ...aTask({ id: objectId(), serviceId, specVersion, slot: at + 1, desiredState: 'running', status }),
+        spec: spec.task,
+      }));
+      store.seed(
+        { action: 'update', kind: 'service', object },
+        ...tasks.map((task) => ({ action: 'create', kind: 'task', object: task })),
+      );
+    }
+    clock.pass(6_000);
+  };
+  const succeed = async () => settle();
+  const deploy = (services, { files = [], user, wait = succeed, detach = false, ...revision } = {}) =>
+    deployStack(
+      client('Control', user),
+      { stack: 'shop', prune: true, desired: { networks: [], volumes: [], files, services } },
+      {
+        onStep: () => undefined,
+        ...(detach ? {} : { wait }),
+        revision: {
+          ...{ stacks: client('Stacks', user), token: objectId(), file: {}, rollbackOnFailure: false },
+          ...{ timeoutMs: 120_000, onBusy: () => undefined },
+          sleep: (durationMs, signal) => clock.sleep(durationMs, signal),
+          ...revision,
+        },
+      },
+    );
+  const rollBack = async (request = {}, user = undefined) => {
+    await client('Stacks', user).rollBackStack({ stack: 'shop', ...request });
+    await reconcile();
+    settle();
+    await reconcile();
+  };
+  const revisions = async (user) => (await client('Stacks', user).listRevisions({ stack: 'shop' })).revisions;
+  const history = async () =>
+    (await revisions()).map((one) => `${one.number} ${one.cause} ${one.state}${one.rolledBack ? ' undone' : ''}`);
+  const images = () => store.view.list('service').map(({ spec }) => spec.task.container.image);
+  const update = async (name, change) => {
+    const { id: serviceId, meta, spec } = store.view.byName('service', name);
+    await client('Control').updateService({ serviceId, versionIndex: meta.versionIndex, spec: { ...spec, ...change } });
+  };
+  return { store, clock, client, reconcile, settle, deploy, rollBack, revisions, history, images, update };
+}
+
+const fails = async () => Promise.reject(new Error('web exited\nits log'));
+
+describe("a stack's history", () => {
+  it('has a revision for each deploy that changes something, and none for one that is refused', async () => {
+    const { deploy, revisions } = cluster();
+    await deploy([web('web:1')], { user: 'ci' });
+    await deploy([web('web:1')]);
+    await expect(deploy([web('Not an image')])).rejects.toThrow('image');
+    await expect(deploy([web('web:2')], { wait: fails })).rejects.toThrow('web exited');
+    expect(await revisions()).toMatchObject([
+      { number: 2, user: 'local', state: 'failed', error: 'web exited', images: ['web:2'], content: '' },
+      { number: 1, user: 'ci', state: 'succeeded', images: ['web:1'] },
+    ]);
+  });
+
+  it('keeps the resolved file without the content of secrets, for operators of the stack only', async () => {
+    const { deploy, client, revisions } = cluster();
+    const file = { services: { web: {} }, secrets: { key: { content: 'hunter2', name: 'k' } } };
+    await deploy([web('web:1')], { file, wait: fails }).catch(() => undefined);
+    const read = (user) => client('Stacks', user).getRevisionFile({ stack: 'shop', number: 1 });
+    expect(JSON.parse((await read('ci')).file)).toEqual({ ...file, secrets: { key: { name: 'k' } } });
+    for (const call of [read('support'), read('other'), revisions('other')]) {
+      expect((await failureOf(call)).code).toBe('permission-denied');
+    }
+    expect(await revisions('support')).toMatchObject([{ state: 'failed', error: '' }]);
+  });
+
+  it('is bounded, but keeps the last revision that succeeded', async () => {
+    const { deploy, revisions } = cluster();
+    await deploy([web('web:good')]);
+    for (let count = 0; count < 2 * REVISIONS_MAX; count += 1) {
+      await deploy([web(`web:${count}`)], { wait: fails }).catch(() => undefined);
+    }
+    const kept = await revisions();
+    expect([kept.length, kept.at(-1).images]).toEqual([REVISIONS_MAX + 1, ['web:good']]);
+  });
+
+  it('records what a deploy finds, so that a stack from before the history can be rolled back', async () => {
+    const { client, settle, deploy, rollBack, history, images } = cluster();
+    await client('Control').createService(web('web:old'));
+    settle();
+    await deploy([web('web:new')]);
+    await rollBack();
+    expect(images()).toEqual(['web:old']);
+    expect(await history()).toEqual(['3 rollback succeeded', '2 deploy succeeded undone', '1 found succeeded']);
+  });
+
+  it('ends with the stack', async () => {
+    const { client, deploy, reconcile, history } = cluster();
+    await deploy([web('web:1')]);
+    await client('Control').removeService({ reference: 'shop_web' });
+    await reconcile();
+    expect([await history(), await reconcile()]).toEqual([[], false]);
+  });
+
+  it('is not kept while a manager is too old, and a rollback on failure is then refused', async () => {
+    const { deploy, history, images } = cluster(8);
+    await deploy([web('web:1')]);
+    await expect(deploy([web('web:2')], { rollbackOnFailure: true })).rejects.toThrow('Upgrade every manager');
+    expect([await history(), images()]).toEqual([[], ['web:1']]);
+  });
+});
+
+describe('a rollback of a stack', () => {
+  it('restores pruned services, removes added ones, and keeps the secret that it needs', async () => {
+    const { store, deploy, rollBack, images } = cluster();
+    const files = (text) => [{ kind: 'secret', spec: { annotations: { name: 'shop_key', labels }, data: btoa(text) } }];
+    const secrets = [{ source: 'shop_key', name: '', target: '/key', uid: 0, gid: 0 }];
+    const mounting = { container: { files: { secrets, configs: [] } } };
+    await deploy([web('web:1'), service('old', 'old:1', mounting)], { files: files('first') });
+    await deploy([web('web:2'), service('new', 'new:1', mounting)], { files: files('second') });
+    await rollBack();
+    expect(images().toSorted()).toEqual(['old:1', 'web:1']);
+    const [{ source }] = store.view.byName('service', 'shop_old').spec.task.container.files.secrets;
+    expect(atob(store.view.get('secret', source).spec.data)).toBe('first');
+  });
+
+  it('goes one release further back each time, and forward only by number', async () => {
+    const { deploy, rollBack, images } = cluster();
+    for (const tag of [1, 2, 3]) await deploy([web(`web:${tag}`)]);
+    const seen = [];
+    for (const request of [{}, {}, { toNumber: 3 }]) {
+      await rollBack(request);
+      seen.push(...images());
+    }
+    expect(seen).toEqual(['web:2', 'web:1', 'web:3']);
+    expect((await failureOf(rollBack({ toNumber: 99 }))).message).toContain('Choose one of 6, 5, 4, 3, 2, 1');
+  });
+
+  it('first undoes a change that was made outside a deploy, but not the rollback of a service', async () => {
+    const { client, deploy, rollBack, images, update, settle } = cluster();
+    for (const tag of [1, 2]) await deploy([web(`web:${tag}`), service('api', `api:${tag}`)]);
+    await update('shop_web', { task: web('web:by-hand').spec.task });
+    await rollBack();
+    expect(images()).toEqual(['web:2', 'api:2']);
+    await client('Control').rollBackService({ reference: 'shop_api' });
+    settle();
+    await rollBack();
+    expect(images()).toEqual(['web:1', 'api:1']);
+  });
+
+  it('keeps a replica count that was scaled by hand, and restores one that a deploy changed', async () => {
+    const { store, deploy, rollBack, update } = cluster();
+    await deploy([web('web:1', replicas(2)), service('api', 'api:1', replicas(2))]);
+    await deploy([web('web:2', replicas(2)), service('api', 'api:1', replicas(4))]);
+    await update('shop_web', replicas(7));
+    await rollBack();
+    expect(store.view.list('service').map(({ spec }) => spec.mode.replicas)).toEqual([7, 2]);
+  });
+
+  it('restores a migration as completed, without a task for it', async () => {
+    const { store, client, deploy, reconcile, images } = cluster();
+    for (const tag of [1, 2]) await deploy([migrate(`app:${tag}`)]);
+    await client('Stacks').rollBackStack({ stack: 'shop' });
+    await reconcile();
+    const { status } = await client('Control').getService({ reference: 'shop_migrate' });
+    expect([images(), status.completed]).toEqual([['app:1'], true]);
+    expect(store.view.list('task').map(({ spec }) => spec.container.image)).toEqual(['app:2']);
+  });
+
+  it('changes nothing if the caller could not deploy that revision', async () => {
+    const { deploy, rollBack, images, history } = cluster();
+    await deploy([web('web:1', { container: { capabilityAdd: ['CAP_NET_ADMIN'] } })]);
+    await deploy([web('web:2')]);
+    expect(await failureOf(rollBack({}, 'ci'))).toMatchObject({ code: 'permission-denied' });
+    expect(await failureOf(rollBack({}, 'other'))).toMatchObject({ code: 'permission-denied' });
+    expect([images(), (await history()).length]).toEqual([['web:2'], 2]);
+  });
+});
+
+describe('a deploy with a rollback on failure', () => {
+  const rollbackOnFailure = true;
+
+  it('goes back when its client reports the failure', async () => {
+    const { deploy, reconcile, images, history } = cluster();
+    await deploy([web('web:1')]);
+    await expect(deploy([web('web:2')], { rollbackOnFailure, wait: fails })).rejects.toThrow();
+    await reconcile();
+    expect(images()).toEqual(['web:1']);
+    expect(await history()).toEqual(['3 rollback converging', '2 deploy failed undone', '1 deploy succeeded']);
+  });
+
+  it('is judged by the leader once its client has detached', async () => {
+    const { deploy, reconcile, settle, images, revisions } = cluster();
+    await deploy([migrate('app:1')]);
+    await deploy([migrate('app:2')], { rollbackOnFailure, detach: true });
+    settle(() => 'failed');
+    await reconcile();
+    await reconcile();
+    expect(images()).toEqual(['app:1']);
+    expect((await revisions())[1].error).toBe('Service shop_migrate failed: exit code 1');
+  });
+
+  it('fails when its tasks make no progress in time, and succeeds once they have run for the monitor period', async () => {
+    const { clock, deploy, reconcile, settle, history } = cluster();
+    await deploy([web('web:1')], { detach: true });
+    await reconcile();
+    expect(await history()).toEqual(['1 deploy converging']);
+    settle();
+    await reconcile();
+    await deploy([web('web:2')], { rollbackOnFailure, detach: true });
+    settle(() => 'pending');
+    await reconcile();
+    expect((await history())[0]).toBe('2 deploy converging');
+    clock.pass(120_000);
+    await reconcile();
+    expect(await history()).toEqual(['3 rollback applying', '2 deploy failed undone', '1 deploy succeeded']);
+  });
+
+  it('goes back when its client dies halfway through its changes', async () => {
+    const { clock, client, deploy, reconcile, update, images } = cluster();
+    await deploy([web('web:1'), service('api', 'api:1')]);
+    await client('Stacks').beginDeploy({ stack: 'shop', token: 't', rollbackOnFailure, timeoutMs: 0 });
+    await update('shop_web', { task: web('web:2').spec.task });
+    await reconcile();
+    expect(images()).toEqual(['web:2', 'api:1']);
+    clock.pass(LEASE_MS);
+    await reconcile();
+    await reconcile();
+    expect(images()).toEqual(['web:1', 'api:1']);
+    const late = client('Stacks').advanceDeploy({ stack: 'shop', token: 't', step: 'applied', file: '', error: '' });
+    expect((await failureOf(late)).code).toBe('aborted');
+  });
+});
+
+describe('two deploys of one stack', () => {
+  it('take turns: the second writes nothing until the first has ended', async () => {
+    const { clock, deploy, settle, images, history } = cluster();
+    const [waiting, released, busy] = [1, 2, 3].map(() => Promise.withResolvers());
+    const first = deploy([web('web:1')], { user: 'ci', wait: () => (waiting.resolve(), released.promise) });
+    await waiting.promise;
+    const second = deploy([web('web:2')], { onBusy: busy.resolve });
+    expect(await busy.promise).toMatchObject({ user: 'ci', watch: { token: '' } });
+    expect(images()).toEqual(['web:1']);
+    released.resolve();
+    await first;
+    settle();
+    clock.pass(1_000);
+    await second;
+    expect([images(), await history()]).toEqual([['web:2'], ['2 deploy succeeded', '1 deploy succeeded']]);
+  });
+
+  it('do not hold up a rollback, which makes the waiting deploy fail', async () => {
+    const { deploy, rollBack, images } = cluster();
+    await deploy([web('web:1')]);
+    await expect(deploy([web('web:2')], { wait: () => rollBack() })).rejects.toThrow('was rolled back');
+    expect(images()).toEqual(['web:1']);
+  });
+});
