@@ -1,47 +1,15 @@
 import { writeFileSync } from 'node:fs';
-import path from 'node:path';
-import { buildTestImage, condaForgeProgram, eventually, LabCluster } from '@skep/testing';
+import { buildTestImage, eventually, LabCluster } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterFixture, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { DB_SERVICE, POSTGRES, PREFIX } from './postgres-service.ts';
 import { RCLONE, startS3Server } from './s3-server.ts';
 
-// Debian's package would start a server on this machine.
-const POSTGRES = await condaForgeProgram('postgres', 'postgresql', { ignoresPath: true });
-const PREFIX = path.resolve(POSTGRES ?? '/', '../..');
 const VOLUME = 'shop_pgdata';
 
-/** Like the usual image, it initialises an empty data directory without a word. The programs are the machine's. */
 const COMPOSE_FILE = `
-services:
-  db:
-    image: skep/web:1
-    command:
-      - sh
-      - -ec
-      - |
-        echo postgres:x:999:999::/tmp:/bin/sh >> /etc/passwd
-        chown 999:999 /data; chmod 700 /data
-        if [ ! -s /data/PG_VERSION ]; then
-          su postgres -c '${PREFIX}/bin/initdb --no-locale --auth trust /data'
-          echo 'host all all all trust' >> /data/pg_hba.conf
-        fi
-        rm -f /data/postmaster.pid
-        exec su postgres -c 'exec ${PREFIX}/bin/postgres -D /data -h 0.0.0.0'
+services:${DB_SERVICE}
     environment: { RELEASE: "\${RELEASE}" }
-    stop_signal: SIGINT
-    ports: ["5432:5432"]
-    healthcheck:
-      test: [CMD, ${PREFIX}/bin/pg_isready, -U, postgres]
-      interval: 1s
-      start_period: 2m
-    volumes:
-      - pgdata:/data
-      - ${PREFIX}:${PREFIX}:ro
-      - /lib:/lib:ro
-      - /lib64:/lib64:ro
-    deploy:
-      restart_policy: { delay: 200ms }
-      update_config: { monitor: 1s }
 volumes:
   pgdata:
 `;
