@@ -3,10 +3,11 @@ import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { DockerEngine } from '@skep/adapter-docker';
 import type { NetworkState, Task } from '@skep/contracts';
+import { TASK_ID_LABEL } from '@skep/objects';
 import type { Clock, Logger } from '@skep/ports';
 // The one import of a process: this program is its data plane without the rest around it.
 
-import { KernelNetworkAgent, kernelTools, TASK_LABEL } from '@skep/worker/network';
+import { KernelNetworkAgent, kernelTools } from '@skep/worker/network';
 
 // The network agent alone as a process of a lab host, told what to do over a unix socket: one JSON request a line.
 // It does for a task what a worker does, without the manager's say.
@@ -106,7 +107,7 @@ async function carryOut(request: AgentRequest): Promise<unknown> {
       return startTask(request.task, AbortSignal.any([signal, AbortSignal.timeout(20_000)]));
     case 'stop': {
       agent.taskStopped(request.taskId);
-      for (const container of await engine.listContainers({ name: TASK_LABEL, value: request.taskId }, signal)) {
+      for (const container of await engine.listContainers({ name: TASK_ID_LABEL, value: request.taskId }, signal)) {
         await engine.killContainer(container.id, signal);
         await engine.removeContainer(container.id, signal);
       }
@@ -141,7 +142,7 @@ async function startTask(task: Task, signal: AbortSignal): Promise<unknown> {
     {
       name: `${task.serviceName}.${task.slot}.${task.id}`,
       spec: task.spec.container,
-      labels: { [TASK_LABEL]: task.id },
+      labels: { [TASK_ID_LABEL]: task.id },
       env: [],
       networks,
       resolvConf,
@@ -157,7 +158,7 @@ async function startTask(task: Task, signal: AbortSignal): Promise<unknown> {
 }
 
 async function signalTask(taskId: string, signal: AbortSignal): Promise<void> {
-  for (const container of await engine.listContainers({ name: TASK_LABEL, value: taskId }, signal)) {
+  for (const container of await engine.listContainers({ name: TASK_ID_LABEL, value: taskId }, signal)) {
     await agent.settle(taskId, container, signal);
     await engine.stopContainer(container.id, STOP_GRACE_MS, signal);
   }
