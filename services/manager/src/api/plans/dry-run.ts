@@ -7,12 +7,12 @@ import {
   KIND_TRAITS,
   OBJECT_KINDS,
   Store,
-  type StoreAction,
   type StoredObject,
   type StoreView,
 } from '@skep/store';
 import { createDecisions } from '../../controllers/controllers.ts';
 import { type KeyedDecision, planOf } from '../../reconcile/keyed-controller.ts';
+import { computePrepullReports } from '../images/prepull-reports.ts';
 import { endingServices } from './ending-services.ts';
 
 /**
@@ -127,7 +127,7 @@ export class DryRun {
   }
 
   private *work(): Steps<boolean> {
-    const actions: StoreAction[] = [];
+    const actions = computePrepullReports(this.store);
     yield* inSteps(this.unsettled, (id) => {
       const task = this.store.get('task', id);
       const next = task && this.nextState(task);
