@@ -21,7 +21,7 @@ export function describeGivenUp({ service, tasks }: ServiceSnapshot): string | u
   return failed && `task ${failed.id} failed, and its restart condition is none`;
 }
 
-/** The task whose log best explains a failure: the latest that failed or exited, or else one that is not healthy yet. */
+/** The task whose log best explains a failure: the latest that failed or exited, or else one still starting. */
 export function findSuspect(tasks: readonly Task[]): Task | undefined {
   const ordered = oldestFirst(tasks);
   const latest = (state: Task['status']['state']) => ordered.findLast(({ status }) => status.state === state);
