@@ -108,7 +108,10 @@ export class DryRun {
       yield;
       due.delete(key);
       const plan = yield* planOf(decision, this.store, key, this.nowMs);
-      yield* inSteps(plan.facts ?? [], ({ taskId, reason }) => this.reasons.set(taskId, reason));
+      yield* inSteps(plan.facts ?? [], ({ taskId, reason }) => {
+        // The plan says why a task would run, not that it is retired afterwards.
+        if (this.store.get('task', taskId)?.status.state !== 'complete') this.reasons.set(taskId, reason);
+      });
       // Asked for as a whole before any change is made, as on the leader.
       for (const change of plan.changes) {
         if (this.apply(change)) changed = true;

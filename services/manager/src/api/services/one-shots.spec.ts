@@ -40,7 +40,9 @@ describe.each(['replicated', 'global', 'replicated-job', 'global-job'])('a %s mi
     expect(world.status('migrate').completed).toBeUndefined();
     expect(world.service('web').updateStatus?.state).toBe('paused');
     world.outcome = 'complete';
-    expect((await world.plan(release(2))).services).toMatchObject([{ retried: true }, { restartCount: 1 }]);
+    const { services } = await world.plan(release(2));
+    expect(services).toMatchObject([{ retried: true }, { restartCount: 1 }]);
+    expect(services[0].tasks[0].reason).toMatch(/^the (service was updated|slot is empty)$/);
     expect(await world.deploy(release(2))).toEqual({ migrate: 'updated', web: 'updated' });
     expect(startedIn(world)).toEqual(['once:2', 'web:2']);
   });
