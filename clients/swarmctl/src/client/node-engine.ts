@@ -67,7 +67,7 @@ export class EngineClient {
     return socket;
   }
 
-  /** The raw connection, or undefined if the engine does not offer the protocol. Throws CliError if access is denied. */
+  /** The raw connection, or undefined if the engine lacks the protocol. Throws CliError if access is denied. */
   async tryUpgrade(request: EngineRequest, protocol: string): Promise<Duplex | undefined> {
     const { response, socket } = await this.exchange(request, { connection: 'Upgrade', upgrade: protocol });
     if (response.statusCode === 101) return socket;

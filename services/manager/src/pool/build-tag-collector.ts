@@ -19,7 +19,7 @@ export interface BuildTagCollectorDependencies {
   readonly logger: Logger;
 }
 
-/** Runs on the leader. Releases the build tags that nothing needs. StaleNameSweeper then removes them from the nodes. */
+/** Runs on the leader. Releases the build tags that nothing needs. StaleNameSweeper removes them from the nodes. */
 export class BuildTagCollector implements Runnable {
   readonly name = 'build-tag-collector';
   private readonly dependencies: BuildTagCollectorDependencies;

@@ -90,13 +90,18 @@ async function preparePinned(
 ): Promise<string | undefined> {
   const { engine, fetcher } = parts;
   const find = (): Promise<string | undefined> => engine.findImage(fetcher?.localIdOf(imageId) ?? imageId, signal);
-  const obtain = async (onProgress: PullProgress): Promise<string | undefined> =>
-    (await find()) ?? (await fetcher?.fetch({ taskId, image, pinnedId: imageId }, signal, onProgress))?.unnamedId;
+  const fetch = async (onProgress: PullProgress): Promise<string | undefined> =>
+    (await fetcher?.fetch({ taskId, image, pinnedId: imageId }, signal, onProgress))?.unnamedId;
+  const obtain = async (onProgress: PullProgress): Promise<string | undefined> => (await find()) ?? fetch(onProgress);
   const localId =
     (await find()) ??
     (await parts.traffic.follow(onPull, (onProgress) => parts.pulls.hold(signal, () => obtain(onProgress))));
   if (localId === undefined) return undefined;
-  return (await engine.findImage(image, signal)) === localId ? image : localId;
+  const isNamed = async (): Promise<boolean> => (await engine.findImage(image, signal)) === localId;
+  if (await isNamed()) return image;
+  // A fetch also corrects the name here. The task does not depend on that.
+  if (fetcher?.meaningOf(image)?.imageId === imageId) await fetch(() => undefined).catch(() => undefined);
+  return (await isNamed()) ? image : localId;
 }
 
 /** The task with the reference that `prepareImage` returned. */
