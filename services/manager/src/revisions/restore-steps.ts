@@ -4,7 +4,7 @@ import { hasCompleted } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { contentOf, type RecordedService, servicesOfStack, withRestartsOf } from './revision-content.ts';
 
-export interface RestoredService extends RecordedService {
+interface RestoredService extends RecordedService {
   /** It ran to completion, as a migration does, and must not run again. */
   readonly skipRun: boolean;
 }

@@ -245,7 +245,7 @@ describe('a deploy with a rollback on failure', () => {
     expect((await revisions())[1].error).toBe('Service shop_migrate failed: exit code 1');
   });
 
-  it('fails when its tasks make no progress in time, and succeeds once they have run for the monitor period', async () => {
+  it('fails without progress in time, and succeeds after the monitor period', async () => {
     const { clock, deploy, reconcile, settle, history } = cluster();
     await deploy([web('web:1')], { detach: true });
     await reconcile();
