@@ -222,6 +222,29 @@ describe.skipIf(DOCKER === undefined || BUILDX === undefined)('images in the poo
     expect((await run(['search', `${registry.open}/private`])).stderr).toContain('404');
   });
 
+  it.each([
+    { builder: 'classic', env: CLASSIC },
+    { builder: 'default', env: {} },
+  ])("builds a stack from a private base image, with the user's credentials: $builder", async ({ builder, env }) => {
+    const base = `${registry.locked}/base-${builder}:1`;
+    const auth = Buffer.from('lab:lab-password').toString('base64');
+    const login = {
+      DOCKER_CONFIG: contextOf({ 'config.json': JSON.stringify({ auths: { [registry.locked]: { auth } } }) }),
+    };
+    await build(base, `base for ${builder}`, { engine: 'w3' });
+    await must(['push', base], { engine: 'w3', env: login });
+    await must(['rmi', base], { engine: 'w3' });
+    const context = contextOf({ Dockerfile: `FROM ${base}\n`, 'compose.yaml': 'services: { web: { build: . } }' });
+    const plan = (config: object) =>
+      pool.cluster.swarmctl(['stack', 'plan', '--build', '-c', `${context}/compose.yaml`, builder], undefined, {
+        ...env,
+        ...config,
+      });
+    expect((await plan({ DOCKER_CONFIG: context })).stderr).toContain('the build failed');
+    const { code, stderr } = await plan(login);
+    expect(code, stderr).toBe(1);
+  });
+
   it('saves images of different nodes into one archive, and loads it', async () => {
     const ids = [await build('saved:a', 'a', { engine: 'w2' }), await build('saved:b', 'b', { engine: 'w3' })];
     const archive = `${pool.configDirectory}/saved.tar`;

@@ -10,6 +10,8 @@ import { openBuildSession } from './build-session.ts';
 
 /** Only the classic builder can join any other network. */
 const BUILDKIT_NETWORKS = ['default', 'host', 'none'];
+/** BuildKit's errors have no codes. Unlike the classic builder, it ignores insecure registries given as a subnet. */
+const PLAIN_HTTP_REGISTRY = 'server gave HTTP response to HTTPS client';
 
 export interface BuildOptions {
   /** The names that the image gets. */
@@ -33,9 +35,13 @@ export async function buildImage(api: EngineClient, build: StackBuild, options: 
     const source = isLocal ? { remote: 'client-session', dockerfile: SERVED_DOCKERFILE } : remoteSourceOf(build);
     const route = toRoute(build, options.names, { ...source, version: '2', session: session.id });
     return await followBuild(await api.open({ method: 'POST', path: route }), options.print);
+  } catch (error) {
+    if (!(error as Error).message.includes(PLAIN_HTTP_REGISTRY)) throw error;
   } finally {
     session.close();
   }
+  options.print('BuildKit cannot use a registry without TLS on this engine. Trying the classic builder.');
+  return buildClassically(api, build, options);
 }
 
 async function buildClassically(api: EngineClient, build: StackBuild, options: BuildOptions): Promise<string> {
