@@ -10,7 +10,7 @@ import { openBuildSession } from './build-session.ts';
 
 /** Only the classic builder can join any other network. */
 const BUILDKIT_NETWORKS = ['default', 'host', 'none'];
-/** BuildKit's errors have no codes. Unlike the classic builder, it ignores insecure registries given as a subnet. */
+/** BuildKit's errors have no codes. On Engine 20.10 it fails on a private registry that the engine trusts. */
 const PLAIN_HTTP_REGISTRY = 'server gave HTTP response to HTTPS client';
 
 export interface BuildOptions {
