@@ -75,9 +75,10 @@ function describeService(service: PlannedService, nameOf: (nodeId: string) => st
   });
   const left = service.taskCount - service.tasks.length;
   const restarts = showsRestarts ? describeRestarts(service) : '';
+  const effect = service.retried === true ? ', runs again because it failed' : restarts;
   const more = left === 0 ? '' : `    and ${left} more\n`;
   return [
-    `${mark} service ${service.name}: ${word}${service.retried === true ? ', runs again because it failed' : restarts}\n`,
+    `${mark} service ${service.name}: ${word}${effect}\n`,
     ...describeFields(service.fields),
     renderColumns(rows),
     more,

@@ -12,7 +12,12 @@ function progress(state, error = '') {
 
 function board(names, terminal) {
   let text = '';
-  const sink = escapingSink({ isTty: false, columns: 40, ...terminal, writeRaw: (data) => void (text += data) });
+  const sink = escapingSink({
+    isTty: false,
+    columns: 40,
+    ...terminal,
+    writeRaw: (data) => void (text += String(data)),
+  });
   const made = new ProgressBoard(sink, names);
   return { displays: names.map((name) => made.displayOf(name)), frames: () => text.split(UP) };
 }

@@ -137,6 +137,7 @@ const OF_OPERATORS = [
   'Usage',
   'Users',
   'VolumeOperations',
+  'Stacks',
   'VolumePins',
 ];
 /** The service whose callers an RPC has. */

@@ -28,7 +28,7 @@ async function buildOn({ hasBuildKit = true, environment = {}, ...more }) {
   writeFileSync(`${context}/config.json`, JSON.stringify({ auths }));
   const seen = { printed: [] };
   let session;
-  const server = createServer(async (request, response) => {
+  const answer = async (request, response) => {
     await buffer(request);
     if (new URL(request.url, 'http://engine').searchParams.get('version') === '2') {
       seen.asked = await askForCredentials(session, 'registry.test');
@@ -37,7 +37,8 @@ async function buildOn({ hasBuildKit = true, environment = {}, ...more }) {
       response.write(`${JSON.stringify({ id: 'moby.buildkit.trace', aux: Buffer.from(trace).toString('base64') })}\n`);
     } else seen.sent = JSON.parse(Buffer.from(request.headers['x-registry-config'], 'base64url').toString());
     response.end('{"aux":{"ID":"sha256:1"}}\n');
-  });
+  };
+  const server = createServer((request, response) => void answer(request, response));
   server.on('upgrade', (_, socket) => {
     session = socket;
     if (hasBuildKit) socket.write('HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n');

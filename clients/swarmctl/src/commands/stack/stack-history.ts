@@ -78,7 +78,9 @@ export function parseRevisionNumber(flag: string, text: string | undefined): num
 
 function describeChange(revision: StackRevision, before: StackRevision | undefined): string {
   const { cause, restoredNumber, error } = revision;
-  const images = revision.images.filter((image) => before?.images.includes(image) !== true).map(withoutDigest);
+  const images = revision.images
+    .filter((image) => before?.images.includes(image) !== true)
+    .map((image) => withoutDigest(image).replace(/^sha256:(\w{12})\w+$/, '$1'));
   const change = {
     deploy: images.join(', ') || (revision.state === 'applying' ? '' : 'same images'),
     rollback: `rollback to ${restoredNumber ?? ''}`,

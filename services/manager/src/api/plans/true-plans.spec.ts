@@ -77,7 +77,7 @@ function promised({ services }) {
 function happened({ started, stopped }, actions) {
   return {
     written: Object.entries(actions)
-      .flatMap(([name, action]) => (action === 'unchanged' ? [] : [`${name} ${action}`]))
+      .flatMap(([name, action]) => (action === 'unchanged' ? [] : [`${name} ${String(action)}`]))
       .sort(),
     started: started.map(({ serviceName, slot, nodeId }) => `${serviceName}.${slot || nodeId}`).sort(),
     stopped: stopped.map(({ id }) => id).sort(),
