@@ -109,6 +109,7 @@ async function start(): Promise<string> {
     logger: silentLogger(),
     metrics: new ManagerMetrics(createMetricsRegistry('manager'), clock),
     productVersion: '1.2.3',
+    ...{ dockerApiAddress: '', dashboardAddress: '', metricsAddress: '' },
     snapshots: { snapshotEntries: 1_000, snapshotBytes: 1_000_000, keepOldSnapshots: 1 },
   };
   const { store } = await ClusterRuntime.join(options, AbortSignal.timeout(START_TIMEOUT_MS));
