@@ -5,6 +5,9 @@ import { clusterForFile, DEADLINE_MS } from './cluster-fixture.ts';
 const fixture = clusterForFile('it-history', { managers: 3, workers: 1 });
 const SCRIPT = 'trap "echo bye; exit" TERM; echo one; echo two; while true; do sleep 0.1; done';
 const ONE_TASK = ['one', 'two', 'bye'];
+/** Lines come in time order. Two replicas start at once, so their first lines are compared in sorted order. */
+const TWO_STARTS = ['one', 'one', 'two', 'two'];
+const THREE_TASKS = [...TWO_STARTS, 'bye', 'bye', ...ONE_TASK];
 
 const swarmctl = (...args) => fixture.cluster.mustSwarmctl(args);
 
@@ -29,7 +32,9 @@ function logsBecome(args, expected, manager = fixture.cluster.managers.find(({ i
   return eventually(
     async () => {
       const { stdout, stderr } = await fixture.cluster.swarmctl(['service', 'logs', ...args], manager);
-      expect({ lines: stdout.split('\n').slice(0, -1), stderr }).toEqual({ lines: expected, stderr: '' });
+      const lines = stdout.split('\n').slice(0, -1);
+      if (lines.length > TWO_STARTS.length) lines.unshift(...lines.splice(0, TWO_STARTS.length).sort());
+      expect({ lines, stderr }).toEqual({ lines: expected, stderr: '' });
     },
     { timeoutMs: 45_000, what: `the logs of ${args.join(' ')}` },
   );
@@ -41,11 +46,11 @@ describe('history', () => {
     await swarmctl('service', 'scale', '-d', 'web=1');
     const [kept] = await fixture.running('web', 1);
     const gone = tasks.find(({ id }) => id !== kept.id);
-    await logsBecome(['--raw', 'web'], [...ONE_TASK, 'one', 'two']);
+    await logsBecome(['--raw', 'web'], [...TWO_STARTS, 'bye']);
     await swarmctl('service', 'update', '--force', 'web');
     await logsBecome(['--raw', kept.id], ONE_TASK);
     await swarmctl('service', 'rm', 'web');
-    await logsBecome(['--raw', 'web'], [...ONE_TASK, ...ONE_TASK, ...ONE_TASK]);
+    await logsBecome(['--raw', 'web'], THREE_TASKS);
     await logsBecome(['--raw', '--tail', '1', '--follow', 'web'], ['bye', 'bye', 'bye']);
     await logsBecome(['--since', '2100-01-01', 'web'], []);
     await logsBecome(['-n', '1', gone.id.slice(0, 12)], [`web.${gone.slot}.${gone.id.slice(0, 12)}@w1    | bye`]);
@@ -68,7 +73,7 @@ describe('history', () => {
     await swarmctl('service', 'rm', 'late');
     await leader.kill();
     for (const follower of followers) {
-      await logsBecome(['--raw', 'web'], [...ONE_TASK, ...ONE_TASK, ...ONE_TASK], follower);
+      await logsBecome(['--raw', 'web'], THREE_TASKS, follower);
       await logsBecome(['--raw', 'late'], ONE_TASK, follower);
     }
   });
