@@ -1,4 +1,5 @@
 import type { UserSpec } from '@skep/contracts';
+import { isStackName } from '@skep/objects';
 
 /** Names that the audit log uses for callers that are not users. */
 const RESERVED_NAMES = ['local', 'anonymous', 'internal'];
@@ -19,7 +20,7 @@ export function validateUserSpec({ annotations: { name, labels }, role, stacks }
     problems.push('An admin cannot be limited to stacks. Remove the stacks, or use the operator role.');
   }
   if (stacks.length > USER_STACKS_MAX) problems.push(`A user can have at most ${USER_STACKS_MAX} stacks.`);
-  const invalid = stacks.find((stack) => !/^[a-z0-9][\w-]{0,62}$/i.test(stack));
+  const invalid = stacks.find((stack) => !isStackName(stack));
   if (invalid !== undefined) problems.push(`Invalid stack name "${invalid}". Use only letters, digits, "-" and "_".`);
   return problems;
 }

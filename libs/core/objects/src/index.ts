@@ -143,7 +143,7 @@ export {
   type RotationWait,
   rotationWaitOf,
 } from './root-rotation.ts';
-export { STACK_LABEL } from './stack.ts';
+export { isStackName, STACK_LABEL } from './stack.ts';
 export { describeProblems, type SpecProblem } from './validation/spec-problem.ts';
 export { fullTaskName, TASK_ID_LABEL, taskName } from './task-names.ts';
 export {

@@ -1,2 +1,7 @@
 /** The label by which what belongs to a stack is known, as in Docker Swarm. */
 export const STACK_LABEL = 'com.docker.stack.namespace';
+
+/** Whether the managers accept this name in a user's stacks and in a stack's history. */
+export function isStackName(name: string): boolean {
+  return /^[a-z0-9][\w-]{0,62}$/i.test(name);
+}

@@ -2,7 +2,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { compareText } from '@skep/base';
 import type { RegistryCredentials, Service, ServiceSpec, StackRevision } from '@skep/contracts';
-import { containerFilesOf, deepEqual, STACK_LABEL } from '@skep/objects';
+import { containerFilesOf, STACK_LABEL } from '@skep/objects';
 import { isSameVersion } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 
@@ -67,7 +67,7 @@ export function areSameServices(a: readonly RecordedService[], b: readonly Recor
     a.length === b.length &&
     a.every(({ spec }) => {
       const other = specs.get(spec.annotations.name);
-      return other !== undefined && (deepEqual(spec, other) || isSameVersion(withRestartsOf(spec, other), other));
+      return other !== undefined && isSameVersion(withRestartsOf(spec, other), other);
     })
   );
 }

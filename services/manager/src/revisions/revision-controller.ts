@@ -2,7 +2,7 @@ import { messageOf } from '@skep/base';
 import type { ControlMethods, StackRevision } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
 import { judgeRelease } from '@skep/orchestration';
-import { type CallContext, type Clock, type Logger, RpcError, type RpcHandlers, type Runnable } from '@skep/ports';
+import { type Clock, type Logger, ownCall, RpcError, type RpcHandlers, type Runnable } from '@skep/ports';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
@@ -102,7 +102,7 @@ export class RevisionController implements Runnable {
     signal: AbortSignal,
   ): Promise<undefined> {
     const { store, control } = this.dependencies;
-    const context: CallContext = { caller: { kind: 'internal' }, signal, remoteAddress: 'local' };
+    const context = ownCall(signal);
     const { removed, restored } = computeRestoreSteps(store.view, target, replaced);
     for (const { id } of removed) await control.removeService({ reference: id }, context);
     for (const { skipRun, ...recorded } of restored) {

@@ -5,6 +5,7 @@ import type {
   StackRevision,
   StacksMethods,
 } from '@skep/contracts';
+import { isStackName } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_REVISIONS, type StoreView } from '@skep/store';
 import { computeRestoreSteps } from '../../revisions/restore-steps.ts';
@@ -14,7 +15,6 @@ import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 import { callerNameOf } from '../identity.ts';
 
-const STACK_NAME = /^[a-z0-9][\w-]{0,62}$/i;
 const TOKEN_LENGTH_MAX = 100;
 
 export interface StackDependencies {
@@ -27,7 +27,7 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
   const { clock } = dependencies;
   const historyIn = (view: StoreView, stack: string): RevisionHistory => {
     refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'keep the history of a stack');
-    if (STACK_NAME.test(stack)) return new RevisionHistory(view, stack, clock.wallTimeMs());
+    if (isStackName(stack)) return new RevisionHistory(view, stack, clock.wallTimeMs());
     throw new RpcError('invalid-argument', 'stack: use at most 63 letters, digits, "-" and "_".');
   };
 
@@ -78,7 +78,7 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
         if (watch.rollbackOnFailure && fallbackNumber !== checked && previous !== undefined) {
           return { kind: 'unchanged', result: { busyWith: present(previous) } };
         }
-        return planOf(history, () => (fallbackNumber === undefined ? {} : { fallbackNumber }));
+        return planOf(history, fallbackNumber === undefined ? {} : { fallbackNumber });
       });
     },
 
@@ -86,7 +86,7 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
       access.write(context, (view) => {
         const history = historyIn(view, request.stack);
         advance(history, request, clock.wallTimeMs());
-        return planOf(history, () => (history.newest === undefined ? {} : { newest: present(history.newest) }));
+        return planOf(history, history.newest === undefined ? {} : { newest: present(history.newest) });
       }),
 
     rollBackStack: async ({ stack, toNumber }, context) => {
@@ -102,7 +102,7 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
         }
         history.recordPresent();
         history.beginRollback(callerNameOf(view, context.caller), target);
-        return planOf(history, () => (history.newest === undefined ? {} : { revision: present(history.newest) }));
+        return planOf(history, history.newest === undefined ? {} : { revision: present(history.newest) });
       });
     },
 
@@ -161,9 +161,9 @@ function noHistory(stack: string): RpcError {
   return new RpcError('not-found', `Stack "${stack}" has no history. It starts with a "swarmctl stack deploy".`);
 }
 
-function planOf<T>(history: RevisionHistory, result: () => T): WritePlan<T> {
+function planOf<T>(history: RevisionHistory, result: T): WritePlan<T> {
   const change = history.toChange();
-  return change === undefined ? { kind: 'unchanged', result: result() } : { kind: 'change', change, result };
+  return change === undefined ? { kind: 'unchanged', result } : { kind: 'change', change, result: () => result };
 }
 
 /** The content has registry credentials and the values of environment variables. */
