@@ -82,6 +82,7 @@ export function presentObject(stored: StoredObject, store: ReplicatedStore): Any
     case 'audit':
     case 'session':
     case 'revision':
+    case 'certificate':
       return undefined;
   }
 }

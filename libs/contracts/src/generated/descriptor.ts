@@ -4396,6 +4396,14 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "proxy": {
+         "type": "ProxySettings",
+         "id": 560
+        },
+        "proxyKeys": {
+         "type": "ProxyKeys",
+         "id": 561
         }
        }
       },
@@ -5094,985 +5102,290 @@ export const descriptor = {
         }
        }
       },
-      "ContainerSpec": {
-       "oneofs": {
-        "_init": {
-         "oneof": [
-          "init"
-         ]
-        },
-        "_stopGracePeriodMs": {
-         "oneof": [
-          "stopGracePeriodMs"
-         ]
-        },
-        "_shmSizeBytes": {
-         "oneof": [
-          "shmSizeBytes"
-         ]
-        },
-        "_privileged": {
-         "oneof": [
-          "privileged"
-         ]
-        },
-        "_awaitAttach": {
-         "oneof": [
-          "awaitAttach"
-         ]
-        },
-        "_imageId": {
-         "oneof": [
-          "imageId"
-         ]
-        }
-       },
+      "RouteCertificate": {
        "fields": {
-        "image": {
+        "id": {
          "type": "string",
          "id": 1
         },
-        "command": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 2
-        },
-        "args": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 3
-        },
-        "env": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 4
-        },
-        "labels": {
-         "keyType": "string",
-         "type": "string",
-         "id": 5
-        },
-        "hostname": {
-         "type": "string",
-         "id": 6
-        },
-        "dir": {
-         "type": "string",
-         "id": 7
-        },
-        "user": {
-         "type": "string",
-         "id": 8
-        },
-        "groups": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 9
-        },
-        "tty": {
-         "type": "bool",
-         "id": 10
-        },
-        "openStdin": {
-         "type": "bool",
-         "id": 11
-        },
-        "readOnly": {
-         "type": "bool",
-         "id": 12
-        },
-        "init": {
-         "type": "bool",
-         "id": 13,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "stopSignal": {
-         "type": "string",
-         "id": 14
-        },
-        "stopGracePeriodMs": {
-         "type": "int64",
-         "id": 15,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "health": {
-         "type": "HealthConfig",
-         "id": 16
-        },
-        "mounts": {
-         "rule": "repeated",
-         "type": "Mount",
-         "id": 17
-        },
-        "hosts": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 18
-        },
-        "dns": {
-         "type": "DnsConfig",
-         "id": 19
-        },
-        "capabilityAdd": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 20
-        },
-        "capabilityDrop": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 21
-        },
-        "sysctls": {
-         "keyType": "string",
-         "type": "string",
-         "id": 22
-        },
-        "ulimits": {
-         "rule": "repeated",
-         "type": "Ulimit",
-         "id": 23
-        },
-        "oomScoreAdj": {
-         "type": "int32",
-         "id": 24
-        },
-        "shmSizeBytes": {
-         "type": "int64",
-         "id": 25,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "privileged": {
-         "type": "bool",
-         "id": 26,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "devices": {
-         "type": "DeviceConfig",
-         "id": 27
-        },
-        "security": {
-         "type": "SecurityConfig",
-         "id": 28
-        },
-        "awaitAttach": {
-         "type": "bool",
-         "id": 29,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "files": {
-         "type": "ContainerFiles",
-         "id": 40
-        },
-        "imageId": {
-         "type": "string",
-         "id": 520,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "TaskSpec": {
-       "oneofs": {
-        "_fenceAfterMs": {
-         "oneof": [
-          "fenceAfterMs"
-         ]
-        }
-       },
-       "fields": {
-        "container": {
-         "type": "ContainerSpec",
-         "id": 1,
+        "meta": {
+         "type": "Meta",
+         "id": 2,
          "options": {}
         },
-        "resources": {
-         "type": "ResourceRequirements",
-         "id": 2
-        },
-        "restart": {
-         "type": "RestartPolicy",
+        "issued": {
+         "type": "IssuedCertificate",
          "id": 3
         },
-        "placement": {
-         "type": "Placement",
+        "error": {
+         "type": "string",
          "id": 4
+        }
+       }
+      },
+      "IssuedCertificate": {
+       "fields": {
+        "source": {
+         "type": "RouteTls",
+         "id": 1
         },
-        "networks": {
-         "rule": "repeated",
-         "type": "NetworkAttachmentConfig",
-         "id": 5
+        "chainPem": {
+         "type": "string",
+         "id": 2
         },
-        "forceUpdate": {
-         "type": "uint64",
-         "id": 6
+        "keyPem": {
+         "type": "string",
+         "id": 3
         },
-        "logDriver": {
-         "type": "LogDriver",
-         "id": 7
-        },
-        "fenceAfterMs": {
+        "notBeforeMs": {
          "type": "int64",
-         "id": 8,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "ReplicatedMode": {
-       "oneofs": {
-        "_replicas": {
-         "oneof": [
-          "replicas"
-         ]
-        }
-       },
-       "fields": {
-        "replicas": {
-         "type": "uint32",
-         "id": 1,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "GlobalMode": {
-       "fields": {}
-      },
-      "ReplicatedJobMode": {
-       "oneofs": {
-        "_totalCompletions": {
-         "oneof": [
-          "totalCompletions"
-         ]
-        },
-        "_maxConcurrent": {
-         "oneof": [
-          "maxConcurrent"
-         ]
-        }
-       },
-       "fields": {
-        "totalCompletions": {
-         "type": "uint32",
-         "id": 1,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "maxConcurrent": {
-         "type": "uint32",
-         "id": 2,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "GlobalJobMode": {
-       "fields": {}
-      },
-      "ServiceMode": {
-       "oneofs": {
-        "kind": {
-         "oneof": [
-          "replicated",
-          "global",
-          "replicatedJob",
-          "globalJob"
-         ]
-        }
-       },
-       "fields": {
-        "replicated": {
-         "type": "ReplicatedMode",
-         "id": 1
-        },
-        "global": {
-         "type": "GlobalMode",
-         "id": 2
-        },
-        "replicatedJob": {
-         "type": "ReplicatedJobMode",
-         "id": 3
-        },
-        "globalJob": {
-         "type": "GlobalJobMode",
          "id": 4
-        }
-       }
-      },
-      "JobConcurrency": {
-       "values": {
-        "JOB_CONCURRENCY_UNSPECIFIED": 0,
-        "JOB_CONCURRENCY_ALLOW": 1,
-        "JOB_CONCURRENCY_FORBID": 2,
-        "JOB_CONCURRENCY_REPLACE": 3
-       }
-      },
-      "JobHistory": {
-       "fields": {
-        "succeeded": {
-         "type": "uint32",
-         "id": 1
         },
-        "failed": {
-         "type": "uint32",
-         "id": 2
+        "notAfterMs": {
+         "type": "int64",
+         "id": 5
         }
        }
       },
-      "JobSchedule": {
+      "ProxyKeys": {
        "oneofs": {
-        "_concurrency": {
+        "_acmeThumbprint": {
          "oneof": [
-          "concurrency"
-         ]
-        },
-        "_missedRunWindowMs": {
-         "oneof": [
-          "missedRunWindowMs"
+          "acmeThumbprint"
          ]
         }
        },
        "fields": {
-        "cron": {
+        "acmeThumbprint": {
+         "type": "string",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "Routes": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "Route",
+         "id": 1
+        }
+       }
+      },
+      "RouteTls": {
+       "values": {
+        "ROUTE_TLS_UNSPECIFIED": 0,
+        "ROUTE_TLS_ACME": 1,
+        "ROUTE_TLS_INTERNAL": 2,
+        "ROUTE_TLS_SECRET": 3,
+        "ROUTE_TLS_OFF": 4
+       }
+      },
+      "RouteProtocol": {
+       "values": {
+        "ROUTE_PROTOCOL_UNSPECIFIED": 0,
+        "ROUTE_PROTOCOL_HTTP": 1,
+        "ROUTE_PROTOCOL_H2C": 2
+       }
+      },
+      "Route": {
+       "oneofs": {
+        "_port": {
+         "oneof": [
+          "port"
+         ]
+        },
+        "_tls": {
+         "oneof": [
+          "tls"
+         ]
+        },
+        "_protocol": {
+         "oneof": [
+          "protocol"
+         ]
+        },
+        "_redirectTo": {
+         "oneof": [
+          "redirectTo"
+         ]
+        },
+        "_stickyCookie": {
+         "oneof": [
+          "stickyCookie"
+         ]
+        },
+        "_responseTimeoutMs": {
+         "oneof": [
+          "responseTimeoutMs"
+         ]
+        },
+        "_idleTimeoutMs": {
+         "oneof": [
+          "idleTimeoutMs"
+         ]
+        }
+       },
+       "fields": {
+        "host": {
          "type": "string",
          "id": 1
         },
-        "timeZone": {
+        "path": {
          "type": "string",
          "id": 2
         },
-        "concurrency": {
-         "type": "JobConcurrency",
+        "port": {
+         "type": "uint32",
          "id": 3,
          "options": {
           "proto3_optional": true
          }
         },
-        "missedRunWindowMs": {
-         "type": "int64",
+        "tls": {
+         "type": "RouteTls",
          "id": 4,
          "options": {
           "proto3_optional": true
          }
         },
-        "history": {
-         "type": "JobHistory",
+        "certificate": {
+         "type": "RouteSecret",
          "id": 5
         },
-        "suspend": {
-         "type": "bool",
+        "key": {
+         "type": "RouteSecret",
          "id": 6
-        }
-       }
-      },
-      "DependencyCondition": {
-       "values": {
-        "DEPENDENCY_CONDITION_UNSPECIFIED": 0,
-        "DEPENDENCY_CONDITION_STARTED": 1,
-        "DEPENDENCY_CONDITION_HEALTHY": 2,
-        "DEPENDENCY_CONDITION_COMPLETED": 3
-       }
-      },
-      "Dependency": {
-       "oneofs": {
-        "_condition": {
-         "oneof": [
-          "condition"
-         ]
-        }
-       },
-       "fields": {
-        "service": {
-         "type": "string",
-         "id": 1
         },
-        "condition": {
-         "type": "DependencyCondition",
-         "id": 2,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "Dependencies": {
-       "fields": {
-        "services": {
-         "rule": "repeated",
-         "type": "Dependency",
-         "id": 1
-        }
-       }
-      },
-      "NodeDownAction": {
-       "values": {
-        "NODE_DOWN_ACTION_UNSPECIFIED": 0,
-        "NODE_DOWN_ACTION_REPLACE": 1,
-        "NODE_DOWN_ACTION_KEEP": 2
-       }
-      },
-      "NodeDownPolicy": {
-       "oneofs": {
-        "_delayMs": {
-         "oneof": [
-          "delayMs"
-         ]
-        }
-       },
-       "fields": {
-        "action": {
-         "type": "NodeDownAction",
-         "id": 1
-        },
-        "delayMs": {
-         "type": "int64",
-         "id": 2,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "RebalanceMode": {
-       "values": {
-        "REBALANCE_MODE_UNSPECIFIED": 0,
-        "REBALANCE_MODE_OFF": 1,
-        "REBALANCE_MODE_ON_JOIN": 2,
-        "REBALANCE_MODE_CONTINUOUS": 3
-       }
-      },
-      "RebalanceConfig": {
-       "oneofs": {
-        "_maxMoves": {
-         "oneof": [
-          "maxMoves"
-         ]
-        },
-        "_stabilityWindowMs": {
-         "oneof": [
-          "stabilityWindowMs"
-         ]
-        }
-       },
-       "fields": {
-        "mode": {
-         "type": "RebalanceMode",
-         "id": 1
-        },
-        "maxMoves": {
-         "type": "uint32",
-         "id": 2,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "stabilityWindowMs": {
-         "type": "int64",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "DisruptionPolicy": {
-       "oneofs": {
-        "_maxUnavailable": {
-         "oneof": [
-          "maxUnavailable"
-         ]
-        }
-       },
-       "fields": {
-        "maxUnavailable": {
-         "type": "uint32",
-         "id": 1,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "AutoscaleQuery": {
-       "fields": {
-        "query": {
-         "type": "string",
-         "id": 1
-        },
-        "targetPerReplica": {
-         "type": "double",
-         "id": 2
-        }
-       }
-      },
-      "AutoscaleConfig": {
-       "oneofs": {
-        "_minReplicas": {
-         "oneof": [
-          "minReplicas"
-         ]
-        },
-        "_cpuPercent": {
-         "oneof": [
-          "cpuPercent"
-         ]
-        },
-        "_memoryPercent": {
-         "oneof": [
-          "memoryPercent"
-         ]
-        },
-        "_scaleUpCooldownMs": {
-         "oneof": [
-          "scaleUpCooldownMs"
-         ]
-        },
-        "_scaleDownCooldownMs": {
-         "oneof": [
-          "scaleDownCooldownMs"
-         ]
-        },
-        "_tolerancePercent": {
-         "oneof": [
-          "tolerancePercent"
-         ]
-        },
-        "_periodMs": {
-         "oneof": [
-          "periodMs"
-         ]
-        }
-       },
-       "fields": {
-        "minReplicas": {
-         "type": "uint32",
-         "id": 1,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "maxReplicas": {
-         "type": "uint32",
-         "id": 2
-        },
-        "cpuPercent": {
-         "type": "uint32",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "memoryPercent": {
-         "type": "uint32",
-         "id": 4,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "query": {
-         "type": "AutoscaleQuery",
-         "id": 5
-        },
-        "scaleUpCooldownMs": {
-         "type": "int64",
-         "id": 6,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "scaleDownCooldownMs": {
-         "type": "int64",
+        "protocol": {
+         "type": "RouteProtocol",
          "id": 7,
          "options": {
           "proto3_optional": true
          }
         },
-        "tolerancePercent": {
-         "type": "uint32",
-         "id": 8,
-         "options": {
-          "proto3_optional": true
-         }
+        "stripPrefix": {
+         "type": "bool",
+         "id": 8
         },
-        "periodMs": {
-         "type": "int64",
+        "redirectTo": {
+         "type": "string",
          "id": 9,
          "options": {
           "proto3_optional": true
          }
-        }
-       }
-      },
-      "ServiceSpec": {
-       "oneofs": {
-        "_rebalance": {
-         "oneof": [
-          "rebalance"
-         ]
         },
-        "_removeAfterMs": {
-         "oneof": [
-          "removeAfterMs"
-         ]
-        }
-       },
-       "fields": {
-        "annotations": {
-         "type": "Annotations",
-         "id": 1,
-         "options": {}
-        },
-        "task": {
-         "type": "TaskSpec",
-         "id": 2,
-         "options": {}
-        },
-        "mode": {
-         "type": "ServiceMode",
-         "id": 3,
-         "options": {}
-        },
-        "update": {
-         "type": "UpdateConfig",
-         "id": 4
-        },
-        "rollback": {
-         "type": "UpdateConfig",
-         "id": 5
-        },
-        "endpoint": {
-         "type": "EndpointSpec",
-         "id": 6
-        },
-        "schedule": {
-         "type": "JobSchedule",
-         "id": 7
-        },
-        "dependsOn": {
-         "type": "Dependencies",
-         "id": 8
-        },
-        "disruption": {
-         "type": "DisruptionPolicy",
-         "id": 9
-        },
-        "onNodeDown": {
-         "type": "NodeDownPolicy",
+        "allowedAddresses": {
+         "rule": "repeated",
+         "type": "string",
          "id": 10
         },
-        "rebalance": {
-         "type": "RebalanceMode",
-         "id": 11,
+        "basicAuth": {
+         "type": "RouteSecret",
+         "id": 11
+        },
+        "stickyCookie": {
+         "type": "string",
+         "id": 12,
          "options": {
           "proto3_optional": true
          }
         },
-        "autoscale": {
-         "type": "AutoscaleConfig",
-         "id": 12
-        },
-        "removeAfterMs": {
+        "responseTimeoutMs": {
          "type": "int64",
          "id": 13,
          "options": {
           "proto3_optional": true
          }
         },
-        "backups": {
-         "type": "VolumeBackupPolicies",
-         "id": 14
-        }
-       }
-      },
-      "NodeSpec": {
-       "oneofs": {
-        "_drainDeadlineMs": {
-         "oneof": [
-          "drainDeadlineMs"
-         ]
-        }
-       },
-       "fields": {
-        "labels": {
-         "keyType": "string",
-         "type": "string",
-         "id": 1
-        },
-        "role": {
-         "type": "NodeRole",
-         "id": 2
-        },
-        "availability": {
-         "type": "NodeAvailability",
-         "id": 3
-        },
-        "imageCollection": {
-         "type": "ImageCollection",
-         "id": 4
-        },
-        "drainDeadlineMs": {
+        "idleTimeoutMs": {
          "type": "int64",
-         "id": 5,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "Ipv6Config": {
-       "oneofs": {
-        "_subnet": {
-         "oneof": [
-          "subnet"
-         ]
-        }
-       },
-       "fields": {
-        "subnet": {
-         "type": "string",
-         "id": 1,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "NetworkSpec": {
-       "oneofs": {
-        "_subnet": {
-         "oneof": [
-          "subnet"
-         ]
-        },
-        "_gateway": {
-         "oneof": [
-          "gateway"
-         ]
-        },
-        "_ipRange": {
-         "oneof": [
-          "ipRange"
-         ]
-        }
-       },
-       "fields": {
-        "annotations": {
-         "type": "Annotations",
-         "id": 1,
-         "options": {}
-        },
-        "subnet": {
-         "type": "string",
-         "id": 2,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "internal": {
-         "type": "bool",
-         "id": 3
-        },
-        "attachable": {
-         "type": "bool",
-         "id": 4
-        },
-        "ipv6": {
-         "type": "Ipv6Config",
-         "id": 16
-        },
-        "gateway": {
-         "type": "string",
-         "id": 5,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "ipRange": {
-         "type": "string",
-         "id": 6,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "driverOptions": {
-         "keyType": "string",
-         "type": "string",
-         "id": 7
-        }
-       }
-      },
-      "SecretSpec": {
-       "oneofs": {
-        "_templateDriver": {
-         "oneof": [
-          "templateDriver"
-         ]
-        }
-       },
-       "fields": {
-        "annotations": {
-         "type": "Annotations",
-         "id": 1,
-         "options": {}
-        },
-        "data": {
-         "type": "string",
-         "id": 2
-        },
-        "templateDriver": {
-         "type": "string",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "ConfigSpec": {
-       "oneofs": {
-        "_templateDriver": {
-         "oneof": [
-          "templateDriver"
-         ]
-        }
-       },
-       "fields": {
-        "annotations": {
-         "type": "Annotations",
-         "id": 1,
-         "options": {}
-        },
-        "data": {
-         "type": "string",
-         "id": 2
-        },
-        "templateDriver": {
-         "type": "string",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "ClusterSpec": {
-       "oneofs": {
-        "_allowPrivileged": {
-         "oneof": [
-          "allowPrivileged"
-         ]
-        },
-        "_placementStrategy": {
-         "oneof": [
-          "placementStrategy"
-         ]
-        },
-        "_prometheusUrl": {
-         "oneof": [
-          "prometheusUrl"
-         ]
-        },
-        "_nodeCertificateGraceMs": {
-         "oneof": [
-          "nodeCertificateGraceMs"
-         ]
-        }
-       },
-       "fields": {
-        "annotations": {
-         "type": "Annotations",
-         "id": 1,
-         "options": {}
-        },
-        "taskHistoryLimit": {
-         "type": "uint32",
-         "id": 2
-        },
-        "heartbeatPeriodMs": {
-         "type": "int64",
-         "id": 3
-        },
-        "nodeDownGraceMs": {
-         "type": "int64",
-         "id": 4
-        },
-        "addressPools": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 5
-        },
-        "ipv6AddressPools": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 16
-        },
-        "subnetPrefixLength": {
-         "type": "uint32",
-         "id": 6
-        },
-        "vxlanPort": {
-         "type": "uint32",
-         "id": 7
-        },
-        "nodeCertificateValidityMs": {
-         "type": "int64",
-         "id": 8
-        },
-        "allowPrivileged": {
-         "type": "bool",
-         "id": 9,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "imageCollection": {
-         "type": "ImageCollection",
-         "id": 10
-        },
-        "defaultLogDriver": {
-         "type": "LogDriver",
-         "id": 11
-        },
-        "placementStrategy": {
-         "type": "PlacementStrategy",
-         "id": 12,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "rebalance": {
-         "type": "RebalanceConfig",
-         "id": 13
-        },
-        "prometheusUrl": {
-         "type": "string",
          "id": 14,
          "options": {
           "proto3_optional": true
          }
+        }
+       }
+      },
+      "RouteSecret": {
+       "fields": {
+        "source": {
+         "type": "string",
+         "id": 1
         },
-        "nodeCertificateGraceMs": {
-         "type": "int64",
-         "id": 200,
+        "name": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "ProxySettings": {
+       "oneofs": {
+        "_acmeDirectory": {
+         "oneof": [
+          "acmeDirectory"
+         ]
+        },
+        "_acmeCa": {
+         "oneof": [
+          "acmeCa"
+         ]
+        },
+        "_drainTimeoutMs": {
+         "oneof": [
+          "drainTimeoutMs"
+         ]
+        }
+       },
+       "fields": {
+        "enabled": {
+         "type": "bool",
+         "id": 1
+        },
+        "email": {
+         "type": "string",
+         "id": 2
+        },
+        "acmeDirectory": {
+         "type": "string",
+         "id": 3,
          "options": {
           "proto3_optional": true
          }
+        },
+        "acmeCa": {
+         "type": "string",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "constraints": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 5
+        },
+        "trustedProxies": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 6
+        },
+        "accessLog": {
+         "type": "bool",
+         "id": 7
+        },
+        "drainTimeoutMs": {
+         "type": "int64",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "dashboard": {
+         "type": "Route",
+         "id": 9
         }
        }
       },
@@ -6852,6 +6165,18 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "proxy": {
+         "type": "ProxyDescription",
+         "id": 560
+        }
+       }
+      },
+      "ProxyDescription": {
+       "fields": {
+        "problem": {
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -8081,6 +7406,992 @@ export const descriptor = {
         "hard": {
          "type": "int64",
          "id": 3
+        }
+       }
+      },
+      "ContainerSpec": {
+       "oneofs": {
+        "_init": {
+         "oneof": [
+          "init"
+         ]
+        },
+        "_stopGracePeriodMs": {
+         "oneof": [
+          "stopGracePeriodMs"
+         ]
+        },
+        "_shmSizeBytes": {
+         "oneof": [
+          "shmSizeBytes"
+         ]
+        },
+        "_privileged": {
+         "oneof": [
+          "privileged"
+         ]
+        },
+        "_awaitAttach": {
+         "oneof": [
+          "awaitAttach"
+         ]
+        },
+        "_imageId": {
+         "oneof": [
+          "imageId"
+         ]
+        }
+       },
+       "fields": {
+        "image": {
+         "type": "string",
+         "id": 1
+        },
+        "command": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "args": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        },
+        "env": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 4
+        },
+        "labels": {
+         "keyType": "string",
+         "type": "string",
+         "id": 5
+        },
+        "hostname": {
+         "type": "string",
+         "id": 6
+        },
+        "dir": {
+         "type": "string",
+         "id": 7
+        },
+        "user": {
+         "type": "string",
+         "id": 8
+        },
+        "groups": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 9
+        },
+        "tty": {
+         "type": "bool",
+         "id": 10
+        },
+        "openStdin": {
+         "type": "bool",
+         "id": 11
+        },
+        "readOnly": {
+         "type": "bool",
+         "id": 12
+        },
+        "init": {
+         "type": "bool",
+         "id": 13,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "stopSignal": {
+         "type": "string",
+         "id": 14
+        },
+        "stopGracePeriodMs": {
+         "type": "int64",
+         "id": 15,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "health": {
+         "type": "HealthConfig",
+         "id": 16
+        },
+        "mounts": {
+         "rule": "repeated",
+         "type": "Mount",
+         "id": 17
+        },
+        "hosts": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 18
+        },
+        "dns": {
+         "type": "DnsConfig",
+         "id": 19
+        },
+        "capabilityAdd": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 20
+        },
+        "capabilityDrop": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 21
+        },
+        "sysctls": {
+         "keyType": "string",
+         "type": "string",
+         "id": 22
+        },
+        "ulimits": {
+         "rule": "repeated",
+         "type": "Ulimit",
+         "id": 23
+        },
+        "oomScoreAdj": {
+         "type": "int32",
+         "id": 24
+        },
+        "shmSizeBytes": {
+         "type": "int64",
+         "id": 25,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "privileged": {
+         "type": "bool",
+         "id": 26,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "devices": {
+         "type": "DeviceConfig",
+         "id": 27
+        },
+        "security": {
+         "type": "SecurityConfig",
+         "id": 28
+        },
+        "awaitAttach": {
+         "type": "bool",
+         "id": 29,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "files": {
+         "type": "ContainerFiles",
+         "id": 40
+        },
+        "imageId": {
+         "type": "string",
+         "id": 520,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "TaskSpec": {
+       "oneofs": {
+        "_fenceAfterMs": {
+         "oneof": [
+          "fenceAfterMs"
+         ]
+        }
+       },
+       "fields": {
+        "container": {
+         "type": "ContainerSpec",
+         "id": 1,
+         "options": {}
+        },
+        "resources": {
+         "type": "ResourceRequirements",
+         "id": 2
+        },
+        "restart": {
+         "type": "RestartPolicy",
+         "id": 3
+        },
+        "placement": {
+         "type": "Placement",
+         "id": 4
+        },
+        "networks": {
+         "rule": "repeated",
+         "type": "NetworkAttachmentConfig",
+         "id": 5
+        },
+        "forceUpdate": {
+         "type": "uint64",
+         "id": 6
+        },
+        "logDriver": {
+         "type": "LogDriver",
+         "id": 7
+        },
+        "fenceAfterMs": {
+         "type": "int64",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "ReplicatedMode": {
+       "oneofs": {
+        "_replicas": {
+         "oneof": [
+          "replicas"
+         ]
+        }
+       },
+       "fields": {
+        "replicas": {
+         "type": "uint32",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "GlobalMode": {
+       "fields": {}
+      },
+      "ReplicatedJobMode": {
+       "oneofs": {
+        "_totalCompletions": {
+         "oneof": [
+          "totalCompletions"
+         ]
+        },
+        "_maxConcurrent": {
+         "oneof": [
+          "maxConcurrent"
+         ]
+        }
+       },
+       "fields": {
+        "totalCompletions": {
+         "type": "uint32",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "maxConcurrent": {
+         "type": "uint32",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "GlobalJobMode": {
+       "fields": {}
+      },
+      "ServiceMode": {
+       "oneofs": {
+        "kind": {
+         "oneof": [
+          "replicated",
+          "global",
+          "replicatedJob",
+          "globalJob"
+         ]
+        }
+       },
+       "fields": {
+        "replicated": {
+         "type": "ReplicatedMode",
+         "id": 1
+        },
+        "global": {
+         "type": "GlobalMode",
+         "id": 2
+        },
+        "replicatedJob": {
+         "type": "ReplicatedJobMode",
+         "id": 3
+        },
+        "globalJob": {
+         "type": "GlobalJobMode",
+         "id": 4
+        }
+       }
+      },
+      "JobConcurrency": {
+       "values": {
+        "JOB_CONCURRENCY_UNSPECIFIED": 0,
+        "JOB_CONCURRENCY_ALLOW": 1,
+        "JOB_CONCURRENCY_FORBID": 2,
+        "JOB_CONCURRENCY_REPLACE": 3
+       }
+      },
+      "JobHistory": {
+       "fields": {
+        "succeeded": {
+         "type": "uint32",
+         "id": 1
+        },
+        "failed": {
+         "type": "uint32",
+         "id": 2
+        }
+       }
+      },
+      "JobSchedule": {
+       "oneofs": {
+        "_concurrency": {
+         "oneof": [
+          "concurrency"
+         ]
+        },
+        "_missedRunWindowMs": {
+         "oneof": [
+          "missedRunWindowMs"
+         ]
+        }
+       },
+       "fields": {
+        "cron": {
+         "type": "string",
+         "id": 1
+        },
+        "timeZone": {
+         "type": "string",
+         "id": 2
+        },
+        "concurrency": {
+         "type": "JobConcurrency",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "missedRunWindowMs": {
+         "type": "int64",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "history": {
+         "type": "JobHistory",
+         "id": 5
+        },
+        "suspend": {
+         "type": "bool",
+         "id": 6
+        }
+       }
+      },
+      "DependencyCondition": {
+       "values": {
+        "DEPENDENCY_CONDITION_UNSPECIFIED": 0,
+        "DEPENDENCY_CONDITION_STARTED": 1,
+        "DEPENDENCY_CONDITION_HEALTHY": 2,
+        "DEPENDENCY_CONDITION_COMPLETED": 3
+       }
+      },
+      "Dependency": {
+       "oneofs": {
+        "_condition": {
+         "oneof": [
+          "condition"
+         ]
+        }
+       },
+       "fields": {
+        "service": {
+         "type": "string",
+         "id": 1
+        },
+        "condition": {
+         "type": "DependencyCondition",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "Dependencies": {
+       "fields": {
+        "services": {
+         "rule": "repeated",
+         "type": "Dependency",
+         "id": 1
+        }
+       }
+      },
+      "NodeDownAction": {
+       "values": {
+        "NODE_DOWN_ACTION_UNSPECIFIED": 0,
+        "NODE_DOWN_ACTION_REPLACE": 1,
+        "NODE_DOWN_ACTION_KEEP": 2
+       }
+      },
+      "NodeDownPolicy": {
+       "oneofs": {
+        "_delayMs": {
+         "oneof": [
+          "delayMs"
+         ]
+        }
+       },
+       "fields": {
+        "action": {
+         "type": "NodeDownAction",
+         "id": 1
+        },
+        "delayMs": {
+         "type": "int64",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "RebalanceMode": {
+       "values": {
+        "REBALANCE_MODE_UNSPECIFIED": 0,
+        "REBALANCE_MODE_OFF": 1,
+        "REBALANCE_MODE_ON_JOIN": 2,
+        "REBALANCE_MODE_CONTINUOUS": 3
+       }
+      },
+      "RebalanceConfig": {
+       "oneofs": {
+        "_maxMoves": {
+         "oneof": [
+          "maxMoves"
+         ]
+        },
+        "_stabilityWindowMs": {
+         "oneof": [
+          "stabilityWindowMs"
+         ]
+        }
+       },
+       "fields": {
+        "mode": {
+         "type": "RebalanceMode",
+         "id": 1
+        },
+        "maxMoves": {
+         "type": "uint32",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "stabilityWindowMs": {
+         "type": "int64",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "DisruptionPolicy": {
+       "oneofs": {
+        "_maxUnavailable": {
+         "oneof": [
+          "maxUnavailable"
+         ]
+        }
+       },
+       "fields": {
+        "maxUnavailable": {
+         "type": "uint32",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "AutoscaleQuery": {
+       "fields": {
+        "query": {
+         "type": "string",
+         "id": 1
+        },
+        "targetPerReplica": {
+         "type": "double",
+         "id": 2
+        }
+       }
+      },
+      "AutoscaleConfig": {
+       "oneofs": {
+        "_minReplicas": {
+         "oneof": [
+          "minReplicas"
+         ]
+        },
+        "_cpuPercent": {
+         "oneof": [
+          "cpuPercent"
+         ]
+        },
+        "_memoryPercent": {
+         "oneof": [
+          "memoryPercent"
+         ]
+        },
+        "_scaleUpCooldownMs": {
+         "oneof": [
+          "scaleUpCooldownMs"
+         ]
+        },
+        "_scaleDownCooldownMs": {
+         "oneof": [
+          "scaleDownCooldownMs"
+         ]
+        },
+        "_tolerancePercent": {
+         "oneof": [
+          "tolerancePercent"
+         ]
+        },
+        "_periodMs": {
+         "oneof": [
+          "periodMs"
+         ]
+        }
+       },
+       "fields": {
+        "minReplicas": {
+         "type": "uint32",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "maxReplicas": {
+         "type": "uint32",
+         "id": 2
+        },
+        "cpuPercent": {
+         "type": "uint32",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "memoryPercent": {
+         "type": "uint32",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "query": {
+         "type": "AutoscaleQuery",
+         "id": 5
+        },
+        "scaleUpCooldownMs": {
+         "type": "int64",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "scaleDownCooldownMs": {
+         "type": "int64",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "tolerancePercent": {
+         "type": "uint32",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "periodMs": {
+         "type": "int64",
+         "id": 9,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "ServiceSpec": {
+       "oneofs": {
+        "_rebalance": {
+         "oneof": [
+          "rebalance"
+         ]
+        },
+        "_removeAfterMs": {
+         "oneof": [
+          "removeAfterMs"
+         ]
+        }
+       },
+       "fields": {
+        "annotations": {
+         "type": "Annotations",
+         "id": 1,
+         "options": {}
+        },
+        "task": {
+         "type": "TaskSpec",
+         "id": 2,
+         "options": {}
+        },
+        "mode": {
+         "type": "ServiceMode",
+         "id": 3,
+         "options": {}
+        },
+        "update": {
+         "type": "UpdateConfig",
+         "id": 4
+        },
+        "rollback": {
+         "type": "UpdateConfig",
+         "id": 5
+        },
+        "endpoint": {
+         "type": "EndpointSpec",
+         "id": 6
+        },
+        "schedule": {
+         "type": "JobSchedule",
+         "id": 7
+        },
+        "dependsOn": {
+         "type": "Dependencies",
+         "id": 8
+        },
+        "disruption": {
+         "type": "DisruptionPolicy",
+         "id": 9
+        },
+        "onNodeDown": {
+         "type": "NodeDownPolicy",
+         "id": 10
+        },
+        "rebalance": {
+         "type": "RebalanceMode",
+         "id": 11,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "autoscale": {
+         "type": "AutoscaleConfig",
+         "id": 12
+        },
+        "removeAfterMs": {
+         "type": "int64",
+         "id": 13,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "backups": {
+         "type": "VolumeBackupPolicies",
+         "id": 14
+        },
+        "routes": {
+         "type": "Routes",
+         "id": 15
+        }
+       }
+      },
+      "NodeSpec": {
+       "oneofs": {
+        "_drainDeadlineMs": {
+         "oneof": [
+          "drainDeadlineMs"
+         ]
+        }
+       },
+       "fields": {
+        "labels": {
+         "keyType": "string",
+         "type": "string",
+         "id": 1
+        },
+        "role": {
+         "type": "NodeRole",
+         "id": 2
+        },
+        "availability": {
+         "type": "NodeAvailability",
+         "id": 3
+        },
+        "imageCollection": {
+         "type": "ImageCollection",
+         "id": 4
+        },
+        "drainDeadlineMs": {
+         "type": "int64",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "Ipv6Config": {
+       "oneofs": {
+        "_subnet": {
+         "oneof": [
+          "subnet"
+         ]
+        }
+       },
+       "fields": {
+        "subnet": {
+         "type": "string",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "NetworkSpec": {
+       "oneofs": {
+        "_subnet": {
+         "oneof": [
+          "subnet"
+         ]
+        },
+        "_gateway": {
+         "oneof": [
+          "gateway"
+         ]
+        },
+        "_ipRange": {
+         "oneof": [
+          "ipRange"
+         ]
+        }
+       },
+       "fields": {
+        "annotations": {
+         "type": "Annotations",
+         "id": 1,
+         "options": {}
+        },
+        "subnet": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "internal": {
+         "type": "bool",
+         "id": 3
+        },
+        "attachable": {
+         "type": "bool",
+         "id": 4
+        },
+        "ipv6": {
+         "type": "Ipv6Config",
+         "id": 16
+        },
+        "gateway": {
+         "type": "string",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "ipRange": {
+         "type": "string",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "driverOptions": {
+         "keyType": "string",
+         "type": "string",
+         "id": 7
+        }
+       }
+      },
+      "SecretSpec": {
+       "oneofs": {
+        "_templateDriver": {
+         "oneof": [
+          "templateDriver"
+         ]
+        }
+       },
+       "fields": {
+        "annotations": {
+         "type": "Annotations",
+         "id": 1,
+         "options": {}
+        },
+        "data": {
+         "type": "string",
+         "id": 2
+        },
+        "templateDriver": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "ConfigSpec": {
+       "oneofs": {
+        "_templateDriver": {
+         "oneof": [
+          "templateDriver"
+         ]
+        }
+       },
+       "fields": {
+        "annotations": {
+         "type": "Annotations",
+         "id": 1,
+         "options": {}
+        },
+        "data": {
+         "type": "string",
+         "id": 2
+        },
+        "templateDriver": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "ClusterSpec": {
+       "oneofs": {
+        "_allowPrivileged": {
+         "oneof": [
+          "allowPrivileged"
+         ]
+        },
+        "_placementStrategy": {
+         "oneof": [
+          "placementStrategy"
+         ]
+        },
+        "_prometheusUrl": {
+         "oneof": [
+          "prometheusUrl"
+         ]
+        },
+        "_nodeCertificateGraceMs": {
+         "oneof": [
+          "nodeCertificateGraceMs"
+         ]
+        }
+       },
+       "fields": {
+        "annotations": {
+         "type": "Annotations",
+         "id": 1,
+         "options": {}
+        },
+        "taskHistoryLimit": {
+         "type": "uint32",
+         "id": 2
+        },
+        "heartbeatPeriodMs": {
+         "type": "int64",
+         "id": 3
+        },
+        "nodeDownGraceMs": {
+         "type": "int64",
+         "id": 4
+        },
+        "addressPools": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 5
+        },
+        "ipv6AddressPools": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 16
+        },
+        "subnetPrefixLength": {
+         "type": "uint32",
+         "id": 6
+        },
+        "vxlanPort": {
+         "type": "uint32",
+         "id": 7
+        },
+        "nodeCertificateValidityMs": {
+         "type": "int64",
+         "id": 8
+        },
+        "allowPrivileged": {
+         "type": "bool",
+         "id": 9,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "imageCollection": {
+         "type": "ImageCollection",
+         "id": 10
+        },
+        "defaultLogDriver": {
+         "type": "LogDriver",
+         "id": 11
+        },
+        "placementStrategy": {
+         "type": "PlacementStrategy",
+         "id": 12,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "rebalance": {
+         "type": "RebalanceConfig",
+         "id": 13
+        },
+        "prometheusUrl": {
+         "type": "string",
+         "id": 14,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "nodeCertificateGraceMs": {
+         "type": "int64",
+         "id": 200,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -12645,6 +12956,185 @@ export const descriptor = {
       },
       "StartManagerResponse": {
        "fields": {}
+      },
+      "Proxy": {
+       "methods": {
+        "UpdateProxy": {
+         "requestType": "UpdateProxyRequest",
+         "responseType": "UpdateProxyResponse"
+        },
+        "GetProxy": {
+         "requestType": "GetProxyRequest",
+         "responseType": "GetProxyResponse"
+        },
+        "ListRoutes": {
+         "requestType": "ListRoutesRequest",
+         "responseType": "ListRoutesResponse"
+        }
+       }
+      },
+      "UpdateProxyRequest": {
+       "fields": {
+        "settings": {
+         "type": "ProxySettings",
+         "id": 1,
+         "options": {}
+        },
+        "versionIndex": {
+         "type": "uint64",
+         "id": 2
+        }
+       }
+      },
+      "UpdateProxyResponse": {
+       "fields": {
+        "warnings": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "GetProxyRequest": {
+       "fields": {}
+      },
+      "GetProxyResponse": {
+       "fields": {
+        "settings": {
+         "type": "ProxySettings",
+         "id": 1
+        },
+        "versionIndex": {
+         "type": "uint64",
+         "id": 2
+        },
+        "nodes": {
+         "rule": "repeated",
+         "type": "ProxyNode",
+         "id": 3
+        },
+        "internalCa": {
+         "type": "string",
+         "id": 4
+        }
+       }
+      },
+      "ProxyNode": {
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        },
+        "hostname": {
+         "type": "string",
+         "id": 2
+        },
+        "address": {
+         "type": "string",
+         "id": 3
+        },
+        "problem": {
+         "type": "string",
+         "id": 4
+        }
+       }
+      },
+      "ListRoutesRequest": {
+       "fields": {}
+      },
+      "ListRoutesResponse": {
+       "fields": {
+        "routes": {
+         "rule": "repeated",
+         "type": "RouteStatus",
+         "id": 1
+        },
+        "proxyEnabled": {
+         "type": "bool",
+         "id": 2
+        }
+       }
+      },
+      "RouteStatus": {
+       "fields": {
+        "route": {
+         "type": "Route",
+         "id": 1,
+         "options": {}
+        },
+        "serviceId": {
+         "type": "string",
+         "id": 2
+        },
+        "serviceName": {
+         "type": "string",
+         "id": 3
+        },
+        "stack": {
+         "type": "string",
+         "id": 4
+        },
+        "healthyBackends": {
+         "type": "uint32",
+         "id": 5
+        },
+        "desiredBackends": {
+         "type": "uint32",
+         "id": 6
+        },
+        "certificate": {
+         "type": "CertificateStatus",
+         "id": 7,
+         "options": {}
+        }
+       }
+      },
+      "CertificateState": {
+       "values": {
+        "CERTIFICATE_STATE_UNSPECIFIED": 0,
+        "CERTIFICATE_STATE_NONE": 1,
+        "CERTIFICATE_STATE_PENDING": 2,
+        "CERTIFICATE_STATE_VALID": 3,
+        "CERTIFICATE_STATE_EXPIRED": 4
+       }
+      },
+      "CertificateStatus": {
+       "oneofs": {
+        "_expiresAtMs": {
+         "oneof": [
+          "expiresAtMs"
+         ]
+        },
+        "_retryAtMs": {
+         "oneof": [
+          "retryAtMs"
+         ]
+        }
+       },
+       "fields": {
+        "state": {
+         "type": "CertificateState",
+         "id": 1
+        },
+        "expiresAtMs": {
+         "type": "int64",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "error": {
+         "type": "string",
+         "id": 3
+        },
+        "retryAtMs": {
+         "type": "int64",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
       },
       "Raft": {
        "methods": {

@@ -3,6 +3,8 @@
 import type { RedisArchiveSettings } from './archive_settings.ts';
 import type { Autolock } from './autolock.ts';
 import type { BackupSettings } from './backups.ts';
+import type { ProxyKeys } from './route_certificates.ts';
+import type { ProxySettings } from './routes.ts';
 import type { ClusterSpec, ConfigSpec, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec, TaskSpec } from './specs.ts';
 import type { AddressBlock, ContainerAttachment, Endpoint, GenericResources, Ipv6Subnet, ManagerStatus, Meta, NetworkAttachment, NodeDescription, NodeRole, NodeStatus, PortConfig, RegistryCredentials, TaskState, TaskStatus, TaskVolumes, UpdateStatus } from './types.ts';
 
@@ -398,6 +400,10 @@ export interface Cluster {
   readonly backups?: BackupSettings;
   /** The IPv4 /14 that every node uses for its data plane. It never changes. Unset for the default, 10.196.0.0/14. */
   readonly reservedRange?: string;
+  /** Unset if the proxy has never been enabled. */
+  readonly proxy?: ProxySettings;
+  /** Set by the leader once the proxy is enabled. */
+  readonly proxyKeys?: ProxyKeys;
 }
 
 /** The images that a rollback took from a service, which a deploy does not bring back by itself. */

@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { VolumeBackupPolicies } from './backups.ts';
+import type { Routes } from './routes.ts';
 import type { Annotations, ContainerFiles, DeviceConfig, DnsConfig, EndpointSpec, HealthConfig, ImageCollection, LogDriver, Mount, NetworkAttachmentConfig, NodeAvailability, NodeRole, Placement, PlacementStrategy, ResourceRequirements, RestartPolicy, SecurityConfig, Ulimit, UpdateConfig } from './types.ts';
 
 /** The container of a task. */
@@ -269,6 +270,8 @@ export interface ServiceSpec {
   readonly removeAfterMs?: number;
   /** Backups of the volumes that it mounts. Changing them replaces no task. Needs feature level 9. */
   readonly backups?: VolumeBackupPolicies;
+  /** Domain names that lead to it. Changing them replaces no task. Needs feature level 9. */
+  readonly routes?: Routes;
 }
 
 export interface NodeSpec {

@@ -503,6 +503,19 @@ export type {
   OptionalPrograms,
 } from './programs.ts';
 export type {
+  CertificateState,
+  CertificateStatus,
+  GetProxyRequest,
+  GetProxyResponse,
+  ListRoutesRequest,
+  ListRoutesResponse,
+  ProxyMethods,
+  ProxyNode,
+  RouteStatus,
+  UpdateProxyRequest,
+  UpdateProxyResponse,
+} from './proxy.ts';
+export type {
   DeliverRequest,
   DeliverResponse,
   EntryKind,
@@ -529,6 +542,19 @@ export type {
   SendSnapshotResponse,
   SnapshotHeader,
 } from './raft.ts';
+export type {
+  IssuedCertificate,
+  ProxyKeys,
+  RouteCertificate,
+} from './route_certificates.ts';
+export type {
+  ProxySettings,
+  Route,
+  RouteProtocol,
+  RouteSecret,
+  RouteTls,
+  Routes,
+} from './routes.ts';
 export type {
   AutoscaleConfig,
   AutoscaleQuery,
@@ -632,6 +658,7 @@ export type {
   PortConfig,
   PortProtocol,
   PrepullStatus,
+  ProxyDescription,
   ProxyProtocol,
   PublishFinding,
   PublishFindings,

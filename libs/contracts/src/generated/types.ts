@@ -344,6 +344,13 @@ export interface NodeDescription {
   readonly reservedRange?: string;
   /** Set by a worker that is about to exit, and kept until it registers again. */
   readonly plannedStop?: PlannedStop;
+  /** Unset if the worker is too old to run a proxy. */
+  readonly proxy?: ProxyDescription;
+}
+
+export interface ProxyDescription {
+  /** Why the node's proxy does not serve the current routes, with the remedy. Empty if it does, or if it need not run. */
+  readonly problem: string;
 }
 
 /** Why a worker exits. */

@@ -233,3 +233,14 @@ export {
 } from './backups/volume-snapshots.ts';
 export { blockingFaultOf, isShuttingDown } from './node-condition.ts';
 export { buildTagOf, imageIdentityOf, isBuildName, rolledBackImagesOf, withImageId } from './service-images.ts';
+export { parsePasswordFile } from './password-file.ts';
+export {
+  drainTimeoutOf,
+  PROXY_HTTP_PORT,
+  PROXY_HTTPS_PORT,
+  ROUTE_DEFAULTS,
+  routeNameOf,
+  routesOf,
+  secretsOfRoute,
+  tlsOf,
+} from './routes.ts';

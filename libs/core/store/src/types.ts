@@ -6,6 +6,7 @@ import type {
   ImageName,
   Network,
   Node,
+  RouteCertificate,
   Secret,
   Service,
   StackRevision,
@@ -34,6 +35,7 @@ export interface StoredObjects {
   readonly audit: AuditRecord;
   readonly session: DashboardSession;
   readonly revision: StackRevision;
+  readonly certificate: RouteCertificate;
 }
 
 export type ObjectKind = keyof StoredObjects;

@@ -210,6 +210,19 @@ export const SERVICE_FIELDS: Rows<ServiceSpec> = {
       query: { fields: open('query', 'targetPerReplica') },
     },
   },
+  routes: {
+    fields: {
+      items: {
+        fields: {
+          ...open('host', 'path', 'port', 'tls', 'protocol', 'stripPrefix', 'redirectTo', 'allowedAddresses'),
+          ...open('stickyCookie', 'responseTimeoutMs', 'idleTimeoutMs'),
+          certificate: { fields: open('source', 'name') },
+          key: { fields: open('source', 'name') },
+          basicAuth: { fields: open('source', 'name') },
+        },
+      },
+    },
+  },
   backups: {
     fields: {
       items: {
