@@ -31,3 +31,4 @@ export {
 } from './network-state.ts';
 export { omitKnownSpecs, restoreSpecs, type SentTasks } from './spec-sources.ts';
 export { volumeSecrets } from './volume-secrets.ts';
+export { isProxyNode } from './proxy-nodes.ts';
