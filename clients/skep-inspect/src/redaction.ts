@@ -7,6 +7,9 @@ const SECRET_FIELDS: ReadonlySet<string> = new Set([
   'registryAuth',
   'unlockKey',
   'pendingUnlockKey',
+  'keyPem',
+  'acmeKeyPem',
+  'internalKeyPem',
 ]);
 const REDACTED = '(redacted)';
 

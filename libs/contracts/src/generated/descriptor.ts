@@ -5103,6 +5103,13 @@ export const descriptor = {
        }
       },
       "RouteCertificate": {
+       "oneofs": {
+        "_unusedSinceMs": {
+         "oneof": [
+          "unusedSinceMs"
+         ]
+        }
+       },
        "fields": {
         "id": {
          "type": "string",
@@ -5120,6 +5127,17 @@ export const descriptor = {
         "error": {
          "type": "string",
          "id": 4
+        },
+        "acme": {
+         "type": "AcmeProgress",
+         "id": 5
+        },
+        "unusedSinceMs": {
+         "type": "int64",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -5144,6 +5162,141 @@ export const descriptor = {
         "notAfterMs": {
          "type": "int64",
          "id": 5
+        },
+        "origin": {
+         "type": "string",
+         "id": 6
+        },
+        "obtainedAtMs": {
+         "type": "int64",
+         "id": 7
+        }
+       }
+      },
+      "AcmeProgress": {
+       "fields": {
+        "directory": {
+         "type": "string",
+         "id": 1
+        },
+        "order": {
+         "type": "AcmeOrder",
+         "id": 2
+        },
+        "orderedAtMs": {
+         "rule": "repeated",
+         "type": "int64",
+         "id": 3
+        },
+        "backoff": {
+         "type": "AcmeBackoff",
+         "id": 4
+        },
+        "failedCheck": {
+         "type": "FailedHostCheck",
+         "id": 5
+        },
+        "renewal": {
+         "type": "RenewalAdvice",
+         "id": 6
+        }
+       }
+      },
+      "AcmeOrder": {
+       "oneofs": {
+        "_url": {
+         "oneof": [
+          "url"
+         ]
+        }
+       },
+       "fields": {
+        "keyPem": {
+         "type": "string",
+         "id": 1
+        },
+        "url": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "AcmeBackoff": {
+       "oneofs": {
+        "_settingsDigest": {
+         "oneof": [
+          "settingsDigest"
+         ]
+        }
+       },
+       "fields": {
+        "failedAtMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "error": {
+         "type": "string",
+         "id": 2
+        },
+        "waitMs": {
+         "type": "int64",
+         "id": 3
+        },
+        "refusalCount": {
+         "type": "uint32",
+         "id": 4
+        },
+        "interruptionCount": {
+         "type": "uint32",
+         "id": 5
+        },
+        "settingsDigest": {
+         "type": "string",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "FailedHostCheck": {
+       "fields": {
+        "sinceMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "problem": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "RenewalAdvice": {
+       "oneofs": {
+        "_renewAtMs": {
+         "oneof": [
+          "renewAtMs"
+         ]
+        }
+       },
+       "fields": {
+        "askedAtMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "waitMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "renewAtMs": {
+         "type": "int64",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -5152,6 +5305,21 @@ export const descriptor = {
         "_acmeThumbprint": {
          "oneof": [
           "acmeThumbprint"
+         ]
+        },
+        "_acmeKeyPem": {
+         "oneof": [
+          "acmeKeyPem"
+         ]
+        },
+        "_internalCaPem": {
+         "oneof": [
+          "internalCaPem"
+         ]
+        },
+        "_internalKeyPem": {
+         "oneof": [
+          "internalKeyPem"
          ]
         }
        },
@@ -5162,6 +5330,47 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "acmeKeyPem": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "acmeAccount": {
+         "type": "AcmeAccount",
+         "id": 3
+        },
+        "internalCaPem": {
+         "type": "string",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "internalKeyPem": {
+         "type": "string",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "AcmeAccount": {
+       "fields": {
+        "directory": {
+         "type": "string",
+         "id": 1
+        },
+        "url": {
+         "type": "string",
+         "id": 2
+        },
+        "email": {
+         "type": "string",
+         "id": 3
         }
        }
       },

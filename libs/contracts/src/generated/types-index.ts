@@ -543,8 +543,14 @@ export type {
   SnapshotHeader,
 } from './raft.ts';
 export type {
+  AcmeAccount,
+  AcmeBackoff,
+  AcmeOrder,
+  AcmeProgress,
+  FailedHostCheck,
   IssuedCertificate,
   ProxyKeys,
+  RenewalAdvice,
   RouteCertificate,
 } from './route_certificates.ts';
 export type {

@@ -1,0 +1,23 @@
+import type { ProxySettings, Route } from '@skep/contracts';
+import { routesOf, tlsOf } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+
+const LETS_ENCRYPT_DIRECTORY = 'https://acme-v02.api.letsencrypt.org/directory';
+
+export function directoryOf(settings: ProxySettings | undefined): string {
+  return settings?.acmeDirectory ?? LETS_ENCRYPT_DIRECTORY;
+}
+
+/** One route for each host that needs a certificate. The routes of a host agree on TLS. */
+export function routesByHost(view: StoreView): ReadonlyMap<string, Route> {
+  const dashboard = view.cluster()?.proxy?.dashboard;
+  const routes = [...view.list('service').flatMap(({ spec }) => routesOf(spec)), ...(dashboard ? [dashboard] : [])];
+  return new Map(routes.filter((route) => tlsOf(route) !== 'off').map((route) => [route.host, route]));
+}
+
+/** The `origin` of the certificate that the route should have. */
+export function originOf(route: Route, settings: ProxySettings | undefined): string {
+  const tls = tlsOf(route);
+  if (tls === 'acme') return directoryOf(settings);
+  return tls === 'secret' ? [route.certificate?.source, route.key?.source].join(' ').trim() : '';
+}
