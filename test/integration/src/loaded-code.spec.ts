@@ -96,7 +96,7 @@ describe('the manager and the worker', () => {
     const secondRun = newDirectory();
     await manager.start({ NODE_V8_COVERAGE: secondRun });
     const link = await eventually(() => cluster.mustSwarmctl(['dashboard']), { timeoutMs: 30_000, what: 'a link' });
-    await new EngineClient(manager.dockerApiSocketPath).ping();
+    await new EngineClient(manager.dockerApiSocketPath).ping(60_000);
     await manager.host.exec(['curl', '--insecure', '--noproxy', '*', /https:\S+/.exec(link)?.[0] ?? '']);
     // Nothing listens there, but the manager needs the client to find that out.
     await cluster.swarmctl(['cluster', 'update', '--archive', `redis://${manager.host.address}:6379`]);

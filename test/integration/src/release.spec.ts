@@ -110,9 +110,12 @@ describe('a machine under systemd', () => {
       section worker-rights
       grep -E '^(CapEff|CapBnd|NoNewPrivs|Seccomp):' "/proc/$(systemctl show -p MainPID --value skep-worker)/status"
       section killed
+      cursor=$(journalctl --no-pager --lines 1 --show-cursor | sed -n 's/^-- cursor: //p')
       systemctl kill --signal=KILL skep-manager
       wait_for sh -c 'systemctl show -p NRestarts --value skep-manager | grep -q 1 && swarmctl node ls'
       swarmctl node ls
+      # A worker announces its stop in its session, so wait until it has opened a new one.
+      wait_for sh -c "journalctl --no-pager -u skep-worker --after-cursor '$cursor' | grep -q session-opened"
       section before
       docker ps -q
       section restarted
