@@ -51,6 +51,8 @@ export async function deployStack(control: Control, request: StackRequest, optio
   const { revision } = options;
   const lease = revision && (await DeployLease.take(request.stack, revision));
   let hasChanged = false;
+  let isApplied = false;
+  let hasPassed = false;
   const onStep: OnStep = (step) => {
     hasChanged ||= 'action' in step && step.action !== 'unchanged';
     options.onStep(step);
@@ -71,13 +73,17 @@ export async function deployStack(control: Control, request: StackRequest, optio
       onStep({ kind: 'service', name: nameOf(service), action: 'removed' });
     }
     const applied = await applyDesiredState(control, desired, { onStep });
+    isApplied = true;
     await (hasChanged ? lease?.markApplied() : lease?.end('unchanged'));
     await options.wait?.(applied);
+    hasPassed = true;
     // Under the lease, because the next deploy may choose one of these versions again.
     await removeUnused(control, await withoutRetained(superseded, revision?.stacks, request.stack), options.onStep);
     await lease?.end(options.wait === undefined ? 'detached' : 'succeeded');
   } catch (error) {
-    await lease?.end(options.isInterruption?.(error) === true ? 'detached' : 'failed', firstLineOf(error));
+    // A failure of the clean-up or of the connection says nothing about the release, so the leader judges it.
+    const isUndecided = hasPassed || (isApplied && options.isInterruption?.(error) === true);
+    await lease?.end(isUndecided ? 'detached' : 'failed', firstLineOf(error));
     throw error;
   }
 }

@@ -5,6 +5,7 @@ import { describeLogLines, readLastLogLines } from '../client/last-log-lines.ts'
 import { NotConverged, type Outcome } from './not-converged.ts';
 import { Peers } from './peers.ts';
 import { converge, STABLE_MS } from './converge.ts';
+import { isFailedCall } from '../cli/cli-error.ts';
 import { escapeLine } from '../cli/escape.ts';
 import { ProgressBoard } from '../output/progress-board.ts';
 import { type ProgressDisplay, progressDisplay, QUIET_DISPLAY } from '../output/progress.ts';
@@ -96,9 +97,9 @@ export async function waitForAll(
   );
 }
 
-/** Whether a wait ended only because the user pressed Ctrl-C. */
+/** Whether a wait ended without a result, because the user pressed Ctrl-C or a call failed. */
 export function isInterruption(error: unknown): boolean {
-  return error instanceof NotConverged && error.outcome === 'interrupted';
+  return error instanceof NotConverged ? error.outcome === 'interrupted' : isFailedCall(error);
 }
 
 function displaysOf(

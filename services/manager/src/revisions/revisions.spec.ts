@@ -234,6 +234,23 @@ describe('a deploy with a rollback on failure', () => {
     expect(await history()).toEqual(['3 rollback converging', '2 deploy failed undone', '1 deploy succeeded']);
   });
 
+  it('stays when only the clean-up after it fails', async () => {
+    const { deploy, settle, reconcile, history, client } = cluster();
+    const secret = (data) => [{ kind: 'secret', spec: { annotations: { name: 'shop_key', labels }, data } }];
+    await deploy([web('web:1')], { files: secret('YQ==') });
+    let hasConverged = false;
+    const wait = async () => {
+      settle();
+      hasConverged = true;
+    };
+    const own = client('Stacks');
+    const listRevisions = (request) => (hasConverged ? Promise.reject(new Error('lost')) : own.listRevisions(request));
+    const options = { files: secret('Yg=='), rollbackOnFailure, wait, stacks: { ...own, listRevisions } };
+    await expect(deploy([web('web:2')], options)).rejects.toThrow('lost');
+    await reconcile();
+    expect(await history()).toEqual(['2 deploy succeeded', '1 deploy succeeded']);
+  });
+
   it('is judged by the leader once its client has detached', async () => {
     const { deploy, reconcile, settle, images, revisions } = cluster();
     await deploy([migrate('app:1')]);
