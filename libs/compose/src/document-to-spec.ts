@@ -6,6 +6,7 @@ import { toContainerSpec, toDurationMs, toMap } from './document-to-container.ts
 import { toEndpoint } from './document-to-endpoint.ts';
 import { toMode, toSchedule } from './document-to-job.ts';
 import { toLogDriver } from './document-to-node-access.ts';
+import { ROUTES_KEY, toRoutes } from './route-document.ts';
 import { parseNodeDown } from './values/node-down.ts';
 import { present } from './values/parsed.ts';
 import type { AmountsDocument, ChangeConfigDocument, ServiceDocument } from './service-document.ts';
@@ -63,6 +64,7 @@ export function toServiceSpec(
     ...present('dependsOn', toDependencies(document, trace)),
     ...present('schedule', toSchedule(document, trace)),
     ...present('autoscale', toAutoscale(document, trace)),
+    ...present('routes', toRoutes(document[ROUTES_KEY], trace)),
   };
   for (const found of validateServiceSpec(spec)) trace.addSpecProblem(found);
   return { spec, problems: trace.problems };

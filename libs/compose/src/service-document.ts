@@ -13,6 +13,7 @@ import type {
   UpdateOrder,
 } from '@skep/contracts';
 import type { PredefinedNetwork } from '@skep/objects';
+import type { RouteDocument } from './route-document.ts';
 
 // A service as it stands in YAML, once it has passed `serviceSchema`.
 
@@ -27,6 +28,7 @@ export interface ServiceDocument {
   readonly environment?: Pairs;
   readonly labels?: Pairs;
   readonly ports?: readonly (PortDocument | string | number)[];
+  readonly 'x-routes'?: readonly (RouteDocument | string)[];
   readonly networks?: readonly string[] | Readonly<Record<string, { readonly aliases?: readonly string[] } | null>>;
   readonly network_mode?: PredefinedNetwork;
   readonly hostname?: string;

@@ -3,6 +3,7 @@ import { MOUNT_PROPAGATIONS } from './values/mount.ts';
 import { REBALANCE_MODES } from './values/rebalance.ts';
 import { CONDITION_WORDS } from './values/dependency.ts';
 import { choice, fileMode, flag, integer, type Keys, list, mapping, scalars, type Schema, text } from './schema.ts';
+import { ROUTES_KEY, routeSchema } from './route-document.ts';
 
 const duration = text('a duration such as 10s or 1m30s');
 export const cores: Schema = { type: ['string', 'number'], expected: 'a number of cores such as 0.5' };
@@ -317,6 +318,7 @@ export const serviceSchema: Schema = mapping(
     environment: ['Environment variables', pairs()],
     labels: ['Container labels', pairs()],
     ports: ['Published ports', list('a list of ports', port)],
+    [ROUTES_KEY]: ['Domain names that lead to the service', list('a list of routes', routeSchema)],
     networks: [
       'Networks to join',
       {

@@ -6,7 +6,7 @@ import { type Control, READ } from './control/control.ts';
 import { fileMethods } from './control/file-objects.ts';
 import { serviceWarningsOf } from './control/service-warnings.ts';
 import type { DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
-import { withKeptReplicas } from './kept-replicas.ts';
+import { asUpdateOf } from './as-update.ts';
 import { keyOf, nameOf, servicesByKey } from './members.ts';
 import { DeployError } from './problems.ts';
 import type { Action, OnStep } from './steps.ts';
@@ -80,14 +80,14 @@ async function applyService(
   const extras = { ...guard, ...(registryCredentials === undefined ? {} : { registryCredentials }) };
   if (listed === undefined) {
     const created = await control.createService({ spec, ...extras }, READ);
-    return { service: created.service, action: 'created', warnings: serviceWarningsOf(created) };
+    return { service: created.service, action: 'created', warnings: serviceWarningsOf(created, spec) };
   }
   let read: Service | undefined = listed;
   const update = async (): Promise<WarnedService> => {
     const before = read ?? (await control.getService({ reference: listed.id }, READ)).service;
     read = undefined;
     const whole = {
-      ...withKeptReplicas(spec, before.spec),
+      ...asUpdateOf(spec, before.spec),
       annotations: { ...spec.annotations, name: nameOf(before) },
       // A file cannot set the counter of forced updates.
       task: { ...spec.task, forceUpdate: before.spec.task.forceUpdate },
@@ -99,7 +99,7 @@ async function applyService(
     );
     const { service } = updated;
     const action = service.meta.versionIndex === versionIndex ? 'unchanged' : 'updated';
-    return { service, action, warnings: serviceWarningsOf(updated) };
+    return { service, action, warnings: serviceWarningsOf(updated, spec) };
   };
   return retries ? withFreshRead(update) : update();
 }

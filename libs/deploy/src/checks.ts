@@ -1,5 +1,5 @@
 import type { Service, ServiceSpec } from '@skep/contracts';
-import { findTemplateProblem, isPredefinedNetwork, TEMPLATE_EXPECTED } from '@skep/objects';
+import { findTemplateProblem, isPredefinedNetwork, serviceFilesOf, TEMPLATE_EXPECTED } from '@skep/objects';
 import type { DesiredFile, DesiredService, DesiredState } from './desired-state.ts';
 import type { Inventory } from './inventory.ts';
 import { keyOf, type Named, nameOf, stackOf } from './members.ts';
@@ -78,9 +78,10 @@ function definedOf(desired: DesiredState, kind: ResourceKind): readonly Named[] 
   return desired.files.filter((file) => file.kind === kind);
 }
 
-function referencesOf({ task }: ServiceSpec, kind: ResourceKind): readonly string[] {
-  const { mounts, files } = task.container;
+function referencesOf(spec: ServiceSpec, kind: ResourceKind): readonly string[] {
+  const { task } = spec;
+  const { mounts } = task.container;
   if (kind === 'network') return task.networks.map(({ target }) => target).filter((name) => !isPredefinedNetwork(name));
-  if (kind !== 'volume') return (files?.[`${kind}s`] ?? []).map(({ source }) => source);
+  if (kind !== 'volume') return serviceFilesOf(spec).flatMap((file) => (file.kind === kind ? [file.id] : []));
   return mounts.flatMap(({ type, source }) => (type === 'cluster' && !source.startsWith('group:') ? [source] : []));
 }

@@ -1,5 +1,14 @@
-import type { FileReference, ServiceSpec, TaskSpec } from '@skep/contracts';
-import { containerFilesOf, type FileKind, formerVersions, isTerminal, usesSecret } from '@skep/objects';
+import type { FileReference, ServiceSpec } from '@skep/contracts';
+import {
+  containerFilesOf,
+  type FileKind,
+  formerVersions,
+  isTerminal,
+  serviceFilesOf,
+  usesSecret,
+  VERSION_OF_LABEL,
+  withRouteSecrets,
+} from '@skep/objects';
 import { withFreshRead } from './control/conflict.ts';
 import { type Control, READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
@@ -9,8 +18,6 @@ import type { DesiredFile, DesiredState } from './desired-state.ts';
 import { FILE_KINDS, type Inventory } from './inventory.ts';
 import { keyOf, type Named, nameOf, stackOf } from './members.ts';
 
-/** On every version but the first: the name that the Compose file gives the secret or config. */
-const VERSION_OF_LABEL = 'com.skep.version-of';
 const NAME_LENGTH_MAX = 64;
 
 /** A stored version of a secret or config. */
@@ -73,20 +80,23 @@ export async function findUnused(
   versions: readonly StoredVersion[],
   { services, volume }: Pick<Inventory, 'services' | 'volume'>,
 ): Promise<readonly StoredVersion[]> {
-  const without = (candidates: readonly StoredVersion[], specs: readonly TaskSpec[]): readonly StoredVersion[] => {
-    const used = new Set(specs.flatMap(({ container }) => containerFilesOf(container).map(({ id }) => id)));
+  const without = (
+    candidates: readonly StoredVersion[],
+    files: readonly { id: string }[],
+  ): readonly StoredVersion[] => {
+    const used = new Set(files.map(({ id }) => id));
     return candidates.filter(({ file }) => !used.has(file.id));
   };
   const retained = [...services.values()].flatMap((service) => [service, ...formerVersions(service)]);
   const candidates = without(
     versions.filter(({ file }) => !volume.some(({ spec }) => usesSecret(spec, file.id))),
-    retained.map(({ spec }) => spec.task),
+    retained.flatMap(({ spec }) => serviceFilesOf(spec)),
   );
   if (candidates.length === 0) return [];
   const live = (await listTasks(control, {})).filter(({ status }) => !isTerminal(status.state));
   return without(
     candidates,
-    live.map(({ spec }) => spec),
+    live.flatMap(({ spec }) => containerFilesOf(spec.container)),
   );
 }
 
@@ -152,7 +162,11 @@ function asVersion(file: DesiredFile, name: string): DesiredFile {
   return { ...file, spec: { ...file.spec, annotations: { name, labels } } };
 }
 
-function withVersions(spec: ServiceSpec, names: Readonly<Record<FileKind, ReadonlyMap<string, string>>>): ServiceSpec {
+function withVersions(given: ServiceSpec, names: Readonly<Record<FileKind, ReadonlyMap<string, string>>>): ServiceSpec {
+  const spec = withRouteSecrets(given, ({ source }) => ({
+    source: names.secret.get(source.toLowerCase()) ?? source,
+    name: '',
+  }));
   const { container } = spec.task;
   if (container.files === undefined) return spec;
   const rename = (kind: FileKind, references: readonly FileReference[]): readonly FileReference[] =>

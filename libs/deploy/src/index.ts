@@ -1,6 +1,6 @@
 export { type AppliedService, applyDesiredState } from './apply.ts';
 export type { DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
-export { withKeptReplicas } from './kept-replicas.ts';
+export { asUpdateOf } from './as-update.ts';
 export { stackOf } from './members.ts';
 export { DeployError, type Problem } from './problems.ts';
 export { type DeployOptions, deployStack, planStack, type StackRequest } from './stack-deploy.ts';

@@ -12,7 +12,7 @@ import { failedWith, isFailedCall } from './control/failed-call.ts';
 import type { DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
 import { chooseVersions, type VersionedState } from './file-versions.ts';
 import { type Inventory, readInventory } from './inventory.ts';
-import { withKeptReplicas } from './kept-replicas.ts';
+import { asUpdateOf } from './as-update.ts';
 import { keyOf, nameOf, stackOf } from './members.ts';
 import { DeployError, type Problem, refused } from './problems.ts';
 
@@ -89,7 +89,7 @@ function toChanges(desired: DesiredState, { services }: Inventory): readonly Hyp
     ...desired.volumes.map((spec) => ({ kind: 'volume', spec }) as const),
     ...desired.services.flatMap((service): HypotheticalChange[] => {
       const current = services.get(keyOf(service))?.spec;
-      const change = { kind: 'service', spec: withKeptReplicas(service.spec, current), retry: 'always' } as const;
+      const change = { kind: 'service', spec: asUpdateOf(service.spec, current), retry: 'always' } as const;
       if (current === undefined || current.mode.kind === service.spec.mode.kind) return [change];
       // The mode change is already reported. Replacing the service lets the manager check the rest of it.
       return [{ kind: 'service-removal', reference: current.annotations.name }, change];

@@ -13,6 +13,7 @@ import type {
   ImagesMethods,
   LocalNodeMethods,
   LogsMethods,
+  ProxyMethods,
   RecoveryMethods,
   StacksMethods,
   StaleRead,
@@ -49,6 +50,7 @@ export interface Connection {
   readonly volumePins: RpcClient<VolumePinsMethods>;
   readonly volumeOperations: RpcClient<VolumeOperationsMethods>;
   readonly backups: RpcClient<BackupsMethods>;
+  readonly proxy: RpcClient<ProxyMethods>;
   readonly users: RpcClient<UsersMethods>;
   readonly dashboard: RpcClient<DashboardMethods>;
   readonly audit: RpcClient<AuditMethods>;
@@ -147,6 +149,7 @@ async function withChannel<T>(
       stacks: channel.client<StacksMethods>('Stacks'),
       volumeOperations: channel.client<VolumeOperationsMethods>('VolumeOperations'),
       backups: channel.client<BackupsMethods>('Backups'),
+      proxy: channel.client<ProxyMethods>('Proxy'),
       archiveSettings: channel.client<ArchiveSettingsMethods>('ArchiveSettings'),
       users: channel.client<UsersMethods>('Users'),
       dashboard: channel.client<DashboardMethods>('Dashboard'),

@@ -6,6 +6,7 @@ import {
   formatDeviceRequest,
   formatDuration,
   formatNodeDown,
+  formatRoute,
   formatPort,
   formatSecurity,
 } from '@skep/compose/values';
@@ -91,6 +92,7 @@ export function describeService(
     ['Depends on', describeDependencies(service)],
     ['Ports', service.endpoint.ports.map(describePort).join(', ')],
     ...describeFindings(service, nodes),
+    ['Routes', spec.routes?.items.map(formatRoute).join(' ')],
     ['Endpoint mode', spec.endpoint?.mode],
     ['Balancing', describeBalancing(service)],
     ['Virtual IPs', service.endpoint.virtualIps.map(({ address }) => address).join(', ')],

@@ -1,5 +1,7 @@
-import { type PortPattern, parsePortPatterns, parsePorts, present } from '@skep/compose/values';
-import type { EndpointSpec, PortConfig } from '@skep/contracts';
+import { type PortPattern, parsePortPatterns, parsePorts, parseRoute, present } from '@skep/compose/values';
+import type { EndpointSpec, PortConfig, Routes, ServiceSpec } from '@skep/contracts';
+import { ROUTES_LABEL, routeNameOf } from '@skep/objects';
+import { CliError } from '../cli/cli-error.ts';
 import type { FlagReader } from './flag-reader.ts';
 import { changeList } from './list-change.ts';
 
@@ -59,4 +61,18 @@ function changePorts(
     { add: flags.parseAdded('publish', parsePorts).flat(), remove: (port) => gone.has(port) },
     (port) => `${port.publishedPort}:${port.targetPort}/${port.protocol ?? 'tcp'}/${port.publishMode ?? 'ingress'}`,
   );
+}
+
+/** An added route replaces the one with its host and path. The last removal leaves an empty list, which says so. */
+export function changeRoutes({ routes: before, annotations }: ServiceSpec, flags: FlagReader): Routes | undefined {
+  const add = flags.parseAdded('route', parseRoute);
+  const gone = new Set(flags.parseRemoved('route', parseRoute).map(routeNameOf));
+  if (add.length + gone.size > 0 && Object.hasOwn(annotations.labels, ROUTES_LABEL)) {
+    throw new CliError(
+      'usage',
+      `This service's routes come from its label ${ROUTES_LABEL}. Change or remove the label.`,
+    );
+  }
+  if (before === undefined && add.length === 0) return undefined;
+  return { items: changeList(before?.items ?? [], { add, remove: (one) => gone.has(routeNameOf(one)) }, routeNameOf) };
 }

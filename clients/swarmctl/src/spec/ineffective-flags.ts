@@ -8,6 +8,7 @@ import { LISTS } from './service-flags.ts';
 /** Lists in which a later value can replace an earlier one. CliCommand checks those of the form NAME=VALUE. */
 const KEYED_LISTS = [
   'publish',
+  'route',
   'depends-on',
   'network',
   'generic-resource',

@@ -34,7 +34,7 @@ import type { FlagReader } from './flag-reader.ts';
 import { changeMode, changeSchedule } from './job-changes.ts';
 import { changeList, changeMap, changeTexts } from './list-change.ts';
 import { changeLogDriver, changeSwap } from './node-access.ts';
-import { changeEndpoint } from './endpoint-changes.ts';
+import { changeEndpoint, changeRoutes } from './endpoint-changes.ts';
 
 /** Inputs besides the flags that are needed to build a spec. */
 export interface FlagContext {
@@ -80,6 +80,8 @@ export function applyServiceFlags(spec: ServiceSpec, flags: FlagReader, outside:
     ...present('schedule', schedule),
     ...present('autoscale', changeAutoscale(spec.autoscale, flags)),
     ...present('removeAfterMs', spec.removeAfterMs),
+    ...present('backups', spec.backups),
+    ...present('routes', changeRoutes(spec, flags)),
   };
 }
 

@@ -154,6 +154,15 @@ export const LISTS: readonly ListFlag[] = [
       'address=IP|interface=DEVICE,proxy-protocol=v1|v2',
   },
   {
+    name: 'route',
+    value: 'HOST[/PATH][:PORT]',
+    removed: 'HOST[/PATH]',
+    what:
+      'a domain name, with options such as app.example.com:80,tls=acme|internal|off,cert=SECRET,key=SECRET,' +
+      'protocol=http|h2c,strip-prefix,redirect=HOST,allow=CIDR,basic-auth=SECRET,sticky-cookie=NAME,' +
+      'timeout=60s,idle-timeout=1h',
+  },
+  {
     name: 'depends-on',
     value: 'SERVICE[:CONDITION]',
     removed: 'SERVICE',

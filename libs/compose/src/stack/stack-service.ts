@@ -1,8 +1,9 @@
 import type { ServiceSpec } from '@skep/contracts';
-import { VOLUME_PIN_LABEL } from '@skep/objects';
+import { VOLUME_PIN_LABEL, withRouteSecrets } from '@skep/objects';
 import type { DocumentPath } from '../document-path.ts';
 import { toServiceSpec } from '../document-to-spec.ts';
 import type { FileReferenceDocument, ServiceDocument } from '../service-document.ts';
+import { ROUTES_KEY } from '../route-document.ts';
 import { present } from '../values/parsed.ts';
 import { toTexts } from './normalise-pairs.ts';
 import type { StackInputs } from './stack-inputs.ts';
@@ -55,7 +56,11 @@ export function toStackService(key: string, entry: ServiceEntry, { names, links,
   };
   const { spec, problems } = toServiceSpec(document, {});
   report.addProblems(problems);
-  return spec;
+  return withRouteSecrets(spec, ({ source }) => {
+    const name = names.secrets.get(source)?.name;
+    if (name === undefined) report.problem([ROUTES_KEY], notDefined('secrets', source));
+    return { source: name ?? source, name: '' };
+  });
 }
 
 function toImage({ image, build }: NormalService, builtImage: string, report: Report): string {

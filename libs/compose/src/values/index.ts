@@ -29,6 +29,7 @@ export { parsePair } from './pair.ts';
 export { type Parsed, present, problem, value } from './parsed.ts';
 export { formatPort, type PortPattern, parsePortPatterns, parsePorts } from './port.ts';
 export { REBALANCE_MODES } from './rebalance.ts';
+export { formatRoute, parseRoute, parseRouteList } from './route.ts';
 export {
   PLAIN_SECURITY,
   formatSecurity,

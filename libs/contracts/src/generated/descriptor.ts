@@ -6382,10 +6382,24 @@ export const descriptor = {
        }
       },
       "ProxyDescription": {
+       "oneofs": {
+        "_serving": {
+         "oneof": [
+          "serving"
+         ]
+        }
+       },
        "fields": {
         "problem": {
          "type": "string",
          "id": 1
+        },
+        "serving": {
+         "type": "bool",
+         "id": 560,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -13245,6 +13259,10 @@ export const descriptor = {
         "problem": {
          "type": "string",
          "id": 4
+        },
+        "starting": {
+         "type": "bool",
+         "id": 5
         }
        }
       },

@@ -44,6 +44,8 @@ export interface ProxyNode {
   readonly address: string;
   /** Why the node serves no routes, or not the current ones. Empty if it does. */
   readonly problem: string;
+  /** The node has not yet reported on its proxy. `problem` then says so. */
+  readonly starting: boolean;
 }
 
 export type ListRoutesRequest = Readonly<Record<never, never>>;

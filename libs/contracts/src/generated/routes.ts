@@ -79,6 +79,9 @@ export interface ProxySettings {
   readonly accessLog: boolean;
   /** How long a task that is to stop may take to finish its requests. Default: 30 s. */
   readonly drainTimeoutMs?: number;
-  /** A route to the managers' dashboard. It has no path and no port. */
+  /**
+   * A route to the managers' dashboard. It has no path. Its port is the managers' dashboard port, by default the
+   * leader's.
+   */
   readonly dashboard?: Route;
 }

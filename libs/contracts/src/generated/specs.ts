@@ -268,9 +268,15 @@ export interface ServiceSpec {
    * Default: never.
    */
   readonly removeAfterMs?: number;
-  /** Backups of the volumes that it mounts. Changing them replaces no task. Needs feature level 9. */
+  /**
+   * Backups of the volumes that it mounts. Changing them replaces no task. Needs feature level 9. An update without
+   * the field keeps them, and one with an empty list removes them.
+   */
   readonly backups?: VolumeBackupPolicies;
-  /** Domain names that lead to it. Changing them replaces no task. Needs feature level 9. */
+  /**
+   * Domain names that lead to it. Changing them replaces no task. Needs feature level 9. An update without the
+   * field keeps them, and one with an empty list removes them. The label com.skep.routes, if present, sets them.
+   */
   readonly routes?: Routes;
 }
 

@@ -351,6 +351,8 @@ export interface NodeDescription {
 export interface ProxyDescription {
   /** Why the node's proxy does not serve the current routes, with the remedy. Empty if it does, or if it need not run. */
   readonly problem: string;
+  /** Whether the node has been told to run a proxy, and has applied its first routes. */
+  readonly serving?: boolean;
 }
 
 /** Why a worker exits. */

@@ -3,11 +3,16 @@ import type { Service, ServiceSpec, Volume } from '@skep/contracts';
 import {
   asksForApiSocket,
   deepEqual,
+  hostsOverlap,
   isArchiveFile,
   isBackupSecret,
+  isDashboardSecret,
   isLocalVolume,
   listedImageName,
   resolvePort,
+  routesOf,
+  secretsOfRoute,
+  serviceFilesOf,
   STACK_LABEL,
   withImageId,
 } from '@skep/objects';
@@ -114,7 +119,9 @@ function privilegeDenial(question: Question, service: Service, remedy: string): 
   if (principal.stacks.length > 0 && asksForApiSocket(task.container)) {
     return `${subject} an API socket, which shows every stack, and ${principal.name} is limited to stacks. ${remedy}`;
   }
-  return firstOf(task.container.files?.secrets ?? [], ({ source }) => clusterSecretDenial(question, source));
+  return firstOf(serviceFilesOf(service.spec), ({ kind, id }) =>
+    kind === 'secret' ? clusterSecretDenial(question, id) : undefined,
+  );
 }
 
 /** With these, one could read and change the audit records, and every stack's logs or backups. */
@@ -124,6 +131,8 @@ function clusterSecretDenial({ view, principal }: Question, reference: string): 
   const { name } = secret.spec.annotations;
   if (isBackupSecret(view.cluster(), secret.id))
     return roleDenial(principal, 'admin', `Using the backup secret "${name}"`);
+  if (isDashboardSecret(view.cluster(), secret.id))
+    return roleDenial(principal, 'admin', `Using the dashboard's secret "${name}"`);
   if (!isArchiveFile(view.cluster(), secret.id)) return undefined;
   return roleDenial(principal, 'admin', `Using the archive's secret "${name}"`);
 }
@@ -182,7 +191,20 @@ function stackGrantsOf({ view, principal, volumes }: Question, service: Service)
     ...(container.files?.secrets ?? []).map(({ source }) => reference('secret', source)),
     ...(container.files?.configs ?? []).map(({ source }) => reference('config', source)),
     ...mounts,
+    ...routesOf(service.spec).flatMap((route) => [
+      grant(`host ${route.host}`, () => hostDenial(view, principal, route.host)),
+      ...secretsOfRoute(route).map(({ source }) => reference('secret', source)),
+    ]),
   ];
+}
+
+/** An exact host takes requests from a wildcard, and a wildcard takes them when an exact host goes. */
+function hostDenial(view: StoreView, principal: Principal, host: string): string | undefined {
+  return firstOf(view.list('service'), (object) =>
+    routesOf(object.spec).some((route) => hostsOverlap(route.host, host))
+      ? scopeDenial(principal, stackOf(view, { kind: 'service', object }), `host ${host}`)
+      : undefined,
+  );
 }
 
 /** A mount finds its cluster volume when a task is placed, so one that does not exist yet is judged by its name. */

@@ -1,4 +1,5 @@
-import type { ContainerSpec, FileReference } from '@skep/contracts';
+import type { ContainerSpec, FileReference, ServiceSpec } from '@skep/contracts';
+import { routesOf, secretsOfRoute } from './routes.ts';
 
 /** Where secrets are that name no place of their own, as in Docker Swarm. */
 const SECRET_DIRECTORY = '/run/secrets';
@@ -46,4 +47,13 @@ export function containerPath(kind: FileKind, reference: FileReference): string 
 /** Until the managers have filled the name in, it is whatever the user calls the secret or config. */
 function fileName({ name, source }: FileReference): string {
   return name === '' ? source : name;
+}
+
+/** The secrets and configs that a service needs: those of its containers, and those of its routes. */
+export function serviceFilesOf(spec: ServiceSpec): readonly Pick<ContainerFile, 'kind' | 'id' | 'name'>[] {
+  const routed = routesOf(spec).flatMap(secretsOfRoute);
+  return [
+    ...containerFilesOf(spec.task.container),
+    ...routed.map(({ source, name }) => ({ kind: 'secret', id: source, name }) as const),
+  ];
 }

@@ -30,6 +30,7 @@ export {
 export {
   type ContainerFile,
   containerFilesOf,
+  serviceFilesOf,
   containerPath,
   DEFAULT_FILE_MODE,
   type FileKind,
@@ -143,7 +144,7 @@ export {
   type RotationWait,
   rotationWaitOf,
 } from './root-rotation.ts';
-export { isStackName, STACK_LABEL } from './stack.ts';
+export { isStackName, STACK_LABEL, VERSION_OF_LABEL } from './stack.ts';
 export { describeProblems, type SpecProblem } from './validation/spec-problem.ts';
 export { fullTaskName, TASK_ID_LABEL, taskName } from './task-names.ts';
 export {
@@ -209,7 +210,7 @@ export {
   toBackupRetention,
   validateBackupPolicy,
   validateStateBackups,
-  withoutUnmountedPolicies,
+  withRequestedPolicies,
 } from './backups/backup-policy.ts';
 export { computeScheduleStep, isBackupOverdue } from './backups/backup-schedule.ts';
 export {
@@ -236,6 +237,13 @@ export { buildTagOf, imageIdentityOf, isBuildName, rolledBackImagesOf, withImage
 export { parsePasswordFile } from './password-file.ts';
 export {
   drainTimeoutOf,
+  hasSameTls,
+  hostsOverlap,
+  isDashboardSecret,
+  isProxyPort,
+  mapRouteSecrets,
+  ROUTES_LABEL,
+  withRouteSecrets,
   PROXY_HTTP_PORT,
   PROXY_HTTPS_PORT,
   ROUTE_DEFAULTS,
@@ -244,3 +252,4 @@ export {
   secretsOfRoute,
   tlsOf,
 } from './routes.ts';
+export { validateProxySettings } from './validation/route-check.ts';

@@ -1,4 +1,7 @@
-import type { ProxySettings, Route, RouteSecret, RouteTls, ServiceSpec } from '@skep/contracts';
+import type { Cluster, ProxySettings, Route, RouteSecret, RouteTls, ServiceSpec } from '@skep/contracts';
+
+/** The service label that declares routes where a client has no field for them, as in "docker stack deploy". */
+export const ROUTES_LABEL = 'com.skep.routes';
 
 export const PROXY_HTTP_PORT = 80;
 export const PROXY_HTTPS_PORT = 443;
@@ -26,4 +29,45 @@ export function secretsOfRoute({ certificate, key, basicAuth }: Route): readonly
 
 export function drainTimeoutOf(settings: ProxySettings): number {
   return settings.drainTimeoutMs ?? DRAIN_TIMEOUT_DEFAULT_MS;
+}
+
+/** The route with each of its secrets replaced. `field` names the secret's place in the route. */
+export function mapRouteSecrets(route: Route, map: (secret: RouteSecret, field: string) => RouteSecret): Route {
+  const mapped = (['certificate', 'key', 'basicAuth'] as const).flatMap((field) => {
+    const secret = route[field];
+    return secret === undefined ? [] : [[field, map(secret, field)] as const];
+  });
+  return { ...route, ...Object.fromEntries(mapped) };
+}
+
+/** The spec with the secrets of its routes replaced. */
+export function withRouteSecrets(spec: ServiceSpec, map: (secret: RouteSecret) => RouteSecret): ServiceSpec {
+  if (spec.routes === undefined) return spec;
+  return { ...spec, routes: { items: spec.routes.items.map((route) => mapRouteSecrets(route, map)) } };
+}
+
+/** Whether two routes of a host ask for the same certificate. */
+export function hasSameTls(a: Route, b: Route): boolean {
+  return tlsOf(a) === tlsOf(b) && a.certificate?.source === b.certificate?.source && a.key?.source === b.key?.source;
+}
+
+/** Whether some name matches both hosts, of which either can be a wildcard. */
+export function hostsOverlap(a: string, b: string): boolean {
+  const wildcardOf = (host: string): string => host.replace(/^[^.]+/, '*');
+  return a === b || a === wildcardOf(b) || b === wildcardOf(a);
+}
+
+export function isProxyPort({
+  protocol = 'tcp',
+  publishedPort,
+}: {
+  protocol?: string;
+  publishedPort: number;
+}): boolean {
+  return protocol === 'tcp' && (publishedPort === PROXY_HTTP_PORT || publishedPort === PROXY_HTTPS_PORT);
+}
+
+export function isDashboardSecret(cluster: Cluster | undefined, id: string): boolean {
+  const route = cluster?.proxy?.dashboard;
+  return route !== undefined && secretsOfRoute(route).some(({ source }) => source === id);
 }

@@ -5,3 +5,6 @@ export const STACK_LABEL = 'com.docker.stack.namespace';
 export function isStackName(name: string): boolean {
   return /^[a-z0-9][\w-]{0,62}$/i.test(name);
 }
+
+/** On every version of a secret or config but the first: the name that the Compose file gives it. */
+export const VERSION_OF_LABEL = 'com.skep.version-of';

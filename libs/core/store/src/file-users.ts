@@ -1,10 +1,10 @@
 import type { Cluster, Service, Volume } from '@skep/contracts';
-import { containerFilesOf, isArchiveFile, isBackupSecret, usesSecret } from '@skep/objects';
+import { isArchiveFile, isBackupSecret, isDashboardSecret, serviceFilesOf, usesSecret } from '@skep/objects';
 import type { ObjectKind, StoreView } from './types.ts';
 
 /**
- * A service whose tasks could not start without the secret or config, a volume whose plugin needs the secret, or the
- * cluster if its archive or its backups do; undefined for every other kind. Looked for when a removal is applied, and
+ * A service whose tasks or routes need the secret or config, a volume whose plugin needs the secret, or the
+ * cluster if its archive, backups or dashboard do; undefined for every other kind. Looked for when a removal is applied, and
  * not only before it is proposed: something may have come to use it in between.
  */
 export function userOfFile(
@@ -18,11 +18,12 @@ export function userOfFile(
   | undefined {
   if (kind !== 'secret' && kind !== 'config') return undefined;
   const cluster = view.cluster();
-  if (cluster !== undefined && (isArchiveFile(cluster, id) || isBackupSecret(cluster, id)))
+  if (
+    cluster !== undefined &&
+    (isArchiveFile(cluster, id) || isBackupSecret(cluster, id) || isDashboardSecret(cluster, id))
+  )
     return { kind: 'cluster', object: cluster };
-  const service = view.list('service').find(({ spec }) => {
-    return containerFilesOf(spec.task.container).some((file) => file.id === id);
-  });
+  const service = view.list('service').find(({ spec }) => serviceFilesOf(spec).some((file) => file.id === id));
   if (service !== undefined) return { kind: 'service', object: service };
   const volume = view.list('volume').find(({ spec }) => usesSecret(spec, id));
   return volume && { kind: 'volume', object: volume };

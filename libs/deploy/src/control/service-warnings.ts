@@ -1,9 +1,20 @@
-import type { CreateServiceResponse, UpdateServiceResponse } from '@skep/contracts';
+import type { CreateServiceResponse, ServiceSpec, UpdateServiceResponse } from '@skep/contracts';
 
-/** The warnings in the answer to a write, each with the service's name. An older manager sends none. */
-export function serviceWarningsOf({
-  service,
-  warnings,
-}: CreateServiceResponse | UpdateServiceResponse): readonly string[] {
-  return (warnings?.items ?? []).map((warning) => `service ${service.spec.annotations.name}: ${warning}`);
+/** The fields that a manager of an earlier release drops without an error. */
+const NEWER_FIELDS = { routes: 'routes', backups: 'backup policies' } as const;
+
+/** The warnings of a create or an update, each with the name of its service. `sent` is the request's spec. */
+export function serviceWarningsOf(
+  { service, warnings }: CreateServiceResponse | UpdateServiceResponse,
+  sent?: ServiceSpec,
+): readonly string[] {
+  const mounted = new Set(sent?.task.container.mounts.map(({ source }) => source));
+  const isSent = {
+    routes: (sent?.routes?.items.length ?? 0) > 0,
+    backups: sent?.backups?.items.some(({ volume }) => mounted.has(volume)) === true,
+  };
+  const dropped = (['routes', 'backups'] as const)
+    .filter((field) => isSent[field] && service.spec[field] === undefined)
+    .map((field) => `Its ${NEWER_FIELDS[field]} were not stored, because a manager is too old. Upgrade every manager.`);
+  return [...(warnings?.items ?? []), ...dropped].map((text) => `service ${service.spec.annotations.name}: ${text}`);
 }

@@ -127,6 +127,7 @@ const OF_OPERATORS = [
   'ArchiveSettings',
   'Audit',
   'Backups',
+  'Proxy',
   'Containers',
   'Control',
   'Dashboard',

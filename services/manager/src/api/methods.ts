@@ -9,6 +9,7 @@ import type {
   EnginesMethods,
   ImagesMethods,
   LogsMethods,
+  ProxyMethods,
   Rpc,
   RpcShape,
   ServiceSpec,
@@ -46,6 +47,7 @@ export interface OperatorServices {
   readonly VolumePins: VolumePinsMethods;
   readonly VolumeOperations: VolumeOperationsMethods;
   readonly Backups: BackupsMethods;
+  readonly Proxy: ProxyMethods;
   readonly Usage: UsageMethods;
   readonly ArchiveSettings: ArchiveSettingsMethods;
   readonly Users: UsersMethods;
@@ -211,6 +213,11 @@ export const OPERATOR_METHODS: MethodTable = {
     backUpVolume: CHANGE_VOLUME,
     listVolumeBackups: { ...VIEW, ...LEADER_READ, object: 'pin', scope: inHandler, filter: filters.backupList },
     restoreVolume: CHANGE_VOLUME,
+  },
+  Proxy: {
+    updateProxy: { ...WRITE, ...ADMIN, object: 'cluster' },
+    getProxy: { ...VIEW, object: 'cluster', filter: messages },
+    listRoutes: { ...VIEW, object: 'service', filter: filters.routeList },
   },
   Engines: {
     // The target comes in the stream. The handler needs an admin for an engine, checks a container, and records it.

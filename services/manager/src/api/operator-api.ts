@@ -14,6 +14,7 @@ import type { AnyHandler } from './forwarding.ts';
 import { createImageHandlers } from './images/image-handlers.ts';
 import { OPERATOR_METHODS, type OperatorMethod, type OperatorServices } from './methods.ts';
 import { Pipeline, type PipelineDependencies } from './pipeline/pipeline.ts';
+import { type ProxyDependencies, proxyHandlers } from './routes/proxy-handlers.ts';
 import { type SessionDependencies, sessionHandlers } from './sessions/session-handlers.ts';
 import { stackHandlers } from './stacks/stack-handlers.ts';
 import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
@@ -31,6 +32,7 @@ export interface OperatorApiDependencies
     VolumeDataDependencies,
     UserDependencies,
     SessionDependencies,
+    ProxyDependencies,
     PipelineDependencies {
   readonly audit: AuditLog;
   /** Serves a log subscription on the leader. */
@@ -56,6 +58,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     VolumePins: volumePinHandlers(access, dependencies),
     VolumeOperations: volumeOperationHandlers(access, dependencies),
     Backups: backupHandlers(access, dependencies),
+    Proxy: proxyHandlers(access, dependencies),
     Usage: { watchUsage: dependencies.watchUsage },
     ArchiveSettings: archiveSettingsHandlers(access, dependencies),
     Users: userHandlers(access, dependencies),

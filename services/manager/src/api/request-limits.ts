@@ -16,6 +16,7 @@ const LIST_LENGTHS_MAX: readonly (readonly [path: string, lengthMax: number])[] 
   ['.files.configs', 1_000],
   ['.task.networks', 1_000],
   ['.backups.items', 25],
+  ['.routes.items', 100],
   ['.constraints', 100],
 ];
 /** Templates that managers expand for each task. */

@@ -115,6 +115,7 @@ export class ApiWiring {
     });
     this.ports = createTlsPorts(options, store);
     const api = createOperatorApi({
+      dashboardPort: Number(options.dashboardAddress.split(':').at(-1)) || undefined,
       openDashboardPort: () => this.ports.dashboard.open(),
       replaceSession: (request, signal) => this.api.Dashboard.replaceSession(request, ownCall(signal)),
       guard: this.guard,

@@ -91,7 +91,8 @@ export class TlsPort implements Runnable {
     const { store, clock, logger, listen, address, openedBy } = this.options;
     const cluster = store.view.cluster();
     if (address === '' || cluster === undefined) return;
-    const isUsed = this.isRequested || store.view.count(openedBy) > 0;
+    const isRouted = this.options.name === 'dashboard' && cluster.proxy?.dashboard !== undefined;
+    const isUsed = this.isRequested || isRouted || store.view.count(openedBy) > 0;
     if (this.listener === undefined && !isUsed) return;
     const hosts = this.hosts();
     const period = Math.floor(clock.wallTimeMs() / REISSUE_PERIOD_MS);

@@ -2,7 +2,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { compareText } from '@skep/base';
 import type { RegistryCredentials, Service, ServiceSpec, StackRevision } from '@skep/contracts';
-import { containerFilesOf, STACK_LABEL } from '@skep/objects';
+import { serviceFilesOf, STACK_LABEL } from '@skep/objects';
 import { isSameVersion } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 
@@ -44,7 +44,7 @@ export function recordStack(view: StoreView, stack: string, file: string): Recor
   const containers = services.map(({ spec }) => spec.task.container);
   const lists = {
     images: distinct(containers.flatMap(({ image, imageId }) => (imageId === undefined ? [image] : [image, imageId]))),
-    fileIds: distinct(containers.flatMap((container) => containerFilesOf(container).map(({ id }) => id))),
+    fileIds: distinct(services.flatMap(({ spec }) => serviceFilesOf(spec).map(({ id }) => id))),
   };
   for (const kept of new Set([file, ''])) {
     const json = `{"services":[${parts.join(',')}],"file":${JSON.stringify(kept)}}`;

@@ -1,6 +1,6 @@
 import { messageOf } from '@skep/base';
 import type { HypotheticalChange, PlanChangesResponse } from '@skep/contracts';
-import { withKeptReplicas } from '@skep/deploy';
+import { asUpdateOf } from '@skep/deploy';
 import { PLAN_DEADLINE_MS } from '@skep/deploy/control';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
@@ -137,7 +137,7 @@ async function pinned(
     if (change.kind !== 'service') resolved.push(change);
     else {
       const before = present.get(change.spec.annotations.name.toLowerCase());
-      const spec = withKeptReplicas(change.spec, before);
+      const spec = asUpdateOf(change.spec, before);
       resolved.push({ ...change, spec: await resolveSpecImage(spec, flags, { terminal, connection }, before) });
     }
   }

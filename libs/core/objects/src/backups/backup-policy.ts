@@ -72,9 +72,12 @@ function checkBackupRetention(list: ProblemList, path: string, retention: Backup
   list.check(keepsAny, path, '', `a count above 0 for one of ${RETENTION_PERIODS.join(', ')}`);
 }
 
-/** A policy ends with its mount, because the clients that remove a mount may not know about policies. */
-export function withoutUnmountedPolicies(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
-  const { backups, ...rest } = spec;
+/**
+ * The spec with the policies that it asks for. Clients may not know about policies, so a spec without the field keeps
+ * the stored ones, and a policy ends with its mount.
+ */
+export function withRequestedPolicies(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
+  const { backups = stored?.backups, ...rest } = spec;
   if (backups === undefined) return spec;
   const mounts = (one: ServiceSpec | undefined, volume: string): boolean =>
     one?.task.container.mounts.some(({ source }) => source === volume) === true;

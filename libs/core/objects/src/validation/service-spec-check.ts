@@ -10,6 +10,7 @@ import { checkPlacement } from './placement-check.ts';
 import { checkPredefinedNetwork } from '../predefined-network.ts';
 import { checkJob } from './job-check.ts';
 import { checkResources } from './resources-check.ts';
+import { checkRoutes } from './route-check.ts';
 import { checkLogDriver } from './security-check.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
 import { checkAliases, checkLabels, checkName } from './text-check.ts';
@@ -45,6 +46,7 @@ export function validateServiceSpec(spec: ServiceSpec): readonly SpecProblem[] {
   checkNodeLoss(list, spec);
   checkServiceRebalance(list, spec);
   checkBackupPolicies(list, spec);
+  checkRoutes(list, spec);
   if (spec.endpoint !== undefined) checkEndpoint(list, spec, spec.endpoint);
   return list.problems;
 }

@@ -17,6 +17,7 @@ import { refuseBelowLevel } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
 import { objectIn, type WritePlan } from '../base/store-access.ts';
 import { pinForContainer, planVolumeUse, volumeRequirement } from './container-volumes.ts';
+import { clashesWithProxy } from '../routes/proxy-plan.ts';
 
 /** Callers renew a lease well within this time. After a manager's crash, a name stays taken for at most this long. */
 const LEASE_MS = 30_000;
@@ -132,9 +133,10 @@ function refuseTakenName(view: StoreView, name: string, id: string): void {
 /** Clients match "port is already allocated". */
 function refuseTakenPorts(view: StoreView, record: StandaloneContainer): void {
   const conflict = containerPortConflict(view, record);
-  if (conflict === undefined) return;
-  const { hostAddress, publishedPort } = conflict.port;
-  const failure = `Bind for ${hostAddress || '0.0.0.0'}:${publishedPort} failed: port is already allocated`;
+  const port = conflict?.port ?? record.spec.ports.find((one) => clashesWithProxy(view.cluster()?.proxy, one));
+  if (port === undefined) return;
+  const failure = `Bind for ${port.hostAddress || '0.0.0.0'}:${port.publishedPort} failed: port is already allocated`;
+  if (conflict === undefined) throw new RpcError('already-exists', `${failure} by the cluster's proxy`);
   if (conflict.kind === 'service') {
     throw new RpcError('already-exists', `${failure} by service "${conflict.holder.spec.annotations.name}"`);
   }

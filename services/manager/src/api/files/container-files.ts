@@ -1,15 +1,18 @@
 import type { FileReference, Service, ServiceSpec } from '@skep/contracts';
-import { containerFilesOf, type FileKind } from '@skep/objects';
+import { type FileKind, routesOf, serviceFilesOf } from '@skep/objects';
 import { rollbackTarget } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { Precondition, StoreView } from '@skep/store';
+import { withKnownSecrets } from '../routes/route-draft.ts';
 import { resolveConfig, resolveSecret } from '../base/references.ts';
 
 /**
  * The spec with its secrets and configs by id and name, whatever they were called by. Throws RpcError when there is no
  * such secret or config.
  */
-export function withKnownFiles(view: StoreView, spec: ServiceSpec): ServiceSpec {
+export function withKnownFiles(view: StoreView, given: ServiceSpec): ServiceSpec {
+  const items = routesOf(given).map((route, index) => withKnownSecrets(view, route, `routes.items[${index}]`));
+  const spec = items.length === 0 ? given : { ...given, routes: { items } };
   const { container } = spec.task;
   const { files } = container;
   if (files === undefined) return spec;
@@ -35,8 +38,8 @@ function knownFile(view: StoreView, kind: FileKind, reference: FileReference, in
 }
 
 /** Throws RpcError when a spec of former times names a secret or config that has been removed since. */
-export function refuseGoneFiles(view: StoreView, { task }: ServiceSpec): void {
-  const gone = containerFilesOf(task.container).find(({ kind, id }) => view.get(kind, id) === undefined);
+export function refuseGoneFiles(view: StoreView, spec: ServiceSpec): void {
+  const gone = serviceFilesOf(spec).find(({ kind, id }) => view.get(kind, id) === undefined);
   if (gone === undefined) return;
   throw new RpcError(
     'failed-precondition',
@@ -45,8 +48,8 @@ export function refuseGoneFiles(view: StoreView, { task }: ServiceSpec): void {
 }
 
 /** Holds as long as everything that the spec names is there: what a service uses can't go while it is written. */
-export function filesPresent(view: StoreView, { task }: ServiceSpec): readonly Precondition[] {
-  const ids = new Map(containerFilesOf(task.container).map(({ kind, id }) => [id, kind]));
+export function filesPresent(view: StoreView, spec: ServiceSpec): readonly Precondition[] {
+  const ids = new Map(serviceFilesOf(spec).map(({ kind, id }) => [id, kind]));
   return [...ids].map(([id, kind]) => ({ kind, id, versionIndex: view.get(kind, id)?.meta.versionIndex ?? 0 }));
 }
 
@@ -72,6 +75,6 @@ function mayReturnTo(service: Service, id: string): boolean {
   return target !== undefined && usesFile(target.spec, id);
 }
 
-function usesFile({ task }: ServiceSpec, id: string): boolean {
-  return containerFilesOf(task.container).some((file) => file.id === id);
+function usesFile(spec: ServiceSpec, id: string): boolean {
+  return serviceFilesOf(spec).some((file) => file.id === id);
 }

@@ -5,6 +5,7 @@ import {
   findTemplateProblem,
   isArchiveFile,
   isBackupSecret,
+  isDashboardSecret,
   TEMPLATE_EXPECTED,
   usesSecret,
   validateFileAnnotations,
@@ -118,6 +119,12 @@ export function planFileRemoval(view: StoreView, kind: FileKind, file: File<File
     throw new RpcError(
       'failed-precondition',
       `${name} is in use by the cluster's backups. Replace it with "swarmctl cluster update" first.`,
+    );
+  }
+  if (isDashboardSecret(view.cluster(), id)) {
+    throw new RpcError(
+      'failed-precondition',
+      `${name} is in use by the dashboard's route. Replace it with "swarmctl proxy enable --dashboard" first.`,
     );
   }
   const users = servicesWithFile(view, id);

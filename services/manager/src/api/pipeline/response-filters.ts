@@ -18,6 +18,7 @@ import type {
   GetNetworkResponse,
   ListContainersResponse,
   ListRevisionsResponse,
+  ListRoutesResponse,
   ListServicesResponse,
   ListVolumeBackupsResponse,
   PlanChangesResponse,
@@ -130,6 +131,12 @@ export const revisionList: Filter<ListRevisionsResponse> = (response, audience) 
   hasRole(audience.principal, 'operator')
     ? messages(response, audience)
     : { revisions: response.revisions.map((revision) => ({ ...revision, error: '' })) };
+
+/** The dashboard's route has no service, and is everybody's. */
+export const routeList: Filter<ListRoutesResponse> = (response, audience) => ({
+  ...response,
+  routes: response.routes.filter(({ serviceId }) => serviceId === '' || seesService(audience, serviceId)),
+});
 
 function visibleOperation(given: VolumeOperation, { view, principal }: Audience): VolumeOperation {
   return given.volumes.reduce((rest, name) => visibleVolumeTexts(view, principal, name, rest), given);

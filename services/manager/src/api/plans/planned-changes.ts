@@ -22,6 +22,7 @@ import {
   hostnameOf,
   isTerminal,
   TASK_STATE_RANK,
+  withRouteSecrets,
 } from '@skep/objects';
 import { hasFailed, hasHoldCode } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
@@ -104,7 +105,8 @@ function withNames(spec: ServiceSpec, view: StoreView): ServiceSpec {
   const byName = (reference: FileReference): FileReference => ({ ...reference, source: reference.name, name: '' });
   const { secrets = [], configs = [] } = container.files ?? {};
   const files = { secrets: secrets.map(byName), configs: configs.map(byName) };
-  return { ...spec, task: { ...spec.task, networks, container: { ...container, files } } };
+  const named = withRouteSecrets(spec, ({ name }) => ({ source: name, name: '' }));
+  return { ...named, task: { ...spec.task, networks, container: { ...container, files } } };
 }
 
 function plannedService(

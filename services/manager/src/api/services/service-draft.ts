@@ -8,14 +8,17 @@ import {
   resolveAutoscale,
   type ResolvedPort,
   resolvePort,
+  routesOf,
   validateServiceSpec,
-  withoutUnmountedPolicies,
+  withRequestedPolicies,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { LEVEL_OF_API_SOCKETS, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
+import { clashesWithProxy } from '../routes/proxy-plan.ts';
+import { refuseBadSecrets, refuseTakenRoutes, withRequestedRoutes } from '../routes/route-draft.ts';
 import { dependenciesOf } from './service-dependencies.ts';
 import { withPinnedImage, withRestoredImage } from './service-image.ts';
 import { refuseOversizedService, refuseOversizedTask } from './service-size.ts';
@@ -28,19 +31,33 @@ import { refuseOversizedService, refuseOversizedTask } from './service-size.ts';
  * That a published port is free is checked against what the view holds. Two requests at the same moment may both pass;
  * the allocator, which gives ports one by one, has the last word.
  */
-export function prepareSpec(view: StoreView, given: ServiceSpec, serviceId: string, isRestored = false): ServiceSpec {
+export function prepareSpec(
+  view: StoreView,
+  given: ServiceSpec,
+  {
+    serviceId,
+    isRestored,
+    nowMs,
+  }: { readonly serviceId: string; readonly isRestored: boolean; readonly nowMs: number },
+): ServiceSpec {
   const before = view.get('service', serviceId);
   const stored = before?.spec;
   // Before the rest, for where a file is to be may follow from its name.
-  const named = withoutUnmountedPolicies(withKnownFiles(view, given), stored);
+  const named = withKnownFiles(
+    view,
+    isRestored ? given : withRequestedRoutes(view, withRequestedPolicies(given, stored), stored),
+  );
   refuseOversizedTask(named, stored);
   refuseProblems(newProblemsOf(named, stored));
   const spec = normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId));
   refuseTakenPorts(view, spec, serviceId);
+  refuseTakenRoutes(view, spec, serviceId);
   refusePrivileged(view, spec);
   if (asksForApiSocket(spec.task.container)) refuseBelowLevel(view, LEVEL_OF_API_SOCKETS, 'give tasks an API socket');
   if (spec.backups !== undefined) refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'use a backup policy');
   refuseBackupSecrets(view, spec);
+  if (!isRestored)
+    for (const route of routesOf(spec)) refuseBadSecrets(view, route, stored?.routes?.items ?? [], nowMs);
   const dependsOn = dependenciesOf(view, spec);
   const networks = attachmentsOf(view, spec);
   refuseIpv6Ports(view, spec, networks);
@@ -86,6 +103,7 @@ function withAutoscaledReplicas(view: StoreView, given: ServiceSpec, serviceId: 
 /** Throws RpcError when a spec that the service had before can't be used any more: what it names has changed hands. */
 export function checkFormerSpec(view: StoreView, spec: ServiceSpec, serviceId: string): void {
   refuseTakenPorts(view, spec, serviceId);
+  refuseTakenRoutes(view, spec, serviceId);
   refusePrivileged(view, spec);
   refuseGoneFiles(view, spec);
   refuseBackupSecrets(view, spec);
@@ -158,6 +176,13 @@ function refuseTakenPorts(view: StoreView, spec: ServiceSpec, serviceId: string)
   if (wanted.length === 0) return;
   const keyOf = ({ publishedPort, protocol }: Pick<ResolvedPort, 'publishedPort'> & { protocol?: string }): string =>
     `${publishedPort}/${protocol}`;
+  const proxied = wanted.find((port) => clashesWithProxy(view.cluster()?.proxy, port));
+  if (proxied !== undefined) {
+    throw new RpcError(
+      'failed-precondition',
+      `Port ${keyOf(proxied)} is used by the cluster's proxy. Give the service a route, or choose another port.`,
+    );
+  }
   const byKey = Map.groupBy(wanted, keyOf);
   for (const { name, state, spec: held } of view.list('container')) {
     if (state !== 'running') continue;

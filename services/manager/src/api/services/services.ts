@@ -37,6 +37,7 @@ import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
 import { mergeById } from '../base/paging.ts';
 import { resolveService } from '../base/references.ts';
+import { routeWarnings } from '../routes/route-draft.ts';
 import { prepareSpec } from './service-draft.ts';
 import { withRolledBackImages } from './service-image.ts';
 import { serviceStatus } from '../base/service-status.ts';
@@ -110,7 +111,7 @@ export function planCreate(
       `The name "${name}" is already used by service ${holder.id}. Choose another name.`,
     );
   }
-  const spec = prepareSpec(view, given, '', restore !== undefined);
+  const spec = prepareSpec(view, given, { serviceId: '', isRestored: restore !== undefined, nowMs: now });
   const fresh: Service = {
     id,
     meta: EMPTY_META,
@@ -126,7 +127,7 @@ export function planCreate(
       preconditions: filesPresent(view, spec),
       actions: [{ action: 'create', kind: 'service', object: service }],
     },
-    result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)), ...backupWarnings(view, spec) }),
+    result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)), ...warningsOf(view, spec) }),
   };
 }
 
@@ -157,7 +158,7 @@ export function planUpdate(
     throw versionMismatch({ objectKind: 'service', id: serviceId, wanted: versionIndex, found });
   }
   refuseIdentityChange(before.spec, request.spec);
-  const prepared = prepareSpec(view, request.spec, serviceId, restore !== undefined);
+  const prepared = prepareSpec(view, request.spec, { serviceId, isRestored: restore !== undefined, nowMs: now });
   // Shares with the former spec what is equal, so that whoever compares the two need not look at that again.
   const wanted = applyChanges(before.spec, changesOf(before.spec, prepared));
   const retries =
@@ -183,7 +184,7 @@ export function planUpdate(
     },
     result: (commit) => ({
       service: withoutFormer(redactService(objectIn(commit, 'service', serviceId))),
-      ...backupWarnings(view, spec),
+      ...warningsOf(view, spec),
     }),
   };
 }
@@ -192,12 +193,13 @@ function refuseEarlyRestore(view: StoreView, restore: ServiceRestore | undefined
   if (restore !== undefined) refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'restore a service');
 }
 
-function backupWarnings(view: StoreView, { backups }: ServiceSpec): { readonly warnings?: ServiceWarnings } {
-  if (backups === undefined || view.cluster()?.backups !== undefined) return {};
-  const items = backups.items.map(
-    ({ volume }) => `The volume "${volume}" cannot be backed up. ${NO_BACKUP_REPOSITORY}`,
-  );
-  return { warnings: { items } };
+function warningsOf(view: StoreView, spec: ServiceSpec): { readonly warnings?: ServiceWarnings } {
+  const unsaved = view.cluster()?.backups === undefined ? (spec.backups?.items ?? []) : [];
+  const items = [
+    ...unsaved.map(({ volume }) => `The volume "${volume}" cannot be backed up. ${NO_BACKUP_REPOSITORY}`),
+    ...routeWarnings(view, spec),
+  ];
+  return items.length === 0 ? {} : { warnings: { items } };
 }
 
 function withoutFinishedUpdate(service: Service): Service {

@@ -3,6 +3,7 @@ import { BASE_PATH } from '@skep/dashboard-model';
 import { EMPTY_META } from '@skep/objects';
 import { type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_USERS, type StoreAction, type StoreView } from '@skep/store';
+import { certificateStatusOf } from '../../route-certificates/certificate-status.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import { createSessionToken } from '../base/session-tokens.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
@@ -27,8 +28,9 @@ export function sessionHandlers(access: StoreAccess, dependencies: SessionDepend
       if (caller.kind !== 'user' && caller.kind !== 'local') {
         throw new RpcError('permission-denied', "A login link needs a user's bundle or a manager's local socket.");
       }
-      refuseBelowLevel(await access.read(context), LEVEL_OF_USERS, 'open the dashboard');
-      const address = await dependencies.openDashboardPort();
+      const view = await access.read(context);
+      refuseBelowLevel(view, LEVEL_OF_USERS, 'open the dashboard');
+      const address = routedHostOf(view, clock.wallTimeMs()) ?? (await dependencies.openDashboardPort());
       const { token, id } = createSessionToken();
       const added: DashboardSession = {
         id,
@@ -46,6 +48,13 @@ export function sessionHandlers(access: StoreAccess, dependencies: SessionDepend
     replaceSession: (request, context) =>
       access.write(context, (view) => planReplacement(view, request, clock.wallTimeMs())),
   };
+}
+
+/** The host of the dashboard's route, once a browser can use it. */
+function routedHostOf(view: StoreView, nowMs: number): string | undefined {
+  const { enabled = false, dashboard } = view.cluster()?.proxy ?? {};
+  const isServed = enabled && dashboard !== undefined && certificateStatusOf(view, dashboard, nowMs).state === 'valid';
+  return isServed ? dashboard.host : undefined;
 }
 
 function planReplacement(

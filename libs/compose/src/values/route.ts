@@ -1,0 +1,123 @@
+import type { Route, RouteProtocol, RouteTls } from '@skep/contracts';
+import { parseCsvFields } from './csv.ts';
+import { formatDuration, parseDuration } from './duration.ts';
+import { type Parsed, problem, value } from './parsed.ts';
+
+export const ROUTE_TLS_MODES: readonly RouteTls[] = ['acme', 'internal', 'secret', 'off'];
+export const ROUTE_PROTOCOLS: readonly RouteProtocol[] = ['http', 'h2c'];
+
+const EMPTY_ROUTE: Route = { host: '', path: '', stripPrefix: false, allowedAddresses: [] };
+
+const SHORT_EXPECTED = 'HOST[/PATH][:PORT], such as app.example.com/api:8080, or host=HOST,path=/PATH,port=PORT';
+
+type Option = (given: string, route: Route) => Parsed<Partial<Route>>;
+
+const text =
+  (toFields: (given: string, route: Route) => Partial<Route>): Option =>
+  (given, route) =>
+    given === '' ? problem('a value') : value(toFields(given, route));
+
+const choice =
+  (field: 'tls' | 'protocol', choices: readonly string[]): Option =>
+  (given) =>
+    choices.includes(given) ? value({ [field]: given }) : problem(`one of ${choices.join(', ')}`);
+
+const duration =
+  (field: 'responseTimeoutMs' | 'idleTimeoutMs'): Option =>
+  (given) => {
+    const parsed = parseDuration(given);
+    return parsed.kind === 'value' ? value({ [field]: parsed.value }) : parsed;
+  };
+
+/** The options of the long form. Whether their values make sense is checked with the whole spec. */
+const OPTIONS: ReadonlyMap<string, Option> = new Map(
+  Object.entries<Option>({
+    host: text((given) => ({ host: toHost(given) })),
+    path: text((given) => ({ path: toPath(given) })),
+    port: (given) => (/^\d{1,5}$/.test(given) ? value({ port: Number(given) }) : problem('a port')),
+    tls: choice('tls', ROUTE_TLS_MODES),
+    cert: text((source) => ({ certificate: { source, name: '' } })),
+    key: text((source) => ({ key: { source, name: '' } })),
+    protocol: choice('protocol', ROUTE_PROTOCOLS),
+    'strip-prefix': (given) =>
+      /^(true|false|)$/.test(given) ? value({ stripPrefix: given !== 'false' }) : problem('true or false'),
+    redirect: text((given) => ({ redirectTo: toHost(given) })),
+    allow: text((given, { allowedAddresses }) => ({ allowedAddresses: [...allowedAddresses, given] })),
+    'basic-auth': text((source) => ({ basicAuth: { source, name: '' } })),
+    'sticky-cookie': text((stickyCookie) => ({ stickyCookie })),
+    timeout: duration('responseTimeoutMs'),
+    'idle-timeout': duration('idleTimeoutMs'),
+  }),
+);
+
+/** `HOST[/PATH][:PORT]` or `host=HOST`, followed by options such as `,tls=internal`. */
+export function parseRoute(given: string): Parsed<Route> {
+  const fields = parseCsvFields(given);
+  if (fields.kind === 'problem') return fields;
+  const [first = '', ...rest] = fields.value;
+  const short = first.includes('=') ? undefined : /^([^/:]+)(\/[^:]*)?(?::(\d+))?$/.exec(first);
+  if (short === null) return problem(SHORT_EXPECTED);
+  const [, host, path, port] = short ?? [];
+  const spelledOut = Object.entries({ host, path, port }).flatMap(([key, part]) => (part ? [`${key}=${part}`] : []));
+  const options = (short === undefined ? fields.value : [...spelledOut, ...rest]).map((field) => {
+    const [key = '', ...parts] = field.split('=');
+    return [key.trim().toLowerCase(), parts.join('=')] as const;
+  });
+  return toRoute(options);
+}
+
+/** A route from the options of the long form. */
+export function toRoute(options: readonly (readonly [name: string, given: string])[]): Parsed<Route> {
+  let route = EMPTY_ROUTE;
+  const seen = new Set<string>();
+  for (const [name, given] of options) {
+    const parsed = OPTIONS.get(name)?.(given, route);
+    if (parsed === undefined) return problem(`one of the options ${[...OPTIONS.keys()].join(', ')}, not "${name}"`);
+    if (parsed.kind === 'problem') return problem(`${parsed.expected} for ${name}`);
+    if (seen.has(name) && name !== 'allow') return problem(`${name} only once`);
+    seen.add(name);
+    route = { ...route, ...parsed.value };
+  }
+  return seen.has('host') ? value(route) : problem(SHORT_EXPECTED);
+}
+
+/** The routes of a service's label, which are separated by white space. */
+export function parseRouteList(given: string): Parsed<readonly Route[]> {
+  const routes: Route[] = [];
+  for (const word of given.split(/\s+/).filter(Boolean)) {
+    const parsed = parseRoute(word);
+    if (parsed.kind === 'problem') return parsed;
+    routes.push(parsed.value);
+  }
+  return value(routes);
+}
+
+/** As parseRoute reads it. */
+export function formatRoute(route: Route): string {
+  const { host, path, port, responseTimeoutMs, idleTimeoutMs } = route;
+  const secret = (key: 'certificate' | 'key' | 'basicAuth'): string | undefined =>
+    route[key]?.name || route[key]?.source;
+  const options = [
+    ['tls', route.tls],
+    ['cert', secret('certificate')],
+    ['key', secret('key')],
+    ['protocol', route.protocol],
+    ['strip-prefix', route.stripPrefix ? 'true' : undefined],
+    ['redirect', route.redirectTo],
+    ...route.allowedAddresses.map((address) => ['allow', address]),
+    ['basic-auth', secret('basicAuth')],
+    ['sticky-cookie', route.stickyCookie],
+    ['timeout', responseTimeoutMs === undefined ? undefined : formatDuration(responseTimeoutMs)],
+    ['idle-timeout', idleTimeoutMs === undefined ? undefined : formatDuration(idleTimeoutMs)],
+  ];
+  const written = options.flatMap(([name, given]) => (given === undefined ? [] : [`${name}=${given}`]));
+  return [`${host}${path}${port === undefined ? '' : `:${port}`}`, ...written].join(',');
+}
+
+function toHost(given: string): string {
+  return given.toLowerCase().replace(/\.$/, '');
+}
+
+function toPath(given: string): string {
+  return given.replace(/\/$/, '');
+}

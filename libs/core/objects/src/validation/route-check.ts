@@ -1,0 +1,125 @@
+import type { ProxySettings, Route, ServiceSpec } from '@skep/contracts';
+import { parseConstraint } from '../constraint.ts';
+import { isJob } from '../defaults.ts';
+import { parseIpRange } from '../ip/ip-range.ts';
+import { predefinedNetworkOf } from '../predefined-network.ts';
+import { hasSameTls, routeNameOf, routesOf, tlsOf } from '../routes.ts';
+import { PORT_MAX } from './endpoint-check.ts';
+import { ProblemList, type SpecProblem } from './spec-problem.ts';
+
+const ROUTES_PER_SERVICE_MAX = 100;
+const ADDRESSES_MAX = 100;
+const HOST_LENGTH_MAX = 253;
+const PATH_LENGTH_MAX = 256;
+const CA_LENGTH_MAX = 64 * 1024;
+const DAY_MS = 24 * 3_600_000;
+const DRAIN_TIMEOUT_MAX_MS = 3_600_000;
+
+const HOST_LABEL = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
+/** Unreserved characters only, so that a path has one spelling and needs no quoting. */
+const PATH = /^(\/(?!\.\.?(\/|$))[A-Za-z0-9._~-]+)*$/;
+const HOST_EXPECTED = 'a DNS name in lower case, such as app.example.com (Punycode for other alphabets)';
+
+export function checkRoutes(list: ProblemList, spec: ServiceSpec): void {
+  const routes = routesOf(spec);
+  if (routes.length === 0) return;
+  if (routes.length > ROUTES_PER_SERVICE_MAX) {
+    return list.add('routes', routes.length, `at most ${ROUTES_PER_SERVICE_MAX} routes`);
+  }
+  list.check(!isJob(spec.mode), 'routes', spec.mode.kind, 'a service, because a job serves no requests');
+  list.check(predefinedNetworkOf(spec.task) !== 'none', 'routes', 'none', 'a service that has a network');
+  routes.forEach((route, index) => {
+    const at = `routes.items[${index}]`;
+    checkRoute(list, at, route);
+    const siblings = routes.slice(0, index).filter(({ host }) => host === route.host);
+    const isNew = siblings.every(({ path }) => path !== route.path);
+    list.check(isNew, at, routeNameOf(route), 'each host and path only once');
+    const agrees = siblings.every((other) => hasSameTls(other, route));
+    list.check(agrees, `${at}.tls`, tlsOf(route), `the same tls, cert and key for all routes of ${route.host}`);
+  });
+}
+
+/** Everything that is wrong with the proxy's settings on their own. */
+export function validateProxySettings(settings: ProxySettings): readonly SpecProblem[] {
+  const list = new ProblemList();
+  const { email, acmeDirectory, acmeCa, constraints, drainTimeoutMs, dashboard } = settings;
+  const isEmail = email.length <= HOST_LENGTH_MAX && /^[\w.+'-]+@[A-Za-z0-9.-]+$/.test(email);
+  list.check(email === '' || isEmail, 'email', email, 'an address such as admin@example.com');
+  if (acmeDirectory !== undefined) {
+    const isUrl = /^https:\/\/[\w.:[\]-]+(\/[!-~]{0,1000})?$/.test(acmeDirectory);
+    list.check(isUrl, 'acmeDirectory', acmeDirectory, 'an https:// URL without a user name');
+  }
+  if (acmeCa !== undefined) {
+    const isPem = acmeCa.includes('-----BEGIN CERTIFICATE-----') && !acmeCa.includes('PRIVATE KEY');
+    const expected = `certificates in PEM without a private key, of at most ${CA_LENGTH_MAX} bytes`;
+    list.check(isPem && acmeCa.length <= CA_LENGTH_MAX, 'acmeCa', `${acmeCa.length} bytes`, expected);
+  }
+  constraints.forEach((text, index) => {
+    const parsed = parseConstraint(text);
+    if (parsed.kind === 'problem') list.add(`constraints[${index}]`, text, parsed.wanted);
+  });
+  checkAddresses(list, 'trustedProxies', settings.trustedProxies);
+  if (drainTimeoutMs !== undefined) {
+    list.integer('drainTimeoutMs', drainTimeoutMs, { low: 0, high: DRAIN_TIMEOUT_MAX_MS });
+  }
+  if (dashboard !== undefined) checkDashboardRoute(list, dashboard);
+  return list.problems;
+}
+
+function checkDashboardRoute(list: ProblemList, route: Route): void {
+  const { host, path, redirectTo, protocol = 'http' } = route;
+  checkRoute(list, 'dashboard', route);
+  list.check(!host.startsWith('*'), 'dashboard.host', host, 'a host without a wildcard');
+  list.check(path === '', 'dashboard.path', path, 'no path, because the dashboard needs a host of its own');
+  list.check(tlsOf(route) !== 'off', 'dashboard.tls', 'off', 'TLS, because the page sends its session token');
+  list.check(redirectTo === undefined, 'dashboard.redirectTo', redirectTo, 'no redirect');
+  list.check(protocol === 'http', 'dashboard.protocol', protocol, 'http');
+}
+
+function checkRoute(list: ProblemList, at: string, route: Route): void {
+  const { host, path, port, redirectTo, stickyCookie } = route;
+  list.check(isHostName(host.replace(/^\*\./, '')), `${at}.host`, host, HOST_EXPECTED);
+  const isPath = path.length <= PATH_LENGTH_MAX && PATH.test(path);
+  list.check(isPath, `${at}.path`, path, 'a path such as /api, of letters, digits and ._~- without a final slash');
+  if (port !== undefined) list.integer(`${at}.port`, port, { low: 1, high: PORT_MAX });
+  checkTls(list, at, route);
+  list.check(!route.stripPrefix || path !== '', `${at}.stripPrefix`, 'true', 'a route with a path to strip');
+  if (redirectTo !== undefined) {
+    list.check(isHostName(redirectTo), `${at}.redirectTo`, redirectTo, HOST_EXPECTED);
+    list.check(redirectTo !== host, `${at}.redirectTo`, redirectTo, "another host than the route's own");
+  }
+  checkAddresses(list, `${at}.allowedAddresses`, route.allowedAddresses);
+  if (stickyCookie !== undefined) {
+    const expected = 'a cookie name of at most 64 letters, digits, _ and -';
+    list.check(/^[\w-]{1,64}$/.test(stickyCookie), `${at}.stickyCookie`, stickyCookie, expected);
+  }
+  for (const key of ['responseTimeoutMs', 'idleTimeoutMs'] as const) {
+    const given = route[key];
+    const isInRange = given === undefined || (Number.isInteger(given) && given >= 1_000 && given <= 7 * DAY_MS);
+    list.check(isInRange, `${at}.${key}`, `${given}ms`, 'a duration from 1 second to 7 days');
+  }
+}
+
+function checkTls(list: ProblemList, at: string, route: Route): void {
+  const { host, certificate, key } = route;
+  const tls = tlsOf(route);
+  if (tls === 'secret') list.check(certificate !== undefined, `${at}.certificate`, '', 'a secret with a certificate');
+  else list.check((certificate ?? key) === undefined, `${at}.tls`, tls, 'tls=secret with cert, or no cert and key');
+  if (tls !== 'acme') return;
+  const remedy = 'Use tls=internal, tls=off, or your own certificate with cert=SECRET';
+  list.check(!host.startsWith('*'), `${at}.host`, host, `no wildcard, which ACME cannot validate by HTTP. ${remedy}`);
+  list.check(host.includes('.'), `${at}.host`, host, `a name with a domain, for a certificate from ACME. ${remedy}`);
+}
+
+function checkAddresses(list: ProblemList, at: string, addresses: readonly string[]): void {
+  list.check(addresses.length <= ADDRESSES_MAX, at, addresses.length, `at most ${ADDRESSES_MAX} addresses`);
+  addresses.slice(0, ADDRESSES_MAX).forEach((text, index) => {
+    list.check(parseIpRange(text) !== undefined, `${at}[${index}]`, text, 'an IP address or a CIDR');
+  });
+}
+
+/** The last label is not a number, so that an IPv4 address is no name. */
+function isHostName(text: string): boolean {
+  const labels = text.split('.');
+  return text.length <= HOST_LENGTH_MAX && labels.every((label) => HOST_LABEL.test(label)) && !/(^|\.)\d+$/.test(text);
+}

@@ -1,0 +1,18 @@
+import type { ServiceSpec } from '@skep/contracts';
+
+/** A file's spec, as the update that makes the stored service match the file. */
+export function asUpdateOf(spec: ServiceSpec, before: ServiceSpec | undefined): ServiceSpec {
+  return {
+    // The managers keep these unless an update has them.
+    ...(before?.routes && { routes: { items: [] } }),
+    ...(before?.backups && { backups: { items: [] } }),
+    ...withKeptReplicas(spec, before),
+  };
+}
+
+/** A file without a replica count leaves the service's as it is. */
+function withKeptReplicas(spec: ServiceSpec, before: ServiceSpec | undefined): ServiceSpec {
+  // The managers keep an autoscaled service's count, within its new bounds.
+  if (spec.autoscale !== undefined || spec.mode.kind !== 'replicated' || spec.mode.replicas !== undefined) return spec;
+  return before?.mode.kind === 'replicated' ? { ...spec, mode: before.mode } : spec;
+}

@@ -1,0 +1,64 @@
+import { isProxyNode } from '@skep/assignments';
+import { compareText } from '@skep/base';
+import type { Node, ProxyNode, ProxySettings, RouteStatus } from '@skep/contracts';
+import { hostnameOf, routesOf, STACK_LABEL } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { certificateStatusOf } from '../../route-certificates/certificate-status.ts';
+import { taskCounts } from '../base/service-status.ts';
+
+const STARTING = 'The proxy is starting.';
+
+/** Every route of the cluster, ordered by host and path. */
+export function listRouteStatuses(view: StoreView, nowMs: number): readonly RouteStatus[] {
+  const statuses = view.list('service').flatMap((service) =>
+    routesOf(service.spec).map((route): RouteStatus => {
+      const { name, labels } = service.spec.annotations;
+      const { runningTasks, desiredTasks } = taskCounts(view, service);
+      return {
+        route,
+        serviceId: service.id,
+        serviceName: name,
+        stack: labels[STACK_LABEL] ?? '',
+        healthyBackends: runningTasks,
+        desiredBackends: desiredTasks,
+        certificate: certificateStatusOf(view, route, nowMs),
+      };
+    }),
+  );
+  const route = view.cluster()?.proxy?.dashboard;
+  if (route !== undefined) {
+    const managers = view.list('node').filter(({ manager }) => manager !== undefined);
+    statuses.push({
+      route,
+      serviceId: '',
+      serviceName: '',
+      stack: '',
+      healthyBackends: managers.filter(({ status }) => status.state !== 'down').length,
+      desiredBackends: managers.length,
+      certificate: certificateStatusOf(view, route, nowMs),
+    });
+  }
+  return statuses.sort((a, b) => compareText(a.route.host, b.route.host) || compareText(a.route.path, b.route.path));
+}
+
+/** The nodes that should run a proxy, ordered by host name. */
+export function listProxyNodes(view: StoreView, settings: ProxySettings | undefined): readonly ProxyNode[] {
+  return view
+    .list('node')
+    .filter((node) => isProxyNode(settings, node))
+    .map((node) => ({
+      nodeId: node.id,
+      hostname: hostnameOf(node),
+      address: node.status.address,
+      problem: problemOf(node),
+      starting: problemOf(node) === STARTING,
+    }))
+    .sort((a, b) => compareText(a.hostname, b.hostname));
+}
+
+function problemOf({ status, description }: Node): string {
+  if (description === undefined) return 'The node has no worker. Start skep-worker there.';
+  if (status.state === 'down') return 'The node is down.';
+  if (description.proxy === undefined) return "The node's worker is too old to run a proxy. Upgrade it.";
+  return description.proxy.problem || (description.proxy.serving === true ? '' : STARTING);
+}
