@@ -1,3 +1,12 @@
+export {
+  type AcmeAuthority,
+  type AcmeAuthorityOptions,
+  type AcmeAuthorization,
+  AcmeError,
+  type AcmeOrders,
+  type AcmeOrderState,
+  type RenewalWindow,
+} from './acme.ts';
 export type {
   Archive,
   ArchiveBatch,

@@ -22,7 +22,7 @@ import {
 } from '@peculiar/x509';
 import type { CertificateSubject, KeyAndCertificate, Signer } from '@skep/ports';
 
-const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
+export const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
 /** Swarm's root lives for 20 years. */
 export const ROOT_VALIDITY_MS = 630_720_000_000;
@@ -212,7 +212,7 @@ async function publicKeyOf(requestPem: string): Promise<webcrypto.CryptoKey> {
   throw new CertificateError('invalid-request', 'The certificate request is not signed with its own key.');
 }
 
-async function importPublicKey(publicKeyPem: string): Promise<webcrypto.CryptoKey> {
+export async function importPublicKey(publicKeyPem: string): Promise<webcrypto.CryptoKey> {
   try {
     return await crypto.subtle.importKey('spki', PemConverter.decodeFirst(publicKeyPem), ALGORITHM, true, ['verify']);
   } catch (cause) {
@@ -221,11 +221,11 @@ async function importPublicKey(publicKeyPem: string): Promise<webcrypto.CryptoKe
   }
 }
 
-async function exportKey(key: webcrypto.CryptoKey): Promise<string> {
+export async function exportKey(key: webcrypto.CryptoKey): Promise<string> {
   return pem(PemConverter.encode(await crypto.subtle.exportKey('pkcs8', key), 'PRIVATE KEY'));
 }
 
-async function importKey(privateKeyPem: string): Promise<webcrypto.CryptoKey> {
+export async function importKey(privateKeyPem: string): Promise<webcrypto.CryptoKey> {
   try {
     return await crypto.subtle.importKey('pkcs8', PemConverter.decodeFirst(privateKeyPem), ALGORITHM, false, ['sign']);
   } catch (error) {
@@ -236,7 +236,7 @@ async function importKey(privateKeyPem: string): Promise<webcrypto.CryptoKey> {
 }
 
 /** PEM files end with a newline, so that bundles can be made by appending. */
-function pem(text: string): string {
+export function pem(text: string): string {
   return text.endsWith('\n') ? text : `${text}\n`;
 }
 

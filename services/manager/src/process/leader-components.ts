@@ -15,6 +15,7 @@ import { StaleNameSweeper } from '../pool/stale-name-sweeper.ts';
 import { SteadyClock } from '../reconcile/steady-clock.ts';
 import { TimeRepairer } from '../reconcile/time-repairer.ts';
 import { RevisionController } from '../revisions/revision-controller.ts';
+import { CertificateController } from '../route-certificates/certificate-controller.ts';
 import { UsageMonitor } from '../usage/usage-monitor.ts';
 import { createMoveComponents } from '../volume-data/move-components.ts';
 import type { ApiWiring } from './api-wiring.ts';
@@ -40,6 +41,7 @@ export function createLeaderComponents(options: ClusterRuntimeOptions, wiring: A
     ...createMoveComponents(volumeData),
     ...createBackupComponents({ ...volumeData, ...steady, captureState: () => store.captureState() }),
     new RevisionController({ ...steady, control: wiring.api.Control }),
+    new CertificateController({ ...steady, signer, observer, loadAcme: () => import('@skep/adapter-acme') }),
     new BuildTagCollector(dependencies),
     new StaleNameSweeper({ ...dependencies, pool }),
     leading.dispatcher.hold(dispatcher),

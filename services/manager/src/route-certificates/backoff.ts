@@ -7,7 +7,7 @@ const HOUR_MS = 60 * MINUTE_MS;
  * The wait after each refused order; the last one repeats. Let's Encrypt allows five failed validations of a name in an
  * hour, and pauses a name only after years at two a day.
  */
-const REFUSAL_WAITS_MS = [2 * MINUTE_MS, 10 * MINUTE_MS, 25 * MINUTE_MS, HOUR_MS, 3 * HOUR_MS, 12 * HOUR_MS];
+const REFUSAL_WAITS_MS = [2, 10, 25, 60, 120, 240, 480, 720].map((minutes) => minutes * MINUTE_MS);
 /** If the name did not reach the cluster and now does, the next order need not wait longer than this. */
 const REPAIRED_WAIT_MS_MAX = 25 * MINUTE_MS;
 const INTERRUPTION_WAIT_MS_MIN = 5_000;

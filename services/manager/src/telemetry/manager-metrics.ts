@@ -13,10 +13,14 @@ import { timeSliced } from '../reconcile/time-slice.ts';
 import type { RaftObserver } from '../raft-node/options.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { VolumeObserver } from '../controllers/volume-controller.ts';
+import type { CertificateObserver } from '../route-certificates/certificate-context.ts';
 import { registerBackupMetrics } from './backup-metrics.ts';
+import { registerCertificateMetrics } from './certificate-metrics.ts';
 
 /** Series of a manager, all under `skep_`. Gauges are read from the store when they are scraped. */
-export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeObserver, ArchiveObserver {
+export class ManagerMetrics
+  implements RaftObserver, AutoscaleObserver, VolumeObserver, ArchiveObserver, CertificateObserver
+{
   private readonly clock: Clock;
   private readonly proposals: Histogram;
   private readonly logWrites: Histogram;
@@ -28,6 +32,7 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
   private readonly autoscaleQueries: Counter<'outcome'>;
   private readonly volumeCalls: Counter<'deed' | 'outcome'>;
   private readonly archiveDrops: Counter<'kind'>;
+  private readonly acmeAttempts: Counter<'outcome'>;
   private readonly registry: Registry;
 
   constructor(registry: Registry, clock: Clock) {
@@ -90,6 +95,17 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
       registers: [registry],
     });
     for (const kind of ['events', 'audit', 'logs']) this.archiveDrops.inc({ kind }, 0);
+    this.acmeAttempts = new Counter({
+      name: 'skep_acme_attempts_total',
+      help: "This manager's attempts to get a certificate from the ACME authority, by outcome.",
+      labelNames: ['outcome'],
+      registers: [registry],
+    });
+    for (const outcome of ['ok', 'failed']) this.acmeAttempts.inc({ outcome }, 0);
+  }
+
+  observeAcmeAttempt(outcome: 'ok' | 'failed'): void {
+    this.acmeAttempts.inc({ outcome });
   }
 
   observeArchiveDrop(kind: ArchiveStream['kind'], count: number): void {
@@ -165,6 +181,7 @@ export class ManagerMetrics implements RaftObserver, AutoscaleObserver, VolumeOb
     );
     this.registerServices(store);
     registerBackupMetrics(this.registry, store.view, this.clock);
+    registerCertificateMetrics(this.registry, store.view);
     const unsubscribe = store.subscribe((commit) => {
       if (store.leadership().role === 'leader') commit.events.forEach((event) => this.observeScheduling(event));
     });

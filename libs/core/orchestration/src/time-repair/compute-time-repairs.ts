@@ -13,7 +13,15 @@ import {
 import { ChangeDraft } from '../plan.ts';
 import { isOrderedToStop } from '../task-condition.ts';
 import { isInFuture } from './future-times.ts';
-import { repairCluster, repairContainer, repairNode, repairPin, repairService, repairTask } from './object-times.ts';
+import {
+  repairCertificate,
+  repairCluster,
+  repairContainer,
+  repairNode,
+  repairPin,
+  repairService,
+  repairTask,
+} from './object-times.ts';
 
 /**
  * Repairs the stored timestamps that drive timers, if a wrong clock has put them in the future. Each wait then restarts
@@ -32,6 +40,7 @@ export function* computeTimeRepairs(view: StoreView, now: number): Steps<readonl
   yield* inSteps(view.capture('service'), (service) => update('service', service, repairService(service, now)));
   yield* inSteps(view.capture('pin'), (pin) => update('pin', pin, repairPin(pin, now)));
   yield* inSteps(view.capture('container'), (record) => update('container', record, repairContainer(record, now)));
+  yield* inSteps(view.capture('certificate'), (one) => update('certificate', one, repairCertificate(one, now)));
   yield* inSteps(view.capture('task'), (task) => {
     if (hidesSuccessor(view, task, now)) {
       changes.push(new ChangeDraft().delete(task, 'a wrong clock dated it in the future').finish().change);

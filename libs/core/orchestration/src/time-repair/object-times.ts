@@ -1,4 +1,14 @@
-import type { Cluster, JobStatus, Meta, Node, Service, StandaloneContainer, Task, VolumePin } from '@skep/contracts';
+import type {
+  Cluster,
+  JobStatus,
+  Meta,
+  Node,
+  RouteCertificate,
+  Service,
+  StandaloneContainer,
+  Task,
+  VolumePin,
+} from '@skep/contracts';
 import { resolveRestartPolicy } from '@skep/objects';
 import { BACK_OFF_MS_MAX } from '../back-off.ts';
 import { isInFuture, withPastTimes, withRepaired } from './future-times.ts';
@@ -61,6 +71,21 @@ export function repairPin(pin: VolumePin, now: number): VolumePin {
 export function repairContainer(record: StandaloneContainer, now: number): StandaloneContainer {
   const latestMs = now + LEASE_MS_MAX;
   return isInFuture(record.leasedUntilMs, latestMs) ? { ...record, leasedUntilMs: latestMs } : record;
+}
+
+/** Renewal, back-off, the budget of orders, and the removal of an unused certificate. */
+export function repairCertificate(certificate: RouteCertificate, now: number): RouteCertificate {
+  const repaired = withRepaired(withPastTimes(certificate, now, 'unusedSinceMs'), 'issued', (issued) =>
+    withPastTimes(issued, now, 'obtainedAtMs'),
+  );
+  return withRepaired(repaired, 'acme', (before) => {
+    let acme = withRepaired(before, 'backoff', (backoff) => withPastTimes(backoff, now, 'failedAtMs'));
+    acme = withRepaired(acme, 'failedCheck', (check) => withPastTimes(check, now, 'sinceMs'));
+    acme = withRepaired(acme, 'renewal', (advice) => withPastTimes(advice, now, 'askedAtMs'));
+    return withRepaired(acme, 'orderedAtMs', (times) =>
+      times.some((atMs) => isInFuture(atMs, now)) ? times.map((atMs) => Math.min(atMs, now)) : times,
+    );
+  });
 }
 
 /** Returns a copy, which the caller treats as a change. Writing it corrects `updatedAtMs`. */

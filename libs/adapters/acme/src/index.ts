@@ -1,0 +1,2 @@
+export { AcmeClient } from './acme-client.ts';
+export { checkHost } from './host-check.ts';

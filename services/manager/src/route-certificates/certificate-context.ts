@@ -1,0 +1,80 @@
+import type { ProxyKeys, RouteCertificate } from '@skep/contracts';
+import { deepEqual, EMPTY_META } from '@skep/objects';
+import type { AcmeAuthority, AcmeAuthorityOptions, Clock, Logger, Random, Signer } from '@skep/ports';
+import type { Change } from '@skep/store';
+import { proposeChanges } from '../reconcile/propose-changes.ts';
+import type { ReplicatedStore } from '../replicated-store.ts';
+
+const CONFLICT_RETRY_MS = 50;
+
+export interface CertificateObserver {
+  observeAcmeAttempt(outcome: 'ok' | 'failed'): void;
+}
+
+export interface AcmeAdapter {
+  readonly AcmeClient: new (options: AcmeAuthorityOptions) => AcmeAuthority;
+  /** Why the cluster's proxy does not answer a challenge under this name. Undefined if it does. */
+  readonly checkHost: (host: string, thumbprint: string, signal: AbortSignal) => Promise<string | undefined>;
+}
+
+export interface CertificateContext {
+  readonly store: ReplicatedStore;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly signer: Signer;
+  readonly observer: CertificateObserver;
+  readonly loadAcme: () => Promise<AcmeAdapter>;
+}
+
+export function emptyCertificate(host: string): RouteCertificate {
+  return { id: host, meta: EMPTY_META, error: '' };
+}
+
+/** Creates or changes a host's record, or removes it if `update` returns undefined. */
+export function updateCertificate(
+  context: CertificateContext,
+  host: string,
+  signal: AbortSignal,
+  update: (certificate: RouteCertificate) => RouteCertificate | undefined,
+): Promise<void> {
+  return commit(context, signal, () => {
+    const kind = 'certificate';
+    const before = context.store.view.get(kind, host);
+    const object = update(before ?? emptyCertificate(host));
+    if (deepEqual(object, before)) return undefined;
+    const preconditions = [{ kind, id: host, versionIndex: before?.meta.versionIndex ?? 0 } as const];
+    if (object === undefined) return { preconditions, actions: [{ action: 'remove', kind, id: host }] };
+    return { preconditions, actions: [{ action: before === undefined ? 'create' : 'update', kind, object }] };
+  });
+}
+
+export function updateKeys(
+  context: CertificateContext,
+  signal: AbortSignal,
+  update: (keys: ProxyKeys) => ProxyKeys,
+): Promise<void> {
+  return commit(context, signal, () => {
+    const cluster = context.store.view.cluster();
+    const proxyKeys = update(cluster?.proxyKeys ?? {});
+    if (cluster === undefined || deepEqual(proxyKeys, cluster.proxyKeys)) return undefined;
+    return {
+      preconditions: [{ kind: 'cluster', id: cluster.id, versionIndex: cluster.meta.versionIndex }],
+      actions: [{ action: 'update', kind: 'cluster', object: { ...cluster, proxyKeys } }],
+    };
+  });
+}
+
+/** Plans again after a conflict, because what the authority has answered must not be lost. */
+async function commit(
+  { store, clock, logger }: CertificateContext,
+  signal: AbortSignal,
+  plan: () => Change | undefined,
+): Promise<void> {
+  for (;;) {
+    signal.throwIfAborted();
+    const change = plan();
+    if (change === undefined || (await proposeChanges(store, [change], logger))) return;
+    await clock.sleep(CONFLICT_RETRY_MS, signal);
+  }
+}

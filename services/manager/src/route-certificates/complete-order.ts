@@ -1,0 +1,81 @@
+import { createHostRequest } from '@skep/adapter-x509';
+import { AcmeError, type AcmeOrders, type AcmeOrderState, type Clock } from '@skep/ports';
+import { parsePair, type ServablePair } from './user-certificate.ts';
+
+/** After this long an order gives up its turn. A later attempt continues it. */
+const ATTEMPT_MS_MAX = 120_000;
+const POLL_MS = { first: 500, max: 5_000 } as const;
+
+export interface OpenOrder {
+  readonly host: string;
+  readonly url: string;
+  readonly keyPem: string;
+}
+
+type Outcome = ServablePair | { readonly refusal: string };
+
+/** Takes an order to its end, from whichever state the authority has it in. Throws if that is not reached. */
+export async function completeOrder(
+  orders: AcmeOrders,
+  order: OpenOrder,
+  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
+): Promise<Outcome> {
+  const endsAtMs = clock.monotonicMs() + ATTEMPT_MS_MAX;
+  let actedOn: AcmeOrderState['status'] | undefined;
+  let rejection: AcmeError | undefined;
+  for (let pollMs: number = POLL_MS.first; ; pollMs = Math.min(pollMs * 2, POLL_MS.max)) {
+    const state = await orders.readOrder(order.url);
+    const { status, retryAfterMs } = state;
+    if (status === 'valid') return download(orders, order, state.certificateUrl);
+    if (status === 'invalid') return { refusal: await explain(orders, state) };
+    if (status === actedOn && rejection !== undefined) return { refusal: rejection.message };
+    if (status !== actedOn && status !== 'processing') {
+      actedOn = status;
+      pollMs = POLL_MS.first;
+      // The last leader's request may have arrived first, so a rejection counts only if the order then stays as it is.
+      rejection = await rejectionOf(status === 'ready' ? finalize(orders, order, state) : validate(orders, state));
+    }
+    const waitMs = Math.max(pollMs, retryAfterMs ?? 0);
+    if (clock.monotonicMs() + waitMs > endsAtMs) {
+      throw new AcmeError(`The ACME authority has not finished the order, which is ${status}.`, { retryAfterMs });
+    }
+    await clock.sleep(waitMs, signal);
+    signal.throwIfAborted();
+  }
+}
+
+async function validate(orders: AcmeOrders, { authorizationUrls: [url] }: AcmeOrderState): Promise<void> {
+  if (url === undefined) return;
+  const { isPending, challenge } = await orders.readAuthorization(url);
+  if (!isPending) return;
+  if (challenge === undefined) {
+    throw new AcmeError('The ACME authority offers no HTTP-01 challenge for this host.', { status: 400 });
+  }
+  if (challenge.isPending) await orders.startChallenge(challenge.url);
+}
+
+async function finalize(orders: AcmeOrders, { host, keyPem }: OpenOrder, state: AcmeOrderState): Promise<void> {
+  await orders.finalize(state.finalizeUrl, await createHostRequest(host, keyPem));
+}
+
+async function download(orders: AcmeOrders, { host, keyPem }: OpenOrder, url: string): Promise<Outcome> {
+  const pair = parsePair({ host, keyPem, certificatePem: await orders.download(url) });
+  return 'problem' in pair ? { refusal: `The ACME authority sent an unusable certificate: ${pair.problem}.` } : pair;
+}
+
+/** The challenge's error says more than the order's, but may be gone with an expired order. */
+async function explain(orders: AcmeOrders, { authorizationUrls: [url], problem }: AcmeOrderState): Promise<string> {
+  const authorization = url === undefined ? undefined : await orders.readAuthorization(url).catch(() => undefined);
+  const reason = [authorization?.challenge?.problem ?? '', problem].find((text) => text !== '');
+  return `The ACME authority refused the order: ${reason ?? 'it gave no reason'}.`;
+}
+
+async function rejectionOf(request: Promise<void>): Promise<AcmeError | undefined> {
+  try {
+    await request;
+    return undefined;
+  } catch (error) {
+    if (error instanceof AcmeError && error.isRejection) return error;
+    throw error;
+  }
+}
