@@ -3,6 +3,7 @@ export {
   readIfPresent,
   readJson,
   StateError,
+  writeFileAtomic,
   writeJson,
 } from './atomic-file.ts';
 export type { NodeCertificates } from './certificate-files.ts';

@@ -1,0 +1,181 @@
+import { createHash } from 'node:crypto';
+import { isIP } from 'node:net';
+import type { RouteTls } from '@skep/contracts';
+import { type IpRange, parseIpRange, parsePasswordFile, ROUTE_DEFAULTS, routeNameOf, tlsOf } from '@skep/objects';
+import type { PlannedBackend, PlannedRoute, ProxyCredentials, ProxyPlan } from './proxy-plan.ts';
+
+/** A plan whose every text is safe in HAProxy's files and commands. */
+export interface CheckedPlan {
+  readonly routes: readonly CheckedRoute[];
+  readonly trustedProxies: readonly IpRange[];
+  readonly hasAccessLog: boolean;
+  readonly acmeThumbprint: string | undefined;
+  /** The chain and the key in PEM, by host. */
+  readonly certificates: ReadonlyMap<string, string>;
+  /** What was left out, and why. */
+  readonly problems: readonly string[];
+}
+
+export interface CheckedRoute {
+  readonly name: string;
+  readonly serviceName: string;
+  readonly host: string;
+  readonly path: string;
+  readonly tls: RouteTls;
+  /** It has an invalid option, and serves nobody. */
+  readonly isClosed: boolean;
+  readonly stripsPrefix: boolean;
+  readonly redirectTo: string | undefined;
+  readonly allowed: readonly IpRange[];
+  readonly responseTimeoutMs: number;
+  readonly idleTimeoutMs: number;
+  readonly kind: PoolKind;
+  /** With weights from 0 to HAProxy's maximum. */
+  readonly backends: readonly PlannedBackend[];
+}
+
+/** The options of a route that HAProxy cannot change without a reload. */
+export interface PoolKind {
+  readonly isHttp2: boolean;
+  readonly stickyCookie?: string;
+  readonly users?: readonly { readonly user: string; readonly hash: string }[];
+  readonly rootsPem?: string;
+}
+
+/** HAProxy's limits. */
+const WEIGHT_MAX = 256;
+const TIMEOUT_MAX_MS = 2 ** 31 - 1;
+export const ROUTE_BACKENDS_MAX = 4_000;
+
+/** HAProxy hashes passwords in its event loop, and aborts if that is stuck for two seconds. */
+const BCRYPT_COST_MAX = 12;
+const SHA_ROUNDS_MAX = 500_000;
+
+const HOST = /^(?=.{1,253}$)(\*\.)?[a-z0-9_-]+(\.[a-z0-9_-]+)*$/;
+const PATH = /^(?=.{0,1024}$)(\/(?!\.\.?(\/|$))[\w.~!$&'()*+=:@-]+)*$/;
+const COOKIE_NAME = /^[\w.-]{1,128}$/;
+const THUMBPRINT = /^[\w-]{1,128}$/;
+const CERTIFICATE_BLOCK = /-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;
+const KEY_BLOCK = /-----BEGIN ((?:RSA |EC )?PRIVATE KEY)-----[A-Za-z0-9+/=\s]+-----END \1-----/g;
+
+class InvalidRoute extends Error {}
+
+/** Checks a plan again, whatever the managers have checked. One bad route or certificate blocks no other. */
+export function checkPlan(plan: ProxyPlan, credentials: ProxyCredentials): CheckedPlan {
+  const problems: string[] = [];
+  const routes = new Map<string, CheckedRoute>();
+  for (const planned of plan.routes) {
+    const name = routeNameOf(planned.route);
+    if (!HOST.test(planned.route.host) || !PATH.test(planned.route.path) || routes.has(name)) {
+      problems.push(`Route ${JSON.stringify(name)} is skipped: it is invalid or repeated. Change or remove it.`);
+      continue;
+    }
+    try {
+      routes.set(name, checkRoute(planned, credentials));
+    } catch (error) {
+      if (!(error instanceof InvalidRoute)) throw error;
+      problems.push(`Route ${name} answers 503: ${error.message}.`);
+      // Without it, its requests would go to a shorter path's route, which may be open to everyone.
+      routes.set(name, closedRoute(planned));
+    }
+  }
+  const certificates = new Map<string, string>();
+  for (const host of new Set([...routes.values()].filter(({ tls }) => tls !== 'off').map((route) => route.host))) {
+    const found = credentials.certificates.get(host);
+    if (found === undefined) continue;
+    const [chain, key] = [pemBlocks(found.chainPem, CERTIFICATE_BLOCK), pemBlocks(found.keyPem, KEY_BLOCK)];
+    if (chain !== '' && key !== '') certificates.set(host, chain + key);
+    else problems.push(`The certificate of ${host} is skipped: it needs a chain and an unencrypted key in PEM.`);
+  }
+  const trustedProxies = plan.trustedProxies.flatMap((text) => parseIpRange(text) ?? []);
+  if (trustedProxies.length < plan.trustedProxies.length) {
+    problems.push('A trusted proxy is skipped: it is not an address or a CIDR. Change the settings of the proxy.');
+  }
+  const acmeThumbprint = THUMBPRINT.test(plan.acmeThumbprint ?? '') ? plan.acmeThumbprint : undefined;
+  const { hasAccessLog } = plan;
+  return { routes: [...routes.values()], trustedProxies, hasAccessLog, acmeThumbprint, certificates, problems };
+}
+
+/** A short name for a text that may not appear in a file itself. */
+export function digestOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 24);
+}
+
+function closedRoute({ route, serviceName }: PlannedRoute): CheckedRoute {
+  return {
+    name: routeNameOf(route),
+    serviceName,
+    host: route.host,
+    path: route.path,
+    tls: tlsOf(route),
+    isClosed: true,
+    stripsPrefix: false,
+    redirectTo: undefined,
+    allowed: [],
+    responseTimeoutMs: ROUTE_DEFAULTS.responseTimeoutMs,
+    idleTimeoutMs: ROUTE_DEFAULTS.idleTimeoutMs,
+    kind: { isHttp2: false },
+    backends: [],
+  };
+}
+
+function checkRoute(planned: PlannedRoute, credentials: ProxyCredentials): CheckedRoute {
+  const { route, backendRootsPem } = planned;
+  const { redirectTo, stickyCookie, basicAuth } = route;
+  if (redirectTo !== undefined && (!HOST.test(redirectTo) || redirectTo.startsWith('*'))) invalid('redirect');
+  if (stickyCookie !== undefined && !COOKIE_NAME.test(stickyCookie)) invalid('sticky cookie');
+  return {
+    ...closedRoute(planned),
+    isClosed: false,
+    stripsPrefix: route.stripPrefix && route.path !== '',
+    redirectTo,
+    allowed: route.allowedAddresses.map((text) => parseIpRange(text) ?? invalid('list of allowed addresses')),
+    responseTimeoutMs: checkTimeout(route.responseTimeoutMs ?? ROUTE_DEFAULTS.responseTimeoutMs),
+    idleTimeoutMs: checkTimeout(route.idleTimeoutMs ?? ROUTE_DEFAULTS.idleTimeoutMs),
+    kind: {
+      isHttp2: route.protocol === 'h2c',
+      ...(stickyCookie !== undefined && { stickyCookie }),
+      ...(basicAuth !== undefined && { users: checkUsers(credentials.passwordFiles.get(basicAuth.source)) }),
+      ...(backendRootsPem !== undefined && {
+        rootsPem: pemBlocks(backendRootsPem, CERTIFICATE_BLOCK) || invalid('root certificate'),
+      }),
+    },
+    backends: checkBackends(planned.backends),
+  };
+}
+
+function invalid(what: string): never {
+  throw new InvalidRoute(`its ${what} is invalid. Change the route`);
+}
+
+function checkTimeout(timeoutMs: number): number {
+  return Number.isInteger(timeoutMs) && timeoutMs > 0 ? Math.min(timeoutMs, TIMEOUT_MAX_MS) : invalid('timeout');
+}
+
+function checkUsers(text: string | undefined): NonNullable<PoolKind['users']> {
+  if (text === undefined) throw new InvalidRoute('the node has not received its password file from the managers');
+  const file = parsePasswordFile(text);
+  if ('problem' in file) throw new InvalidRoute(`its password file is invalid: ${file.problem}. Replace the secret`);
+  for (const { hash } of file.entries) {
+    const [, cost = 0, rounds = 0] = /^\$(?:2.\$(\d+)|.\$rounds=(\d+))/.exec(hash) ?? [];
+    if (Number(cost) > BCRYPT_COST_MAX || Number(rounds) > SHA_ROUNDS_MAX) {
+      throw new InvalidRoute(`a password's hash is too slow. Use bcrypt with a cost of ${BCRYPT_COST_MAX} or less`);
+    }
+  }
+  return file.entries;
+}
+
+function checkBackends(all: readonly PlannedBackend[]): readonly PlannedBackend[] {
+  const backends = all.slice(0, ROUTE_BACKENDS_MAX);
+  const heaviest = Math.max(...backends.map(({ weight }) => weight));
+  return backends.map(({ id, address, port, weight }) => {
+    const isAddress = isIP(address) !== 0 && !address.includes('%');
+    if (!isAddress || !Number.isInteger(port) || port < 1 || port > 65_535) invalid('port or address');
+    return { id, address, port, weight: weight > 0 ? Math.max(1, Math.round((weight / heaviest) * WEIGHT_MAX)) : 0 };
+  });
+}
+
+/** Only the blocks, and no empty line, which would end the payload of a runtime command. */
+function pemBlocks(text: string, block: RegExp): string {
+  return (text.match(block) ?? []).map((found) => `${found.replace(/\s*[\r\n]\s*/g, '\n')}\n`).join('');
+}

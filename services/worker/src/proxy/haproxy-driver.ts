@@ -1,0 +1,122 @@
+import { Permits } from '@skep/adapter-system';
+import { messageOf } from '@skep/base';
+import { checkPlan } from './checked-plan.ts';
+import { HaproxyInstance } from './haproxy-instance.ts';
+import type { NodeProxyOptions } from './node-proxy.ts';
+import { ProxyFiles } from './proxy-files.ts';
+import type { NodeProxy, ProxyCredentials, ProxyPlan } from './proxy-plan.ts';
+import { RouteMetrics } from './route-metrics.ts';
+
+const CHECK_PERIOD_MS = 1_000;
+/** After a failure the period doubles up to this. */
+const RETRY_PERIOD_MAX_MS = 10_000;
+
+/** A scrape waits this long for a reload to end, and then reports the previous counts. */
+const SCRAPE_WAIT_MS = 2_000;
+
+const PROBLEMS_SHOWN_MAX = 3;
+
+/** Serves the latest plan, one step at a time, and retries until it is served. */
+export class HaproxyDriver implements NodeProxy {
+  problem: string | undefined;
+  private readonly options: NodeProxyOptions;
+  private readonly files: ProxyFiles;
+  private readonly metrics = new RouteMetrics();
+  private readonly instance: HaproxyInstance;
+  private readonly turn = new Permits(1);
+  private plan: ProxyPlan | undefined;
+  private credentials: ProxyCredentials | undefined;
+  private isPending = false;
+  private failures = 0;
+  private sampling: Promise<void> | undefined;
+
+  constructor(options: NodeProxyOptions) {
+    this.options = options;
+    this.files = new ProxyFiles(options);
+    this.instance = new HaproxyInstance(options, this.files, this.metrics);
+    if (options.registry !== undefined) this.metrics.register(options.registry, () => this.sampleMetrics());
+    void this.supervise();
+  }
+
+  async apply(plan: ProxyPlan | undefined): Promise<void> {
+    this.plan = plan;
+    this.credentials = plan && (plan.credentials ?? this.credentials);
+    this.isPending = true;
+    await this.turn.hold(this.options.signal, async () => {
+      // Of several plans that have waited, only the last is served.
+      if (this.isPending) await this.reconcile();
+    });
+  }
+
+  async drainingBackends(): Promise<ReadonlySet<string>> {
+    return await this.turn.hold(this.options.signal, () => {
+      const listed = this.plan?.routes.flatMap(({ backends }) => backends.map(({ id }) => id));
+      return this.instance.findDraining(new Set(listed));
+    });
+  }
+
+  private async supervise(): Promise<void> {
+    const { clock, logger, signal } = this.options;
+    const repair = async (): Promise<void> => {
+      if (this.failures > 0 || (this.plan !== undefined && (await this.instance.needsRepair()))) await this.reconcile();
+    };
+    while (!signal.aborted) {
+      await clock.sleep(Math.min(CHECK_PERIOD_MS * 2 ** this.failures, RETRY_PERIOD_MAX_MS), signal);
+      await this.turn.hold(signal, repair).catch((error: unknown) => {
+        if (!signal.aborted) logger.warn('proxy.check-failed', { error: messageOf(error) });
+      });
+    }
+  }
+
+  private async reconcile(): Promise<void> {
+    const { plan } = this;
+    this.isPending = false;
+    try {
+      this.report(await (plan === undefined ? this.remove() : this.serve(plan)));
+      this.failures = 0;
+    } catch (error) {
+      this.failures += 1;
+      if (!this.options.signal.aborted) this.report([messageOf(error)]);
+    }
+  }
+
+  private async serve(plan: ProxyPlan): Promise<readonly string[]> {
+    const credentials = this.credentials ?? (await this.files.loadCredentials());
+    const checked = checkPlan(plan, credentials);
+    this.metrics.follow(checked.routes);
+    const refused = await this.instance.serve(checked);
+    // After serving, so that a full disk does not stop it.
+    await this.files.saveCredentials(credentials);
+    return [
+      ...checked.problems,
+      ...refused.map((host) => `HAProxy cannot load the certificate of ${host}. Replace it.`),
+    ];
+  }
+
+  private async remove(): Promise<readonly string[]> {
+    await this.instance.stop();
+    await this.files.remove();
+    this.metrics.follow([]);
+    return [];
+  }
+
+  private report(problems: readonly string[]): void {
+    const hidden = problems.length - PROBLEMS_SHOWN_MAX;
+    const shown = [...problems.slice(0, PROBLEMS_SHOWN_MAX), ...(hidden > 0 ? [`(${hidden} more)`] : [])];
+    const problem = shown.join(' ') || undefined;
+    if (problem === this.problem) return;
+    this.problem = problem;
+    if (problem !== undefined) this.options.logger.warn('proxy.problem', { problem });
+    this.options.onProblemChange?.();
+  }
+
+  private sampleMetrics(): Promise<void> {
+    this.sampling ??= this.turn
+      .hold(AbortSignal.timeout(SCRAPE_WAIT_MS), () => this.instance.sampleMetrics())
+      .catch((error: unknown) => this.options.logger.debug('proxy.sample-failed', { error: messageOf(error) }))
+      .finally(() => {
+        this.sampling = undefined;
+      });
+    return this.sampling;
+  }
+}

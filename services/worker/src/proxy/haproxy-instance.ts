@@ -1,0 +1,206 @@
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { messageOf } from '@skep/base';
+import { AccessLog } from './access-log.ts';
+import type { CheckedPlan } from './checked-plan.ts';
+import { findUser, HaproxyMaster } from './haproxy-master.ts';
+import { HaproxySession } from './haproxy-socket.ts';
+import { parseUnconnectedSlots } from './haproxy-tables.ts';
+import { findHaproxyProblem, HAPROXY_REMEDY } from './haproxy-version.ts';
+import type { NodeProxyOptions } from './node-proxy.ts';
+import { layOutPools, type Pool, refillPools, slotNameOf } from './pools.ts';
+import type { ProxyFiles } from './proxy-files.ts';
+import { ADMIN_SOCKET, certificateFileOf, type Machine, renderFiles, renderSetup, type Setup } from './render-files.ts';
+import type { CountedProcess, RouteMetrics } from './route-metrics.ts';
+import { computeCommands } from './runtime-commands.ts';
+import { SlotOwners } from './slot-owners.ts';
+
+/** Beyond this many old processes, the oldest is ended with its connections. */
+const OLD_PROCESSES_MAX = 16;
+
+interface Running {
+  readonly pid: number;
+  readonly machine: Machine;
+  readonly setup: Setup;
+}
+
+/** Makes this node's HAProxy serve a plan, with runtime commands if it can and a reload if it must. Not re-entrant. */
+export class HaproxyInstance {
+  private readonly options: NodeProxyOptions;
+  private readonly files: ProxyFiles;
+  private readonly metrics: RouteMetrics;
+  private readonly master: HaproxyMaster;
+  private readonly accessLog: AccessLog;
+  private readonly owners: SlotOwners;
+  private readonly counted = new Map<number, CountedProcess>();
+  /** Undefined while it is unknown what HAProxy serves: in a new worker, and after a failure. */
+  private running: Running | undefined;
+  /** The certificates that HAProxy has loaded, and those that it has refused, by host. */
+  private accepted: ReadonlyMap<string, string> = new Map();
+  private readonly refused = new Map<string, string>();
+
+  constructor(options: NodeProxyOptions, files: ProxyFiles, metrics: RouteMetrics) {
+    this.options = options;
+    this.files = files;
+    this.metrics = metrics;
+    this.master = new HaproxyMaster(options);
+    this.accessLog = new AccessLog(options);
+    this.owners = new SlotOwners(options.runDirectory);
+    options.signal.addEventListener('abort', () => this.accessLog.close());
+  }
+
+  /** Resolves with the hosts whose certificates HAProxy has refused. They keep their previous ones. */
+  async serve(plan: CheckedPlan): Promise<readonly string[]> {
+    for (const [host, pem] of this.refused) if (plan.certificates.get(host) !== pem) this.refused.delete(host);
+    const before = this.running;
+    this.running = undefined;
+    const running = (before && (await this.change(before, plan))) ?? (await this.load(plan));
+    this.accepted = running.setup.certificates;
+    const counters = this.counted.get(running.pid)?.counters ?? new Map<string, number>();
+    this.counted.set(running.pid, { pools: running.setup.pools, counters });
+    await this.owners.record(running.pid, running.setup.pools);
+    this.running = running;
+    return [...this.refused.keys()];
+  }
+
+  /** Whether the plan must be served again, because HAProxy has died, or been reloaded or upgraded by someone else. */
+  async needsRepair(): Promise<boolean> {
+    const processes = await this.master.processes().catch(() => undefined);
+    if (processes?.current !== this.running?.pid || (await this.master.isOutdated())) this.running = undefined;
+    if (this.running !== undefined) await this.master.trimMessages();
+    return this.running === undefined;
+  }
+
+  async stop(): Promise<void> {
+    await this.master.stop();
+    this.accessLog.close();
+    this.running = undefined;
+    this.accepted = new Map();
+    this.keepOnly([]);
+  }
+
+  async findDraining(listed: ReadonlySet<string>): Promise<ReadonlySet<string>> {
+    return this.master.pid === undefined ? new Set() : await this.owners.findDraining(listed, this.master);
+  }
+
+  async sampleMetrics(): Promise<void> {
+    if (this.counted.size === 0) return;
+    const { current = 0, old } = await this.master.processes();
+    this.keepOnly([current, ...old]);
+    for (const [pid, process] of this.counted) await this.metrics.sample(process, (line) => this.master.ask(pid, line));
+  }
+
+  /** Undefined if it takes a reload. */
+  private async change(running: Running, plan: CheckedPlan): Promise<Running | undefined> {
+    try {
+      return await HaproxySession.use(this.adminSocket, async (session) => {
+        const before = { ...running.setup, pools: await freeSlots(session, running.setup.pools) };
+        const pools = refillPools(before.pools, plan.routes);
+        const setup = pools && renderSetup(this.withoutRefused(plan), pools, running.machine);
+        if (setup?.fixed !== before.fixed) return undefined;
+        const counted = this.counted.get(running.pid);
+        const isGivenUp = ({ route }: Pool, index: number): boolean => !!route && !setup.pools[index]?.route;
+        await session.run(computeCommands(before, setup));
+        // So that a pool's next route does not inherit its counts.
+        if (counted && before.pools.some(isGivenUp)) await this.metrics.sample(counted, (line) => session.ask(line));
+        await this.files.write(renderFiles(setup));
+        return { ...running, setup };
+      });
+    } catch (error) {
+      this.options.logger.warn('proxy.change-failed', { error: messageOf(error) });
+      return undefined;
+    }
+  }
+
+  private async load(plan: CheckedPlan): Promise<Running> {
+    const { commands, logger, signal } = this.options;
+    await this.owners.load();
+    const problem = await findHaproxyProblem(commands, signal);
+    if (problem !== undefined) throw new Error(`${problem}. ${HAPROXY_REMEDY}`);
+    await this.files.create();
+    await this.accessLog.open();
+    const machine = { hasIpv6: existsSync('/proc/net/if_inet6'), ...(await findUser()) };
+    const setup = await this.writeChecked(plan, machine);
+    const isRunning = this.master.pid !== undefined;
+    const pid = await (isRunning ? this.reload() : this.master.start(this.accessLog.pipePath));
+    logger.info(isRunning ? 'proxy.reloaded' : 'proxy.started', { haproxyPid: pid, routes: plan.routes.length });
+    const { old } = await this.master.processes();
+    this.keepOnly(old);
+    for (const oldest of old.slice(OLD_PROCESSES_MAX)) {
+      logger.warn('proxy.old-process-ended', { haproxyPid: oldest, limit: OLD_PROCESSES_MAX });
+      process.kill(oldest, 'SIGTERM');
+    }
+    return { pid, machine, setup };
+  }
+
+  /** Writes files that HAProxy accepts, by leaving out each certificate that it does not. */
+  private async writeChecked(plan: CheckedPlan, machine: Machine): Promise<Setup> {
+    const pools = layOutPools(plan.routes);
+    for (;;) {
+      const setup = renderSetup(this.withoutRefused(plan), pools, machine);
+      // Loading certificates takes most of the time, so those that are known to be good are not checked again.
+      const unproven = [...setup.certificates].filter(([host, pem]) => this.accepted.get(host) !== pem);
+      const files = renderFiles(setup);
+      await this.files.write(new Map([...files, ...renderFiles({ ...setup, certificates: new Map(unproven) })]));
+      const objections = await this.master.check();
+      if (objections === undefined) {
+        await this.files.write(files);
+        return setup;
+      }
+      const bad = unproven.find(([host]) => objections.includes(certificateFileOf(host)));
+      if (bad === undefined) throw new Error(`HAProxy rejects its configuration: ${objections}`);
+      this.options.logger.warn('proxy.certificate-refused', { host: bad[0], objections });
+      this.refused.set(...bad);
+    }
+  }
+
+  /** Holds a session with the old process meanwhile, so that it does not exit before its last counts are read. */
+  private async reload(): Promise<number> {
+    await this.sampleMetrics().catch(() => {});
+    const { current = 0 } = await this.master.processes().catch(() => ({ current: undefined }));
+    const counted = this.counted.get(current);
+    if (counted === undefined) return await this.master.reload();
+    return await HaproxySession.use(this.adminSocket, async (session) => {
+      const pid = await this.master.reload();
+      await this.metrics.sample(counted, (line) => session.ask(line)).catch(() => {});
+      return pid;
+    });
+  }
+
+  private withoutRefused(plan: CheckedPlan): CheckedPlan {
+    const certificates = new Map(plan.certificates);
+    for (const host of this.refused.keys()) {
+      const previous = this.accepted.get(host);
+      if (previous === undefined) certificates.delete(host);
+      else certificates.set(host, previous);
+    }
+    return { ...plan, certificates };
+  }
+
+  private keepOnly(pids: readonly number[]): void {
+    this.owners.keepOnly(pids);
+    for (const pid of this.counted.keys()) if (!pids.includes(pid)) this.counted.delete(pid);
+  }
+
+  private get adminSocket(): string {
+    return path.join(this.options.runDirectory, ADMIN_SOCKET);
+  }
+}
+
+/** Frees the retired slots that have no connection left. */
+async function freeSlots(session: HaproxySession, pools: readonly Pool[]): Promise<readonly Pool[]> {
+  const freed: Pool[] = [];
+  for (const pool of pools) {
+    if (!pool.slots.some((slot) => slot?.isRetired)) {
+      freed.push(pool);
+      continue;
+    }
+    const unconnected = parseUnconnectedSlots(await session.ask(`show servers conn ${pool.name}`));
+    const isFree = (index: number): boolean => unconnected.has(`${pool.name}/${slotNameOf(index)}`);
+    freed.push({
+      ...pool,
+      slots: pool.slots.map((slot, index) => (slot?.isRetired && isFree(index) ? undefined : slot)),
+    });
+  }
+  return freed;
+}

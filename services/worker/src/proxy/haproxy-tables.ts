@@ -1,0 +1,30 @@
+/** Reads the answer to "show stat": one record for each row, with the named columns. */
+export function parseStatistics<Column extends string>(
+  answer: string,
+  columns: readonly Column[],
+): Record<Column, string>[] {
+  const [head = '', ...rows] = answer.trim().split('\n');
+  if (!head.startsWith('# pxname,')) throw new Error(`HAProxy gave no statistics: ${head}`);
+  const names = head.slice(2).split(',');
+  const places = columns.map((column) => [column, names.indexOf(column)] as const);
+  return rows.map((row) => {
+    const cells = row.split(',');
+    return Object.fromEntries(places.map(([column, at]) => [column, cells[at] ?? ''])) as Record<Column, string>;
+  });
+}
+
+/** Reads the answer to "show servers conn": each "POOL/SLOT" that has no connection, in use or idle. */
+export function parseUnconnectedSlots(answer: string): ReadonlySet<string> {
+  const [names = [], ...rows] = answer.split('\n').map((line) => line.replace(/^# /, '').split(' '));
+  const places = [names.indexOf('used_cur'), names.indexOf('idle_cur')];
+  return new Set(rows.filter((cells) => places.every((at) => cells[at] === '0')).map(([slot = '']) => slot));
+}
+
+/** Reads the answer to "show table" for the table of response times. */
+export function parseLatencies(answer: string): { pool: string; ms: number; count: number }[] {
+  return [...answer.matchAll(/ key=(\w+):(-?\d+) .* http_req_cnt=(\d+)/g)].map(([, pool = '', ms, count]) => ({
+    pool,
+    ms: Number(ms),
+    count: Number(count),
+  }));
+}
