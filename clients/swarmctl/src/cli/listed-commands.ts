@@ -29,6 +29,8 @@ const LISTED_COMMANDS = {
   ],
   'Resource commands:': [
     ['network', 'Manage networks'],
+    ['route', "Show services' domain names"],
+    ['proxy', 'Manage the HTTPS proxy that serves routes'],
     ['secret', 'Manage secrets'],
     ['config', 'Manage configs'],
     ['volume', 'Manage local volumes and cluster volumes (CSI)'],

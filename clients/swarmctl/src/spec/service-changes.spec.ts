@@ -279,3 +279,19 @@ describe('flags of service update', () => {
     ]);
   });
 });
+
+describe('routes', () => {
+  const routed = created({ route: ['a.test', 'a.test/api:81'] });
+  const namesOf = ({ routes }) => routes.items.map(({ host, path, port }) => `${host}${path}:${port}`);
+
+  it('are replaced and removed by host and path', () => {
+    expect(namesOf(updated(routed, { routeAdd: ['a.test:82'] }))).toEqual(['a.test:82', 'a.test/api:81']);
+    expect(namesOf(updated(routed, { routeRm: ['a.test'] }))).toEqual(['a.test/api:81']);
+    expect(updated(routed, { routeRm: ['a.test', 'a.test/api'] }).routes).toEqual({ items: [] });
+  });
+
+  it('cannot be changed by flag while a label declares them', () => {
+    const labelled = created({ label: ['com.skep.routes=a.test'] });
+    expect(() => updated(labelled, { routeRm: ['a.test'] })).toThrow('come from its label');
+  });
+});

@@ -1,0 +1,197 @@
+import { formatRoute, parseRoute } from '@skep/compose/values';
+import { deployStack } from '@skep/deploy';
+import { emptyServiceSpec, ROUTES_LABEL, STACK_LABEL } from '@skep/objects';
+import { aNode } from '@skep/objects/testing';
+import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
+import { describe, expect, it } from 'vitest';
+import { aCall, controlFixture, operatorApiOf } from '../../../testing/control-fixture.ts';
+
+const HASH = `$2y$05$${'a'.repeat(53)}`;
+const SETTINGS = { enabled: true, email: '', constraints: [], trustedProxies: [], accessLog: false };
+
+const base64 = (text) => Buffer.from(text).toString('base64');
+const routes = (...texts) => ({ routes: { items: texts.map((text) => parseRoute(text).value) } });
+const ports = (publishedPort, publishMode) => ({
+  endpoint: { ports: [{ name: '', targetPort: 80, publishedPort, publishMode }] },
+});
+
+function specOf(name, { labels = {}, ...rest } = {}) {
+  const stack = name.includes('_') ? { [STACK_LABEL]: name.split('_')[0] } : {};
+  return { ...emptyServiceSpec(name, 'web:1'), annotations: { name, labels: { ...stack, ...labels } }, ...rest };
+}
+
+function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
+  const { dependencies, store } = controlFixture();
+  let made = 0;
+  const objectId = () => String((made += 1)).padStart(25, 'x');
+  const user = { annotations: { name: 'ci', labels: {} }, role: 'operator', stacks: ['shop'] };
+  store.seed(
+    { action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } },
+    { action: 'create', kind: 'user', object: { id: 'ci', spec: user, certificateFingerprint: '' } },
+  );
+  const api = operatorApiOf({ ...dependencies, dashboardPort: 2378, random: { ...dependencies.random, objectId } });
+  const as = (userId) => aCall(userId && { caller: { kind: 'user', userId, fingerprint: '', address: 'a:1' } });
+  const control = Object.fromEntries(
+    Object.entries(api.Control).map(([method, run]) => [method, (request) => run(request, as())]),
+  );
+  const stored = (name) => store.view.byName('service', name);
+  return {
+    store,
+    control,
+    stored,
+    create: (name, fields, userId) => api.Control.createService({ spec: specOf(name, fields) }, as(userId)),
+    update: (name, fields) =>
+      control.updateService({
+        serviceId: stored(name).id,
+        versionIndex: stored(name).meta.versionIndex,
+        spec: specOf(name, fields),
+      }),
+    secret: (name, text, labels = {}) =>
+      control.createSecret({ spec: { annotations: { name, labels }, data: base64(text) } }),
+    routesOf: (name) => stored(name).spec.routes?.items.map(formatRoute),
+    enable: (changes) =>
+      api.Proxy.updateProxy(
+        { settings: { ...SETTINGS, ...changes }, versionIndex: store.view.cluster().meta.versionIndex },
+        as(),
+      ),
+    getProxy: () => api.Proxy.getProxy({}, as()),
+    list: async (userId) => (await api.Proxy.listRoutes({}, as(userId))).routes,
+    deploy: (fields, users) => {
+      const annotations = { name: 'shop_users', labels: { [STACK_LABEL]: 'shop' } };
+      const files = users === undefined ? [] : [{ kind: 'secret', spec: { annotations, data: base64(users) } }];
+      const services = [{ spec: specOf('shop_web', fields), modePlace: '' }];
+      const request = { stack: 'shop', prune: true, desired: { networks: [], volumes: [], files, services } };
+      return deployStack(control, request, { onStep: () => undefined });
+    },
+  };
+}
+
+describe("a service's routes", () => {
+  it('survive an update from a client that does not know them, as its backup policies do', async () => {
+    const { create, update, stored, routesOf } = cluster();
+    const { task } = specOf('web');
+    const mounts = [{ type: 'volume', source: 'data', target: '/data', readOnly: false, tmpfsSizeBytes: 0 }];
+    const mounted = { task: { ...task, container: { ...task.container, mounts } } };
+    const retention = { last: 1, hourly: 0, daily: 0, weekly: 0, monthly: 0, yearly: 0 };
+    const backups = { items: [{ volume: 'data', method: 'stop', retention, dumpCommand: [], restoreCommand: [] }] };
+    await create('web', { ...mounted, ...routes('a.test'), backups });
+    await update('web', { ...mounted, mode: { kind: 'replicated', replicas: 2 } });
+    expect([routesOf('web'), stored('web').spec.backups]).toEqual([['a.test'], backups]);
+    await update('web', { ...mounted, ...routes(), backups: { items: [] } });
+    expect([routesOf('web'), stored('web').spec.backups]).toEqual([undefined, undefined]);
+    expect(stored('web').updateStatus).toBeUndefined();
+  });
+
+  it('follow their Compose file, and the versions of its secrets', async () => {
+    const { deploy, routesOf, control } = cluster();
+    const guarded = routes('a.test,basic-auth=shop_users');
+    await deploy(guarded, `ann:${HASH}`);
+    await deploy(guarded, `bob:${HASH}`);
+    expect(routesOf('shop_web')).toEqual(['a.test,basic-auth=shop_users.v2']);
+    await expect(control.removeSecret({ reference: 'shop_users.v2' })).rejects.toThrow('in use by service shop_web');
+    await deploy({});
+    expect(routesOf('shop_web')).toBeUndefined();
+  });
+
+  it('follow the label while there is one', async () => {
+    const { deploy, update, routesOf } = cluster();
+    const labelled = (text) => ({ labels: { [ROUTES_LABEL]: text } });
+    await deploy(labelled('a.test:81\n b.test,basic-auth=users'), `ann:${HASH}`);
+    expect(routesOf('shop_web')).toEqual(['a.test:81', 'b.test,basic-auth=shop_users']);
+    await deploy(labelled('b.test,basic-auth=users'), `bob:${HASH}`);
+    expect(routesOf('shop_web')).toEqual(['b.test,basic-auth=shop_users.v2']);
+    await expect(update('shop_web', labelled('a.test,tls=on'))).rejects.toThrow(`labels.${ROUTES_LABEL}: invalid`);
+    await expect(update('shop_web', { ...labelled('a.test'), ...routes('c.test') })).rejects.toThrow('its label');
+    await update('shop_web', {});
+    expect(routesOf('shop_web')).toBeUndefined();
+  });
+
+  it('keep a host in one stack, and a path in one service', async () => {
+    const { create, enable } = cluster();
+    await enable({ dashboard: parseRoute('ui.test').value });
+    await create('blog_web', routes('a.test', '*.b.test,tls=internal'));
+    await expect(create('shop_web', routes('a.test/shop'))).rejects.toThrow('used by service "blog_web"');
+    await expect(create('shop_web', routes('a.test/shop'), 'ci')).rejects.toThrow('service <of another stack>');
+    await expect(create('shop_web', routes('x.b.test'), 'ci')).rejects.toThrow('host x.b.test');
+    await expect(create('web', routes('ui.test/x'))).rejects.toThrow("is the dashboard's");
+    await expect(create('blog_api', routes('a.test:81'))).rejects.toThrow('already leads to service "blog_web"');
+    expect((await create('blog_api', routes('a.test/api'))).warnings).toBeUndefined();
+    expect((await create('blog_old', routes('a.test/old,tls=off'))).warnings.items[0]).toContain('other TLS options');
+  });
+
+  it('are refused with a secret that is missing, foreign, or not what they need', async () => {
+    const { create, secret } = cluster();
+    await secret('plain', 'ann:hunter2');
+    await secret('blog_users', `ann:${HASH}`, { [STACK_LABEL]: 'blog' });
+    await expect(create('web', routes('a.test,cert=none'))).rejects.toThrow('routes.items[0].certificate');
+    await expect(create('web', routes('a.test,cert=plain'))).rejects.toThrow('cannot use the secret "plain"');
+    await expect(create('web', routes('a.test,basic-auth=plain'))).rejects.toThrow(/^(?!.*hunter2).*line 1 has no/);
+    await expect(create('shop_web', routes('a.test,basic-auth=blog_users'), 'ci')).rejects.toThrow('secret');
+  });
+
+  it('need every manager to know them, and warn while the proxy is off', async () => {
+    await expect(cluster(8).create('web', routes('a.test'))).rejects.toThrow('give a service a route');
+    await expect(cluster(8).enable()).rejects.toThrow('use the proxy');
+    expect((await cluster().create('web', routes('a.test'))).warnings.items[0]).toContain('swarmctl proxy enable');
+  });
+
+  it('are listed for those who see the service', async () => {
+    const { create, enable, list } = cluster();
+    await enable({ dashboard: parseRoute('ui.test').value });
+    await create('shop_web', routes('b.test,tls=off'));
+    await create('blog_web', routes('a.test'));
+    expect(await list()).toMatchObject([
+      { serviceName: 'blog_web', healthyBackends: 0, desiredBackends: 1, certificate: { state: 'pending' } },
+      { serviceName: 'shop_web', stack: 'shop', certificate: { state: 'none' } },
+      { serviceName: '', route: { host: 'ui.test', port: 2378 } },
+    ]);
+    expect((await list('ci')).map(({ route }) => route.host)).toEqual(['b.test', 'ui.test']);
+  });
+});
+
+describe('the proxy', () => {
+  it('and a published port 80 or 443 exclude each other, whichever comes first', async () => {
+    const { create, enable, control } = cluster();
+    await create('old', ports(443));
+    await expect(enable()).rejects.toThrow('Port 443/tcp is already published by service "old"');
+    await control.removeService({ reference: 'old' });
+    await enable();
+    await expect(create('web', ports(80))).rejects.toThrow("Port 80/tcp is used by the cluster's proxy");
+    await expect(create('web', ports(80, 'host'))).rejects.toThrow("cluster's proxy");
+    await enable({ constraints: ['node.labels.edge==true'] });
+    await create('web', ports(80, 'host'));
+  });
+
+  it.each([
+    [{ email: 'a b@c' }, 'email'],
+    [{ acmeDirectory: 'http://ca.test/dir' }, 'acmeDirectory'],
+    [{ acmeCa: 'text' }, 'acmeCa'],
+    [{ constraints: ['edge'] }, 'constraints[0]'],
+    [{ trustedProxies: ['lb.test'] }, 'trustedProxies[0]'],
+    [{ dashboard: parseRoute('ui.test,tls=off').value }, 'dashboard.tls'],
+  ])('refuses %j', async (changes, place) => {
+    await expect(cluster().enable(changes)).rejects.toThrow(`${place}: invalid value`);
+  });
+
+  it('says why each of its nodes does not serve', async () => {
+    const { store, enable, getProxy } = cluster();
+    const proxies = {
+      a: { problem: '', serving: true },
+      b: { problem: '' },
+      c: { problem: 'No haproxy.' },
+      d: undefined,
+    };
+    for (const [id, proxy] of Object.entries(proxies)) {
+      const object = aNode({ id, spec: { labels: { edge: '1' } }, description: { hostname: id, proxy } });
+      store.seed({ action: 'create', kind: 'node', object });
+    }
+    expect((await enable({ constraints: ['node.labels.edge==2'] })).warnings[0]).toContain('No node meets');
+    await enable({ constraints: ['node.labels.edge==1'] });
+    expect((await getProxy()).nodes).toMatchObject([
+      { problem: '', starting: false },
+      { starting: true },
+      { problem: 'No haproxy.', starting: false },
+      { problem: expect.stringContaining('too old') },
+    ]);
+  });
+});
