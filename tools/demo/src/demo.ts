@@ -1,3 +1,4 @@
+import { writeFile } from 'node:fs/promises';
 import {
   buildTestImage,
   type ClusterNode,
@@ -13,6 +14,7 @@ import { offerDashboard } from './dashboard.ts';
 /** How long the cluster may take to mend what the demo breaks; the promises are shorter. */
 const RECOVERY_TIMEOUT_MS = 60_000;
 const PUBLISHED_PORT = 8080;
+const HOST = 'web.test';
 
 interface TaskRow {
   readonly id: string;
@@ -33,7 +35,8 @@ function heading(text: string): void {
 
 /**
  * Shows the whole line: a cluster comes up, a service runs on it and is reached through its virtual address and its
- * published port, a replica, a worker and the leader are killed, and each time the cluster mends itself.
+ * published port, a replica, a worker and the leader are killed, and each time the cluster recovers. At the end, the
+ * service gets a route.
  */
 export async function runDemo(options: { readonly keep: boolean }): Promise<void> {
   const startedAtMs = performance.now();
@@ -81,6 +84,25 @@ class Demo {
     await this.#killWorker();
     await this.#killLeader();
     await this.#showSpread();
+    await this.#showRoute();
+  }
+
+  async #showRoute(): Promise<void> {
+    heading('Giving the service a domain name with HTTPS');
+    await this.#run(['proxy', 'enable']);
+    await this.#run(['service', 'update', '--route-add', `${HOST}:80,tls=internal`, 'web']);
+    const { client } = this.#cluster;
+    const rootFile = `${client.directory}/routes-ca.pem`;
+    console.log('$ swarmctl proxy ca > routes-ca.pem');
+    await writeFile(rootFile, await this.#cluster.mustSwarmctl(['proxy', 'ca']));
+    const resolve = `${HOST}:443:${this.#aliveWorkers()[0]?.host.address}`;
+    const curl = ['curl', '--fail', '--noproxy', '*', '--cacert', rootFile, '--resolve', resolve, `https://${HOST}/`];
+    const answer = await eventually(() => mustRunCommand([...client.enterCommand, ...curl]), {
+      timeoutMs: RECOVERY_TIMEOUT_MS,
+      what: 'the route is served',
+    });
+    await this.#run(['route', 'ls']);
+    console.log(`$ curl --cacert routes-ca.pem --resolve ${resolve} https://${HOST}/\n${answer.trim()}`);
   }
 
   async #run(args: readonly string[]): Promise<void> {

@@ -23,7 +23,7 @@ async function main(args: readonly string[]): Promise<number> {
     process.stderr.write(`Unknown argument "${unknown}". The options are --keep and --help.\n`);
     return 2;
   }
-  await ensureDebianPackages(LAB_PACKAGES, { log: (line) => console.log(`  ${line}`) });
+  await ensureDebianPackages([...LAB_PACKAGES, 'haproxy', 'curl'], { log: (line) => console.log(`  ${line}`) });
   // Debian 13 moved the CLI out of docker.io.
   if (findOnPath('docker') === undefined) await ensureDebianPackages(['docker-cli']);
   const obstacle = requireLab();
