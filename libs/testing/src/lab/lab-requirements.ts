@@ -46,6 +46,7 @@ export const TEST_PACKAGES: readonly string[] = [
   'ca-certificates',
   'chromium',
   'curl',
+  'haproxy',
   'iputils-ping',
   'linux-libc-dev',
   'openssl',

@@ -52,7 +52,7 @@ const BCRYPT_COST_MAX = 12;
 const SHA_ROUNDS_MAX = 500_000;
 
 const HOST = /^(?=.{1,253}$)(\*\.)?[a-z0-9_-]+(\.[a-z0-9_-]+)*$/;
-const PATH = /^(?=.{0,1024}$)(\/(?!\.\.?(\/|$))[\w.~!$&'()*+=:@-]+)*$/;
+const PATH = /^(?=.{0,1024}$)(\/(?!\.\.?(\/|$))[\w.~-]+)*$/;
 const COOKIE_NAME = /^[\w.-]{1,128}$/;
 const THUMBPRINT = /^[\w-]{1,128}$/;
 const CERTIFICATE_BLOCK = /-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;

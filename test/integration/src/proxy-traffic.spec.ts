@@ -1,0 +1,460 @@
+// One node's proxy with real HAProxy, against small servers on its loopback interface. There is no cluster.
+import { once } from 'node:events';
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2';
+import { createServer as createHttpsServer } from 'node:https';
+import { createServer as createTcpServer } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { eventually, Lab, mustRunCommand, requireLab } from '@skep/testing';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { makeCertificate, ProxyHost } from './proxy/proxy-host.ts';
+
+const APP = 'app.example.test';
+const CLOSED_PORT = 9;
+const LOGIN = { authorization: `Basic ${btoa('ann:secret')}` };
+const AUTH = { basicAuth: { source: 'users', name: 'users' } };
+
+let lab, node, credentials;
+const tasks = {};
+/** Responses to "/hold", which stay open until a test ends them. */
+const held = [];
+let droppedCount = 0;
+let reloadCount = 0;
+
+const soon = (what, attempt) => eventually(attempt, { what, timeoutMs: 60_000 });
+
+function answerAs(id) {
+  return (request, response) => {
+    if (request.url === '/hold') return void held.push(response.writeHead(200)), response.write('first');
+    if (request.url === '/silent') return;
+    if (request.url === '/drop') return void (droppedCount += 1), request.socket.destroy();
+    response.end(JSON.stringify({ id, url: request.url, headers: request.headers }));
+  };
+}
+
+async function startTask(id, server, address = '127.0.0.1') {
+  server.on('upgrade', (_, socket) => {
+    const accept = 'sec-websocket-accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=';
+    socket.write(`HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: websocket\r\n${accept}\r\n\r\n`);
+    socket.on('error', () => {}).pipe(socket);
+  });
+  tasks[id] = { id, address, port: await node.listen(server, 0, address), weight: 100 };
+}
+
+function route(name, ids, options = {}) {
+  const [, host, path] = /^([^/]*)(.*)/s.exec(name);
+  return {
+    route: { host, path, stripPrefix: false, allowedAddresses: [], ...options },
+    serviceName: 'web',
+    backends: ids.map((id) => tasks[id] ?? id),
+  };
+}
+
+const planOf = (routes, rest) => ({ routes, trustedProxies: [], hasAccessLog: false, credentials, ...rest });
+
+async function serve(routes, rest) {
+  expect(await node.apply(planOf(routes, rest))).toBeUndefined();
+}
+
+/** Serves the routes, and one more whose options take a reload. */
+async function reloadWith(routes) {
+  const before = node.count('proxy.reloaded');
+  reloadCount += 1;
+  await serve([...routes, route('other.example.test', ['a'], { stickyCookie: `cookie${reloadCount}` })]);
+  expect(node.count('proxy.reloaded')).toBe(before + 1);
+}
+
+async function echo(url, options) {
+  const { status, body } = await node.get(url, options);
+  expect(status, body).toBe(200);
+  return JSON.parse(body);
+}
+
+const statusOf = async (url, options) => (await node.get(url, options)).status;
+
+async function idsOf(url, count, options) {
+  const ids = [];
+  while (ids.length < count) ids.push((await echo(url, options)).id);
+  return ids;
+}
+
+async function subjectOf(host) {
+  const socket = await node.connect(`https://${host}`);
+  const { CN } = socket.getPeerCertificate().subject;
+  socket.destroy();
+  return CN;
+}
+
+async function openWebSocket(url) {
+  const socket = await node.connect(url);
+  const key = 'sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\nsec-websocket-version: 13';
+  const head = `GET / HTTP/1.1\r\nhost: ${new URL(url).host}\r\nconnection: upgrade\r\nupgrade: websocket\r\n${key}`;
+  expect(await exchange(socket, `${head}\r\n\r\n`)).toMatch(/^HTTP\/1.1 101/);
+  return socket;
+}
+
+async function openHttp2(url) {
+  const socket = await node.connect(url, undefined, 'h2');
+  return connectHttp2(url, { createConnection: () => socket });
+}
+
+async function openGrpc(url) {
+  const session = await openHttp2(url);
+  const stream = session.request({ ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' });
+  expect(await exchange(stream, 'hello')).toBe('hello');
+  return stream.on('close', () => session.close());
+}
+
+async function exchange(stream, message) {
+  stream.write(message);
+  const closed = once(stream, 'close').then(() => ['closed']);
+  return String((await Promise.race([once(stream, 'data'), closed]))[0]);
+}
+
+const masterPid = () => Number(readFileSync(`${node.directory}/run/haproxy.pid`, 'utf8'));
+const draining = () => node.ask({ do: 'draining' });
+
+describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", () => {
+  beforeAll(async () => {
+    lab = await Lab.create({ name: 'proxy-traffic', hosts: [{ name: 'n1' }] });
+    node = new ProxyHost(lab.host('n1'));
+    await node.restart();
+    const hosts = [APP, 'grpc.example.test', 'old.example.test', '*.wild.test'];
+    const hash = await mustRunCommand(['openssl', 'passwd', '-6', 'secret']);
+    credentials = {
+      certificates: new Map(await Promise.all(hosts.map(async (host) => [host, await makeCertificate(host)]))),
+      passwordFiles: new Map([['users', `ann:${hash}`]]),
+    };
+    for (const id of ['a', 'b', 'c']) await startTask(id, createServer({ keepAliveTimeout: 0 }, answerAs(id)));
+    await startTask('six', createServer(answerAs('six')), '::1');
+    const grpc = createHttp2Server().on('stream', (stream) => {
+      stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
+      stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
+      stream.on('error', () => {}).pipe(stream);
+    });
+    await startTask('grpc', grpc);
+  });
+
+  afterEach(({ task }) => {
+    for (const response of held.splice(0)) response.end();
+    if (task.result?.state === 'fail') console.error(readFileSync(node.logFile, 'utf8').slice(-2_000));
+  });
+
+  afterAll(() => lab?.destroy());
+
+  it('names a missing program and a port that is in use, and starts once they are resolved', async () => {
+    mkdirSync(`${node.directory}/empty`, { recursive: true });
+    await node.restart({ PATH: `${node.directory}/empty:/usr/bin` });
+    expect(await node.apply(planOf([]))).toMatch(/^haproxy is not installed\. Install the package haproxy/);
+    await node.restart();
+    const holder = createTcpServer();
+    await node.listen(holder, 443, '0.0.0.0');
+    expect(await node.apply(planOf([]))).toMatch(new RegExp(`^Port 443 is in use by .*process ${process.pid}`));
+    holder.emit('close');
+    await soon('the retry', async () => (await node.ask({ do: 'problem' })) === undefined);
+    expect(await statusOf(`http://${APP}/`)).toBe(404);
+  });
+
+  it('carries traffic in a process without privileges', async () => {
+    await serve([route(APP, ['a'])]);
+    const [child] = readFileSync(`/proc/${masterPid()}/task/${masterPid()}/children`, 'utf8').split(' ');
+    const status = readFileSync(`/proc/${child}/status`, 'utf8');
+    expect(status).toMatch(/^Uid:\t[1-9]/m);
+    expect(status).toMatch(/^CapPrm:\t0+$/m);
+    expect(readFileSync(`/proc/${masterPid()}/status`, 'utf8')).toMatch(/^CapPrm:\t0+404e0$/m);
+    expect(statSync(`${node.directory}/keys`).mode & 0o777).toBe(0o700);
+  });
+
+  it('chooses the exact host, then the longest path, and changes routes without a reload', async () => {
+    const before = node.count('proxy.reloaded');
+    await serve([
+      route(APP, ['a']),
+      route(`${APP}/api`, ['b']),
+      route(`${APP}/api/v2`, ['six'], { stripPrefix: true }),
+      route(`${APP}/down`, []),
+      route('*.wild.test', ['b'], { tls: 'internal' }),
+      route('one.wild.test/only', ['c'], { tls: 'off' }),
+      route('old.example.test', [], { redirectTo: APP }),
+    ]);
+    expect(await echo(`https://${APP}/apiary`)).toMatchObject({ id: 'a' });
+    expect(await echo(`https://${APP}/api`, { from: '::1' })).toMatchObject({ id: 'b', url: '/api' });
+    expect(await echo(`https://${APP}/api/`, { headers: { host: 'APP.example.test.:443' } })).toMatchObject({ id: 'b' });
+    expect(await echo(`https://${APP}/api/v2?q=1`)).toMatchObject({ id: 'six', url: '/?q=1' });
+    const stripped = { url: '/x%20y/', headers: { 'x-forwarded-prefix': '/api/v2' } };
+    expect(await echo(`https://${APP}/api/v2/x%20y/`)).toMatchObject(stripped);
+    expect(await echo('https://any.wild.test/')).toMatchObject({ id: 'b' });
+    expect(await echo('http://one.wild.test/only')).toMatchObject({ id: 'c' });
+    for (const url of ['one.wild.test/', 'a.b.wild.test/', 'wild.test/', 'unknown.test/']) {
+      expect(await statusOf(`http://${url}`), url).toBe(404);
+    }
+    expect(await statusOf(`https://${APP}/down`)).toBe(503);
+    const redirect = { status: 308, headers: { location: `https://${APP}/api/v2/x?q=1` } };
+    expect(await node.get(`http://${APP}/api/v2/x?q=1`)).toMatchObject(redirect);
+    expect(await node.get('https://old.example.test/api/v2/x?q=1')).toMatchObject(redirect);
+    const session = await openHttp2(`https://${APP}`);
+    expect(JSON.parse(await text(session.request({ ':path': '/api/v2/x' })))).toMatchObject({ id: 'six', url: '/x' });
+    session.close();
+    expect(node.count('proxy.reloaded')).toBe(before);
+  });
+
+  it('replaces forwarding headers, unless they come from a trusted proxy', async () => {
+    const routes = [route(APP, ['a']), route(`${APP}/in`, ['a'], { allowedAddresses: ['192.0.2.64/27', '::1'] })];
+    await serve(routes, { trustedProxies: ['127.0.0.8/30', '10.0.0.1'] });
+    const headers = {
+      'x-forwarded-for': '192.0.2.1, 192.0.2.95, 10.0.0.1',
+      'x-forwarded-proto': 'https',
+      'x-forwarded-host': 'front.test',
+      'x-forwarded-user': 'root',
+      x_forwarded_for: '192.0.2.1',
+      'x-real-ip': '192.0.2.1',
+      forwarded: 'for=192.0.2.1',
+    };
+    expect((await echo(`https://${APP}/`, { headers, from: '127.0.0.12' })).headers).toEqual({
+      host: APP,
+      'x-forwarded-for': '127.0.0.12',
+      'x-forwarded-proto': 'https',
+      'x-forwarded-host': APP,
+      'x-forwarded-port': '443',
+      'x-real-ip': '127.0.0.12',
+      forwarded: `for=127.0.0.12;host=${APP};proto=https`,
+    });
+    expect(await statusOf(`http://${APP}/`, { headers: { ...headers, 'skep-scheme': 'https' } })).toBe(308);
+    expect(await statusOf(`https://${APP}/in`, { headers })).toBe(403);
+    expect((await echo(`http://${APP}/in`, { headers, from: '127.0.0.11' })).headers).toMatchObject({
+      'x-forwarded-for': '192.0.2.1, 192.0.2.95, 10.0.0.1, 127.0.0.11',
+      'x-forwarded-proto': 'https',
+      'x-forwarded-host': 'front.test',
+      'x-real-ip': '192.0.2.95',
+    });
+    const outside = { 'x-forwarded-for': '192.0.2.95, 192.0.2.96' };
+    expect(await statusOf(`https://${APP}/in`, { headers: outside, from: '127.0.0.11' })).toBe(403);
+    expect((await echo(`https://${APP}/in`, { from: '::1' })).headers.forwarded).toMatch(/^for="\[::1\]";/);
+  });
+
+  it("asks for a password, and lets no spelling of a path avoid a route's restriction", async () => {
+    await serve([route(APP, ['a']), route(`${APP}/admin`, ['a'], AUTH), route(`${APP}/admin/open`, ['a'])]);
+    expect(await statusOf(`http://${APP}/admin`)).toBe(308);
+    expect(await idsOf(`https://${APP}/admin`, 2, { headers: LOGIN })).toEqual(['a', 'a']);
+    const wrong = { headers: { authorization: `Basic ${btoa('ann:wrong')}` } };
+    for (const options of [{}, wrong, wrong]) expect(await statusOf(`https://${APP}/admin/x`, options)).toBe(401);
+    const spellings = [
+      ...['/x/../admin', '/./admin', '/x/%2e%2E/admin', '/x/..%2fadmin', '/x/..;/admin', '/x\\..\\admin'],
+      ...['//admin', '/%61dmin', '/admin%2Fx', '/ADMIN', '/admin;x', '/admin\\x', '/admin%00', '/admin%', '/%2fadmin'],
+      ...['/admin/open/..', '/admin/open%2Fx', '/admin/OPEN'],
+    ];
+    for (const path of spellings) expect(await statusOf(`https://${APP}${path}`), path).toBe(400);
+    for (const url of ['/admin/open/a%2Fb', '/a//b;c', '/.env..', '/administer', '/%C3%A9?to=../%']) {
+      expect(await echo(`https://${APP}${url}`)).toMatchObject({ url });
+    }
+  });
+
+  it('answers HTTP-01 challenges for ACME hosts, before any restriction', async () => {
+    const closed = { ...AUTH, allowedAddresses: ['192.0.2.1'] };
+    const routes = [route(APP, [], closed), route('new.test/x', []), route('own.test', [], { tls: 'internal' })];
+    await serve(routes, { acmeThumbprint: 'thumb-print_' });
+    const path = '/.well-known/acme-challenge';
+    for (const host of [APP, 'new.test']) {
+      expect(await node.get(`http://${host}${path}/a-B_9`)).toMatchObject({ status: 200, body: 'a-B_9.thumb-print_' });
+    }
+    expect(await statusOf(`http://${APP}${path}/<b>`)).toBe(403);
+    expect(await statusOf(`http://own.test${path}/token`)).toBe(308);
+  });
+
+  it('changes certificates without a reload, and gives a host none but its own', async () => {
+    const routes = [route(APP, ['a']), route('new.test', ['a'])];
+    const withNew = (pair) => ({
+      credentials: { ...credentials, certificates: new Map(credentials.certificates).set('new.test', pair) },
+    });
+    await serve(routes);
+    const before = node.count('proxy.reloaded');
+    await expect(subjectOf('new.test')).rejects.toThrow();
+    await serve(routes, withNew(await makeCertificate('first')));
+    expect(await subjectOf('new.test')).toBe('first');
+    await serve(routes, withNew(await makeCertificate('second', 'rsa:2048')));
+    expect(await subjectOf('new.test')).toBe('second');
+    expect(node.count('proxy.reloaded')).toBe(before);
+    const mismatched = { ...(await makeCertificate('third')), keyPem: credentials.certificates.get(APP).keyPem };
+    const problem = await node.apply(planOf([route(APP, ['b']), routes[1]], withNew(mismatched)));
+    expect(problem).toBe('HAProxy cannot load the certificate of new.test. Replace it.');
+    expect(await subjectOf('new.test')).toBe('second');
+    expect(await echo(`https://${APP}/`)).toMatchObject({ id: 'b' });
+    await serve(routes);
+    await expect(subjectOf('new.test')).rejects.toThrow();
+    expect(node.count('proxy.reloaded')).toBe(before + 1);
+  });
+
+  it('follows weights, and keeps a sticky client with its task while that is listed', async () => {
+    await serve([route(APP, [{ ...tasks.a, weight: 7_500 }, { ...tasks.b, weight: 2_500 }, { ...tasks.c, weight: 0 }])]);
+    const ids = await idsOf(`https://${APP}/`, 40);
+    expect(ids).not.toContain('c');
+    expect(Math.abs(ids.filter((id) => id === 'b').length - 10)).toBeLessThanOrEqual(2);
+    const sticky = (listed) => [route(APP, listed, { stickyCookie: 'task' })];
+    await serve(sticky(['a', 'b', 'c']));
+    const first = await node.get(`https://${APP}/`);
+    const { id } = JSON.parse(first.body);
+    expect(first.headers['set-cookie']).toEqual([expect.stringMatching(/^task=\w{24}; Path=\/; HttpOnly; Secure$/)]);
+    const headers = { cookie: first.headers['set-cookie'][0].split(';')[0] };
+    await reloadWith(sticky(['b', 'c', 'a']));
+    expect(await idsOf(`https://${APP}/`, 3, { headers })).toEqual([id, id, id]);
+    expect((await node.get(`https://${APP}/`, { headers })).headers['set-cookie']).toBeUndefined();
+    await serve(sticky(['a', 'b', 'c'].filter((other) => other !== id)));
+    const moved = await node.get(`https://${APP}/`, { headers });
+    expect(JSON.parse(moved.body).id).not.toBe(id);
+    expect(moved.headers['set-cookie']).toHaveLength(1);
+  });
+
+  it('retries a refused connection on another task, but never a request that was sent', async () => {
+    await serve([route(APP, [{ ...tasks.a, id: 'dead', port: CLOSED_PORT }, 'b'])]);
+    expect(await idsOf(`https://${APP}/`, 4, { method: 'POST' })).toEqual(['b', 'b', 'b', 'b']);
+    await serve([route(APP, ['a', 'b'])]);
+    droppedCount = 0;
+    expect(await statusOf(`https://${APP}/drop`)).toBe(502);
+    expect(droppedCount).toBe(1);
+  });
+
+  it('applies the response timeout to requests, and the idle timeout to streams', async () => {
+    const routes = (timeouts) => [route(APP, ['a'], timeouts), route('grpc.example.test', ['grpc'], { ...timeouts, protocol: 'h2c' })];
+    const openStreams = async () => [await openWebSocket(`https://${APP}`), await openGrpc('https://grpc.example.test')];
+    await serve(routes({ responseTimeoutMs: 1_500 }));
+    const patient = await openStreams();
+    expect(await statusOf(`https://${APP}/silent`)).toBe(504);
+    await serve(routes({ idleTimeoutMs: 1_500 }));
+    const impatient = await openStreams();
+    await Promise.all(impatient.map((stream) => new Promise((end) => stream.on('error', end).on('close', end).resume())));
+    for (const stream of patient) expect(await exchange(stream, 'still')).toBe('still');
+    for (const stream of patient) stream.destroy();
+  });
+
+  it('reaches the dashboard over verified TLS, on the managers that are up', async () => {
+    const [trusted, foreign] = [await makeCertificate('manager'), await makeCertificate('foreign')];
+    for (const [id, { chainPem: cert, keyPem: key }] of Object.entries({ trusted, foreign })) {
+      await startTask(id, createHttpsServer({ cert, key }, answerAs(id)));
+    }
+    const backends = ['trusted', 'foreign', { ...tasks.a, id: 'down', port: CLOSED_PORT }];
+    await serve([{ ...route(APP, backends), serviceName: '', backendRootsPem: trusted.chainPem }]);
+    const messages = () => readFileSync(`${node.directory}/run/messages.log`, 'utf8');
+    await soon('the health checks', () => /s1 is DOWN/.test(messages()) && /s2 is DOWN/.test(messages()));
+    expect(await idsOf(`https://${APP}/`, 3)).toEqual(['trusted', 'trusted', 'trusted']);
+  });
+
+  it('lets a removed task finish its requests, and sends it no more on pooled connections', async () => {
+    await serve([route(APP, ['a'])]);
+    const socket = await node.connect(`https://${APP}`);
+    const session = await openHttp2(`https://${APP}`);
+    const ids = async () => [(await echo(`https://${APP}/`, { socket })).id, JSON.parse(await text(session.request())).id];
+    const streamed = await node.open(`https://${APP}/hold`);
+    expect(String((await once(streamed, 'data'))[0])).toBe('first');
+    streamed.pause();
+    const before = node.count('proxy.reloaded');
+    // More changes than the route has slots.
+    for (let round = 0; round < 20; round += 1) {
+      const id = ['b', 'c', 'six'][round % 3];
+      await serve([route(APP, [id])]);
+      expect([...(await ids()), ...(await ids())]).toEqual([id, id, id, id]);
+    }
+    expect(node.count('proxy.reloaded')).toBe(before);
+    expect(await draining()).toEqual(['a']);
+    held.pop().end('last');
+    expect(await text(streamed)).toBe('last');
+    await soon('the end of draining', async () => (await draining()).length === 0);
+    socket.destroy();
+    session.close();
+  });
+
+  it("keeps streams and idle connections through another route's change and a restart of the worker", async () => {
+    const routes = (id) => [route(APP, [id]), route('grpc.example.test', ['grpc'], { protocol: 'h2c' })];
+    await serve(routes('a'));
+    const [webSocket, grpc] = [await openWebSocket(`https://${APP}`), await openGrpc('https://grpc.example.test')];
+    const socket = await node.connect(`https://${APP}`, '127.0.0.5');
+    await echo(`https://${APP}/`, { socket });
+    const pid = masterPid();
+    await reloadWith(routes('a'));
+    await serve(routes('b'));
+    // The old process has this connection, and has never heard of the new task.
+    const headers = { 'x-forwarded-for': '127.0.0.5', 'x-forwarded-proto': 'https' };
+    expect(await echo(`https://${APP}/`, { socket })).toMatchObject({ id: 'b', headers });
+    expect(await draining()).toEqual(['a']);
+    await node.restart();
+    await serve(routes('b'), { credentials: undefined });
+    expect(masterPid()).toBe(pid);
+    expect(await draining()).toEqual(['a']);
+    expect(await exchange(webSocket, 'ping')).toBe('ping');
+    expect(await exchange(grpc, 'ping')).toBe('ping');
+    const [trailers] = await once(grpc.end().resume(), 'trailers');
+    expect(trailers['grpc-status']).toBe('0');
+    webSocket.destroy();
+    await soon('the end of draining', async () => (await draining()).length === 0);
+  });
+
+  it('loses no request while it reloads', async () => {
+    const routes = [route(APP, ['a'])];
+    await serve(routes);
+    let isReloading = true;
+    const client = async () => {
+      let socket;
+      while (isReloading) {
+        socket ??= await node.connect(`https://${APP}`);
+        const { status, headers } = await node.get(`https://${APP}/`, { socket, method: 'POST' });
+        expect(status).toBe(200);
+        if (headers.connection === 'close') socket = undefined;
+      }
+      socket?.destroy();
+    };
+    const reload = async () => {
+      try {
+        for (let round = 0; round < 4; round += 1) await reloadWith(routes);
+      } finally {
+        isReloading = false;
+      }
+    };
+    const connecting = async () => {
+      while (isReloading) await echo(`https://${APP}/`);
+    };
+    await Promise.all([reload(), client(), client(), connecting()]);
+  });
+
+  it('counts requests across reloads, and logs them on request', async () => {
+    const routes = [route(`${APP}/counted`, ['a'])];
+    await serve(routes);
+    await idsOf(`https://${APP}/counted/unlogged`, 2);
+    await reloadWith(routes);
+    await serve(routes, { hasAccessLog: true });
+    await statusOf(`http://${APP}/counted`);
+    await echo(`https://${APP}/counted/"logged"`);
+    const labels = `route="${APP}/counted",service="web"`;
+    await soon('the counts', async () => {
+      const metrics = await node.ask({ do: 'metrics' });
+      expect(metrics).toContain(`skep_route_requests_total{${labels},code="2xx",process="worker"} 3\n`);
+      expect(metrics).toContain(`skep_route_requests_total{${labels},code="3xx",process="worker"} 1\n`);
+      expect(metrics).toContain(`skep_route_response_duration_seconds_bucket{${labels},le="60",process="worker"} 3\n`);
+    });
+    await soon('the log', () => {
+      const log = readFileSync(`${node.directory}/keys/access.log`, 'utf8');
+      expect(log).toMatch(/^127.0.0.1 \[.*\] app.example.test\/counted https .* "GET \/counted\/#22logged#22 HTTP\/1.1" 200 /m);
+      expect(log).not.toContain('unlogged');
+    });
+  });
+
+  it('restarts HAProxy when it dies, and after a reboot with the keys on its disk', async () => {
+    const routes = [route(APP, ['a'], AUTH)];
+    await serve(routes);
+    const pid = masterPid();
+    process.kill(pid, 'SIGKILL');
+    await soon('a new HAProxy', async () => masterPid() !== pid && (await echo(`https://${APP}/`, { headers: LOGIN })));
+    await node.restart();
+    process.kill(-masterPid(), 'SIGKILL');
+    await soon('the end of HAProxy', () => expect(node.connect(`http://${APP}`)).rejects.toThrow());
+    rmSync(`${node.directory}/run`, { recursive: true });
+    await serve(routes, { credentials: undefined });
+    expect(await echo(`https://${APP}/`, { headers: LOGIN })).toMatchObject({ id: 'a' });
+  });
+
+  it('stops and removes its keys without a plan, also in a new worker', async () => {
+    await serve([route(APP, ['a'])]);
+    await node.restart();
+    expect(await node.apply(undefined)).toBeUndefined();
+    await expect(node.connect(`http://${APP}`)).rejects.toThrow('ECONNREFUSED');
+    expect(['keys', 'run'].filter((name) => existsSync(`${node.directory}/${name}`))).toEqual([]);
+  });
+});
