@@ -650,3 +650,37 @@ tests:
             value: 1
           - labels: '{alertname="SkepStateBackupOverdue"}'
             value: 1
+
+  - name: certificates of routes that fail for long, or expire soon for their lifetime
+    interval: 1m
+    input_series:
+      - series: 'skep_manager_leader{job="skep-manager", instance="m1:9323"}'
+        values: '1x40'
+      - series: 'skep_manager_leader{job="skep-manager", instance="m2:9323"}'
+        values: '0x40'
+      - series: 'skep_route_certificate_failed{job="skep-manager", instance="m1:9323", host="failing.test"}'
+        values: '1x40'
+      - series: 'skep_route_certificate_failed{job="skep-manager", instance="m1:9323", host="recovered.test"}'
+        values: '1x20 0x20'
+      - series: 'skep_route_certificate_failed{job="skep-manager", instance="m2:9323", host="recovered.test"}'
+        values: '1x40'
+      - series: 'skep_route_certificate_expiry_timestamp_seconds{job="skep-manager", instance="m1:9323", host="late.test"}'
+        values: '1123200x40'
+      - series: 'skep_route_certificate_lifetime_seconds{job="skep-manager", instance="m1:9323", host="late.test"}'
+        values: '7776000x40'
+      - series: 'skep_route_certificate_expiry_timestamp_seconds{job="skep-manager", instance="m1:9323", host="short.test"}'
+        values: '172800x40'
+      - series: 'skep_route_certificate_lifetime_seconds{job="skep-manager", instance="m1:9323", host="short.test"}'
+        values: '518400x40'
+      - series: 'skep_route_certificate_expiry_timestamp_seconds{job="skep-manager", instance="m1:9323", host="yearly.test"}'
+        values: '1728000x40'
+      - series: 'skep_route_certificate_lifetime_seconds{job="skep-manager", instance="m1:9323", host="yearly.test"}'
+        values: '31536000x40'
+    promql_expr_test:
+      - expr: count by (alertname, host) (ALERTS{alertstate="firing", host!=""})
+        eval_time: 35m
+        exp_samples:
+          - labels: '{alertname="SkepRouteCertificateFailing", host="failing.test"}'
+            value: 1
+          - labels: '{alertname="SkepRouteCertificateExpiring", host="late.test"}'
+            value: 1

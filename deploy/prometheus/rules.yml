@@ -327,3 +327,27 @@ groups:
         annotations:
           summary: A scheduled backup of the cluster's state is more than six hours late.
           description: Run "swarmctl cluster inspect --pretty" to see why, and "swarmctl cluster backup FILE" meanwhile.
+
+  - name: skep-route-certificates
+    rules:
+      - alert: SkepRouteCertificateFailing
+        expr: max by (host) (skep_route_certificate_failed and on (instance) skep_manager_leader == 1) == 1
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: The cluster cannot get or renew the certificate of {{ $labels.host }}.
+          description: Run "swarmctl route ls" to see why.
+      # A sixth of the lifetime is left, so half of the time for renewing it has passed.
+      - alert: SkepRouteCertificateExpiring
+        expr: >-
+          max by (host) (
+            (skep_route_certificate_expiry_timestamp_seconds - time()
+              < clamp_max(skep_route_certificate_lifetime_seconds / 6, 14 * 86400))
+            and on (instance) skep_manager_leader == 1
+          )
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The certificate of {{ $labels.host }} expires soon, or has expired.
+          description: >-
+            Run "swarmctl route ls" to see why it was not renewed. If it comes from a secret, give the route a new one.

@@ -50,6 +50,7 @@ export const TEST_PACKAGES: readonly string[] = [
   'iputils-ping',
   'linux-libc-dev',
   'openssl',
+  'pebble',
   'procps',
   'restic',
   'rsync',

@@ -57,6 +57,27 @@ describe("a manager's metrics", () => {
     expect(await linesOf('skep_scheduler_task_duration_seconds_count')).toEqual([expect.stringMatching(/ 1$/)]);
   });
 
+  it('tell the expiry and failures of the certificates that routes use', async () => {
+    const { metrics, store, linesOf } = setUp();
+    metrics.follow(store, () => 0);
+    const issued = { notBeforeMs: 2_000, notAfterMs: 9_000 };
+    const certificates = [
+      { id: 'a.test', issued, error: '' },
+      { id: 'b.test', error: 'Refused.' },
+      { id: 'unused.test', issued, error: '', unusedSinceMs: 1 },
+    ];
+    store.seed(
+      { action: 'create', kind: 'cluster', object: { ...aCluster(), proxy: { enabled: true } } },
+      ...certificates.map((one) => ({ action: 'create', kind: 'certificate', object: { ...one, meta: {} } })),
+    );
+    expect(await linesOf('skep_route_certificate')).toEqual([
+      'skep_route_certificate_expiry_timestamp_seconds{host="a.test"} 9',
+      'skep_route_certificate_lifetime_seconds{host="a.test"} 7',
+      'skep_route_certificate_failed{host="a.test"} 0',
+      'skep_route_certificate_failed{host="b.test"} 1',
+    ]);
+  });
+
   it('tell which members are reached, and forget those that left', async () => {
     const { metrics, store, linesOf } = setUp();
     metrics.follow(store, () => 0);

@@ -30,6 +30,18 @@ function objectsAt(atMs, featureLevel = 9) {
     task: aTask({ serviceId: service.id, ...task }),
     container: aContainer({ leasedUntilMs: atMs }),
     pin: { id: 'data', meta: service.meta, nodeId: 'n', backup: { schedule: status } },
+    certificate: {
+      id: 'app.test',
+      meta: service.meta,
+      unusedSinceMs: atMs,
+      issued: { obtainedAtMs: atMs },
+      acme: {
+        orderedAtMs: [atMs],
+        backoff: { failedAtMs: atMs },
+        failedCheck: { sinceMs: atMs },
+        renewal: { askedAtMs: atMs },
+      },
+    },
   });
 }
 
@@ -47,7 +59,8 @@ const repairsOf = (store) => atOnce(computeTimeRepairs(store, NOW));
 it('repairs every future timestamp that drives a timer, in one pass', () => {
   const store = storeOf([NOW, objectsAt(WRONG)]);
   const changes = repairsOf(store);
-  expect(changes).toHaveLength(6);
+  expect(changes).toHaveLength(7);
+  expect(JSON.stringify(changes)).toContain(`"orderedAtMs":[${NOW}]`);
   expect(JSON.stringify(changes).match(new RegExp(`"\\w+":${WRONG}`, 'g'))).toEqual([`"rewoundFromMs":${WRONG}`]);
   changes.forEach((change, index) => store.apply(index + 2, { ...change, atMs: NOW }));
   expect(repairsOf(store)).toEqual([]);
