@@ -1,18 +1,22 @@
 // What the integration test's authority never does. That test covers signatures and whole orders.
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:https';
 import { json } from 'node:stream/consumers';
-import { createKey, createRouteRoot, X509Signer } from '@skep/adapter-x509';
 import { expect, it, onTestFinished } from 'vitest';
 import { AcmeClient } from './acme-client.ts';
 import { checkHost } from './host-check.ts';
 
 const { signal } = new AbortController();
-const signer = new X509Signer();
-const root = await createRouteRoot('test', Date.now());
-const { privateKeyPem: key, requestPem } = await signer.createRequest();
-const cert = await signer.issueForServer(root, requestPem, ['127.0.0.1'], { nowMs: Date.now(), durationMs: 3_600_000 });
+/** A key and its certificate, in one text. */
+const pem = selfSigned();
+
+function selfSigned() {
+  const key = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout -';
+  const command = `req -x509 ${key} -subj /CN=test -addext subjectAltName=IP:127.0.0.1`;
+  return execFileSync('openssl', command.split(' '), { encoding: 'utf8', stdio: 'pipe' });
+}
 
 async function listen(server) {
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -21,7 +25,7 @@ async function listen(server) {
 }
 
 /** `answer` gets a request's path and payload, and returns the status, the body and headers. */
-async function setUp(answer, rootsPem = root.certificatePem) {
+async function setUp(answer, rootsPem = pem) {
   const serve = async (request, response) => {
     const jws = request.method === 'POST' ? await json(request) : {};
     const payload = jws.payload ? JSON.parse(Buffer.from(jws.payload, 'base64url').toString()) : undefined;
@@ -33,8 +37,8 @@ async function setUp(answer, rootsPem = root.certificatePem) {
     const [status, body, headers] = fixed[request.url] ?? answer(request.url, payload, base);
     response.writeHead(status, { 'replay-nonce': 'n', ...headers }).end(JSON.stringify(body));
   };
-  const base = `https://${await listen(createServer({ key, cert }, (...call) => void serve(...call)))}`;
-  const client = new AcmeClient({ directoryUrl: `${base}/dir`, rootsPem, accountKeyPem: createKey() });
+  const base = `https://${await listen(createServer({ key: pem, cert: pem }, (...call) => void serve(...call)))}`;
+  const client = new AcmeClient({ directoryUrl: `${base}/dir`, rootsPem, accountKeyPem: pem });
   return { base, client, orders: client.ordersOf(`${base}/account`, signal) };
 }
 
@@ -96,7 +100,7 @@ it('reads a renewal window', async () => {
 });
 
 it('names --acme-ca if it does not trust the authority', async () => {
-  const { client } = await setUp(() => [500], (await createRouteRoot('other', Date.now())).certificatePem);
+  const { client } = await setUp(() => [500], selfSigned());
   await expect(client.register('', signal)).rejects.toThrow('Give its root with --acme-ca.');
 });
 

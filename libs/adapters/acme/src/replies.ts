@@ -38,7 +38,7 @@ export function toPrintable(text: unknown): string {
 }
 
 /** A date counts from the server's own time, if it gives it. */
-export function retryAfterOf({ headers }: Reply): number | undefined {
+function retryAfterOf({ headers }: Reply): number | undefined {
   const text = headers['retry-after'] ?? '';
   const nowMs = Date.parse(headers.date ?? '') || Date.now();
   const durationMs = /^\d{1,10}$/.test(text) ? Number(text) * 1000 : Date.parse(text) - nowMs;

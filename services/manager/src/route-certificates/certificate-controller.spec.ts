@@ -73,7 +73,7 @@ describe('an ACME order', () => {
         throw new AcmeError('Aborted.');
       };
       await until(() => stopped !== undefined);
-      await stopped;
+      await stopLeader();
       lead();
       await issuedAfter();
       expect(acme.calls.filter((name) => /createOrder|finalize/.test(name))).toEqual(['createOrder', 'finalize']);

@@ -19,7 +19,7 @@ export function findBudgetFailure(
   const times = certificates.flatMap(({ acme }) => (acme?.directory === directory ? recentOrdersOf(acme, nowMs) : []));
   if (times.length < ORDERS_PER_PERIOD_MAX) return undefined;
   return {
-    error: `The cluster has placed ${ORDERS_PER_PERIOD_MAX} orders in three hours, and waits for Let's Encrypt's limit.`,
+    error: `Waiting for Let's Encrypt's limit, after ${ORDERS_PER_PERIOD_MAX} orders in three hours.`,
     isRefusal: false,
     retryAfterMs: Math.min(...times) + BUDGET_PERIOD_MS - nowMs,
   };
