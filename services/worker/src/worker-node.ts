@@ -1,4 +1,5 @@
 import { networkInterfaces } from 'node:os';
+import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { resolveImage } from '@skep/adapter-docker';
@@ -40,6 +41,8 @@ import type { NetworkAgent } from './network/model/network-agent.ts';
 import type { NodeNames } from './network/dns/node-names.ts';
 import { ownRoutes } from './network/host/own-routes.ts';
 import { describeUnderlay } from './network/host/underlay.ts';
+import { createNodeProxy, type NodeProxyOptions } from './proxy/node-proxy.ts';
+import type { NodeProxy } from './proxy/proxy-plan.ts';
 import { NodeRequestHandler } from './agent/node-requests.ts';
 import { GrpcDispatcherConnector } from './session/grpc-connector.ts';
 import { ManagerList } from './session/manager-list.ts';
@@ -161,8 +164,10 @@ export class WorkerNode implements Runnable {
     const advertiseAddress = address.problem === undefined ? address.advertised : '';
     const translatedAddress = address.advertised === address.local ? undefined : address.advertised;
     const place = { nodeAddress: address.local, translatedAddress, nodeId, ranges };
-    const network = createNetworkAgent(this.parts, place, this.names, this.commands);
     const descriptionChanged = new WakeSignal(clock);
+    const onProblemChange = (): void => descriptionChanged.raise();
+    const proxy = createProxy(this.parts, { registry: metrics.registry, onProblemChange, signal });
+    const network = createNetworkAgent({ ...this.parts, proxy }, place, this.names, this.commands);
     network.encryption.onDescription(() => descriptionChanged.raise());
     const images = new ImageRecord(`${state.workerPath}/images.json`);
     await images.load();
@@ -188,6 +193,7 @@ export class WorkerNode implements Runnable {
       diagnostics: this.parts.diagnostics,
       network,
       networkSink: this.metered(network),
+      proxy: network.proxy,
       assignmentFile: new AssignmentFile(`${state.workerPath}/${ASSIGNMENT_FILE}`),
       contactFile: new ContactFile(`${state.workerPath}/contact.json`),
       identity: { nodeId, clusterId },
@@ -457,6 +463,7 @@ function machineDescriber(parts: {
       opensTunnels: true,
       servesApiSockets: true,
       prepullsImages: true,
+      proxy: { problem: network.proxy?.problem ?? '' },
       ...underlay,
       ...(findings.length === 0 ? {} : { publishFindings: { findings } }),
       ...(encryption === undefined ? {} : { encryption }),
@@ -465,9 +472,26 @@ function machineDescriber(parts: {
   };
 }
 
+/** The node's HAProxy. Its sockets are beside the worker's own. */
+export function createProxy(
+  { settings, state, clock, logger }: Pick<WorkerNodeDependencies, 'settings' | 'state' | 'clock' | 'logger'>,
+  options: Pick<NodeProxyOptions, 'registry' | 'onProblemChange' | 'signal'>,
+): NodeProxy {
+  const commands = new ProcessCommandRunner();
+  return createNodeProxy({
+    stateDirectory: `${state.workerPath}/proxy`,
+    runDirectory: `${dirname(settings.socketPath)}/proxy`,
+    host: new IprouteHost(commands),
+    commands,
+    clock,
+    logger,
+    ...options,
+  });
+}
+
 /** The node's share of the data plane. */
 export function createNetworkAgent(
-  parts: Omit<WorkerNodeDependencies, 'signer' | 'random' | 'diagnostics'>,
+  parts: Omit<WorkerNodeDependencies, 'signer' | 'random' | 'diagnostics'> & { readonly proxy: NodeProxy },
   node: Pick<KernelNetworkAgentOptions, 'nodeAddress' | 'translatedAddress' | 'nodeId' | 'ranges'>,
   names?: NodeNames,
   commands?: ShellCommandRunner,
@@ -478,6 +502,7 @@ export function createNetworkAgent(
       engine,
       ...kernelTools(logger, commands),
       names,
+      proxy: parts.proxy,
       clock,
       logger,
       onDrift: (what) => metrics.noteDrift(what),

@@ -17,6 +17,7 @@ import { AssignmentFile } from './task-manager/assignment-file.ts';
 import {
   ASSIGNMENT_FILE,
   createNetworkAgent,
+  createProxy,
   createTaskFiles,
   createVolumeMounts,
   WorkerNode,
@@ -182,9 +183,13 @@ export class WorkerProcess {
       () => 0,
     );
     const tasks = await new AssignmentFile(`${state.workerPath}/${ASSIGNMENT_FILE}`).load();
-    const network = createNetworkAgent(this.parts, { nodeAddress: '', nodeId }, this.takeNames());
+    const cleared = new AbortController();
+    const proxy = createProxy(this.parts, { signal: AbortSignal.any([cleared.signal, this.stopping.signal]) });
+    const network = createNetworkAgent({ ...this.parts, proxy }, { nodeAddress: '', nodeId }, this.takeNames());
     const files = createTaskFiles(this.parts, nodeId);
     const { volumes } = createVolumeMounts(this.parts);
-    await clearMachine({ engine, network, files, volumes, tasks, logger }, nodeId, this.stopping.signal);
+    await clearMachine({ engine, network, files, volumes, tasks, logger }, nodeId, this.stopping.signal).finally(() =>
+      cleared.abort(),
+    );
   }
 }

@@ -10280,7 +10280,8 @@ export const descriptor = {
           "descriptionChanged",
           "containerAttachments",
           "nodeAnswer",
-          "resourceUsage"
+          "resourceUsage",
+          "proxyAcknowledgement"
          ]
         }
        },
@@ -10316,6 +10317,10 @@ export const descriptor = {
         "resourceUsage": {
          "type": "ResourceUsageReport",
          "id": 8
+        },
+        "proxyAcknowledgement": {
+         "type": "ProxyAcknowledgement",
+         "id": 580
         }
        }
       },
@@ -10467,6 +10472,13 @@ export const descriptor = {
        }
       },
       "HeldNetworkState": {
+       "oneofs": {
+        "_routingDigest": {
+         "oneof": [
+          "routingDigest"
+         ]
+        }
+       },
        "fields": {
         "peersDigest": {
          "type": "bytes",
@@ -10480,6 +10492,13 @@ export const descriptor = {
         "portsDigest": {
          "type": "bytes",
          "id": 3
+        },
+        "routingDigest": {
+         "type": "bytes",
+         "id": 580,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -10585,7 +10604,8 @@ export const descriptor = {
           "nodeDirectives",
           "nodeQuestion",
           "networkChange",
-          "nodeFiles"
+          "nodeFiles",
+          "proxyCredentialsChange"
          ]
         }
        },
@@ -10633,6 +10653,10 @@ export const descriptor = {
         "nodeFiles": {
          "type": "NodeFiles",
          "id": 40
+        },
+        "proxyCredentialsChange": {
+         "type": "ProxyCredentialsChange",
+         "id": 580
         }
        }
       },
@@ -11093,6 +11117,10 @@ export const descriptor = {
          "rule": "repeated",
          "type": "PublishedPort",
          "id": 6
+        },
+        "routing": {
+         "type": "Routing",
+         "id": 580
         }
        }
       },
@@ -11148,6 +11176,10 @@ export const descriptor = {
          "rule": "repeated",
          "type": "PublishedPort",
          "id": 11
+        },
+        "routing": {
+         "type": "RoutingChange",
+         "id": 580
         }
        }
       },
@@ -12208,6 +12240,273 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        }
+       }
+      },
+      "Routing": {
+       "fields": {
+        "ports": {
+         "rule": "repeated",
+         "type": "RoutedPort",
+         "id": 1
+        },
+        "proxy": {
+         "type": "ProxyOptions",
+         "id": 2
+        },
+        "routes": {
+         "rule": "repeated",
+         "type": "ServiceRoutes",
+         "id": 3
+        },
+        "backends": {
+         "rule": "repeated",
+         "type": "ServiceBackends",
+         "id": 4
+        }
+       }
+      },
+      "RoutingChange": {
+       "fields": {
+        "updatedPorts": {
+         "rule": "repeated",
+         "type": "RoutedPort",
+         "id": 1
+        },
+        "removedPorts": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "runsProxy": {
+         "type": "bool",
+         "id": 3
+        },
+        "proxy": {
+         "type": "ProxyOptions",
+         "id": 4
+        },
+        "updatedRoutes": {
+         "rule": "repeated",
+         "type": "ServiceRoutes",
+         "id": 5
+        },
+        "removedRoutes": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 6
+        },
+        "updatedBackends": {
+         "rule": "repeated",
+         "type": "ServiceBackends",
+         "id": 7
+        },
+        "removedBackends": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 8
+        }
+       }
+      },
+      "RoutedPort": {
+       "fields": {
+        "taskId": {
+         "type": "string",
+         "id": 1
+        },
+        "port": {
+         "type": "uint32",
+         "id": 2
+        },
+        "meshPort": {
+         "type": "uint32",
+         "id": 3
+        },
+        "onHost": {
+         "type": "bool",
+         "id": 4
+        }
+       }
+      },
+      "ProxyOptions": {
+       "oneofs": {
+        "_acmeThumbprint": {
+         "oneof": [
+          "acmeThumbprint"
+         ]
+        }
+       },
+       "fields": {
+        "trustedProxies": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "accessLog": {
+         "type": "bool",
+         "id": 2
+        },
+        "acmeThumbprint": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "dashboard": {
+         "type": "DashboardRoute",
+         "id": 4
+        }
+       }
+      },
+      "DashboardRoute": {
+       "fields": {
+        "route": {
+         "type": "Route",
+         "id": 1,
+         "options": {}
+        },
+        "backends": {
+         "rule": "repeated",
+         "type": "DashboardBackend",
+         "id": 2
+        },
+        "rootsPem": {
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "DashboardBackend": {
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        },
+        "address": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "ServiceRoutes": {
+       "fields": {
+        "serviceId": {
+         "type": "string",
+         "id": 1
+        },
+        "serviceName": {
+         "type": "string",
+         "id": 2
+        },
+        "routes": {
+         "rule": "repeated",
+         "type": "Route",
+         "id": 3
+        }
+       }
+      },
+      "ServiceBackends": {
+       "fields": {
+        "serviceId": {
+         "type": "string",
+         "id": 1
+        },
+        "ports": {
+         "rule": "repeated",
+         "type": "uint32",
+         "id": 2
+        },
+        "tasks": {
+         "rule": "repeated",
+         "type": "RoutedTask",
+         "id": 3
+        }
+       }
+      },
+      "RoutedTask": {
+       "fields": {
+        "taskId": {
+         "type": "string",
+         "id": 1
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 2
+        },
+        "weight": {
+         "type": "uint32",
+         "id": 3
+        },
+        "meshPorts": {
+         "rule": "repeated",
+         "type": "uint32",
+         "id": 4
+        }
+       }
+      },
+      "ProxyCredentialsChange": {
+       "fields": {
+        "updatedCertificates": {
+         "rule": "repeated",
+         "type": "HostCertificate",
+         "id": 1
+        },
+        "removedHosts": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "updatedPasswordFiles": {
+         "rule": "repeated",
+         "type": "PasswordFile",
+         "id": 3
+        },
+        "removedSecretIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 4
+        }
+       }
+      },
+      "HostCertificate": {
+       "fields": {
+        "host": {
+         "type": "string",
+         "id": 1
+        },
+        "chainPem": {
+         "type": "string",
+         "id": 2
+        },
+        "keyPem": {
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "PasswordFile": {
+       "fields": {
+        "secretId": {
+         "type": "string",
+         "id": 1
+        },
+        "data": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "ProxyAcknowledgement": {
+       "fields": {
+        "version": {
+         "type": "uint64",
+         "id": 1
+        },
+        "drainingTaskIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
         }
        }
       },

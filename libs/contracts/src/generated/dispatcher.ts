@@ -5,6 +5,7 @@ import type { OpenTunnel } from './engines.ts';
 import type { ResolveImageResponse } from './images.ts';
 import type { Task } from './objects.ts';
 import type { OptionalPrograms } from './programs.ts';
+import type { ProxyAcknowledgement, ProxyCredentialsChange, Routing, RoutingChange } from './routing.ts';
 import type { AddressBlock, ContainerAttachment, EndpointMode, ImageCollection, Ipv6Subnet, LogDriver, NetworkFinding, NodeDescription, NodeEncryption, NodeRole, PlannedStop, PortProtocol, ProxyProtocol, RegistryCredentials, SessionAffinity, SystemSummary, TaskStatus, VolumeOptions } from './types.ts';
 import type { NodeVolumes, VolumeOrder, VolumeOrderResult } from './volumes.ts';
 
@@ -22,7 +23,8 @@ export type SessionRequest =
   | ({ readonly kind: 'description-changed' } & DescriptionChanged)
   | ({ readonly kind: 'container-attachments' } & ContainerAttachmentReport)
   | ({ readonly kind: 'node-answer' } & NodeAnswer)
-  | ({ readonly kind: 'resource-usage' } & ResourceUsageReport);
+  | ({ readonly kind: 'resource-usage' } & ResourceUsageReport)
+  | ({ readonly kind: 'proxy-acknowledgement' } & ProxyAcknowledgement);
 
 /** A task's resource usage since its previous sample. */
 export interface TaskUsage {
@@ -84,6 +86,8 @@ export interface HeldNetworkState {
   /** At most 10 000. */
   readonly networks: readonly HeldNetwork[];
   readonly portsDigest: Uint8Array;
+  /** The XOR of the digests of all members of its Routing. Unset if it has none. */
+  readonly routingDigest?: Uint8Array;
 }
 
 export interface HeldNetwork {
@@ -148,7 +152,8 @@ export type SessionResponse =
   | ({ readonly kind: 'node-directives' } & NodeDirectives)
   | ({ readonly kind: 'node-question' } & NodeQuestion)
   | ({ readonly kind: 'network-change' } & NetworkChange)
-  | ({ readonly kind: 'node-files' } & NodeFiles);
+  | ({ readonly kind: 'node-files' } & NodeFiles)
+  | ({ readonly kind: 'proxy-credentials-change' } & ProxyCredentialsChange);
 
 /** This manager is not the leader. */
 export interface Redirect {
@@ -351,6 +356,8 @@ export interface NetworkState {
   readonly networks: readonly NodeNetwork[];
   /** Ports published on every node. */
   readonly ports: readonly PublishedPort[];
+  /** Unset while the proxy is disabled. */
+  readonly routing?: Routing;
 }
 
 /**
@@ -377,6 +384,8 @@ export interface NetworkChange {
   /** Services whose published ports are replaced by those in `ports`. */
   readonly portServiceIds: readonly string[];
   readonly ports: readonly PublishedPort[];
+  /** Unset if the resulting state has no routing. */
+  readonly routing?: RoutingChange;
 }
 
 /** Changes to a network's endpoints and services. Updated items are sent in full. */

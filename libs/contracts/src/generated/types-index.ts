@@ -562,6 +562,21 @@ export type {
   Routes,
 } from './routes.ts';
 export type {
+  DashboardBackend,
+  DashboardRoute,
+  HostCertificate,
+  PasswordFile,
+  ProxyAcknowledgement,
+  ProxyCredentialsChange,
+  ProxyOptions,
+  RoutedPort,
+  RoutedTask,
+  Routing,
+  RoutingChange,
+  ServiceBackends,
+  ServiceRoutes,
+} from './routing.ts';
+export type {
   AutoscaleConfig,
   AutoscaleQuery,
   ClusterSpec,

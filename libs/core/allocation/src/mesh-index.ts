@@ -2,9 +2,9 @@ import type { Change, StoreView } from '@skep/store';
 
 /**
  * The mesh address, mark and routing table of a node are made from its index, which must fit 16 bits. The last address
- * is the broadcast's, and the one before it the data plane's own.
+ * is the broadcast's, and the two before it the data plane's own.
  */
-const MESH_INDEX_MAX = 65_533;
+const MESH_INDEX_MAX = 65_532;
 
 /** Gives each node without a mesh index the lowest free one. */
 export function computeMeshIndexes(view: StoreView): Change[] {

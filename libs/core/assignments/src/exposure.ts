@@ -1,6 +1,7 @@
 import type { Task } from '@skep/contracts';
 import { compareTaskStates } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { drainLimitOf } from './drain-limit.ts';
 
 /** How long the others wait to be told of a new replica for its own node to let them through to it. */
 export const ENTER_BOUND_MS = 2_000;
@@ -8,7 +9,7 @@ export const ENTER_BOUND_MS = 2_000;
 export const PEERS_BOUND_MS = 3_000;
 /** How long after the order to stop its own node may take to acknowledge the same. */
 export const CLOSE_BOUND_MS = 4_000;
-/** How long after the order to stop a replica gets its stop signal at the latest, whoever has not acknowledged. */
+/** How long after the order to stop a replica without routes gets its stop signal at the latest. */
 export const DRAIN_BOUND_MS = 5_000;
 /**
  * What a replica is given after the last acknowledgement to take up connections that were on their way to it: one that
@@ -28,7 +29,7 @@ export const OVERDUE_NODES_MAX = 10;
  * ```
  *   runs ──► entering ──own node has it──► (open) ──told to stop──► held ──nobody enters──► leaving
  *               └──────────────told to stop───────────────────────────────────────────────────▲ │
- *                                        closed ◄──time── settling ◄──own node── closing ◄──others
+ *             closed ◄──time── settling ◄──proxies── (draining) ◄──own node── closing ◄──others
  * ```
  * - entering: in virtual addresses, but in published ports of its own node alone. Another node would send connections
  *   there that the node does not forward yet.
@@ -36,10 +37,11 @@ export const OVERDUE_NODES_MAX = 10;
  * - leaving: in no virtual address, and in published ports of its own node alone, which still forwards what others
  *   send there.
  * - closing: nowhere; its own node has yet to acknowledge it.
+ * - draining: only with routes. It left the proxies with the virtual addresses, and finishes their requests.
  * - settling: acknowledged; takes up what was on its way.
  * - closed: it may be told to stop.
  */
-export type ExposureStage = 'entering' | 'held' | 'leaving' | 'closing' | 'settling' | 'closed';
+export type ExposureStage = 'entering' | 'held' | 'leaving' | 'closing' | 'draining' | 'settling' | 'closed';
 
 export interface Exposure {
   readonly taskId: string;
@@ -52,6 +54,8 @@ export interface Exposure {
   readonly orderedAtMs: number;
   /** When the stage was reached. */
   readonly reachedAtMs: number;
+  /** How long after the order to stop it may finish the proxies' requests. Absent without routes. */
+  readonly drainMs?: number;
 }
 
 /** The replicas that are on their way in or out. */
@@ -76,10 +80,20 @@ export interface ExposureStep {
  */
 export type Carriers = Pick<ReadonlyMap<string, number>, 'get' | typeof Symbol.iterator>;
 
+/** What a proxy node has acknowledged. */
+export interface ProxyProgress {
+  readonly nodeId: string;
+  /** The newest generation that its proxy follows; -1 when that is not known. */
+  readonly generation: number;
+  /** Tasks that it sends no new requests, but that have some in flight. */
+  readonly drainingTaskIds: ReadonlySet<string>;
+}
+
 /** A step that was taken because time ran out, and nodes that had not acknowledged: OVERDUE_NODES_MAX at most. */
 export interface OverdueAcknowledgement {
   readonly taskId: string;
   readonly nodeIds: readonly string[];
+  readonly stage: ExposureStage;
 }
 
 /**
@@ -116,8 +130,8 @@ export class ExposureController implements Exposures {
     for (const task of view.stoppingTasks()) {
       // Its status may have been written since; then it is given a little more time than it needs.
       const ageMs = Math.max(0, wallTimeMs - task.meta.updatedAtMs);
-      if (ageMs >= DRAIN_BOUND_MS) continue;
-      const after = stageOf(task, 'leaving', { since, orderedAtMs: nowMs - ageMs, nowMs });
+      const after = withDrain(stageOf(task, 'leaving', { since, orderedAtMs: nowMs - ageMs, nowMs }), view, task);
+      if (ageMs >= Math.max(DRAIN_BOUND_MS, after.drainMs ?? 0)) continue;
       steps.push({ taskId: task.id, before: undefined, after });
     }
     this.newest = since;
@@ -143,12 +157,15 @@ export class ExposureController implements Exposures {
   advance(
     carriers: Carriers,
     nowMs: number,
+    proxies: () => readonly ProxyProgress[] = () => [],
   ): { readonly steps: readonly ExposureStep[]; readonly overdue: readonly OverdueAcknowledgement[] } {
     const steps: ExposureStep[] = [];
     const overdue: OverdueAcknowledgement[] = [];
     if (this.onTheWay.size === 0) return { steps, overdue };
     const since = this.newest + 1;
-    const acknowledgements = { carriers, behind: nodesBehind(this.onTheWay, carriers) };
+    const isDraining = [...this.withheld].some((taskId) => this.onTheWay.get(taskId)?.stage === 'draining');
+    const behind = nodesBehind(this.onTheWay, carriers);
+    const acknowledgements = { carriers, behind, proxies: isDraining ? proxies() : [] };
     const entering = new Set<string>();
     // Only replicas that are to stop wait for those that enter.
     for (const one of this.withheld.size === 0 ? [] : this.onTheWay.values()) {
@@ -158,7 +175,7 @@ export class ExposureController implements Exposures {
       const stage = nextStage(before, acknowledgements, nowMs, entering.has(before.serviceId));
       if (stage === before.stage) continue;
       const nodeIds = stage === 'open' ? [] : missing(before, acknowledgements);
-      if (nodeIds.length > 0) overdue.push({ taskId, nodeIds });
+      if (nodeIds.length > 0) overdue.push({ taskId, nodeIds, stage: before.stage });
       const after = stage === 'open' ? undefined : { ...before, stage, since, reachedAtMs: nowMs };
       steps.push({ taskId, before, after });
     }
@@ -215,7 +232,12 @@ function followOne(
   if (view.get('service', after.serviceId) === undefined) return undefined;
   // They went when its node was lost, and nobody is there to keep the order from.
   if (view.get('node', after.nodeId)?.status.state === 'down') return undefined;
-  return stageOf(after, present?.stage === 'entering' ? 'leaving' : 'held', from);
+  return withDrain(stageOf(after, present?.stage === 'entering' ? 'leaving' : 'held', from), view, after);
+}
+
+function withDrain(exposure: Exposure, view: StoreView, task: Task): Exposure {
+  const drainMs = drainLimitOf(view, task);
+  return drainMs === undefined ? exposure : { ...exposure, drainMs };
 }
 
 export function isOrderedToStop(task: Task): boolean {
@@ -226,6 +248,7 @@ export function isOrderedToStop(task: Task): boolean {
 interface Acknowledgements {
   readonly carriers: Carriers;
   readonly behind: NodesBehind;
+  readonly proxies: readonly ProxyProgress[];
 }
 
 /** Carriers that somebody may have to wait for: nearly none of thousands. */
@@ -251,7 +274,10 @@ function nextStage(
     case 'leaving':
       return isDone ? 'closing' : 'leaving';
     case 'closing':
-      return isDone ? 'settling' : 'closing';
+      if (!isDone) return 'closing';
+      return one.drainMs === undefined ? 'settling' : 'draining';
+    case 'draining':
+      return isDone ? 'settling' : 'draining';
     case 'settling':
       return isOverdue ? 'closed' : 'settling';
     case 'closed':
@@ -280,9 +306,14 @@ function nodesBehind(byTask: ReadonlyMap<string, Exposure>, carriers: Carriers):
   return { carried: behind, furthest };
 }
 
-function waitsForAnybody(one: Exposure, { carriers, behind }: Acknowledgements): boolean {
+function waitsForAnybody(one: Exposure, { carriers, behind, proxies }: Acknowledgements): boolean {
+  if (one.stage === 'draining') return proxies.some((proxy) => mayHaveRequests(proxy, one));
   if (one.stage !== 'leaving') return waitsForOwn(one, carriers);
   return behind.furthest.some(([nodeId, carried]) => nodeId !== one.nodeId && carried < one.since);
+}
+
+function mayHaveRequests({ generation, drainingTaskIds }: ProxyProgress, { since, taskId }: Exposure): boolean {
+  return generation < since || drainingTaskIds.has(taskId);
 }
 
 function waitsForOwn({ stage, nodeId, since }: Exposure, carriers: Carriers): boolean {
@@ -290,7 +321,11 @@ function waitsForOwn({ stage, nodeId, since }: Exposure, carriers: Carriers): bo
 }
 
 /** Nodes whose acknowledgement the stage waits for, for people to read. */
-function missing(one: Exposure, { carriers, behind }: Acknowledgements): readonly string[] {
+function missing(one: Exposure, { carriers, behind, proxies }: Acknowledgements): readonly string[] {
+  if (one.stage === 'draining') {
+    const busy = proxies.filter((proxy) => mayHaveRequests(proxy, one));
+    return busy.slice(0, OVERDUE_NODES_MAX).map(({ nodeId }) => nodeId);
+  }
   if (one.stage !== 'leaving') return waitsForOwn(one, carriers) ? [one.nodeId] : [];
   const nodeIds: string[] = [];
   for (const [nodeId, carried] of behind.carried) {
@@ -301,7 +336,7 @@ function missing(one: Exposure, { carriers, behind }: Acknowledgements): readonl
 }
 
 /** When the stage ends whatever happens. */
-function latestEndMs({ stage, orderedAtMs, reachedAtMs }: Exposure): number | undefined {
+function latestEndMs({ stage, orderedAtMs, reachedAtMs, drainMs = 0 }: Exposure): number | undefined {
   switch (stage) {
     case 'entering':
       return orderedAtMs + ENTER_BOUND_MS;
@@ -310,6 +345,8 @@ function latestEndMs({ stage, orderedAtMs, reachedAtMs }: Exposure): number | un
       return orderedAtMs + PEERS_BOUND_MS;
     case 'closing':
       return orderedAtMs + CLOSE_BOUND_MS;
+    case 'draining':
+      return orderedAtMs + drainMs;
     case 'settling': {
       const settleMs = Math.max(SETTLE_MIN_MS, Math.min(reachedAtMs - orderedAtMs, SETTLE_MAX_MS));
       return Math.min(reachedAtMs + settleMs, orderedAtMs + DRAIN_BOUND_MS);

@@ -14,6 +14,7 @@ export {
   type ExposureStep,
   isWithheld,
   NO_EXPOSURES,
+  type ProxyProgress,
   SETTLE_MAX_MS,
   type TaskChange,
 } from './exposure.ts';
@@ -32,3 +33,13 @@ export {
 export { omitKnownSpecs, restoreSpecs, type SentTasks } from './spec-sources.ts';
 export { volumeSecrets } from './volume-secrets.ts';
 export { isProxyNode } from './proxy-nodes.ts';
+export { routedPortKey } from './mesh-ports.ts';
+export { supportsRoutes } from './routing-builders.ts';
+export {
+  applyCredentialsChange,
+  credentialsMessages,
+  isSameRouting,
+  NO_CREDENTIALS,
+  type RoutingCredentials,
+} from './routing-change.ts';
+export { RoutingModel } from './routing-model.ts';

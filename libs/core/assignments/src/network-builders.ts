@@ -154,6 +154,7 @@ export function reachAt(stage: ExposureStage | undefined, isWanted: boolean): Re
     case 'leaving':
       return { virtualIps: false, ports: 'own-node' };
     case 'closing':
+    case 'draining':
     case 'settling':
     case 'closed':
       return { virtualIps: false, ports: 'nowhere' };

@@ -12,6 +12,7 @@ import { deepEqual } from '@skep/objects';
 import { comparePorts } from './network-model.ts';
 import type { NetworkSelection } from './network-state.ts';
 import { diffOrdered, type ListDifference, patchOrdered } from './ordered-lists.ts';
+import { applyRoutingChange, diffRouting } from './routing-change.ts';
 
 /** A difference between two network states of a node, but for the versions, which the session counts. */
 export type UnversionedNetworkChange = Omit<NetworkChange, 'version' | 'appliesTo'>;
@@ -54,6 +55,7 @@ export class NetworkDifferences {
       changedNetworks: changed,
       removedNetworkIds: [...old.keys()],
       ...this.ports.of(before.ports, after.ports, diffPorts),
+      ...(after.routing && { routing: diffRouting(before.routing, after.routing) }),
     };
   }
 }
@@ -74,6 +76,7 @@ export function applyNetworkChange(state: NetworkState, change: NetworkChange): 
     peers: patchOrdered(state.peers, peers, peerKey),
     networks: patchOrdered(changes.size === 0 ? state.networks : kept, networks, networkKey),
     ports: patchPorts(state.ports, change),
+    ...(change.routing && { routing: applyRoutingChange(state.routing, change.routing) }),
   };
 }
 

@@ -14,7 +14,7 @@ import { deepEqual } from '@skep/objects';
 import { type EventOf, followKinds, type StoreView } from '@skep/store';
 import { forwardedPorts, withContainerPorts } from './container-ports.ts';
 import type { Exposures, ExposureStage, ExposureStep } from './exposure.ts';
-import { diffOrdered, type KeyOf, patchOrdered } from './ordered-lists.ts';
+import { replaced } from './ordered-lists.ts';
 import { isOnNode, isSameHost, isSamePeer, isEquivalentInModel } from './task-relevance.ts';
 import {
   comparePorts,
@@ -412,13 +412,4 @@ function reuseUnchanged(before: NodeNetwork | undefined, built: NodeNetwork): No
   const services = replaced(before.services, built.services, { isOld, keyOf: serviceKey });
   const after = { ...built, endpoints, services };
   return deepEqual(before, after) ? before : after;
-}
-
-/** The list with new items in the place of the old ones. */
-function replaced<T>(
-  list: readonly T[],
-  items: readonly T[],
-  { isOld, keyOf }: { readonly isOld: (item: T) => boolean; readonly keyOf: KeyOf<T> },
-): readonly T[] {
-  return patchOrdered(list, diffOrdered(list.filter(isOld), items, keyOf), keyOf);
 }

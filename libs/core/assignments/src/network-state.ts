@@ -1,8 +1,9 @@
 import { compareText } from '@skep/base';
-import type { NetworkPeer, NetworkState, NodeNetwork, PublishedPort } from '@skep/contracts';
+import type { NetworkPeer, NetworkState, NodeNetwork, PublishedPort, Routing } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import type { NetworkModel } from './network-model.ts';
 import { withoutKey } from './ordered-lists.ts';
+import { isSameRouting, type RoutingCredentials } from './routing-change.ts';
 
 /** Everything a node's kernel must know, but for the version, which the session counts. */
 export type UnversionedNetworkState = Omit<NetworkState, 'version'>;
@@ -17,6 +18,9 @@ export interface NetworkSelection {
   /** Ordered by id. */
   readonly networks: readonly NodeNetwork[];
   readonly ports: readonly PublishedPort[];
+  readonly routing?: Routing;
+  /** Only for proxy nodes. They are sent beside the state, which nodes save to disk. */
+  readonly credentials?: RoutingCredentials;
 }
 
 /**
@@ -36,7 +40,7 @@ export function selectForNode(model: NetworkModel, nodeId: string): NetworkSelec
 }
 
 /** The state as the node is told it. Lists are shared with the model and must not be changed. */
-export function toNetworkState({ nodeId, ...parts }: NetworkSelection): UnversionedNetworkState {
+export function toNetworkState({ nodeId, credentials: _keys, ...parts }: NetworkSelection): UnversionedNetworkState {
   return { ...parts, peers: withoutKey(parts.peers, nodeId, (peer) => peer.nodeId) };
 }
 
@@ -48,6 +52,8 @@ export function isSameSelection(a: NetworkSelection, b: NetworkSelection): boole
   return (
     a.vxlanPort === b.vxlanPort &&
     a.meshIndex === b.meshIndex &&
+    isSameRouting(a.routing, b.routing) &&
+    a.credentials === b.credentials &&
     a.networks.length === b.networks.length &&
     a.networks.every((network, index) => network === b.networks[index]) &&
     (a.ports === b.ports || deepEqual(a.ports, b.ports)) &&

@@ -77,3 +77,12 @@ export function patchOrdered<T>(list: readonly T[], difference: ListDifference<T
   for (const next of updated.slice(at)) patched.push(next);
   return patched;
 }
+
+/** The list with new items in the place of the old ones. */
+export function replaced<T>(
+  list: readonly T[],
+  items: readonly T[],
+  { isOld, keyOf }: { readonly isOld: (item: T) => boolean; readonly keyOf: KeyOf<T> },
+): readonly T[] {
+  return patchOrdered(list, diffOrdered(list.filter(isOld), items, keyOf), keyOf);
+}

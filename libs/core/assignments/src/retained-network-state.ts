@@ -1,11 +1,21 @@
-import type { HeldNetworkState, NetworkPeer, NetworkState, NodeNetwork } from '@skep/contracts';
+import type { HeldNetworkState, NetworkPeer, NetworkState, NodeNetwork, Routing } from '@skep/contracts';
 import type { UnversionedNetworkChange } from './network-change.ts';
 import type { NetworkSelection } from './network-state.ts';
+import { diffRouting } from './routing-change.ts';
 
 const DIGEST_BYTES = 16;
 
 /** The digest of a message, as the contract defines it for HeldNetworkState. */
-export type DigestOf = (message: 'NetworkPeer' | 'NodeNetwork' | 'PublishedPort', value: object) => Uint8Array;
+export type DigestOf = (message: DigestedMessage, value: object) => Uint8Array;
+
+type DigestedMessage =
+  | 'NetworkPeer'
+  | 'NodeNetwork'
+  | 'PublishedPort'
+  | 'RoutedPort'
+  | 'ProxyOptions'
+  | 'ServiceRoutes'
+  | 'ServiceBackends';
 
 /**
  * Network states by digest: what a worker says it holds of them, and what it lacks. After a change of leader all nodes
@@ -21,20 +31,27 @@ export class NetworkDigests {
   }
 
   /** What a worker registers with that was told this state. */
-  describe({ peers, networks, ports }: Pick<NetworkState, 'peers' | 'networks' | 'ports'>): HeldNetworkState {
+  describe({
+    peers,
+    networks,
+    ports,
+    routing,
+  }: Pick<NetworkState, 'peers' | 'networks' | 'ports' | 'routing'>): HeldNetworkState {
     return {
       peersDigest: combine(peers.map((peer) => this.digestOf('NetworkPeer', peer))),
       networks: networks.map((network) => ({ networkId: network.networkId, digest: this.ofNetwork(network) })),
       portsDigest: combine(ports.map((port) => this.digestOf('PublishedPort', port))),
+      ...(routing && { routingDigest: this.ofRouting(routing) }),
     };
   }
 
   /**
-   * What turns the held state into that of the parts. Undefined when it has to be told in full: of peers and ports a
-   * digest does not say which ones are gone.
+   * What turns the held state into that of the parts. Undefined when it has to be told in full: of peers, ports and
+   * routes a digest does not say which ones are gone.
    */
   changeFrom(held: HeldNetworkState, parts: NetworkSelection): UnversionedNetworkChange | undefined {
-    const { nodeId, vxlanPort, meshIndex, networks, ports } = parts;
+    const { nodeId, vxlanPort, meshIndex, networks, ports, routing } = parts;
+    if (routing && !(held.routingDigest && isSame(held.routingDigest, this.ofRouting(routing)))) return undefined;
     if (!isSame(held.peersDigest, this.ofPeersBut(nodeId, parts.peers))) return undefined;
     if (!isSame(held.portsDigest, this.ofPorts(ports))) return undefined;
     const old = new Map(held.networks.map(({ networkId, digest }) => [networkId, digest]));
@@ -53,6 +70,7 @@ export class NetworkDigests {
       removedNetworkIds: [...old.keys()],
       portServiceIds: [],
       ports: [],
+      ...(routing && { routing: diffRouting(routing, routing) }),
     };
   }
 
@@ -62,6 +80,17 @@ export class NetworkDigests {
 
   private ofPorts(ports: NetworkSelection['ports']): Uint8Array {
     return this.once(ports, () => combine(ports.map((port) => this.digestOf('PublishedPort', port))));
+  }
+
+  private ofRouting({ ports, proxy, routes, backends }: Routing): Uint8Array {
+    const ofList = (message: DigestedMessage, list: readonly object[]): Uint8Array =>
+      this.once(list, () => combine(list.map((item) => this.once(item, () => this.digestOf(message, item)))));
+    return combine([
+      ofList('RoutedPort', ports),
+      ofList('ProxyOptions', proxy === undefined ? [] : [proxy]),
+      ofList('ServiceRoutes', routes),
+      ofList('ServiceBackends', backends),
+    ]);
   }
 
   /** The model's list has every node; each is told of the others. */

@@ -4,7 +4,6 @@ import {
   isLocalVolume,
   type ResolvedUpdateConfig,
   resolveRestartPolicy,
-  resolveStopGracePeriodMs,
   resolveUpdateConfig,
 } from '@skep/objects';
 import { volumeObstacleOf } from '@skep/scheduling';
@@ -125,10 +124,10 @@ export class Rollout {
     return false;
   }
 
-  /** The longest stop grace period of the tasks that new ones wait for. It extends the progress deadline. */
+  /** The longest time to stop of the tasks that new ones wait for. It extends the progress deadline. */
   private stopGraceMs(stuck: readonly SlotCondition[]): number {
     const stopping = stuck.flatMap(({ slot }) => slot.tasks.filter((task) => this.context.isStopping(task)));
-    return Math.max(0, ...stopping.map((task) => resolveStopGracePeriodMs(task.spec)));
+    return Math.max(0, ...stopping.map((task) => this.context.stopTimeMs(task)));
   }
 
   /** The slots whose new task is not running yet. */

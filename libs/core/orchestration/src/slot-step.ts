@@ -1,5 +1,5 @@
 import type { Task } from '@skep/contracts';
-import { isTerminal, resolveStopGracePeriodMs } from '@skep/objects';
+import { isTerminal } from '@skep/objects';
 import { makeTask, type NewTaskOptions } from './new-task.ts';
 import type { Slot } from './slot.ts';
 import { ChangeDraft } from './plan.ts';
@@ -15,7 +15,7 @@ import {
 } from './task-condition.ts';
 
 /**
- * How long a prepared task waits for its predecessor to end, on top of the stop grace period. After that, the
+ * How long a prepared task waits for its predecessor to end, on top of its time to stop. After that, the
  * predecessor's engine is assumed to be stuck, and an extra replica is better than none.
  */
 export const PREDECESSOR_WAIT_MAX_MS = 60_000;
@@ -178,7 +178,7 @@ function maybePromote(context: ServiceContext, slot: Slot, task: Task, draft: Ch
   const stopping = slot.tasks.filter((other) => other !== task && context.isStopping(other));
   // Tasks with fencing must never overlap, so there is no timeout on waiting for one to stop.
   if (stopping.some((other) => other.spec.fenceAfterMs !== undefined)) return undefined;
-  const graceMs = Math.max(0, ...stopping.map((other) => resolveStopGracePeriodMs(other.spec)));
+  const graceMs = Math.max(0, ...stopping.map((other) => context.stopTimeMs(other)));
   const waitEndMs = notBeforeMs + graceMs + PREDECESSOR_WAIT_MAX_MS;
   if (stopping.length > 0 && context.now < waitEndMs) return waitEndMs;
   draft.promote(

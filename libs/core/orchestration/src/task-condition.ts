@@ -9,6 +9,9 @@ import {
   PresentSpec,
   resolveUpdateConfig,
   sameApartFromPlacement,
+  drainTimeoutOf,
+  resolveStopGracePeriodMs,
+  routesOf,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasHoldCode } from './hold.ts';
@@ -121,6 +124,12 @@ export class ServiceContext {
       (task) => !hasHoldCode('dependency', task.holdReason),
     );
     return this.started ? undefined : this.dependencyHold;
+  }
+
+  /** How long a task may take to stop: to finish the proxies' requests, and then its stop grace period. */
+  stopTimeMs(task: Task): number {
+    const proxy = routesOf(this.service.spec).length === 0 ? undefined : this.view.cluster()?.proxy;
+    return (proxy?.enabled === true ? drainTimeoutOf(proxy) : 0) + resolveStopGracePeriodMs(task.spec);
   }
 
   /** Whether an update or a rollback waits for the user to resume it. */

@@ -33,6 +33,8 @@ const CONTAINER_ATTACHMENTS_MAX = 1_000;
 const USAGES_MAX = 1_000;
 /** The most task statuses in one batch; the contract's limit. */
 const TASK_STATUSES_MAX = 10_000;
+/** The most draining tasks in a proxy's acknowledgement; the contract's limit. */
+const DRAINING_TASKS_MAX = 10_000;
 /** The most tasks that a worker may report as retained; the contract's limit. */
 const RETAINED_TASKS_MAX = 10_000;
 /** The most secrets and configs that a worker may report as retained; the contract's limit. */
@@ -111,6 +113,7 @@ export class Dispatcher implements Runnable {
     this.exposures = new ExposureTracker({
       ...dependencies,
       carriers: () => this.network.carriers(),
+      proxies: () => this.network.proxies(),
       onChange: (steps, nodeIds) => {
         this.network.followExposures(steps);
         this.network.refreshSoon();
@@ -286,6 +289,10 @@ export class Dispatcher implements Runnable {
         return;
       case 'network-acknowledgement':
         session.acknowledgeNetwork(request.version);
+        return;
+      case 'proxy-acknowledgement':
+        checkLimit('draining tasks', request.drainingTaskIds.length, DRAINING_TASKS_MAX);
+        session.acknowledgeProxy(request);
         return;
       case 'description-changed':
         session.reports.put(request);

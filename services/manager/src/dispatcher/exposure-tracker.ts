@@ -5,6 +5,7 @@ import {
   type Exposures,
   type ExposureStep,
   isWithheld,
+  type ProxyProgress,
   type TaskChange,
 } from '@skep/assignments';
 import type { Clock, Logger, Runnable } from '@skep/ports';
@@ -30,6 +31,7 @@ export interface ExposureTrackerOptions {
   readonly logger: Logger;
   /** The network generation that each node is known to have applied. */
   readonly carriers: () => Carriers;
+  readonly proxies: () => readonly ProxyProgress[];
   /** Called with the steps taken, and the nodes whose assignments must be recomputed. */
   readonly onChange: (steps: readonly ExposureStep[], nodeIds: ReadonlySet<string>) => void;
 }
@@ -112,10 +114,12 @@ export class ExposureTracker implements Runnable {
 
   /** Takes all steps that are due, repeating because one step can make the next due. */
   private advance(): void {
-    const { carriers, clock, logger } = this.options;
+    const { carriers, proxies, clock, logger } = this.options;
     for (;;) {
-      const { steps, overdue } = this.controller.advance(carriers(), clock.monotonicMs());
-      for (const { taskId, nodeIds } of overdue) logger.warn('network-not-acknowledged', { taskId, nodeIds });
+      const { steps, overdue } = this.controller.advance(carriers(), clock.monotonicMs(), proxies);
+      for (const { taskId, nodeIds, stage } of overdue) {
+        logger.warn(stage === 'draining' ? 'drain-timed-out' : 'network-not-acknowledged', { taskId, nodeIds });
+      }
       if (steps.length === 0) return;
       this.publish(steps);
     }

@@ -7,6 +7,8 @@ import {
   NetworkDifferences,
   NetworkDigests,
   NetworkModelCache,
+  type ProxyProgress,
+  RoutingModel,
   selectForNode,
 } from '@skep/assignments';
 import { atOnce, type Steps } from '@skep/base';
@@ -54,6 +56,7 @@ export class NetworkUpdates implements Runnable {
   private readonly options: NetworkUpdatesOptions;
   private readonly due = new DirtyKeys();
   private readonly cache = new NetworkModelCache();
+  private readonly routing = new RoutingModel();
   /** The exposure generation and the store version that the model reflects. */
   private generation = 0;
   private asOfIndex = 0;
@@ -69,26 +72,30 @@ export class NetworkUpdates implements Runnable {
 
   /** Whether the model lags behind the store. */
   get isStale(): boolean {
-    return this.cache.isDirty;
+    return this.cache.isDirty || this.routing.isDirty;
   }
 
   /** Loads the store, as a new leader does. Must finish before any node is notified or queried. */
-  initialSync(): Steps<void> {
-    return this.cache.initialSync(this.options.store.view, this.options.exposures());
+  *initialSync(): Steps<void> {
+    const { store, exposures } = this.options;
+    yield* this.cache.initialSync(store.view, exposures());
+    this.routing.update(store.view, exposures());
   }
 
   /** Call this for every store event, in order, and then call `refreshSoon`. */
   follow(event: ChangeEvent): void {
     this.cache.follow(event, this.options.store.view);
+    this.routing.follow(event, this.options.store.view);
   }
 
   followExposures(steps: readonly ExposureStep[]): void {
     this.cache.followExposures(steps, this.options.store.view);
+    this.routing.followExposures(steps, this.options.store.view);
   }
 
   /** Schedules a round that refreshes the model and updates the affected nodes, if anything has changed. */
   refreshSoon(): void {
-    if (this.cache.isDirty) this.due.mark(MODEL);
+    if (this.isStale) this.due.mark(MODEL);
   }
 
   /** Notifies the node in the next round, if it has a session. */
@@ -102,8 +109,8 @@ export class NetworkUpdates implements Runnable {
   /** A node's part of the current model. For a node that has received nothing yet, the model is updated first. */
   selectionOf(nodeId: string, isFirst: boolean): VersionedSelection {
     if (isFirst) atOnce(this.refresh());
-    const { model } = this.cache;
-    return { selection: selectForNode(model, nodeId), generation: this.generation, asOfIndex: this.asOfIndex };
+    const selection = { ...selectForNode(this.cache.model, nodeId), ...this.routing.select(nodeId) };
+    return { selection, generation: this.generation, asOfIndex: this.asOfIndex };
   }
 
   /**
@@ -112,7 +119,7 @@ export class NetworkUpdates implements Runnable {
    */
   carriers(): Carriers {
     // If the model is dirty, the next round refreshes it once for all changes. Otherwise this only advances versions.
-    if (!this.cache.isDirty) atOnce(this.refresh());
+    if (!this.isStale) atOnce(this.refresh());
     const { view } = this.options.store;
     const appliedBy = ({ id, status }: Node): number | undefined => {
       const session = this.options.sessionOf(id);
@@ -132,6 +139,17 @@ export class NetworkUpdates implements Runnable {
         return undefined;
       },
     };
+  }
+
+  /** What each proxy node has acknowledged. A proxy outlives its worker, so one counts until its node is down. */
+  proxies(): readonly ProxyProgress[] {
+    const { store, sessionOf } = this.options;
+    return this.routing.proxyNodeIds.flatMap((nodeId) => {
+      const progress = sessionOf(nodeId)?.proxyProgress;
+      if (progress !== undefined) return progress;
+      const isDown = (store.view.get('node', nodeId)?.status.state ?? 'down') === 'down';
+      return isDown ? [] : { nodeId, generation: -1, drainingTaskIds: new Set<string>() };
+    });
   }
 
   /**
@@ -167,9 +185,10 @@ export class NetworkUpdates implements Runnable {
     const { store, exposures, connectedNodeIds, onRefreshed } = this.options;
     const { generation } = exposures();
     const { versionIndex } = store.view;
-    if (this.cache.isDirty) {
+    if (this.isStale) {
       const { everyone, nodeIds } = yield* this.cache.updateInSteps(store.view, exposures());
       for (const nodeId of everyone ? connectedNodeIds() : nodeIds) this.notifySoon(nodeId, 'network');
+      for (const nodeId of this.routing.update(store.view, exposures())) this.notifySoon(nodeId, 'network');
       onRefreshed();
     }
     // A synchronous refresh for a registering node may have overtaken this one.

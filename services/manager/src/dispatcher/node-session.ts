@@ -2,19 +2,29 @@ import {
   computeAssignments,
   computeDirectives,
   computeNodeFiles,
+  credentialsMessages,
   diffAssignments,
   diffRetainedAssignments,
   isEmptyDifference,
   type NetworkDifferences,
   type NetworkSelection,
+  NO_CREDENTIALS,
   nodeFilesMessages,
+  type ProxyProgress,
   sameDirectives,
   isSameSelection,
   toNetworkState,
   type UnversionedNetworkChange,
 } from '@skep/assignments';
 import { mustExist } from '@skep/base';
-import type { HeldAssignments, NodeDirectives, NodeQuestion, SessionResponse, Task } from '@skep/contracts';
+import type {
+  HeldAssignments,
+  NodeDirectives,
+  NodeQuestion,
+  ProxyAcknowledgement,
+  SessionResponse,
+  Task,
+} from '@skep/contracts';
 import type { Random } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
@@ -94,6 +104,8 @@ export class NodeSession {
   /** Whether the node's part of the model may have changed since it was last checked. */
   private isNetworkDue = true;
   private readonly applied = new AppliedGeneration();
+  private readonly appliedByProxy = new AppliedGeneration();
+  private drainingTaskIds: ReadonlySet<string> = new Set();
   private readonly questions: NodeQuestion[] = [];
   private heartbeatsOwed = 0;
   /** Assumed true until the node's assignments have been computed. */
@@ -115,8 +127,13 @@ export class NodeSession {
 
   /** The newest generation of the network model that the node is known to have applied; -1 for none. */
   get appliedGeneration(): number {
-    if (this.isNetworkDue || !this.applied.isCurrent) return this.applied.generation;
-    return this.options.networkGeneration();
+    return this.generationOf(this.applied);
+  }
+
+  /** What the node's proxy has acknowledged. Meaningful only for a proxy node. */
+  get proxyProgress(): ProxyProgress {
+    const { nodeId, drainingTaskIds } = this;
+    return { nodeId, generation: this.generationOf(this.appliedByProxy), drainingTaskIds };
   }
 
   /** Whether the node has applied everything that the network model has for it. */
@@ -127,6 +144,12 @@ export class NodeSession {
   /** Records that the node has applied this version of its network state. */
   acknowledgeNetwork(version: number): void {
     this.applied.noteAcknowledged(version);
+    this.options.onApplied();
+  }
+
+  acknowledgeProxy({ version, drainingTaskIds }: ProxyAcknowledgement): void {
+    this.appliedByProxy.noteAcknowledged(version);
+    this.drainingTaskIds = new Set(drainingTaskIds);
     this.options.onApplied();
   }
 
@@ -201,6 +224,10 @@ export class NodeSession {
     }
   }
 
+  private generationOf(applied: AppliedGeneration): number {
+    return this.isNetworkDue || !applied.isCurrent ? applied.generation : this.options.networkGeneration();
+  }
+
   private async writeNetwork(write: (response: SessionResponse) => Promise<void>): Promise<void> {
     const isFirst = this.sentNetwork === undefined;
     const { selection, generation, asOfIndex } = this.options.networkSelection(this.nodeId, isFirst);
@@ -210,6 +237,7 @@ export class NodeSession {
       // Keep the newer lists, because the next check compares them by identity.
       this.sentNetwork = { selection, version: this.sentNetwork.version };
       this.applied.noteUnchanged(generation);
+      this.appliedByProxy.noteUnchanged(generation);
       this.options.onApplied();
       return;
     }
@@ -217,6 +245,11 @@ export class NodeSession {
     const version = (previous?.version ?? 0) + 1;
     this.sentNetwork = { selection, version };
     this.applied.noteSent(version, generation);
+    this.appliedByProxy.noteSent(version, generation);
+    const sentCredentials = previous?.selection.credentials ?? NO_CREDENTIALS;
+    for (const message of credentialsMessages(sentCredentials, selection.credentials ?? NO_CREDENTIALS)) {
+      await write({ kind: 'proxy-credentials-change', ...message });
+    }
     const change =
       previous === undefined
         ? this.options.networkChangeFromCache(selection)

@@ -24,6 +24,7 @@ export interface NodeAgentDependencies
       SessionLoopDependencies,
       | 'connector'
       | 'managers'
+      | 'proxy'
       | 'nodeRequests'
       | 'containers'
       | 'advertiseAddress'
@@ -120,6 +121,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
       retainedFileIds: () => files.retainedIds,
     },
     network: parts.networkSink,
+    proxy: parts.proxy,
     reporter,
     nodeRequests: parts.nodeRequests,
     containers: parts.containers,

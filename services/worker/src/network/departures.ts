@@ -30,6 +30,10 @@ export class EndedTasks {
     this.taskIds.add(taskId);
   }
 
+  has(taskId: string): boolean {
+    return this.taskIds.has(taskId);
+  }
+
   /** Records that the task is running again. */
   delete(taskId: string): void {
     this.taskIds.delete(taskId);

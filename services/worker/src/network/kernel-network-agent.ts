@@ -11,6 +11,7 @@ import {
   type Logger,
   type PacketFilter,
 } from '@skep/ports';
+import type { NodeProxy } from '../proxy/proxy-plan.ts';
 import { WakeSignal } from '../wake-signal.ts';
 import { AttachedContainers } from './attached-containers.ts';
 import { ContainerDoctor } from './doctor/container-doctor.ts';
@@ -45,6 +46,9 @@ import { NodeNames } from './dns/node-names.ts';
 import { PassLoop } from './pass-loop.ts';
 import type { PortConflict } from './mesh/published-ports.ts';
 import { createRelays, type RelaysByFamily } from './mesh/relays-by-family.ts';
+import { ProxyDriver } from './routing/proxy-driver.ts';
+import { RoutePaths } from './routing/route-paths.ts';
+import { type RoutingInput, taskAddresses } from './routing/routing-input.ts';
 import { ResolvConfFiles } from './dns/resolv-conf-files.ts';
 import { type StaleConnections, staleOfEnded } from './filter/stale-connections.ts';
 import { isUpToDate, type SavedNetworkState, type StateFile } from './model/state-file.ts';
@@ -63,6 +67,8 @@ export interface KernelNetworkAgentDependencies {
   readonly bpf?: BpfHost;
   /** The DNS server, if it was started before the agent was loaded. Otherwise the agent creates it. */
   readonly names?: NodeNames | undefined;
+  /** Absent if this node serves no routes. */
+  readonly proxy?: NodeProxy;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Called for every drift that is found and repaired. */
@@ -108,6 +114,8 @@ export class KernelNetworkAgent implements NetworkAgent {
   readonly doctor: NetworkDoctor;
   private readonly relays: RelaysByFamily;
   readonly encryption: EncryptionPlane;
+  private readonly paths: RoutePaths;
+  readonly proxy: ProxyDriver | undefined;
   private readonly file: StateFile<SavedNetworkState>;
   private readonly nodeNames: NodeNames;
   private readonly resolvConfs: ResolvConfFiles;
@@ -159,6 +167,9 @@ export class KernelNetworkAgent implements NetworkAgent {
     this.relays = createRelays(dependencies.logger, this.options);
     this.filterPlane = new FilterPlane({ ...shared, relays: this.relays }, this.options);
     this.attached = new AttachedContainers({ ...shared, names: this.names }, this.options.ranges.gateway);
+    const input = (): RoutingInput | undefined => this.routingInput();
+    this.paths = new RoutePaths({ ...shared, input }, this.options.ranges);
+    this.proxy = dependencies.proxy && new ProxyDriver({ ...shared, proxy: dependencies.proxy, input });
     const { encryption, filterPlane } = this;
     const containerDoctor = new ContainerDoctor({
       ...shared,
@@ -188,7 +199,7 @@ export class KernelNetworkAgent implements NetworkAgent {
     const conflicts = [...engineConflicts.values()].filter((conflict) => !failed.has(conflict));
     return [
       ...this.problems.lasting(),
-      ...(isolationProblem === undefined ? [] : [isolationProblem]),
+      ...[isolationProblem, this.paths.problem].filter((problem) => problem !== undefined),
       ...conflicts.map((conflict) => `The engine ${conflict}.`),
       ...[...this.names.failures].map(([address, error]) => `The DNS server cannot listen on ${address}: ${error}.`),
     ];
@@ -217,12 +228,20 @@ export class KernelNetworkAgent implements NetworkAgent {
     }
     this.desired = this.host.hasIpv6 ? state : withoutIpv6(state);
     this.ended.keepIn(state);
+    this.proxy?.wake();
     this.departure.raise();
     this.passes.request();
   }
 
   onAcknowledge(listener: (version: number) => void): void {
     this.acknowledgeListeners.push(listener);
+  }
+
+  private routingInput(): RoutingInput | undefined {
+    const state = this.desired;
+    if (state?.routing === undefined) return state && { state, addresses: new Map() };
+    const running = this.containers.running().filter(({ taskId }) => !this.ended.has(taskId));
+    return { state, addresses: taskAddresses(running) };
   }
 
   private facts(): ReturnType<NetworkDoctorDependencies['facts']> {
@@ -316,13 +335,19 @@ export class KernelNetworkAgent implements NetworkAgent {
     await this.host.runIpBatch(formerNeighbour(container.addresses, this.desired), signal);
     this.ended.delete(task.id);
     if (this.containers.put(toLocalContainer(task.id, container, namespace))) this.passes.request();
+    this.proxy?.wake();
     await this.containers.whenSettled(task.id, signal);
+    // Proxies send requests as soon as the task is reported to run.
+    const isRouted = this.desired?.routing?.ports.some(({ taskId }) => taskId === task.id) === true;
+    if (isRouted) await this.paths.reconcile(false, signal);
     const isPublished = this.desired?.ports.some(({ serviceId }) => serviceId === task.serviceId);
-    if (isPublished || container.exposedPorts) await whenListening(this.host, this.clock, container, signal);
+    if (isPublished || isRouted || container.exposedPorts)
+      await whenListening(this.host, this.clock, container, signal);
   }
 
   settle(taskId: string, { pid }: ContainerInspection, signal: AbortSignal): Promise<void> {
     this.ended.add(taskId);
+    this.proxy?.wake();
     this.departure.raise();
     this.passes.request();
     // Until the first pass after a restart, the kernel has the previous process's tables, which may include the task.
@@ -336,6 +361,7 @@ export class KernelNetworkAgent implements NetworkAgent {
     if (container !== undefined) {
       this.ended.add(taskId);
       this.staleConnections.push(...staleOfEnded(container));
+      this.proxy?.wake();
       this.departure.raise();
       this.passes.request();
     }
@@ -351,6 +377,7 @@ export class KernelNetworkAgent implements NetworkAgent {
     const over = new AbortController();
     const until = AbortSignal.any([signal, over.signal]);
     const following = [this.followAttachments(until), this.encryption.watch(until, () => this.passes.request())];
+    if (this.proxy !== undefined) following.push(this.proxy.run(until));
     try {
       await this.resolvConfs.repairModes();
       await this.resume(signal);
@@ -367,6 +394,8 @@ export class KernelNetworkAgent implements NetworkAgent {
   async removeAll(signal: AbortSignal): Promise<void> {
     await this.names.close();
     await Promise.all([this.attached.releaseAll(signal), this.resolvConfs.removeAll()]);
+    await this.proxy?.stop();
+    await this.paths.removeAll(signal);
     await this.filterPlane.removeAll(signal);
     await this.hostPlane.removeAll(signal);
     await this.encryption.removeAll(signal);
@@ -516,6 +545,7 @@ export class KernelNetworkAgent implements NetworkAgent {
   }
 
   private async filter(state: NetworkState, checksDrift: boolean, signal: AbortSignal): Promise<void> {
+    await this.paths.reconcile(checksDrift, signal);
     await this.filterPlane.reconcile(this.toFilterPass(state, checksDrift), signal);
     const stale = this.staleConnections.slice();
     await this.filterPlane.forget(stale, signal);
@@ -550,6 +580,7 @@ export class KernelNetworkAgent implements NetworkAgent {
   private async learnContainers(signal: AbortSignal): Promise<void> {
     for (const container of await findRunningTasks(this.engine, this.host, signal)) this.containers.put(container);
     this.areContainersKnown = true;
+    this.proxy?.wake();
   }
 
   private async noteApplied(state: NetworkState): Promise<void> {
@@ -608,5 +639,7 @@ function structureOf(state: NetworkState | undefined, destinations: ReadonlyMap<
   const peers = state.peers.map(({ encryption: _keys, ...peer }) => peer);
   const { vxlanPort, meshIndex } = state;
   const tunnels = destinations === undefined ? null : [...destinations];
-  return JSON.stringify({ vxlanPort, meshIndex, peers, networks, tunnels, hasIpv6Mesh: needsIpv6Mesh(state) });
+  const runsProxy = state.routing && state.routing.proxy !== undefined;
+  const hasIpv6Mesh = needsIpv6Mesh(state);
+  return JSON.stringify({ vxlanPort, meshIndex, peers, networks, tunnels, hasIpv6Mesh, runsProxy });
 }

@@ -11,6 +11,8 @@ const PENDING_MAX = 64;
 export class NetworkVersions {
   private newest: number;
   private told: NetworkState | undefined;
+  /** The session's first state. Both numbers rise by one with each further state. */
+  private first: { readonly own: number; readonly sent: number } | undefined;
   private pending: { readonly own: number; readonly sent: number }[] = [];
 
   /** `firstVersion` must exceed all that an earlier life of this process gave out: the wall time will do. */
@@ -21,6 +23,7 @@ export class NetworkVersions {
   /** The acknowledgements of an earlier session are of no use any more. */
   beginSession(): void {
     this.pending = [];
+    this.first = undefined;
   }
 
   /** The last state of any session, for the next one to go on from. */
@@ -32,9 +35,15 @@ export class NetworkVersions {
   take(state: NetworkState): NetworkState {
     this.told = state;
     this.newest += 1;
+    this.first ??= { own: this.newest, sent: state.version };
     this.pending.push({ own: this.newest, sent: state.version });
     if (this.pending.length > PENDING_MAX) this.pending.shift();
     return { ...state, version: this.newest };
+  }
+
+  /** The session's version of a state; undefined when it is none of this session's. */
+  sentAs(own: number): number | undefined {
+    return this.first === undefined || own < this.first.own ? undefined : this.first.sent + own - this.first.own;
   }
 
   /** The session's newest version that the kernel carries now; undefined when it is none of this session's. */

@@ -19,6 +19,7 @@ import type {
   DispatcherStream,
   NetworkSink,
   NodeRequestSink,
+  ProxySink,
   SessionEnd,
   UsageSource,
 } from './session-ports.ts';
@@ -44,6 +45,8 @@ export interface SessionLoopDependencies {
   readonly managers: ManagerList;
   readonly tasks: AssignmentSink;
   readonly network: NetworkSink;
+  /** Absent on a node that cannot run a proxy. */
+  readonly proxy?: ProxySink | undefined;
   readonly reporter: Reporter;
   readonly nodeRequests: NodeRequestSink;
   readonly containers: ContainerSource;
@@ -88,6 +91,10 @@ export class SessionLoop implements Runnable {
     parts.network.onAcknowledge((own) => {
       const version = this.versions.acknowledged(own);
       if (version !== undefined) this.session?.acknowledge(version);
+    });
+    parts.proxy?.onAcknowledge(({ version: own, drainingTaskIds }) => {
+      const version = this.versions.sentAs(own);
+      if (version !== undefined) this.session?.acknowledgeProxy({ version, drainingTaskIds });
     });
   }
 
@@ -175,6 +182,7 @@ export class SessionLoop implements Runnable {
     return {
       tasks,
       network,
+      proxy: this.parts.proxy,
       reporter,
       nodeRequests,
       containers,

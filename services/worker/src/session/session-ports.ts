@@ -1,3 +1,4 @@
+import type { RoutingCredentials } from '@skep/assignments';
 import type {
   ContainerAttachment,
   NetworkState,
@@ -6,6 +7,7 @@ import type {
   NodeDirectives,
   NodeFiles,
   NodeQuestion,
+  ProxyAcknowledgement,
   SessionRequest,
   SessionResponse,
   Task,
@@ -43,6 +45,13 @@ export interface NetworkSink {
    */
   applyState(state: NetworkState): void;
   onAcknowledge(listener: (version: number) => void): void;
+}
+
+/** The node's proxy, as a session sees it. Its routes are part of the network state. */
+export interface ProxySink {
+  /** Called just before the network state that the credentials belong to is applied. */
+  takeCredentials(credentials: RoutingCredentials): void;
+  onAcknowledge(listener: (acknowledgement: ProxyAcknowledgement) => void): void;
 }
 
 /** Receives the leader's requests to this node, other than assignments. Rejects with the reason for a failure. */

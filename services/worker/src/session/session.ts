@@ -1,4 +1,4 @@
-import { applyNetworkChange, type SentTasks } from '@skep/assignments';
+import { applyCredentialsChange, applyNetworkChange, NO_CREDENTIALS, type SentTasks } from '@skep/assignments';
 import { assertNever, messageOf } from '@skep/base';
 import type {
   AssignmentChange,
@@ -11,6 +11,7 @@ import type {
   NodeAnswer,
   NodeDescription,
   NodeQuestion,
+  ProxyAcknowledgement,
   Registered,
   SessionResponse,
   Task,
@@ -28,6 +29,7 @@ import {
   type DispatcherStream,
   type NetworkSink,
   type NodeRequestSink,
+  type ProxySink,
   type SessionEnd,
   SessionError,
   type UsageSource,
@@ -62,6 +64,7 @@ const QUESTIONS_MAX = 16;
 export interface SessionDependencies {
   readonly tasks: AssignmentSink;
   readonly network: NetworkSink;
+  readonly proxy?: ProxySink | undefined;
   readonly versions: NetworkVersions;
   readonly tracker: AssignmentTracker;
   readonly reporter: Reporter;
@@ -105,6 +108,7 @@ export class Session {
   private readonly over = new AbortController();
   /** As the session last told it; differences apply to it. */
   private network: NetworkState | undefined;
+  private credentials = NO_CREDENTIALS;
   private readonly setParts: AssignmentSet['tasks'][] = [];
   private redirect: string | undefined;
   private registered = false;
@@ -116,6 +120,7 @@ export class Session {
   private heartbeatDueMs = Number.POSITIVE_INFINITY;
   private reportDueMs = 0;
   private acknowledgement: number | undefined;
+  private proxyAcknowledgement: ProxyAcknowledgement | undefined;
   private readonly answers: NodeAnswer[] = [];
   private openQuestions = 0;
   private areContainersNews = false;
@@ -135,6 +140,11 @@ export class Session {
   /** The kernel carries this network state of the session. */
   acknowledge(version: number): void {
     this.acknowledgement = version;
+    this.outbox.raise();
+  }
+
+  acknowledgeProxy(acknowledgement: ProxyAcknowledgement): void {
+    this.proxyAcknowledgement = acknowledgement;
     this.outbox.raise();
   }
 
@@ -198,8 +208,10 @@ export class Session {
         this.takeAssignmentChange(response);
         return;
       case 'network-state':
-        this.network = response;
-        this.parts.network.applyState(this.parts.versions.take(response));
+        this.takeNetworkState(response);
+        return;
+      case 'proxy-credentials-change':
+        this.credentials = applyCredentialsChange(this.credentials, response);
         return;
       case 'network-change':
         this.takeNetworkChange(response);
@@ -248,8 +260,13 @@ export class Session {
     if (this.network === undefined || this.network.version !== change.appliesTo) {
       throw new SessionError('out-of-step', "a network change does not apply to this node's network state");
     }
-    this.network = applyNetworkChange(this.network, change);
-    this.parts.network.applyState(this.parts.versions.take(this.network));
+    this.takeNetworkState(applyNetworkChange(this.network, change));
+  }
+
+  private takeNetworkState(state: NetworkState): void {
+    this.network = state;
+    this.parts.proxy?.takeCredentials(this.credentials);
+    this.parts.network.applyState(this.parts.versions.take(state));
   }
 
   private begin(registered: Registered): void {
@@ -333,6 +350,11 @@ export class Session {
     if (version !== undefined) {
       this.acknowledgement = undefined;
       await this.stream.write({ kind: 'network-acknowledgement', version });
+    }
+    const proxy = this.proxyAcknowledgement;
+    if (proxy !== undefined) {
+      this.proxyAcknowledgement = undefined;
+      await this.stream.write({ kind: 'proxy-acknowledgement', ...proxy });
     }
     if (reporter.hasUnsent && clock.monotonicMs() >= this.reportDueMs) {
       this.reportDueMs = clock.monotonicMs() + REPORT_PERIOD_MS;

@@ -45,7 +45,11 @@ export class WorkerMetrics implements SessionObserver, OutputObserver, ImageObse
   private certificateExpiresAtMs: () => number | undefined = () => undefined;
   private countFaults: () => number = () => 0;
 
+  /** For parts that register their metrics only when they are used. */
+  readonly registry: Registry;
+
   constructor(registry: Registry) {
+    this.registry = registry;
     const registers = [registry];
     this.operations = new Counter({
       name: 'skep_worker_container_operations_total',

@@ -1,4 +1,5 @@
 import { commentsIn, deletionsFor, type ChainRule } from '@skep/adapter-iproute';
+import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT } from '@skep/objects';
 import { BRIDGE_PREFIX, CHAIN_RULE_PREFIX, MESH_DEVICE } from '../model/data-plane-names.ts';
 import type { Gateway } from '../model/gateways.ts';
 
@@ -16,6 +17,8 @@ export interface FirewallNeeds {
   readonly vxlanPort: number;
   /** The WireGuard ports. Absent without encrypted networks. */
   readonly wireguardPorts?: readonly number[];
+  /** Absent while the cluster's proxy is disabled. */
+  readonly routing?: { readonly runsProxy: boolean } | undefined;
   /** Plan for ip6tables, which needs no rules for tunnels or DNS, since those use IPv4. */
   readonly isIpv6?: true;
 }
@@ -127,8 +130,9 @@ function fallbackRules(needs: FirewallNeeds): ChainRule[] {
   return [...overlays, ...closed, ...renamed, ...egressRules];
 }
 
-/** Rules for traffic to the node itself: tunnel packets, DNS queries, and connections to its relays. */
-function inputRules({ gateways, overlayBridges, vxlanPort, wireguardPorts = [], isIpv6 }: FirewallNeeds): ChainRule[] {
+/** Rules for traffic to the node itself: tunnel packets, DNS queries, and connections to relays and the proxy. */
+function inputRules(needs: FirewallNeeds): ChainRule[] {
+  const { gateways, overlayBridges, vxlanPort, wireguardPorts = [], routing, isIpv6 } = needs;
   const accept = (name: string, ...match: string[]): ChainRule => {
     return { comment: `${NODE_RULE_PREFIX}${name}`, match: [...match, '-j', 'ACCEPT'] };
   };
@@ -136,7 +140,10 @@ function inputRules({ gateways, overlayBridges, vxlanPort, wireguardPorts = [], 
     const relay = isIpv6 === true ? `${ipv6?.gateway}/128` : `${address}/32`;
     return accept(`relays-${bridge}`, '-d', relay, '-p', 'tcp', '-m', 'conntrack', '--ctstate', 'DNAT');
   });
-  if (isIpv6) return relays;
+  const proxyPorts = routing?.runsProxy === true ? [PROXY_HTTP_PORT, PROXY_HTTPS_PORT] : [];
+  const proxy = proxyPorts.map((port) => accept(`proxy-${port}`, '-p', 'tcp', '-m', 'tcp', '--dport', String(port)));
+  if (isIpv6) return [...relays, ...proxy];
+  const toHostTasks = ['-d', '127.0.0.1/32', '-i', MESH_DEVICE, '-m', 'conntrack', '--ctstate', 'DNAT'];
   const names = (bridge: string, label: string): ChainRule[] =>
     ['udp', 'tcp'].map((protocol) =>
       accept(`names-${protocol}-${label}`, '-i', bridge, '-p', protocol, '-m', protocol, '--dport', DNS_PORT),
@@ -147,5 +154,7 @@ function inputRules({ gateways, overlayBridges, vxlanPort, wireguardPorts = [], 
     ...gateways.flatMap(({ bridge }) => names(bridge, bridge)),
     ...(overlayBridges.length === 0 ? [] : names(`${BRIDGE_PREFIX}+`, 'overlays')),
     ...relays,
+    ...proxy,
+    ...(routing === undefined ? [] : [accept('routed-host-tasks', ...toHostTasks)]),
   ];
 }

@@ -37,7 +37,8 @@ export class FirewallRules {
     const overlayBridges = plan.links.bridges.map(({ name }) => name).filter((name) => !gatewayBridges.has(name));
     const vxlanPort = plan.links.tunnels[0]?.port ?? 0;
     const wireguard = plan.wireguard === undefined ? {} : { wireguardPorts: plan.wireguard.ports };
-    const needs = { gateways: plan.gateways, overlayBridges, hasMesh: plan.hasMesh, vxlanPort, ...wireguard };
+    const { gateways, hasMesh, routing } = plan;
+    const needs = { gateways, overlayBridges, hasMesh, routing, vxlanPort, ...wireguard };
     const listing = await this.host.filterRules(signal);
     // An engine that uses nftables or no firewall has no such chain. One that is starting will create it soon.
     if (!hasEngineChain(listing) && !this.isChainMissed) this.logger.info('network.engine-chain-missing', {});
@@ -62,12 +63,14 @@ export class FirewallRules {
   }
 
   private async reconcileIpv6(plan: HostPlan, needs: FirewallNeeds, signal: AbortSignal): Promise<boolean> {
-    if (!this.host.hasIpv6 || !(plan.hasIpv6Mesh || this.mayHaveIpv6)) return false;
+    const needsRules = plan.hasIpv6Mesh || plan.routing?.runsProxy === true;
+    if (!this.host.hasIpv6 || !(needsRules || this.mayHaveIpv6)) return false;
     const gateways = plan.gateways.filter(({ bridge }) => bridge !== GATEWAY_BRIDGE);
-    const wanted: FirewallNeeds = plan.hasIpv6Mesh ? { ...needs, gateways, isIpv6: true } : NO_NEEDS;
+    const ofMesh = plan.hasIpv6Mesh ? { ...needs, gateways } : NO_NEEDS;
+    const wanted: FirewallNeeds = { ...ofMesh, routing: plan.routing, isIpv6: true };
     const listing = await this.ipv6Rules(signal);
     if (listing === undefined) return false;
-    this.mayHaveIpv6 = plan.hasIpv6Mesh;
+    this.mayHaveIpv6 = needsRules;
     return await this.apply('ip6tables', listing, wanted, signal);
   }
 

@@ -1,4 +1,5 @@
 import type { IprouteHost } from '@skep/adapter-iproute';
+import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT } from '@skep/objects';
 import type { Logger, PacketFilter } from '@skep/ports';
 import type { HostPlan } from './host-plan.ts';
 
@@ -17,8 +18,9 @@ export class Firewalld {
   private readonly host: IprouteHost;
   private readonly filter: PacketFilter;
   private readonly logger: Logger;
-  /** The UDP ports of the tunnels. */
-  private ports: readonly number[] = [];
+  /** The UDP ports of the tunnels, such as "7789/udp". */
+  private ports: readonly string[] = [];
+  private proxyPorts: readonly string[] = [];
   private underlayDevice = '';
   /** The last command that firewalld refused, so that a repeated refusal is logged only once. */
   private refused = '';
@@ -29,22 +31,30 @@ export class Firewalld {
     this.logger = dependencies.logger;
   }
 
-  /** Adds Skep's devices to the trusted zone and opens the tunnel ports. Returns whether anything was missing. */
-  async reconcile({ links, wireguard }: HostPlan, underlayDevice: string, signal: AbortSignal): Promise<boolean> {
+  /** Adds Skep's devices to the trusted zone and opens its ports. Returns whether anything was missing. */
+  async reconcile(
+    { links, wireguard, routing }: HostPlan,
+    underlayDevice: string,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const tunnel = links.tunnels[0];
-    if (tunnel !== undefined) this.ports = [...new Set([...this.ports, tunnel.port, ...(wireguard?.ports ?? [])])];
+    const tunnelPorts = tunnel === undefined ? [] : [tunnel.port, ...(wireguard?.ports ?? [])];
+    this.ports = [...new Set([...this.ports, ...tunnelPorts.map((port) => `${port}/udp`)])];
+    const obsolete = routing?.runsProxy === true ? [] : this.proxyPorts;
+    this.proxyPorts = routing?.runsProxy === true ? [`${PROXY_HTTP_PORT}/tcp`, `${PROXY_HTTPS_PORT}/tcp`] : [];
     this.underlayDevice = underlayDevice;
     const rules = await this.filter.hostRules(signal, TABLE);
     if (rules === undefined) return false;
+    await this.close(obsolete, signal);
     const bridges = links.bridges.map(({ name }) => name);
     const routed = links.tunnels.filter(({ use }) => use.kind === 'routed').map(({ name }) => name);
     // Leave devices that are already in a zone. The engine, for example, puts its bridges into its own.
     const devices = [...bridges, ...routed, ...(wireguard?.devices ?? [])];
     const unknown = devices.filter((name) => !rules.includes(`iifname "${name}" goto filter_IN_`));
-    const closed = this.ports.filter((port) => !new RegExp(`udp dport ${port} .*accept`).test(rules));
+    const closed = [...this.ports, ...this.proxyPorts].filter((port) => !isOpen(port, rules));
     if (unknown.length > 0) await this.change(`--zone=${TRUSTED_ZONE}`, unknown.map(addInterface), signal);
     if (closed.length > 0) {
-      const additions = closed.map((port) => `--add-port=${port}/udp`);
+      const additions = closed.map((port) => `--add-port=${port}`);
       await this.change(`--zone=${await this.underlayZone(signal)}`, additions, signal);
     }
     return unknown.length > 0 || closed.length > 0;
@@ -56,11 +66,15 @@ export class Firewalld {
     if (rules === undefined) return;
     const known = devices.filter((name) => rules.includes(`iifname "${name}" goto filter_IN_${TRUSTED_ZONE}`));
     if (known.length > 0) await this.change(`--zone=${TRUSTED_ZONE}`, known.map(removeInterface), signal);
-    if (this.ports.length === 0) return;
+    await this.close([...this.ports, ...this.proxyPorts], signal);
+  }
+
+  private async close(ports: readonly string[], signal: AbortSignal): Promise<void> {
+    if (ports.length === 0) return;
     const zone = `--zone=${await this.underlayZone(signal)}`;
-    for (const port of this.ports) {
-      const isOperators = await this.host.askFirewalld(['--permanent', zone, `--query-port=${port}/udp`], signal);
-      if (isOperators === undefined) await this.change(zone, [`--remove-port=${port}/udp`], signal);
+    for (const port of ports) {
+      const isOperators = await this.host.askFirewalld(['--permanent', zone, `--query-port=${port}`], signal);
+      if (isOperators === undefined) await this.change(zone, [`--remove-port=${port}`], signal);
     }
   }
 
@@ -75,6 +89,11 @@ export class Firewalld {
     if (refused !== '' && refused !== this.refused) this.logger.warn('network.firewalld-refuses', { command: refused });
     this.refused = refused;
   }
+}
+
+function isOpen(port: string, rules: string): boolean {
+  const [number, protocol] = port.split('/');
+  return new RegExp(`${protocol} dport ${number} .*accept`).test(rules);
 }
 
 function addInterface(name: string): string {

@@ -61,6 +61,8 @@ export interface HostPlan {
   readonly meshPeers: readonly number[];
   readonly hasMesh: boolean;
   readonly hasIpv6Mesh: boolean;
+  /** Absent while the cluster's proxy is disabled. */
+  readonly routing?: { readonly runsProxy: boolean };
   /** The tunnels of encrypted networks; absent without any. */
   readonly wireguard?: { readonly devices: readonly string[]; readonly ports: readonly number[] };
 }
@@ -123,6 +125,7 @@ export function planHost(
     hasMesh,
     hasIpv6Mesh,
     ...wireguardOf(networks, port, facts),
+    ...(state?.routing && { routing: { runsProxy: state.routing.proxy !== undefined } }),
   };
 }
 

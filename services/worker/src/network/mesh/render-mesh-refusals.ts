@@ -1,5 +1,12 @@
 import { type AddressFamily, IPV6 } from '../model/address-family.ts';
-import { BRIDGE_PREFIX, CONFINED_MAC_PREFIX, DETOUR_DEVICES, hex, MESH_DEVICE } from '../model/data-plane-names.ts';
+import {
+  BRIDGE_PREFIX,
+  CONFINED_MAC_PREFIX,
+  DETOUR_DEVICES,
+  hex,
+  MESH_DEVICE,
+  PROXY_DIAL_SUBNET,
+} from '../model/data-plane-names.ts';
 import { hasAnyBackend, hasLocalBackend, type MeshPort } from './mesh-port.ts';
 import { elements, GATEWAYS } from '../model/nft-elements.ts';
 import { addressKey, addressKeys, FROM_OUTSIDE, portKey } from './render-mesh-ports.ts';
@@ -54,6 +61,8 @@ export function renderRefusals(ports: readonly MeshPort[], family: AddressFamily
     `    ${addressed} @taken accept`,
     // `LoopbackPorts` may relay [::1] to IPv4 replicas. Otherwise the kernel refuses the connection itself.
     ...(family === IPV6 ? ['    ip6 daddr ::1 accept'] : []),
+    // The proxy's mesh ports have nothing to do with published ports of the same number.
+    ...(family === IPV6 ? [] : [`    ip daddr ${PROXY_DIAL_SUBNET} accept`]),
     ...refusals(''),
     '  }',
     ...renderAstray(family),

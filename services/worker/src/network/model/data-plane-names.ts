@@ -1,6 +1,6 @@
 import { assert } from '@skep/base';
 import type { NodeNetwork } from '@skep/contracts';
-import { formatIpv4, parseIpv4, type ReservedRanges } from '@skep/objects';
+import { formatIpv4, mustParseSubnet, parseIpv4, type ReservedRanges } from '@skep/objects';
 
 // The names and numbers of what the data plane creates on a node. Every name has a Skep prefix, so that after a restart
 // the agent recognises its own objects and removes nothing else.
@@ -23,6 +23,10 @@ export const MESH_VNI = 4096;
 export const MESH_PREFIX_LENGTH = 16;
 /** The last mesh index, which no node gets. Its address stands for the node that receives the packet. */
 export const STAND_IN_MESH_INDEX = 65_534;
+/** No node gets this index either. Its address is the source of every proxy's connections through the mesh. */
+export const PROXY_MESH_INDEX = 65_533;
+/** A proxy reaches the node with a mesh index at the address with that offset in this range. */
+export const PROXY_DIAL_SUBNET = '127.198.0.0/16';
 
 /**
  * The unique local prefix (RFC 4193) for IPv6 between nodes. It was generated once and is the same in every cluster,
@@ -62,6 +66,7 @@ export const NETWORK_LABEL = 'com.skep.network.id';
 export const MESH_TABLE = 'skep_mesh';
 export const IPV6_GATEWAY_TABLE = 'skep_gateway';
 export const GUARD_TABLE = 'skep_guard';
+export const ROUTES_TABLE = 'skep_routes';
 export const LOOPBACK_TABLE = 'skep_loopback';
 export const ENCRYPTION_TABLE = 'skep_encryption';
 export const ISOLATION_TABLE = 'skep_isolation';
@@ -153,6 +158,11 @@ export function isConfinedMac(mac: string): boolean {
 export function meshAddress(meshIndex: number, ranges: ReservedRanges): string {
   assertMeshIndex(meshIndex);
   return formatIpv4(ranges.meshBase + meshIndex);
+}
+
+export function proxyDialAddress(meshIndex: number): string {
+  assertMeshIndex(meshIndex);
+  return formatIpv4(mustParseSubnet(PROXY_DIAL_SUBNET).base + meshIndex);
 }
 
 export function meshIpv6Address(meshIndex: number): string {

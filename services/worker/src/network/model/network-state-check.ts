@@ -48,6 +48,9 @@ export function findStateProblems(state: NetworkState): string[] {
   }
   for (const network of state.networks) problems.push(...findNetworkProblems(network));
   for (const port of state.ports) problems.push(...findPortProblems(port));
+  for (const { taskId, port, meshPort } of state.routing?.ports ?? []) {
+    check(isPort(port) && isPort(meshPort), `routed port ${meshPort} to ${port} of task ${taskId}`);
+  }
   return problems;
 }
 

@@ -5,7 +5,7 @@ import type { TaskNaming } from './task-networking.ts';
 import { readSavedState, type Shape, writeSavedState } from '../../saved-state.ts';
 
 const NETWORK_STATE: Shape = {
-  state: { peers: [{}], networks: [{}], ports: [{}] },
+  state: { peers: [{}], networks: [{}], ports: [{}], 'routing?': { ports: [{}], routes: [{}], backends: [{}] } },
   tasks: [{}],
   'containers?': [{}],
   'precedence?': {},

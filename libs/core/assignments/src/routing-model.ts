@@ -1,0 +1,205 @@
+import { compareText } from '@skep/base';
+import type {
+  HostCertificate,
+  ProxyOptions,
+  ProxySettings,
+  Routing,
+  Service,
+  ServiceBackends,
+  ServiceRoutes,
+} from '@skep/contracts';
+import { deepEqual, routesOf } from '@skep/objects';
+import { type EventOf, followKinds, type StoreView } from '@skep/store';
+import type { Exposures, ExposureStep } from './exposure.ts';
+import { reachAt } from './network-builders.ts';
+import { kept } from './network-model.ts';
+import type { NetworkSelection } from './network-state.ts';
+import { replaced } from './ordered-lists.ts';
+import { isProxyNode } from './proxy-nodes.ts';
+import { type PlacedPort, RoutedPorts } from './routed-ports.ts';
+import {
+  buildBackends,
+  buildPasswordFiles,
+  buildProxyOptions,
+  dashboardAddressOf,
+  routableTasks,
+  routedPortsOf,
+  supportsRoutes,
+  wantedPortsOf,
+} from './routing-builders.ts';
+import { hostOf, NO_CREDENTIALS, type RoutingCredentials, serviceIdOf } from './routing-change.ts';
+import { isEquivalentInModel, isSameHost } from './task-relevance.ts';
+
+const NOTHING_TO_SERVE: Omit<Routing, 'ports'> = { routes: [], backends: [] };
+
+/**
+ * What nodes are told about routes, updated incrementally from store events like `NetworkModelCache`. A change rebuilds
+ * only the services that it affects, and while the proxy is disabled the model is empty.
+ */
+export class RoutingModel {
+  /** Undefined while the proxy is disabled. */
+  private settings: ProxySettings | undefined;
+  /** The options depend on the cluster and on the managers. */
+  private areOptionsDirty = true;
+  private readonly dirtyServices = new Set<string>();
+  private readonly dirtyNodes = new Set<string>();
+  private readonly dirtyHosts = new Set<string>();
+  /** Every node that supports routes, and whether it runs a proxy. */
+  private readonly nodes = new Map<string, boolean>();
+  private readonly ports = new RoutedPorts();
+  private options: ProxyOptions | undefined;
+  private routes: readonly ServiceRoutes[] = [];
+  private backends: readonly ServiceBackends[] = [];
+  private credentials = NO_CREDENTIALS;
+
+  get isDirty(): boolean {
+    return this.areOptionsDirty || this.dirtyServices.size + this.dirtyNodes.size + this.dirtyHosts.size > 0;
+  }
+
+  get proxyNodeIds(): readonly string[] {
+    return [...this.nodes].flatMap(([nodeId, isProxy]) => (isProxy ? nodeId : []));
+  }
+
+  /** Call this for every store event, in order. */
+  readonly follow = followKinds<void, [StoreView]>(
+    {
+      cluster: ({ object }) => void (this.areOptionsDirty ||= this.isEnabled || object.proxy?.enabled === true),
+      service: (event) => this.followService(event),
+      task: (event, view) => {
+        if (!this.isEnabled) return;
+        const isSame = event.action === 'updated' && isEquivalentInModel(event.previous, event.object);
+        if (!isSame) this.touch(event.object.serviceId, view);
+      },
+      node: (event, view) => this.followNode(event, view),
+      certificate: ({ object }) => void (this.isEnabled && this.dirtyHosts.add(object.id)),
+    },
+    undefined,
+  );
+
+  followExposures(steps: readonly ExposureStep[], view: StoreView): void {
+    for (const { taskId, before, after } of this.isEnabled ? steps : []) {
+      const task = view.get('task', taskId);
+      if (task === undefined) continue;
+      const [was, is] = [before, after].map((one) => reachAt(one?.stage, task.desiredState === 'running').virtualIps);
+      if (was !== is) this.touch(task.serviceId, view);
+    }
+  }
+
+  /** Brings the model up to the view. Returns the nodes whose part may have changed. */
+  update(view: StoreView, exposures: Exposures): ReadonlySet<string> {
+    const { options, routes, backends, credentials } = this;
+    if (this.areOptionsDirty) this.updateOptions(view);
+    const affected = new Set([...this.updateNodes(view), ...this.updateServices(view, exposures)]);
+    const mayNameOtherSecrets = options !== this.options || routes !== this.routes;
+    this.updateCredentials(view, mayNameOtherSecrets);
+    const isChanged = mayNameOtherSecrets || backends !== this.backends || credentials !== this.credentials;
+    for (const nodeId of isChanged ? this.proxyNodeIds : []) affected.add(nodeId);
+    return affected;
+  }
+
+  select(nodeId: string): Pick<NetworkSelection, 'routing' | 'credentials'> {
+    const isProxy = this.nodes.get(nodeId);
+    if (isProxy === undefined || this.options === undefined) return {};
+    const ports = this.ports.ofNode(nodeId);
+    if (!isProxy) return { routing: { ports, ...NOTHING_TO_SERVE } };
+    const { options: proxy, routes, backends, credentials } = this;
+    return { routing: { ports, proxy, routes, backends }, credentials };
+  }
+
+  private get isEnabled(): boolean {
+    return this.settings !== undefined;
+  }
+
+  private touch(serviceId: string, view: StoreView): void {
+    if (hasRoutes(view.get('service', serviceId))) this.dirtyServices.add(serviceId);
+  }
+
+  private followService(event: EventOf<'service'>): void {
+    const isRouted = hasRoutes(event.object) || (event.action === 'updated' && hasRoutes(event.previous));
+    if (this.isEnabled && isRouted) this.dirtyServices.add(event.object.id);
+  }
+
+  private followNode(event: EventOf<'node'>, view: StoreView): void {
+    if (!this.isEnabled) return;
+    const { object: after } = event;
+    const before = event.action === 'updated' ? event.previous : undefined;
+    this.dirtyNodes.add(after.id);
+    if (dashboardAddressOf(after) !== (before && dashboardAddressOf(before))) this.areOptionsDirty = true;
+    if (before !== undefined && isSameHost(before, after) && supportsRoutes(before) === supportsRoutes(after)) return;
+    for (const { serviceId } of view.tasksOnNode(after.id)) this.touch(serviceId, view);
+  }
+
+  private updateOptions(view: StoreView): void {
+    const cluster = view.cluster();
+    const before = this.settings;
+    this.settings = cluster?.proxy?.enabled === true ? cluster.proxy : undefined;
+    this.options = cluster && this.settings && kept(this.options, buildProxyOptions(view, cluster));
+    this.areOptionsDirty = false;
+    if (deepEqual(before?.constraints, this.settings?.constraints)) return;
+    for (const { id } of view.list('node')) this.dirtyNodes.add(id);
+    for (const { id } of view.list('service').filter(hasRoutes)) this.dirtyServices.add(id);
+    for (const { id } of view.list('certificate')) this.dirtyHosts.add(id);
+  }
+
+  private updateNodes(view: StoreView): readonly string[] {
+    return takeAll(this.dirtyNodes).filter((nodeId) => {
+      const before = this.nodes.get(nodeId);
+      const node = this.isEnabled ? view.get('node', nodeId) : undefined;
+      if (node === undefined || !supportsRoutes(node)) this.nodes.delete(nodeId);
+      else this.nodes.set(nodeId, isProxyNode(this.settings, node));
+      return this.nodes.get(nodeId) !== before;
+    });
+  }
+
+  /** Returns the nodes whose own ports have changed. */
+  private updateServices(view: StoreView, exposures: Exposures): ReadonlySet<string> {
+    const ids = takeAll(this.dirtyServices);
+    if (ids.length === 0) return new Set();
+    const services = this.isEnabled ? ids.flatMap((id) => view.get('service', id) ?? []).filter(hasRoutes) : [];
+    const wanted = new Map<string, readonly PlacedPort[]>(ids.map((id) => [id, []]));
+    for (const service of services) wanted.set(service.id, placedPortsOf(view, service));
+    const changed = this.ports.replace(wanted);
+    const ofDirty = { isOld: (one: { readonly serviceId: string }) => wanted.has(one.serviceId), keyOf: serviceIdOf };
+    const routes = services.map(({ id, spec }): ServiceRoutes => {
+      return { serviceId: id, serviceName: spec.annotations.name, routes: routesOf(spec) };
+    });
+    const backends = services.map((one) => buildBackends(view, one, exposures, this.ports.find.bind(this.ports)));
+    this.routes = replaced(this.routes, routes, ofDirty);
+    this.backends = replaced(this.backends, backends, ofDirty);
+    return changed;
+  }
+
+  /** A secret's content never changes, so password files change only with the routes. */
+  private updateCredentials(view: StoreView, mayNameOtherSecrets: boolean): void {
+    const hosts = new Set(takeAll(this.dirtyHosts));
+    if (this.options === undefined) this.credentials = NO_CREDENTIALS;
+    if (this.options === undefined || (hosts.size === 0 && !mayNameOtherSecrets)) return;
+    const issued = [...hosts].flatMap((host): HostCertificate[] => {
+      const found = view.get('certificate', host)?.issued;
+      return found === undefined ? [] : [{ host, chainPem: found.chainPem, keyPem: found.keyPem }];
+    });
+    const isOld = ({ host }: HostCertificate): boolean => hosts.has(host);
+    this.credentials = kept<RoutingCredentials>(this.credentials, {
+      certificates: replaced(this.credentials.certificates, issued, { isOld, keyOf: hostOf }),
+      passwordFiles: buildPasswordFiles(view, this.routes, this.options),
+    });
+  }
+}
+
+function hasRoutes(service: Service | undefined): boolean {
+  return service !== undefined && routesOf(service.spec).length > 0;
+}
+
+function placedPortsOf(view: StoreView, service: Service): PlacedPort[] {
+  const ports = routedPortsOf(service);
+  return routableTasks(view, service).flatMap((task) =>
+    wantedPortsOf(task, ports).map((port) => ({ nodeId: task.nodeId, port })),
+  );
+}
+
+/** Empties the set, and returns its members in order. */
+function takeAll(keys: Set<string>): string[] {
+  const taken = [...keys].sort(compareText);
+  keys.clear();
+  return taken;
+}
