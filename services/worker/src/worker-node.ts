@@ -1,5 +1,4 @@
 import { networkInterfaces } from 'node:os';
-import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { resolveImage } from '@skep/adapter-docker';
@@ -472,7 +471,7 @@ function machineDescriber(parts: {
   };
 }
 
-/** The node's HAProxy. Its sockets are beside the worker's own. */
+/** The node's HAProxy. Its run directory is named after the worker's socket: by default /run/skep/worker-proxy. */
 export function createProxy(
   { settings, state, clock, logger }: Pick<WorkerNodeDependencies, 'settings' | 'state' | 'clock' | 'logger'>,
   options: Pick<NodeProxyOptions, 'registry' | 'onProblemChange' | 'signal'>,
@@ -480,7 +479,7 @@ export function createProxy(
   const commands = new ProcessCommandRunner();
   return createNodeProxy({
     stateDirectory: `${state.workerPath}/proxy`,
-    runDirectory: `${dirname(settings.socketPath)}/proxy`,
+    runDirectory: `${settings.socketPath.replace(/\.sock$/, '')}-proxy`,
     host: new IprouteHost(commands),
     commands,
     clock,

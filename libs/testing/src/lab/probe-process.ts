@@ -141,7 +141,7 @@ function startLoad(command: Extract<ProbeCommand, { kind: 'load-start' }>): true
   };
   const worker = async (): Promise<void> => {
     while (requests < requestsWanted) {
-      note(await httpGet({ ...command, headers: {} }));
+      note(await httpGet(command));
       if (command.intervalMs > 0) await new Promise((resolve) => setTimeout(resolve, command.intervalMs));
     }
   };

@@ -70,6 +70,7 @@ export type ProbeCommand =
       readonly url: string;
       readonly timeoutMs: number;
       readonly newConnection: boolean;
+      readonly headers: Readonly<Record<string, string>>;
       readonly concurrency: number;
       readonly intervalMs: number;
     }

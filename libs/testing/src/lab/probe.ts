@@ -32,9 +32,7 @@ export interface GetManyOptions extends GetOptions {
   readonly concurrency?: number;
 }
 
-export interface LoadOptions {
-  readonly timeoutMs?: number;
-  readonly newConnection?: boolean;
+export interface LoadOptions extends GetOptions {
   /** Default 4. */
   readonly concurrency?: number;
   /** Pause of each worker between two requests. Default 5 ms, so that a load leaves the machine to what is tested. */
@@ -88,9 +86,9 @@ export class Probe {
 
   /** Starts requests that go on until stopped, for a test that breaks something meanwhile. */
   async startLoad(url: string, options: LoadOptions = {}): Promise<Load> {
-    const { timeoutMs = GET_TIMEOUT_MS, newConnection = true, concurrency = 4, intervalMs = 5 } = options;
+    const { timeoutMs = GET_TIMEOUT_MS, newConnection = true, headers = {}, concurrency = 4, intervalMs = 5 } = options;
     const load = this.#lastId + 1;
-    await this.#ask({ kind: 'load-start', load, url, timeoutMs, newConnection, concurrency, intervalMs }, 0);
+    await this.#ask({ kind: 'load-start', load, url, timeoutMs, newConnection, headers, concurrency, intervalMs }, 0);
     return {
       stop: ({ atLeast = 0 } = {}) => {
         const roundsMax = 1 + Math.ceil(atLeast / concurrency);
