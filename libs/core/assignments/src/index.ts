@@ -34,11 +34,9 @@ export { omitKnownSpecs, restoreSpecs, type SentTasks } from './spec-sources.ts'
 export { volumeSecrets } from './volume-secrets.ts';
 export { isProxyNode } from './proxy-nodes.ts';
 export { routedPortKey } from './mesh-ports.ts';
-export { supportsRoutes } from './routing-builders.ts';
 export {
   applyCredentialsChange,
   credentialsMessages,
-  isSameRouting,
   NO_CREDENTIALS,
   type RoutingCredentials,
 } from './routing-change.ts';
