@@ -100,11 +100,11 @@ describe('a scheduled backup', () => {
 describe('a backup policy', () => {
   it('needs feature level 9, and ends with its mount', () => {
     const { view, service } = setUp({ featureLevel: 8 });
-    expect(() => prepareSpec(view, service.spec, service.id)).toThrow('Upgrade every manager');
+    expect(() => prepareSpec(view, service.spec, { serviceId: service.id })).toThrow('Upgrade every manager');
     const { task } = service.spec;
     const unmounted = { ...service.spec, task: { ...task, container: { ...task.container, mounts: [] } } };
-    expect(prepareSpec(view, unmounted, service.id).backups).toBeUndefined();
-    expect(() => prepareSpec(view, unmounted, '')).toThrow('a volume that the service mounts');
+    expect(prepareSpec(view, unmounted, { serviceId: service.id }).backups).toBeUndefined();
+    expect(() => prepareSpec(view, unmounted, { serviceId: '' })).toThrow('a volume that the service mounts');
   });
 
   it('runs its commands only for those who could exec in the service', () => {

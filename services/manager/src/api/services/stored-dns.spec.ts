@@ -16,7 +16,9 @@ it('accepts a line break in a DNS option only while the stored service has the s
   const service = aService({ spec: withOption('a\nb') });
   const store = new MemoryReplicatedStore();
   store.seed({ action: 'create', kind: 'service', object: service });
-  expect(prepareSpec(store.view, service.spec, service.id).task.container.dns?.options).toEqual(['a\nb']);
-  expect(() => prepareSpec(store.view, withOption('a\nc'), service.id)).toThrow(/invalid value "a\\nc"/);
-  expect(() => prepareSpec(store.view, service.spec, '')).toThrow(/line breaks/);
+  expect(prepareSpec(store.view, service.spec, { serviceId: service.id }).task.container.dns?.options).toEqual([
+    'a\nb',
+  ]);
+  expect(() => prepareSpec(store.view, withOption('a\nc'), { serviceId: service.id })).toThrow(/invalid value "a\\nc"/);
+  expect(() => prepareSpec(store.view, service.spec, { serviceId: '' })).toThrow(/line breaks/);
 });
