@@ -59,6 +59,7 @@ tell_systemd() {
 if [ "$uninstall" = yes ]; then
   if [ -z "$root" ] && [ -d /run/systemd/system ]; then
     systemctl disable --now skep-manager.service skep-worker.service || true
+    "$deploy/stop-proxy.sh" || true
   fi
   rm -rf "$library"
   rm -f "$units/skep-manager.service" "$units/skep-worker.service"

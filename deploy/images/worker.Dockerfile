@@ -4,9 +4,9 @@
 ARG BASE=debian:13-slim
 FROM ${BASE}
 # Programs that the worker runs (nft and iptables only as a fallback). If the base has them, the build works offline.
-RUN for program in bridge conntrack flock ip iptables-restore mount nft nsenter unshare wg wireguard-go; do command -v "$program" || missing=yes; done; \
+RUN for program in bridge conntrack flock haproxy ip iptables-restore mkfifo mount nft nsenter setpriv unshare wg wireguard-go; do command -v "$program" || missing=yes; done; \
     [ -z "$missing" ] || { apt-get update && apt-get install -y --no-install-recommends \
-      conntrack iproute2 iptables libstdc++6 mount nftables util-linux wireguard-go wireguard-tools && rm -rf /var/lib/apt/lists/*; }
+      conntrack haproxy iproute2 iptables libstdc++6 mount nftables util-linux wireguard-go wireguard-tools && rm -rf /var/lib/apt/lists/*; }
 COPY dist/release /usr/lib/skep
 COPY images/worker-entrypoint.sh /usr/lib/skep/
 ENV PATH=/usr/lib/skep/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin

@@ -4,10 +4,11 @@ import { mustRunCommand, nodeBinary } from '@skep/testing';
 /** What the images of manager and worker expect of their base, besides libraries. */
 const PROGRAMS = [
   'sh',
-  ...['cat', 'chmod', 'dirname', 'grep', 'mkdir', 'readlink', 'rm', 'sed', 'tr', 'unshare'],
+  ...['cat', 'chmod', 'dirname', 'grep', 'mkdir', 'mkfifo', 'readlink', 'rm', 'sed', 'setpriv', 'tr', 'unshare'],
   'bridge',
   'conntrack',
   'flock',
+  'haproxy',
   'ip',
   'iptables',
   'iptables-restore',

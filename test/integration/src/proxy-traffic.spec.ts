@@ -179,7 +179,9 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
     ]);
     expect(await echo(`https://${APP}/apiary`)).toMatchObject({ id: 'a' });
     expect(await echo(`https://${APP}/api`, { from: '::1' })).toMatchObject({ id: 'b', url: '/api' });
-    expect(await echo(`https://${APP}/api/`, { headers: { host: 'APP.example.test.:443' } })).toMatchObject({ id: 'b' });
+    expect(await echo(`https://${APP}/api/`, { headers: { host: 'APP.example.test.:443' } })).toMatchObject({
+      id: 'b',
+    });
     expect(await echo(`https://${APP}/api/v2?q=1`)).toMatchObject({ id: 'six', url: '/?q=1' });
     const stripped = { url: '/x%20y/', headers: { 'x-forwarded-prefix': '/api/v2' } };
     expect(await echo(`https://${APP}/api/v2/x%20y/`)).toMatchObject(stripped);
@@ -285,7 +287,13 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
   });
 
   it('follows weights, and keeps a sticky client with its task while that is listed', async () => {
-    await serve([route(APP, [{ ...tasks.a, weight: 7_500 }, { ...tasks.b, weight: 2_500 }, { ...tasks.c, weight: 0 }])]);
+    await serve([
+      route(APP, [
+        { ...tasks.a, weight: 7_500 },
+        { ...tasks.b, weight: 2_500 },
+        { ...tasks.c, weight: 0 },
+      ]),
+    ]);
     const ids = await idsOf(`https://${APP}/`, 40);
     expect(ids).not.toContain('c');
     expect(Math.abs(ids.filter((id) => id === 'b').length - 10)).toBeLessThanOrEqual(2);
@@ -314,14 +322,22 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
   });
 
   it('applies the response timeout to requests, and the idle timeout to streams', async () => {
-    const routes = (timeouts) => [route(APP, ['a'], timeouts), route('grpc.example.test', ['grpc'], { ...timeouts, protocol: 'h2c' })];
-    const openStreams = async () => [await openWebSocket(`https://${APP}`), await openGrpc('https://grpc.example.test')];
+    const routes = (timeouts) => [
+      route(APP, ['a'], timeouts),
+      route('grpc.example.test', ['grpc'], { ...timeouts, protocol: 'h2c' }),
+    ];
+    const openStreams = async () => [
+      await openWebSocket(`https://${APP}`),
+      await openGrpc('https://grpc.example.test'),
+    ];
     await serve(routes({ responseTimeoutMs: 1_500 }));
     const patient = await openStreams();
     expect(await statusOf(`https://${APP}/silent`)).toBe(504);
     await serve(routes({ idleTimeoutMs: 1_500 }));
     const impatient = await openStreams();
-    await Promise.all(impatient.map((stream) => new Promise((end) => stream.on('error', end).on('close', end).resume())));
+    await Promise.all(
+      impatient.map((stream) => new Promise((end) => stream.on('error', end).on('close', end).resume())),
+    );
     for (const stream of patient) expect(await exchange(stream, 'still')).toBe('still');
     for (const stream of patient) stream.destroy();
   });
@@ -342,7 +358,10 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
     await serve([route(APP, ['a'])]);
     const socket = await node.connect(`https://${APP}`);
     const session = await openHttp2(`https://${APP}`);
-    const ids = async () => [(await echo(`https://${APP}/`, { socket })).id, JSON.parse(await text(session.request())).id];
+    const ids = async () => [
+      (await echo(`https://${APP}/`, { socket })).id,
+      JSON.parse(await text(session.request())).id,
+    ];
     const streamed = await node.open(`https://${APP}/hold`);
     expect(String((await once(streamed, 'data'))[0])).toBe('first');
     streamed.pause();
@@ -431,7 +450,9 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
     });
     await soon('the log', () => {
       const log = readFileSync(`${node.directory}/keys/access.log`, 'utf8');
-      expect(log).toMatch(/^127.0.0.1 \[.*\] app.example.test\/counted https .* "GET \/counted\/#22logged#22 HTTP\/1.1" 200 /m);
+      expect(log).toMatch(
+        /^127.0.0.1 \[.*\] app.example.test\/counted https .* "GET \/counted\/#22logged#22 HTTP\/1.1" 200 /m,
+      );
       expect(log).not.toContain('unlogged');
     });
   });

@@ -22,7 +22,7 @@ beforeAll(async () => {
   await ensureDebianPackages([...DATA_PLANE_PACKAGES, ...MACHINE_PACKAGES, 'shellcheck']);
   // Not in /tmp: a machine that boots gets an empty one.
   directory = mkdtempSync('/var/tmp/skep-release-');
-  for (const name of ['install.sh', 'start-units.sh', 'systemd']) {
+  for (const name of ['install.sh', 'start-units.sh', 'stop-proxy.sh', 'systemd']) {
     cpSync(`${deploy}/${name}`, `${directory}/${name}`, { recursive: true });
   }
   release = `${directory}/dist/release`;
@@ -38,6 +38,7 @@ describe('the scripts', () => {
     'build-release.sh',
     'install.sh',
     'start-units.sh',
+    'stop-proxy.sh',
     'images/worker-entrypoint.sh',
     'debian/preinst',
     'debian/postinst',
@@ -225,7 +226,8 @@ describe('a machine under systemd', () => {
     const none = '0000000000000000';
     expect(rights('manager-rights')).toEqual({ CapEff: none, CapBnd: none, NoNewPrivs: '1', Seccomp: '2' });
     // CHOWN 0, DAC_READ_SEARCH 2, KILL 5, NET_BIND_SERVICE 10, NET_ADMIN 12, NET_RAW 13, SYS_PTRACE 19, SYS_ADMIN 21.
-    const worker = [0n, 2n, 5n, 10n, 12n, 13n, 19n, 21n]
+    // For HAProxy: SETGID 6, SETUID 7, SETPCAP 8, SYS_CHROOT 18.
+    const worker = [0n, 2n, 5n, 10n, 12n, 13n, 19n, 21n, 6n, 7n, 8n, 18n]
       .reduce((mask, bit) => mask | (1n << bit), 0n)
       .toString(16)
       .padStart(16, '0');

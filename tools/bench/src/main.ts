@@ -10,6 +10,7 @@ import { benchDashboard } from './dashboard.ts';
 import { benchDockerLists } from './docker-lists.ts';
 import { benchFailover } from './failover.ts';
 import { benchIdle } from './idle.ts';
+import { benchIngress } from './ingress.ts';
 import { benchLogWrites } from './log-writes.ts';
 import { benchNetwork } from './network.ts';
 import { benchLongOutage, benchOutages } from './outages.ts';
@@ -38,6 +39,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   dashboard: () => benchDashboard(options),
   failover: benchFailover,
   network: () => benchNetwork(parseBenchOptions(options)),
+  ingress: benchIngress,
   programming: benchProgramming,
   rollouts: () => benchRollouts(parseBenchOptions(options)),
   snapshot: benchSnapshot,

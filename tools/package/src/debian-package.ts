@@ -20,7 +20,8 @@ export function debianPackageName(architecture: Architecture): string {
 export function buildDebianPackage(file: string, stage: string, architecture: Architecture, node: string): void {
   const library = path.join(stage, 'usr/lib/skep');
   stageRelease(library, node);
-  cpSync(path.join(DEPLOY, 'start-units.sh'), path.join(library, 'start-units.sh'));
+  for (const script of ['start-units.sh', 'stop-proxy.sh'])
+    cpSync(path.join(DEPLOY, script), path.join(library, script));
   cpSync(path.join(DEPLOY, 'systemd'), path.join(stage, 'usr/lib/systemd/system'), { recursive: true });
   cpSync(path.join(SOURCES, 'copyright'), path.join(stage, 'usr/share/doc/skep/copyright'));
   for (const folder of ['usr/bin', 'etc/skep']) mkdirSync(path.join(stage, folder), { recursive: true });

@@ -36,8 +36,8 @@ Examples:
 
 const ALL_HELP = `
 On every node that runs a worker, checks the Docker Engine and its version, required programs, kernel modules, disk
-space and certificates. Shows where rsync and restic are missing, and lists missing volumes and stale copies. Also runs
-all checks of "swarmctl doctor network".
+space and certificates. Shows where rsync and restic are missing, and where a proxy node has no usable HAProxy. Lists
+missing volumes and stale copies. Also runs all checks of "swarmctl doctor network".
 
 Exit codes: 0 if no errors were found (warnings are possible), 1 otherwise.
 

@@ -8619,11 +8619,25 @@ export const descriptor = {
        }
       },
       "OptionalPrograms": {
+       "oneofs": {
+        "_haproxyProblem": {
+         "oneof": [
+          "haproxyProblem"
+         ]
+        }
+       },
        "fields": {
         "missing": {
          "rule": "repeated",
          "type": "string",
          "id": 1
+        },
+        "haproxyProblem": {
+         "type": "string",
+         "id": 570,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -244,6 +244,8 @@ export {
   mapRouteSecrets,
   ROUTES_LABEL,
   withRouteSecrets,
+  HAPROXY_REMEDY,
+  HAPROXY_VERSION_MIN,
   PROXY_HTTP_PORT,
   PROXY_HTTPS_PORT,
   ROUTE_DEFAULTS,

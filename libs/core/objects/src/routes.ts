@@ -6,6 +6,10 @@ export const ROUTES_LABEL = 'com.skep.routes';
 export const PROXY_HTTP_PORT = 80;
 export const PROXY_HTTPS_PORT = 443;
 
+/** Ubuntu 22.04's first. Early releases of 2.4 close idle connections at a reload. */
+export const HAPROXY_VERSION_MIN = '2.4.14';
+export const HAPROXY_REMEDY = `Install the package haproxy, version ${HAPROXY_VERSION_MIN} or later.`;
+
 export const ROUTE_DEFAULTS = { port: 80, responseTimeoutMs: 60_000, idleTimeoutMs: 3_600_000 } as const;
 
 const DRAIN_TIMEOUT_DEFAULT_MS = 30_000;

@@ -20,7 +20,7 @@ export async function diagnoseNode(
   const [report, facts, optionalPrograms] = await Promise.all([
     network.probe(request, signal),
     clock.sleep(SYSTEM_CHECKS_DELAY_MS, signal).then(() => readSystemFacts(dependencies, checks)),
-    findOptionalPrograms(),
+    clock.sleep(SYSTEM_CHECKS_DELAY_MS, signal).then(() => findOptionalPrograms(dependencies.commands, checks)),
   ]);
   return {
     ...report,

@@ -4,6 +4,7 @@ import { messageOf } from '@skep/base';
 import type { OptionalPrograms } from '@skep/contracts';
 import type { Clock, CommandRunner, ContainerEngine, DiskUsage } from '@skep/ports';
 import type { BoundedChecks } from '../network/doctor/bounded-checks.ts';
+import { findHaproxyProblem } from '../proxy/haproxy-version.ts';
 import { isOnPath, readMachineFacts } from './machine-facts.ts';
 import type { SystemFacts } from './system-findings.ts';
 
@@ -47,9 +48,13 @@ export async function readSystemFacts(
   };
 }
 
-export async function findOptionalPrograms(): Promise<OptionalPrograms> {
+export async function findOptionalPrograms(commands: CommandRunner, checks: BoundedChecks): Promise<OptionalPrograms> {
   const installed = await Promise.all(OPTIONAL_PROGRAMS.map(isOnPath));
-  return { missing: OPTIONAL_PROGRAMS.filter((_, index) => !installed[index]) };
+  const haproxyProblem = await checks.run('haproxy', (signal) => findHaproxyProblem(commands, signal).catch(messageOf));
+  return {
+    missing: OPTIONAL_PROGRAMS.filter((_, index) => !installed[index]),
+    ...(haproxyProblem !== undefined && { haproxyProblem }),
+  };
 }
 
 function toDiskUsage({ availableBytes, totalBytes }: Awaited<ReturnType<StateDirectory['space']>>): DiskUsage {

@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '@skep/base';
+import { HAPROXY_REMEDY } from '@skep/objects';
 import { AccessLog } from './access-log.ts';
 import type { CheckedPlan } from './checked-plan.ts';
 import { findUser, HaproxyMaster } from './haproxy-master.ts';
 import { HaproxySession } from './haproxy-socket.ts';
 import { parseUnconnectedSlots } from './haproxy-tables.ts';
-import { findHaproxyProblem, HAPROXY_REMEDY } from './haproxy-version.ts';
+import { findHaproxyProblem } from './haproxy-version.ts';
 import type { NodeProxyOptions } from './node-proxy.ts';
 import { layOutPools, type Pool, refillPools, slotNameOf } from './pools.ts';
 import type { ProxyFiles } from './proxy-files.ts';

@@ -1,7 +1,5 @@
+import { HAPROXY_VERSION_MIN } from '@skep/objects';
 import { CommandError, type CommandRunner } from '@skep/ports';
-
-/** Ubuntu 22.04's first. Early releases of 2.4 close idle connections at a reload, and hide old processes' requests. */
-const VERSION_MIN = '2.4.14';
 
 const TIMEOUT_MS = 10_000;
 
@@ -11,7 +9,7 @@ export async function findHaproxyProblem(commands: CommandRunner, signal: AbortS
     const { stdout } = await commands.run(['haproxy', '-v'], { timeoutMs: TIMEOUT_MS, signal });
     const version = /version (\d+\.\d+(\.\d+)?)/.exec(stdout)?.[1];
     if (version === undefined) return '"haproxy -v" prints no version';
-    return version.localeCompare(VERSION_MIN, 'en', { numeric: true }) < 0
+    return version.localeCompare(HAPROXY_VERSION_MIN, 'en', { numeric: true }) < 0
       ? `haproxy ${version} is too old`
       : undefined;
   } catch (error) {
@@ -19,5 +17,3 @@ export async function findHaproxyProblem(commands: CommandRunner, signal: AbortS
     throw error;
   }
 }
-
-export const HAPROXY_REMEDY = `Install the package haproxy, version ${VERSION_MIN} or later.`;

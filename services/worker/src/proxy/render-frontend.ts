@@ -29,6 +29,8 @@ const LOG_FORMAT = [
   '%{+Q,+E}r %ST %B %Ta %si:%sp %ts',
 ].join(' ');
 
+const IS_GRPC = '{ req.hdr(content-type) -m beg application/grpc }';
+
 const HANDOVER_SOCKET = 'handover.sock';
 
 /** The sections that take requests and choose their pool. They hold no user's text. */
@@ -54,6 +56,10 @@ export function renderFrontend(routes: readonly CheckedRoute[], hasIpv6: boolean
     'log stdout len 4096 format raw local0',
     `log-format '${LOG_FORMAT}'`,
     ...requestRules([...HANDOVER, ...clientRules(), ...HOST, ...PATH, ...ROUTE, ...stripRules(routes), ...HEADERS]),
+    // From version 2.8, only the client's timeout applies until a request has ended.
+    '.if version_atleast(2.9)',
+    `http-request set-timeout client var(txn.idle_ms) if ${IS_GRPC}`,
+    '.endif',
     'use_backend handover_h2 if { var(txn.handover) -m found } { fc_http_major 2 } !{ req.hdr(upgrade) -m found }',
     'use_backend handover_h1 if { var(txn.handover) -m found }',
     'use_backend %[var(txn.pool)]',
@@ -170,7 +176,7 @@ const ROUTE = [
   'set-var(txn.location) str(https://),concat(,txn.host),concat(,txn.target) if { var(txn.insecure) -m found }',
   'set-var(txn.location) var(txn.scheme),concat(://,txn.redirect),concat(,txn.target) ' +
     `if !{ var(txn.redirect) -m str -- ${NONE} } !{ var(txn.insecure) -m found }`,
-  'set-var(txn.response_ms) var(txn.idle_ms) if { req.hdr(content-type) -m beg application/grpc }',
+  `set-var(txn.response_ms) var(txn.idle_ms) if ${IS_GRPC}`,
 ];
 
 function stripRules(routes: readonly CheckedRoute[]): string[] {

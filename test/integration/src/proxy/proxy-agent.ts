@@ -56,7 +56,8 @@ async function answer(request: AgentRequest): Promise<{ value?: unknown; handle?
 
 process.on('message', ({ id, request }: { id: number; request: AgentRequest }) => {
   answer(request).then(
-    ({ value, handle }) => process.send?.({ id, value }, handle, {}, () => request.do === 'listen' && handle && close(handle)),
+    ({ value, handle }) =>
+      process.send?.({ id, value }, handle, {}, () => request.do === 'listen' && handle && close(handle)),
     (error: unknown) => process.send?.({ id, error: String(error) }),
   );
 });

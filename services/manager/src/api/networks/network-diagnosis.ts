@@ -1,5 +1,5 @@
 import { computeRouteConflicts } from '@skep/allocation';
-import { vxlanPortOf } from '@skep/assignments';
+import { isProxyNode, vxlanPortOf } from '@skep/assignments';
 import type { ControlMethods, NetworkPeer } from '@skep/contracts';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
@@ -77,7 +77,8 @@ export function networkDiagnosisHandlers(
       const asked = new Set(nodes.map(({ id }) => id));
       const conflicts = computeRouteConflicts(view).filter(({ node }) => asked.has(node.id));
       const diagnosis = computeFindings(answers, vxlanPortOf(view), conflicts.slice(0, CONFLICTS_MAX));
-      return withProgramFindings(diagnosis, view.cluster()?.backups !== undefined);
+      const proxyNodeIds = nodes.filter((node) => isProxyNode(view.cluster()?.proxy, node)).map(({ id }) => id);
+      return withProgramFindings(diagnosis, view.cluster()?.backups !== undefined, new Set(proxyNodeIds));
     },
   };
 }

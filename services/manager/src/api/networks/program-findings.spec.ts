@@ -7,9 +7,17 @@ it('warns of a missing rsync always, and of a missing restic only with a backup 
     { nodeId: 'b', hostname: 'older' },
   ];
   const remedies = (hasBackups) =>
-    withProgramFindings({ nodes, paths: [], findings: [] }, hasBackups).findings.map(
+    withProgramFindings({ nodes, paths: [], findings: [] }, hasBackups, new Set()).findings.map(
       ({ severity, nodeId, remedy }) => `${severity} ${nodeId} ${remedy}`,
     );
   expect(remedies(false)).toEqual(['warning a Install the package rsync.']);
   expect(remedies(true)).toEqual(['warning a Install the package rsync.', 'warning a Install the package restic.']);
+});
+
+it('reports an unusable HAProxy on proxy nodes only', () => {
+  const optionalPrograms = { missing: [], haproxyProblem: 'haproxy 2.2.9 is too old' };
+  const nodes = ['edge', 'inner'].map((name) => ({ nodeId: name, hostname: name, optionalPrograms }));
+  expect(withProgramFindings({ nodes, paths: [], findings: [] }, false, new Set(['edge'])).findings).toMatchObject([
+    { severity: 'error', message: 'Node edge: haproxy 2.2.9 is too old, so the node serves no routes.' },
+  ]);
 });

@@ -1,22 +1,32 @@
 import type { DiagnoseNetworkResponse, NetworkFinding } from '@skep/contracts';
+import { HAPROXY_REMEDY } from '@skep/objects';
 
-/** Adds a warning for each optional program that a node lacks and the cluster has a use for. */
-export function withProgramFindings(diagnosis: DiagnoseNetworkResponse, hasBackups: boolean): DiagnoseNetworkResponse {
+/** Adds a finding for each optional program that a node lacks and the cluster has a use for. */
+export function withProgramFindings(
+  diagnosis: DiagnoseNetworkResponse,
+  hasBackups: boolean,
+  proxyNodeIds: ReadonlySet<string>,
+): DiagnoseNetworkResponse {
   const uses = new Map([['rsync', 'moved to or from it']]);
   if (hasBackups) uses.set('restic', 'backed up or restored there');
-  const findings = diagnosis.nodes.flatMap(({ nodeId, hostname, optionalPrograms }) =>
-    (optionalPrograms?.missing ?? [])
+  const findings = diagnosis.nodes.flatMap(({ nodeId, hostname, optionalPrograms }) => {
+    const finding = (severity: NetworkFinding['severity'], problem: string, remedy: string): NetworkFinding => ({
+      code: 'optional-tool-missing',
+      severity,
+      nodeId,
+      peerNodeId: '',
+      message: `Node ${hostname || nodeId}: ${problem}.`,
+      remedy,
+    });
+    const found = (optionalPrograms?.missing ?? [])
       .filter((name) => uses.has(name))
-      .map(
-        (name): NetworkFinding => ({
-          code: 'optional-tool-missing',
-          severity: 'warning',
-          nodeId,
-          peerNodeId: '',
-          message: `Node ${hostname || nodeId}: ${name} is not installed, so volumes cannot be ${uses.get(name)}.`,
-          remedy: `Install the package ${name}.`,
-        }),
-      ),
-  );
+      .map((name) => {
+        const problem = `${name} is not installed, so volumes cannot be ${uses.get(name)}`;
+        return finding('warning', problem, `Install the package ${name}.`);
+      });
+    const haproxyProblem = proxyNodeIds.has(nodeId) ? optionalPrograms?.haproxyProblem : undefined;
+    if (haproxyProblem === undefined) return found;
+    return [...found, finding('error', `${haproxyProblem}, so the node serves no routes`, HAPROXY_REMEDY)];
+  });
   return { ...diagnosis, findings: [...diagnosis.findings, ...findings] };
 }

@@ -1,0 +1,11 @@
+#!/bin/sh
+# Stops the worker's HAProxy, which outlives the worker. Run it after the worker has stopped.
+set -eu
+
+socket=$(sed -n "s/^SKEP_WORKER_SOCKET=[\"']\{0,1\}\([^\"']*\).*/\1/p" /etc/skep/worker.env 2> /dev/null | tail -n 1)
+directory=$(dirname "${socket:-/run/skep/worker.sock}")/proxy
+[ -f "$directory/haproxy.pid" ] || exit 0
+
+pid=$(cat "$directory/haproxy.pid")
+if grep -qsxzF "$directory/haproxy.cfg" "/proc/$pid/cmdline"; then kill "$pid"; fi
+rm -rf "$directory"
