@@ -1,0 +1,103 @@
+// Certificates of routes, from a real ACME authority to a client of each node's HAProxy.
+import { writeFileSync } from 'node:fs';
+import { buildTestImage, eventually, LabCluster } from '@skep/testing';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { selfSigned, startDns, startPebble } from './pebble.ts';
+
+const WAIT = { timeoutMs: 90_000, intervalMs: 250 };
+const WITH_HOSTS_FILE = 'mount --bind "$0" /etc/hosts && exec "$@"';
+
+let cluster: LabCluster;
+let dns;
+let pebble;
+
+const swarmctl = (...args) => cluster.mustSwarmctl(args);
+const addRoute = (route) => swarmctl('service', 'update', '--detach', '--route-add', route, 'web');
+
+beforeAll(async () => {
+  const image = await buildTestImage();
+  cluster = await LabCluster.create({ name: 'route-certs', managerCount: 3, workerCount: 3, images: [image] });
+  const { client, managers, workers } = cluster;
+  // The leader's check and the authority's validation arrive at different nodes.
+  const hostsFile = `${client.directory}/hosts`;
+  writeFileSync(hostsFile, `127.0.0.1 localhost\n${workers[0].host.address} app.test slow.test\n`);
+  const restart = async (manager) => {
+    await manager.stop();
+    await manager.start({}, ['unshare', '--mount', 'sh', '-c', WITH_HOSTS_FILE, hostsFile]);
+  };
+  [dns, pebble] = await Promise.all([
+    startDns(client, workers[1].host.address),
+    startPebble(client, 14000, 86_400),
+    ...managers.map(restart),
+  ]);
+  await eventually(() => swarmctl('proxy', 'enable', '--email', 'admin@example.com', ...pebble.flags), {
+    ...WAIT,
+    what: 'the proxy is enabled',
+  });
+  await swarmctl('service', 'create', '--name', 'web', '--route', 'host=own.test,tls=internal', image.reference);
+});
+
+afterAll(() => cluster?.destroy());
+
+/** Requests the host from every node until all verify against the root and agree. Returns the serial number. */
+function servedSerial(host, rootFile) {
+  const serialAt = async ({ host: { address } }) => {
+    const curl = ['curl', '--silent', '--show-error', '--fail', '--max-time', '5', '--noproxy', '*'];
+    const target = ['--cacert', rootFile, '--resolve', `${host}:443:${address}`, `https://${host}/`];
+    const { code, stdout, stderr } = await cluster.client.exec([...curl, '--write-out', '%{certs}', ...target]);
+    if (code !== 0) throw new Error(stderr);
+    return /^Serial Number:(.+)$/m.exec(stdout)[1];
+  };
+  const agreedSerial = async () => {
+    const serials = new Set(await Promise.all(cluster.workers.map(serialAt)));
+    return serials.size === 1 && [...serials][0];
+  };
+  return eventually(agreedSerial, { ...WAIT, what: `every node serves ${host}` });
+}
+
+it("serves tls=internal and a user's wildcard without contacting the authority", async () => {
+  const rootFile = `${cluster.client.directory}/internal.crt`;
+  writeFileSync(rootFile, await swarmctl('proxy', 'ca'));
+  await servedSerial('own.test', rootFile);
+
+  const { certificate, key } = await selfSigned(`${cluster.client.directory}/wildcard`, 'DNS:*.app.test');
+  await Promise.all([swarmctl('secret', 'create', 'chain', certificate), swarmctl('secret', 'create', 'key', key)]);
+  await addRoute('host=*.app.test,cert=chain,key=key');
+  await servedSerial('any.app.test', certificate);
+  expect(pebble.counts()).toEqual({ accounts: 0, orders: 0, certificates: 0 });
+});
+
+it('serves three nodes with one order, and keeps the certificate for a route that returns', async () => {
+  await addRoute('app.test:80');
+  const serial = await servedSerial('app.test', pebble.rootFile);
+  await swarmctl('service', 'update', '--detach', '--route-rm', 'app.test', 'web');
+  await addRoute('app.test:80');
+  expect(await servedSerial('app.test', pebble.rootFile)).toBe(serial);
+  expect(pebble.counts()).toEqual({ accounts: 1, orders: 1, certificates: 1 });
+  expect(await swarmctl('cluster', 'inspect')).not.toMatch(/PRIVATE KEY|proxyKeys/);
+});
+
+it('finishes the order of a leader that is killed in the middle of it', async () => {
+  const nodes = await cluster.swarmctlJson(['node', 'ls']);
+  const leader = cluster.node(nodes.find(({ manager }) => manager?.leader).description.hostname);
+  // Without DNS, the authority cannot finish its validation.
+  dns.signal('SIGSTOP');
+  const adding = cluster.swarmctl(['service', 'update', '--detach', '--route-add', 'slow.test:80', 'web']);
+  await eventually(() => pebble.counts().orders === 2, { timeoutMs: WAIT.timeoutMs, what: 'the second order' });
+  await leader.kill();
+  expect(pebble.counts().certificates).toBe(1);
+  dns.signal('SIGCONT');
+  await adding;
+
+  await servedSerial('slow.test', pebble.rootFile);
+  expect(pebble.counts()).toEqual({ accounts: 1, orders: 2, certificates: 2 });
+});
+
+it('moves to another authority, and renews its short-lived certificates', async () => {
+  const shortLived = await startPebble(cluster.client, 14002, 15);
+  await swarmctl('proxy', 'enable', ...shortLived.flags);
+  const first = await servedSerial('app.test', shortLived.rootFile);
+  const isRenewed = async () => (await servedSerial('app.test', shortLived.rootFile)) !== first;
+  await eventually(isRenewed, { ...WAIT, what: 'a renewal' });
+  expect(pebble.counts().orders).toBe(2);
+});
