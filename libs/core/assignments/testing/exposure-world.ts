@@ -1,7 +1,7 @@
 import type { Task, TaskState } from '@skep/contracts';
 import { aCluster, aNetwork, aNode, anId, aService, aTask } from '@skep/objects/testing';
 import { Store, type StoreAction } from '@skep/store';
-import { type Carriers, ExposureController } from '../src/exposure.ts';
+import { type Carriers, ExposureController, type ProxyProgress } from '../src/exposure.ts';
 import { type UnversionedNetworkState } from '../src/network-state.ts';
 import { computeNetworkModel, computeNetworkState } from './reference-model.ts';
 
@@ -15,6 +15,7 @@ export class World {
   readonly store = new Store();
   exposures = new ExposureController();
   readonly carriers = new Map(NODES.map((id) => [id, 0]));
+  proxies: readonly ProxyProgress[] = [];
   nowMs = 0;
 
   constructor() {
@@ -75,7 +76,7 @@ export class World {
     this.nowMs += afterMs;
     const late: string[] = [];
     for (;;) {
-      const { steps, overdue } = this.exposures.advance(carriers, this.nowMs);
+      const { steps, overdue } = this.exposures.advance(carriers, this.nowMs, () => this.proxies);
       late.push(...overdue.flatMap(({ nodeIds }) => nodeIds));
       if (steps.length === 0) return late;
     }

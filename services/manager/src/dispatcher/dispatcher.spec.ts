@@ -28,6 +28,8 @@ class World {
   readonly store = new MemoryReplicatedStore(this.clock);
   readonly ends: NodeEnd[] = [];
   readonly usages = new UsageBoard(this);
+  /** Whether the workers support routes. */
+  hasProxies = false;
   private dispatcher: Dispatcher | undefined;
 
   async begin(): Promise<void> {
@@ -73,6 +75,7 @@ class World {
       engine: { version: '1', apiVersion: '1.41', labels: {} },
       routes: [],
       takesFiles: nodeId === N1,
+      ...(this.hasProxies && { proxy: { problem: '' } }),
     };
     const advertiseAddress = `192.168.0.${nodeId === N1 ? 1 : 2}`;
     // N2 simulates an older worker.
@@ -373,5 +376,54 @@ describe('a leader that was stalled', () => {
     expect([N1, N2].map((id) => world.store.view.get('node', id)?.status.state)).toEqual(['ready', 'ready']);
     await world.clock.advance(61_000);
     expect([N1, N2].map((id) => world.store.view.get('node', id)?.status.state)).toEqual(['down', 'down']);
+  });
+});
+
+describe('a task with a route', () => {
+  async function aRoutedWorld(): Promise<World> {
+    const world = new World();
+    world.hasProxies = true;
+    await world.begin();
+    const service = world.store.view.get('service', WEB);
+    const routes = { items: [{ host: 'web.test', path: '', stripPrefix: false, allowedAddresses: [] }] };
+    const proxy = { enabled: true, email: '', constraints: [], trustedProxies: [], accessLog: false };
+    const issued = { source: 'acme', chainPem: 'chain', keyPem: 'key', notBeforeMs: 0, notAfterMs: 1 } as const;
+    world.store.seed(
+      { action: 'update', kind: 'cluster', object: { ...world.store.view.cluster(), proxy } },
+      { action: 'update', kind: 'service', object: { ...service, spec: { ...service.spec, routes } } },
+      { action: 'create', kind: 'certificate', object: { id: 'web.test', meta: service.meta, issued, error: '' } },
+    );
+    await world.clock.settle();
+    return world;
+  }
+
+  async function acknowledgeProxy(world: World, nodeId: string, drainingTaskIds: string[]): Promise<void> {
+    const end = world.end(nodeId);
+    end.say({ kind: 'proxy-acknowledgement', version: end.network.version, drainingTaskIds });
+    await world.clock.advance(SOON_MS);
+  }
+
+  it('reaches a proxy node after its certificate, which is sent once', async () => {
+    const world = await aRoutedWorld();
+    const end = world.end(N1);
+    expect(end.received.slice(-2).map(({ kind }) => kind)).toEqual(['proxy-credentials-change', 'network-change']);
+    expect(end.network.routing.backends).toMatchObject([{ tasks: [{ taskId: TASK }] }]);
+    await world.orderStop();
+    await world.clock.advance(SOON_MS);
+    expect(end.network.routing).toMatchObject({ ports: [{ taskId: TASK }], backends: [{ tasks: [] }] });
+    expect(end.received.filter(({ kind }) => kind === 'proxy-credentials-change')).toHaveLength(1);
+  });
+
+  it('is told to stop when no proxy has a request for it, also by a new leader', async () => {
+    const world = await aRoutedWorld();
+    await world.orderStop();
+    await world.clock.advance(DRAIN_BOUND_MS);
+    expect(world.end(N1).order(TASK)).toBe('running');
+    await world.lead();
+    await acknowledgeProxy(world, N1, []);
+    await acknowledgeProxy(world, N2, [TASK]);
+    expect(world.end(N1).order(TASK)).toBe('running');
+    await acknowledgeProxy(world, N2, []);
+    expect(world.end(N1).order(TASK)).toBe('shutdown');
   });
 });

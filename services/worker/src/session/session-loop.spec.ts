@@ -47,7 +47,9 @@ async function begin(addresses = ['a:1', 'b:1']) {
   const usages: TaskUsage[] = [];
   let reportUsage = (): void => {};
   let acknowledge: (version: number) => void = () => {};
+  const proxy = { credentials: [], acknowledge: (_one: unknown): void => {} };
   const world = {
+    proxy,
     clock,
     streams,
     reporter,
@@ -101,6 +103,12 @@ async function begin(addresses = ['a:1', 'b:1']) {
       applyState: (state) => states.push(state),
       onAcknowledge: (listener) => {
         acknowledge = listener;
+      },
+    },
+    proxy: {
+      takeCredentials: (credentials) => proxy.credentials.push(credentials),
+      onAcknowledge: (listener) => {
+        proxy.acknowledge = listener;
       },
     },
     reporter,
@@ -425,5 +433,29 @@ describe('what counts as contact with a manager', () => {
     world.stream().say(acknowledgement, networkState(1));
     await world.clock.settle();
     expect(world.contact.partitionedMs()).toBe(1_800);
+  });
+});
+
+describe("a proxy node's session", () => {
+  it('passes credentials on with the next network state, and acknowledges in its own versions', async () => {
+    const world = await begin();
+    const certificate = { host: 'web.test', chainPem: 'chain', keyPem: 'key' };
+    const nothingElse = { removedHosts: [], updatedPasswordFiles: [], removedSecretIds: [] };
+    world.stream().say(registered());
+    world.stream().say({ kind: 'proxy-credentials-change', updatedCertificates: [certificate], ...nothingElse });
+    await world.clock.settle();
+    expect(world.proxy.credentials).toEqual([]);
+    for (const version of [1, 2]) world.stream().say(networkState(version));
+    await world.clock.settle();
+    expect(world.proxy.credentials.at(-1)).toEqual({ certificates: [certificate], passwordFiles: [] });
+    world.proxy.acknowledge({ version: world.states[1].version, drainingTaskIds: ['t1'] });
+    // The saved state of an earlier process.
+    world.proxy.acknowledge({ version: world.states[0].version - 1, drainingTaskIds: [] });
+    await world.clock.settle();
+    expect(world.stream().received.at(-1)).toEqual({
+      kind: 'proxy-acknowledgement',
+      version: 2,
+      drainingTaskIds: ['t1'],
+    });
   });
 });

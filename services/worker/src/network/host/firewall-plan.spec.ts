@@ -106,3 +106,14 @@ describe('planFirewall', () => {
     expect(after.join('\n')).toContain('-d fd7c:51a4:c09e:c7::1/128 -p tcp -m conntrack --ctstate DNAT -j ACCEPT');
   });
 });
+
+describe("the proxy's ports", () => {
+  it.each([{}, { isIpv6: true, gateways: [] }] as const)('are open only while the node runs a proxy (%o)', (family) => {
+    const plan = (listing: readonly string[], runsProxy: boolean): string[] =>
+      apply(listing, planFirewall(listing.join('\n'), { ...needs, ...family, routing: { runsProxy } }));
+    const ofProxy = (listing: readonly string[]): string[] => listing.filter((line) => /--dport (80|443) /.test(line));
+    const open = plan([...POLICIES, ...ENGINE], true);
+    expect(ofProxy(open)).toHaveLength(2);
+    expect(ofProxy(plan(open, false))).toEqual([]);
+  });
+});
