@@ -3,7 +3,8 @@
 set -eu
 
 socket=$(sed -n "s/^SKEP_WORKER_SOCKET=[\"']\{0,1\}\([^\"']*\).*/\1/p" /etc/skep/worker.env 2> /dev/null | tail -n 1)
-directory=$(dirname "${socket:-/run/skep/worker.sock}")/proxy
+socket=${socket:-/run/skep/worker.sock}
+directory=${socket%.sock}-proxy
 [ -f "$directory/haproxy.pid" ] || exit 0
 
 pid=$(cat "$directory/haproxy.pid")

@@ -11,6 +11,7 @@ describe("a worker's settings", () => {
       csiDirectory: '/run/skep/csi',
       managerSocketPath: '/run/skep/manager.sock',
       secretsDirectory: '/run/skep/secrets',
+      logDirectory: '',
       managerProcess: '',
       advertiseAddress: '',
       metricsAddress: '0.0.0.0:9324',

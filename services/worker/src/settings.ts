@@ -15,6 +15,8 @@ export interface WorkerSettings {
   readonly managerSocketPath: string;
   /** Below it secrets lie for containers, in memory. */
   readonly secretsDirectory: string;
+  /** Where the proxy's access log goes. Empty: the proxy's part of the state directory. */
+  readonly logDirectory: string;
   /** How that process is started and stopped: see ManagerControl. Empty: it is not. */
   readonly managerProcess: string;
   /** Address at which other nodes reach this one. Empty: that of the join, or the one that leads to the managers. */
@@ -57,6 +59,7 @@ const OPTIONS = {
     pattern: /^\//,
     expected: 'an absolute path',
   },
+  'log-dir': { variable: 'SKEP_LOG_DIR', fallback: '', pattern: /^(\/|$)/, expected: 'an absolute path' },
   'manager-process': {
     variable: 'SKEP_MANAGER_PROCESS',
     fallback: '',
@@ -104,6 +107,7 @@ Options (each can also be set by its environment variable):
   --csi-dir DIR             sockets of CSI plugins, DIR/*.sock    (SKEP_CSI_DIR, default /run/skep/csi)
   --manager-socket PATH     socket of this machine's manager      (SKEP_MANAGER_SOCKET, default /run/skep/manager.sock)
   --secrets-dir DIR         secrets for containers, in memory     (SKEP_SECRETS_DIR, default /run/skep/secrets)
+  --log-dir DIR             the proxy's access log                (SKEP_LOG_DIR, default: below the state directory)
   --manager-process HOW     how to start and stop that manager    (SKEP_MANAGER_PROCESS, default: none)
   --advertise-address IP    address that other nodes use          (SKEP_ADVERTISE_ADDRESS, default: set at join)
   --metrics-address H:P     /metrics and /healthz                 (SKEP_METRICS_ADDRESS, default 0.0.0.0:9324)
@@ -137,6 +141,7 @@ export function parseSettings(
     csiDirectory: values['csi-dir'],
     managerSocketPath: values['manager-socket'],
     secretsDirectory: values['secrets-dir'],
+    logDirectory: values['log-dir'],
     managerProcess: values['manager-process'],
     advertiseAddress: values['advertise-address'],
     metricsAddress: values['metrics-address'],

@@ -480,6 +480,7 @@ export function createProxy(
   return createNodeProxy({
     stateDirectory: `${state.workerPath}/proxy`,
     runDirectory: `${settings.socketPath.replace(/\.sock$/, '')}-proxy`,
+    logDirectory: settings.logDirectory || undefined,
     host: new IprouteHost(commands),
     commands,
     clock,

@@ -406,6 +406,24 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
     await soon('the end of draining', async () => (await draining()).length === 0);
   });
 
+  it('limits old processes by ending the one with the fewest requests', async () => {
+    const routes = [route(APP, ['a'])];
+    await serve(routes);
+    const oldest = [await openWebSocket(`https://${APP}`), await openWebSocket(`https://${APP}`)];
+    const others = [];
+    while (node.count('proxy.old-process-ended') === 0 && others.length < 20) {
+      await reloadWith(routes);
+      others.push(await openWebSocket(`https://${APP}`));
+      others
+        .at(-1)
+        .on('error', () => {})
+        .resume();
+    }
+    await soon('the end of one', () => others.filter(({ destroyed }) => destroyed).length === 1);
+    for (const socket of oldest) expect(await exchange(socket, 'ping')).toBe('ping');
+    for (const socket of [...oldest, ...others]) socket.destroy();
+  });
+
   it('loses no request while it reloads', async () => {
     const routes = [route(APP, ['a'])];
     await serve(routes);
@@ -430,7 +448,23 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
     const connecting = async () => {
       while (isReloading) await echo(`https://${APP}/`);
     };
-    await Promise.all([reload(), client(), client(), connecting()]);
+    const multiplexing = async () => {
+      while (isReloading) {
+        const session = await openHttp2(`https://${APP}`);
+        // An open stream keeps the connection, so that a request can reach the old process after the reload.
+        const open = session.request({ ':path': '/hold' }).on('error', () => {});
+        const post = async () => JSON.parse(await text(session.request({ ':method': 'POST' }).end('body')));
+        try {
+          while (isReloading && !session.closed) expect(await post()).toMatchObject({ id: 'a' });
+        } catch (error) {
+          // A client repeats a stream that was refused unread.
+          if (!error.message.includes('REFUSED_STREAM')) throw error;
+        }
+        open.close();
+        session.destroy();
+      }
+    };
+    await Promise.all([reload(), client(), client(), connecting(), multiplexing()]);
   });
 
   it('counts requests across reloads, and logs them on request', async () => {

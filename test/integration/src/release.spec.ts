@@ -19,7 +19,7 @@ let directory = '';
 let release = '';
 
 beforeAll(async () => {
-  await ensureDebianPackages([...DATA_PLANE_PACKAGES, ...MACHINE_PACKAGES, 'shellcheck']);
+  await ensureDebianPackages([...DATA_PLANE_PACKAGES, ...MACHINE_PACKAGES, 'curl', 'haproxy', 'shellcheck']);
   // Not in /tmp: a machine that boots gets an empty one.
   directory = mkdtempSync('/var/tmp/skep-release-');
   for (const name of ['install.sh', 'start-units.sh', 'stop-proxy.sh', 'systemd']) {
@@ -106,6 +106,18 @@ describe('a machine under systemd', () => {
       wget -q -O - --timeout 5 http://10.77.0.1:8080/
       section virtual
       docker exec "$(docker ps -q | head -1)" get-many http://web/ 4
+      section routed
+      swarmctl proxy enable --access-log > /dev/null
+      swarmctl service update --quiet --route-add host=web.test,tls=internal web > /dev/null 2>&1
+      routed() { curl --silent --fail --insecure --max-time 5 --resolve web.test:443:10.77.0.1 https://web.test/; }
+      wait_for routed
+      routed
+      section proxy-rights
+      haproxy=$(cat /run/skep/worker-proxy/haproxy.pid)
+      grep -h '^CapPrm:' "/proc/$haproxy/status" "/proc/$(pgrep -n -P "$haproxy")/status"
+      section access-log
+      wait_for grep ' 200 ' /var/log/skep/access.log
+      tail -n 1 /var/log/skep/access.log
       section manager-rights
       grep -E '^(CapEff|CapBnd|NoNewPrivs|Seccomp):' "/proc/$(systemctl show -p MainPID --value skep-manager)/status"
       section worker-rights
@@ -123,6 +135,8 @@ describe('a machine under systemd', () => {
       systemctl restart skep-worker && docker ps -q
       section stopped
       systemctl stop skep-worker && docker ps -q
+      section routed-without-worker
+      routed
       section results
       systemctl stop skep-manager
       systemctl show -p Result skep-manager skep-worker
@@ -132,8 +146,11 @@ describe('a machine under systemd', () => {
       section left
       systemctl start skep-manager skep-worker
       wait_for swarmctl node ls
+      wait_for sh -c 'journalctl --no-pager -u skep-worker -n 50 | grep -q proxy.reloaded'
+      [ "$(cat /run/skep/worker-proxy/haproxy.pid)" = "$haproxy" ] && routed > /dev/null && echo same proxy
       swarmctl leave 2>&1
       swarmctl leave --force
+      wait_for test ! -e "/proc/$haproxy" -a ! -e /var/lib/skep/worker/proxy && echo no proxy
       docker ps --all --quiet
       docker network ls --format '{{.Name}}' | sort
       section joined-another
@@ -160,7 +177,10 @@ describe('a machine under systemd', () => {
       section second-log
       journalctl --no-pager -u skep-manager -u skep-worker | tail -n 40
       section uninstall
+      boss proxy enable > /dev/null
+      wait_for curl --silent http://10.77.0.1/ && haproxy=$(cat /run/skep/worker-proxy/haproxy.pid) && echo proxy runs
       ${directory}/install.sh --uninstall
+      wait_for test ! -e "/proc/$haproxy" && echo proxy stopped
       systemctl cat skep-manager
       test -s /var/lib/skep/node.json && echo state stays
       section reinstalled
@@ -234,6 +254,13 @@ describe('a machine under systemd', () => {
     expect(rights('worker-rights')).toEqual({ CapEff: worker, CapBnd: worker, NoNewPrivs: '1', Seccomp: '2' });
   });
 
+  it('serves a route from a confined HAProxy, also while the worker is stopped', () => {
+    for (const name of ['routed', 'routed-without-worker'])
+      expect(section(name), section('log')).toContain('"version"');
+    expect(section('proxy-rights')).toBe('CapPrm:\t00000000000404e0\nCapPrm:\t0000000000000000');
+    expect(section('access-log')).toMatch(/^10\.77\.0\.1 .* web\.test https .* 200 /);
+  });
+
   it('starts a manager again that was killed, with its cluster', () => expect(section('killed')).toContain('Leader'));
 
   it('keeps containers running while the worker restarts and stops', () => {
@@ -255,9 +282,11 @@ describe('a machine under systemd', () => {
 
   it('leaves its cluster by force alone, being its only manager, with all that was made for it', () => {
     expect(section('left').split('\n')).toEqual([
+      'same proxy',
       expect.stringContaining('it is the only manager'),
       expect.stringMatching(/Node \w+ left the cluster\./),
       expect.stringContaining('swarmctl node rm --force'),
+      'no proxy',
       'bridge',
       'host',
       'none',
@@ -275,6 +304,7 @@ describe('a machine under systemd', () => {
   it('forgets the programs and keeps the state when they are uninstalled', () => {
     expect(section('uninstall')).toContain('No files found for skep-manager.service');
     expect(section('uninstall')).toContain('state stays');
+    expect(section('uninstall')).toMatch(/proxy runs[^]*proxy stopped/);
   });
 
   it('starts the worker when it is installed with --start', () => {

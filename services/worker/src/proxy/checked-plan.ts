@@ -47,10 +47,6 @@ const WEIGHT_MAX = 256;
 const TIMEOUT_MAX_MS = 2 ** 31 - 1;
 export const ROUTE_BACKENDS_MAX = 4_000;
 
-/** HAProxy hashes passwords in its event loop, and aborts if that is stuck for two seconds. */
-const BCRYPT_COST_MAX = 12;
-const SHA_ROUNDS_MAX = 500_000;
-
 const HOST = /^(?=.{1,253}$)(\*\.)?[a-z0-9_-]+(\.[a-z0-9_-]+)*$/;
 const PATH = /^(?=.{0,1024}$)(\/(?!\.\.?(\/|$))[\w.~-]+)*$/;
 const COOKIE_NAME = /^[\w.-]{1,128}$/;
@@ -156,12 +152,6 @@ function checkUsers(text: string | undefined): NonNullable<PoolKind['users']> {
   if (text === undefined) throw new InvalidRoute('the node has not received its password file from the managers');
   const file = parsePasswordFile(text);
   if ('problem' in file) throw new InvalidRoute(`its password file is invalid: ${file.problem}. Replace the secret`);
-  for (const { hash } of file.entries) {
-    const [, cost = 0, rounds = 0] = /^\$(?:2.\$(\d+)|.\$rounds=(\d+))/.exec(hash) ?? [];
-    if (Number(cost) > BCRYPT_COST_MAX || Number(rounds) > SHA_ROUNDS_MAX) {
-      throw new InvalidRoute(`a password's hash is too slow. Use bcrypt with a cost of ${BCRYPT_COST_MAX} or less`);
-    }
-  }
   return file.entries;
 }
 

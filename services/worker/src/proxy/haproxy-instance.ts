@@ -6,7 +6,7 @@ import { AccessLog } from './access-log.ts';
 import type { CheckedPlan } from './checked-plan.ts';
 import { findUser, HaproxyMaster } from './haproxy-master.ts';
 import { HaproxySession } from './haproxy-socket.ts';
-import { parseUnconnectedSlots } from './haproxy-tables.ts';
+import { parseStatistics, parseUnconnectedSlots } from './haproxy-tables.ts';
 import { findHaproxyProblem } from './haproxy-version.ts';
 import type { NodeProxyOptions } from './node-proxy.ts';
 import { layOutPools, type Pool, refillPools, slotNameOf } from './pools.ts';
@@ -16,7 +16,7 @@ import type { CountedProcess, RouteMetrics } from './route-metrics.ts';
 import { computeCommands } from './runtime-commands.ts';
 import { SlotOwners } from './slot-owners.ts';
 
-/** Beyond this many old processes, the oldest is ended with its connections. */
+/** Beyond this many old processes, the one with the fewest requests is ended with its connections. */
 const OLD_PROCESSES_MAX = 16;
 
 interface Running {
@@ -127,10 +127,7 @@ export class HaproxyInstance {
     logger.info(isRunning ? 'proxy.reloaded' : 'proxy.started', { haproxyPid: pid, routes: plan.routes.length });
     const { old } = await this.master.processes();
     this.keepOnly(old);
-    for (const oldest of old.slice(OLD_PROCESSES_MAX)) {
-      logger.warn('proxy.old-process-ended', { haproxyPid: oldest, limit: OLD_PROCESSES_MAX });
-      process.kill(oldest, 'SIGTERM');
-    }
+    if (old.length > OLD_PROCESSES_MAX) await this.endQuietest(old);
     return { pid, machine, setup };
   }
 
@@ -166,6 +163,22 @@ export class HaproxyInstance {
       await this.metrics.sample(counted, (line) => session.ask(line)).catch(() => {});
       return pid;
     });
+  }
+
+  private async endQuietest(old: readonly number[]): Promise<void> {
+    const counted: { pid: number; requests: number }[] = [];
+    for (const pid of old) {
+      // A process that does not answer has exited meanwhile.
+      const rows = await this.master
+        .ask(pid, 'show stat -1 2 -1')
+        .then((answer) => parseStatistics(answer, ['scur']))
+        .catch(() => undefined);
+      if (rows) counted.push({ pid, requests: rows.reduce((sum, { scur }) => sum + Number(scur), 0) });
+    }
+    for (const { pid, requests } of counted.sort((a, b) => b.requests - a.requests).slice(OLD_PROCESSES_MAX)) {
+      this.options.logger.warn('proxy.old-process-ended', { haproxyPid: pid, requests, limit: OLD_PROCESSES_MAX });
+      process.kill(pid, 'SIGTERM');
+    }
   }
 
   private withoutRefused(plan: CheckedPlan): CheckedPlan {

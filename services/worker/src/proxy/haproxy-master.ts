@@ -10,7 +10,7 @@ import type { NodeProxyOptions } from './node-proxy.ts';
 import { CONFIG_FILE } from './render-files.ts';
 
 const MASTER_SOCKET = 'master.sock';
-/** The package's removal script reads it too. */
+/** deploy/stop-proxy.sh reads it too. */
 const PID_FILE = 'haproxy.pid';
 const MESSAGES_FILE = 'messages.log';
 const MESSAGES_BYTES_MAX = 1024 * 1024;
@@ -22,7 +22,7 @@ const POLL_PERIOD_MS = 10;
 /** The master binds the ports, and confines and signals its children. They are left with no capability. */
 const CAPABILITIES = '-all,+net_bind_service,+setuid,+setgid,+sys_chroot,+kill';
 
-/** The processes that carry traffic. Old ones only finish what they had at a reload, and the oldest is last. */
+/** The processes that carry traffic. Old ones only finish what they had at a reload. */
 export interface Processes {
   readonly reloadCount: number;
   readonly current: number | undefined;

@@ -7,9 +7,9 @@ import type { NodeProxy } from './proxy-plan.ts';
 export interface NodeProxyOptions {
   /** The proxy's own directory for keys, which outlasts a reboot. It is created and removed as needed. */
   readonly stateDirectory: string;
-  /** The proxy's own directory for sockets and generated files, such as /run/skep/proxy. Likewise. */
+  /** The proxy's own directory for sockets and generated files, which is created and removed likewise. */
   readonly runDirectory: string;
-  /** An existing directory for the access log. Default: the state directory. */
+  /** Where the access log goes. Default: the state directory. */
   readonly logDirectory?: string | undefined;
   readonly host: Pick<IprouteHost, 'listeners' | 'ownerOf'>;
   readonly commands: CommandRunner;
