@@ -168,6 +168,7 @@ export class WorkerNode implements Runnable {
     const proxy = createProxy(this.parts, { registry: metrics.registry, onProblemChange, signal });
     const network = createNetworkAgent({ ...this.parts, proxy }, place, this.names, this.commands);
     network.encryption.onDescription(() => descriptionChanged.raise());
+    network.proxy?.onDescription(() => descriptionChanged.raise());
     const images = new ImageRecord(`${state.workerPath}/images.json`);
     await images.load();
     const fetcher = createImageFetcher(images, credentials);
@@ -462,7 +463,7 @@ function machineDescriber(parts: {
       opensTunnels: true,
       servesApiSockets: true,
       prepullsImages: true,
-      proxy: { problem: network.proxy?.problem ?? '' },
+      proxy: network.proxy?.description ?? { problem: '' },
       ...underlay,
       ...(findings.length === 0 ? {} : { publishFindings: { findings } }),
       ...(encryption === undefined ? {} : { encryption }),

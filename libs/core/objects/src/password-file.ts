@@ -4,7 +4,7 @@ export interface PasswordEntry {
   readonly hash: string;
 }
 
-export const PASSWORD_ENTRIES_MAX = 100;
+const PASSWORD_ENTRIES_MAX = 100;
 
 /** HAProxy hashes passwords in its event loop, and aborts if that is stuck for two seconds. */
 const BCRYPT_COST_MAX = 12;

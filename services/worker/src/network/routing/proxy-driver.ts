@@ -1,6 +1,6 @@
 import type { RoutingCredentials } from '@skep/assignments';
 import { AssertionError, messageOf } from '@skep/base';
-import type { ProxyAcknowledgement } from '@skep/contracts';
+import type { ProxyAcknowledgement, ProxyDescription } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import type { Clock, Logger } from '@skep/ports';
 import type { NodeProxy, ProxyCredentials, ProxyPlan } from '../../proxy/proxy-plan.ts';
@@ -36,6 +36,7 @@ export class ProxyDriver {
   private failure: string | undefined;
   private acknowledged: ProxyAcknowledgement | undefined;
   private acknowledge: (acknowledgement: ProxyAcknowledgement) => void = () => {};
+  private describe: () => void = () => {};
 
   constructor(parts: ProxyDriverDependencies) {
     this.parts = parts;
@@ -45,6 +46,16 @@ export class ProxyDriver {
   /** Why the proxy does not serve the current routes. Undefined if it does, or need not run. */
   get problem(): string | undefined {
     return this.parts.proxy.problem ?? this.failure;
+  }
+
+  /** What the node reports about its proxy. */
+  get description(): ProxyDescription {
+    return { problem: this.problem ?? '', ...(this.applied?.plan && { serving: true }) };
+  }
+
+  /** The listener is called when the proxy starts or stops serving. */
+  onDescription(listener: () => void): void {
+    this.describe = listener;
   }
 
   onAcknowledge(listener: (acknowledgement: ProxyAcknowledgement) => void): void {
@@ -107,7 +118,9 @@ export class ProxyDriver {
       if (failure !== this.failure && !signal.aborted) logger.warn('proxy.apply-failed', { error: messageOf(error) });
       this.failure = failure;
     }
+    const wasServing = this.applied?.plan !== undefined;
     this.applied = { plan };
+    if (wasServing !== (plan !== undefined)) this.describe();
     return true;
   }
 
