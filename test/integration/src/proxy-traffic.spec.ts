@@ -202,7 +202,6 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
 
   it('replaces forwarding headers, unless they come from a trusted proxy', async () => {
     const routes = [route(APP, ['a']), route(`${APP}/in`, ['a'], { allowedAddresses: ['192.0.2.64/27', '::1'] })];
-    await serve(routes, { trustedProxies: ['127.0.0.8/30', '10.0.0.1'] });
     const headers = {
       'x-forwarded-for': '192.0.2.1, 192.0.2.95, 10.0.0.1',
       'x-forwarded-proto': 'https',
@@ -212,15 +211,18 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
       'x-real-ip': '192.0.2.1',
       forwarded: 'for=192.0.2.1',
     };
-    expect((await echo(`https://${APP}/`, { headers, from: '127.0.0.12' })).headers).toEqual({
-      host: APP,
-      'x-forwarded-for': '127.0.0.12',
-      'x-forwarded-proto': 'https',
-      'x-forwarded-host': APP,
-      'x-forwarded-port': '443',
-      'x-real-ip': '127.0.0.12',
-      forwarded: `for=127.0.0.12;host=${APP};proto=https`,
-    });
+    for (const trustedProxies of [[], ['127.0.0.8/30', '10.0.0.1']]) {
+      await serve(routes, { trustedProxies });
+      expect((await echo(`https://${APP}/`, { headers, from: '127.0.0.12' })).headers).toEqual({
+        host: APP,
+        'x-forwarded-for': '127.0.0.12',
+        'x-forwarded-proto': 'https',
+        'x-forwarded-host': APP,
+        'x-forwarded-port': '443',
+        'x-real-ip': '127.0.0.12',
+        forwarded: `for=127.0.0.12;host=${APP};proto=https`,
+      });
+    }
     expect(await statusOf(`http://${APP}/`, { headers: { ...headers, 'skep-scheme': 'https' } })).toBe(308);
     expect(await statusOf(`https://${APP}/in`, { headers })).toBe(403);
     expect((await echo(`http://${APP}/in`, { headers, from: '127.0.0.11' })).headers).toMatchObject({

@@ -33,7 +33,7 @@ export interface Setup {
 }
 
 export function renderSetup(plan: CheckedPlan, pools: readonly Pool[], machine: Machine): Setup {
-  const fixed = renderCommon(machine) + renderFrontend(plan.routes, machine.hasIpv6);
+  const fixed = renderCommon(machine) + renderFrontend(plan, machine.hasIpv6);
   return { fixed, pools, maps: renderMaps(plan, pools), certificates: plan.certificates };
 }
 

@@ -7,7 +7,7 @@ export const MAP_NAMES = ['settings', 'ranges', 'sticky', 'guards', 'routes', 'h
 
 export type Maps = Readonly<Record<(typeof MAP_NAMES)[number], ReadonlyMap<string, string>>>;
 
-/** The fields of a value in routes.map, which are joined by commas. */
+/** The fields of a value in routes.map, which are joined by commas. The last says which rules the route needs. */
 export const ROUTE_FIELDS = [
   'pool',
   'name',
@@ -17,6 +17,7 @@ export const ROUTE_FIELDS = [
   'redirect',
   'response_ms',
   'idle_ms',
+  'extent',
 ] as const;
 
 /** Stands for a field that is not set. */
@@ -56,6 +57,7 @@ export function renderMaps(plan: CheckedPlan, pools: readonly Pool[]): Maps {
       redirect: route.redirectTo ?? NONE,
       response_ms: route.responseTimeoutMs,
       idle_ms: route.idleTimeoutMs,
+      extent: guardedHosts.has(host) || hasOptions(route) ? 'full' : 'plain',
     };
     maps.routes.set(`${name}/`, ROUTE_FIELDS.map((field) => fields[field]).join());
     maps.hosts.set(host, [host, route.tls, guardedHosts.has(host) ? 'guarded' : 'open'].join());
@@ -73,6 +75,10 @@ export function renderMaps(plan: CheckedPlan, pools: readonly Pool[]): Maps {
 
 export function strippedSegmentsOf({ stripsPrefix, path }: CheckedRoute): number {
   return stripsPrefix ? path.split('/').length - 1 : 0;
+}
+
+function hasOptions({ stripsPrefix, redirectTo, kind }: CheckedRoute): boolean {
+  return stripsPrefix || redirectTo !== undefined || kind.stickyCookie !== undefined;
 }
 
 /** A closed route may be one whose restriction is invalid. */
