@@ -49,9 +49,12 @@ async function mustLoseNothing(work: () => Promise<void>): Promise<void> {
     const options = { ...PACE, headers: { host: 'web.test' } };
     loads.push(await fixture.cluster.client.probe().startLoad(urlOf(name, '/health'), options));
   }
-  const stop = () => Promise.all(loads.map((load) => load.stop({ atLeast: 20 })));
-  await work().catch((error) => stop().then(() => Promise.reject(error)));
-  for (const summary of await stop()) expect(summary).toMatchObject({ failures: [], badStatusCount: 0 });
+  try {
+    await work();
+  } finally {
+    const summaries = await Promise.all(loads.map((load) => load.stop({ atLeast: 20 })));
+    for (const summary of summaries) expect.soft(summary).toMatchObject({ failures: [], badStatusCount: 0 });
+  }
 }
 
 beforeAll(async () => {

@@ -243,6 +243,14 @@ describe('a prepared task', () => {
     },
   ]);
 
+  it('also waits for the drain timeout of a predecessor with routes', () => {
+    const routes = { items: [{ host: 'web.test', path: '', stripPrefix: false, allowedAddresses: [] }] };
+    const proxy = { enabled: true, email: '', constraints: [], trustedProxies: [], accessLog: false };
+    const tasks = { a: { on: 'n1', ...gone }, b: { ...waiting, createdAtMs: NOW - PREDECESSOR_WAIT_MAX_MS - 10_000 } };
+    const plan = planFor({ nodes, tasks, service: { spec: { routes } }, cluster: { proxy } });
+    expect([plan.changes, plan.requeueAtMs]).toEqual([[], NOW + 30_000]);
+  });
+
   it('is requeued for the end of its delay', () => {
     const plan = planFor({ nodes, tasks: { a: ended('failed', gone), b: { ...waiting, startNotBeforeMs: NOW + 7 } } });
     expect(plan.requeueAtMs).toBe(NOW + 7);
