@@ -6,7 +6,7 @@ import { AccessLog } from './access-log.ts';
 import type { CheckedPlan } from './checked-plan.ts';
 import { findUser, HaproxyMaster } from './haproxy-master.ts';
 import { HaproxySession } from './haproxy-socket.ts';
-import { parseStatistics, parseUnconnectedSlots } from './haproxy-tables.ts';
+import { parseRequests, parseUnconnectedSlots } from './haproxy-tables.ts';
 import { findHaproxyProblem } from './haproxy-version.ts';
 import type { NodeProxyOptions } from './node-proxy.ts';
 import { layOutPools, type Pool, refillPools, slotNameOf } from './pools.ts';
@@ -169,11 +169,11 @@ export class HaproxyInstance {
     const counted: { pid: number; requests: number }[] = [];
     for (const pid of old) {
       // A process that does not answer has exited meanwhile.
-      const rows = await this.master
-        .ask(pid, 'show stat -1 2 -1')
-        .then((answer) => parseStatistics(answer, ['scur']))
+      const requests = await this.master
+        .ask(pid, 'show sess')
+        .then(parseRequests)
         .catch(() => undefined);
-      if (rows) counted.push({ pid, requests: rows.reduce((sum, { scur }) => sum + Number(scur), 0) });
+      if (requests) counted.push({ pid, requests: requests.length });
     }
     for (const { pid, requests } of counted.sort((a, b) => b.requests - a.requests).slice(OLD_PROCESSES_MAX)) {
       this.options.logger.warn('proxy.old-process-ended', { haproxyPid: pid, requests, limit: OLD_PROCESSES_MAX });

@@ -28,3 +28,10 @@ export function parseLatencies(answer: string): { pool: string; ms: number; coun
     count: Number(count),
   }));
 }
+
+/** Reads the answer to "show sess": the "POOL/SLOT" of each request. Some versions hide an old process's statistics. */
+export function parseRequests(answer: string): string[] {
+  // The question itself is always listed.
+  if (!answer.includes(' fe=')) throw new Error(`HAProxy listed no requests: ${answer.trim()}`);
+  return [...answer.matchAll(/ be=(\w+) srv=(\w+) /g)].map(([, pool, slot]) => `${pool}/${slot}`);
+}

@@ -2,7 +2,7 @@ import { rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readIfPresent } from '@skep/adapter-state-dir';
 import type { HaproxyMaster } from './haproxy-master.ts';
-import { parseStatistics } from './haproxy-tables.ts';
+import { parseRequests, parseStatistics } from './haproxy-tables.ts';
 import { type Pool, slotNameOf } from './pools.ts';
 
 /** With more pools to look at than this, one question about all of them is faster. */
@@ -55,6 +55,7 @@ export class SlotOwners {
     if (old !== undefined) this.keepOnly([current ?? 0, ...old]);
     for (const [pid, owners] of this.byProcess) {
       const unlisted = unlistedIn(owners);
+      if (unlisted.length === 0) continue;
       // If a process does not answer, its requests are taken to go on.
       const busy = await findBusySlots(master, pid, unlisted, pid === current).catch(() => undefined);
       for (const [slot, id] of unlisted) {
@@ -70,14 +71,15 @@ async function findBusySlots(
   master: Pick<HaproxyMaster, 'ask'>,
   pid: number,
   slots: readonly [string, string][],
-  takesRequests: boolean,
+  isCurrent: boolean,
 ): Promise<Set<string>> {
+  if (!isCurrent) return new Set(parseRequests(await master.ask(pid, 'show sess')));
   const pools = new Set(slots.map(([slot]) => slot.slice(0, slot.indexOf('/'))));
   const busy = new Set<string>();
   for (const pool of pools.size > POOL_QUESTIONS_MAX ? ['-1'] : pools) {
     const answer = await master.ask(pid, `show stat ${pool} 4 -1`);
     for (const { pxname, svname, scur, status } of parseStatistics(answer, ['pxname', 'svname', 'scur', 'status'])) {
-      if (scur !== '0' || (takesRequests && !status.startsWith('MAINT'))) busy.add(`${pxname}/${svname}`);
+      if (scur !== '0' || !status.startsWith('MAINT')) busy.add(`${pxname}/${svname}`);
     }
   }
   return busy;
