@@ -132,7 +132,10 @@ describe('a machine under systemd', () => {
       section before
       docker ps -q
       section restarted
-      systemctl restart skep-worker && docker ps -q
+      adopted() {
+        journalctl --no-pager "_PID=$(systemctl show -p MainPID --value skep-worker)" | grep -q proxy.reloaded
+      }
+      systemctl restart skep-worker && wait_for adopted && docker ps -q
       section stopped
       systemctl stop skep-worker && docker ps -q
       section routed-without-worker
@@ -146,7 +149,7 @@ describe('a machine under systemd', () => {
       section left
       systemctl start skep-manager skep-worker
       wait_for swarmctl node ls
-      wait_for sh -c 'journalctl --no-pager -u skep-worker -n 50 | grep -q proxy.reloaded'
+      wait_for adopted
       [ "$(cat /run/skep/worker-proxy/haproxy.pid)" = "$haproxy" ] && routed > /dev/null && echo same proxy
       swarmctl leave 2>&1
       swarmctl leave --force
