@@ -64,6 +64,17 @@ describe('a route', () => {
     expect(problemsOf(text)).toEqual([`routes.items[0].${field}`]);
   });
 
+  it.each([
+    ['bridge', 'a.test:81', ['routes']],
+    ['host', 'a.test', ['routes.items[0].port']],
+    ['host', 'a.test:81', []],
+  ])('on the network %s as %s has the problems %j', (target, text, paths) => {
+    const spec = emptyServiceSpec('web', 'web:1');
+    const task = { ...spec.task, networks: [{ target, aliases: [] }] };
+    const problems = validateServiceSpec({ ...spec, task, routes: { items: [parseRoute(text).value] } });
+    expect(problems.map(({ path }) => path)).toEqual(paths);
+  });
+
   it('appears once in a service, with one kind of TLS for its host', () => {
     expect(problemsOf('a.test', 'a.test/b', '*.a.test,tls=internal')).toEqual([]);
     expect(problemsOf('a.test', 'a.test:81')).toEqual(['routes.items[1]']);

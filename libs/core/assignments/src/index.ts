@@ -41,3 +41,4 @@ export {
   type RoutingCredentials,
 } from './routing-change.ts';
 export { RoutingModel } from './routing-model.ts';
+export { supportsRoutes } from './routing-builders.ts';

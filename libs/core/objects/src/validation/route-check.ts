@@ -3,7 +3,7 @@ import { parseConstraint } from '../constraint.ts';
 import { isJob } from '../defaults.ts';
 import { parseIpRange } from '../ip/ip-range.ts';
 import { predefinedNetworkOf } from '../predefined-network.ts';
-import { hasSameTls, routeNameOf, routesOf, tlsOf } from '../routes.ts';
+import { hasSameTls, isProxyPort, ROUTE_DEFAULTS, routeNameOf, routesOf, tlsOf } from '../routes.ts';
 import { PORT_MAX } from './endpoint-check.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
 
@@ -27,10 +27,15 @@ export function checkRoutes(list: ProblemList, spec: ServiceSpec): void {
     return list.add('routes', routes.length, `at most ${ROUTES_PER_SERVICE_MAX} routes`);
   }
   list.check(!isJob(spec.mode), 'routes', spec.mode.kind, 'a service, because a job serves no requests');
-  list.check(predefinedNetworkOf(spec.task) !== 'none', 'routes', 'none', 'a service that has a network');
+  const network = predefinedNetworkOf(spec.task);
+  const isReachable = network === undefined || network === 'host';
+  list.check(isReachable, 'routes', network, "a service on the cluster's networks or on the host's");
   routes.forEach((route, index) => {
     const at = `routes.items[${index}]`;
     checkRoute(list, at, route);
+    const { port: publishedPort = ROUTE_DEFAULTS.port } = route;
+    const loops = network === 'host' && route.redirectTo === undefined && isProxyPort({ publishedPort });
+    list.check(!loops, `${at}.port`, publishedPort, "another port, because on the host's network it is the proxy's");
     const siblings = routes.slice(0, index).filter(({ host }) => host === route.host);
     const isNew = siblings.every(({ path }) => path !== route.path);
     list.check(isNew, at, routeNameOf(route), 'each host and path only once');

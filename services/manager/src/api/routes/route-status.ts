@@ -1,4 +1,4 @@
-import { isProxyNode } from '@skep/assignments';
+import { isProxyNode, supportsRoutes } from '@skep/assignments';
 import { compareText } from '@skep/base';
 import type { Node, ProxyNode, ProxySettings, RouteStatus } from '@skep/contracts';
 import { hostnameOf, routesOf, STACK_LABEL } from '@skep/objects';
@@ -10,21 +10,22 @@ const STARTING = 'The proxy is starting.';
 
 /** Every route of the cluster, ordered by host and path. */
 export function listRouteStatuses(view: StoreView, nowMs: number): readonly RouteStatus[] {
-  const statuses = view.list('service').flatMap((service) =>
-    routesOf(service.spec).map((route): RouteStatus => {
-      const { name, labels } = service.spec.annotations;
-      const { runningTasks, desiredTasks } = taskCounts(view, service);
-      return {
-        route,
-        serviceId: service.id,
-        serviceName: name,
-        stack: labels[STACK_LABEL] ?? '',
-        healthyBackends: runningTasks,
-        desiredBackends: desiredTasks,
-        certificate: certificateStatusOf(view, route, nowMs),
-      };
-    }),
-  );
+  const statuses = view.list('service').flatMap((service): RouteStatus[] => {
+    const routes = routesOf(service.spec);
+    if (routes.length === 0) return [];
+    const { name, labels } = service.spec.annotations;
+    const healthy = view.tasksOfService(service.id).filter(({ desiredState, status, nodeId }) => {
+      return desiredState === 'running' && status.state === 'running' && supportsRoutes(view.get('node', nodeId));
+    });
+    const shared = {
+      serviceId: service.id,
+      serviceName: name,
+      stack: labels[STACK_LABEL] ?? '',
+      healthyBackends: healthy.length,
+      desiredBackends: taskCounts(view, service).desiredTasks,
+    };
+    return routes.map((route) => ({ route, ...shared, certificate: certificateStatusOf(view, route, nowMs) }));
+  });
   const route = view.cluster()?.proxy?.dashboard;
   if (route !== undefined) {
     const managers = view.list('node').filter(({ manager }) => manager !== undefined);
