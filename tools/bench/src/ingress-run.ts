@@ -35,7 +35,7 @@ async function makeSite(host: string): Promise<Site> {
   return { host, keyPem: pem.slice(0, at), chainPem: pem.slice(at), ports: [FIRST_PORT] };
 }
 
-/** Milliseconds from a change until the site's last replica answers, on a new connection with the site's certificate. */
+/** Milliseconds from a change until the site's last replica answers, on a new and verified connection. */
 async function timeChange(proxy: IngressProxy, sites: readonly Site[], changed: Site): Promise<number> {
   const isServed = async (): Promise<boolean> => {
     const { host, chainPem: ca, ports } = changed;

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, constants, openSync, readFileSync, writeFileSync } from 'node:fs';
-import { readFile, stat, truncate } from 'node:fs/promises';
+import { stat, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { readIfPresent } from '@skep/adapter-state-dir';
 import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT } from '@skep/objects';
@@ -192,7 +192,7 @@ export class HaproxyMaster {
 /** The distribution's user for HAProxy, or else "nobody". */
 export async function findUser(): Promise<{ uid: number; gid: number }> {
   const [, uid = 65_534, gid = 65_534] =
-    /^haproxy:[^:]*:(\d+):(\d+):/m.exec(await readFile('/etc/passwd', 'utf8')) ?? [];
+    /^haproxy:[^:]*:(\d+):(\d+):/m.exec((await readIfPresent('/etc/passwd')) ?? '') ?? [];
   return { uid: Number(uid), gid: Number(gid) };
 }
 

@@ -7,7 +7,7 @@ export const CONFIG_FILE = 'haproxy.cfg';
 export const ADMIN_SOCKET = 'admin.sock';
 
 /** HAProxy's buffer, which holds a request's headers or a runtime command. */
-export const BUFFER_BYTES = 32_768;
+const BUFFER_BYTES = 32_768;
 
 const CONNECTIONS_MAX = 30_000;
 

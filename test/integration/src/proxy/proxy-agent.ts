@@ -1,4 +1,4 @@
-// A node's proxy without the rest of the worker, as a process on a lab host. It also opens sockets there for its parent.
+// A node's proxy without the rest of the worker, as a process on a lab host. It opens sockets for its parent.
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { IprouteHost, ProcessCommandRunner } from '@skep/adapter-iproute';
