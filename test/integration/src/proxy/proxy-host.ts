@@ -44,6 +44,10 @@ export class ProxyHost {
       serialization: 'advanced',
       env: { ...process.env, ...env },
     });
+    this.child.on('exit', () => {
+      for (const { reject } of this.waiting.values()) reject(new Error(`The agent has exited. See ${this.logFile}.`));
+      this.waiting.clear();
+    });
     this.child.on('message', ({ id, value, error }: { id: number; value?: unknown; error?: string }, handle) => {
       if (error === undefined) this.waiting.get(id)?.resolve(handle ?? value);
       else this.waiting.get(id)?.reject(new Error(error));
@@ -55,7 +59,7 @@ export class ProxyHost {
     const answer = Promise.withResolvers<unknown>();
     this.requestCount += 1;
     this.waiting.set(this.requestCount, answer);
-    this.child?.send({ id: this.requestCount, request });
+    this.child?.send({ id: this.requestCount, request }, (error) => error && answer.reject(error));
     return answer.promise as Promise<T>;
   }
 
