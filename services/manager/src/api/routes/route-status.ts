@@ -42,11 +42,11 @@ export function listRouteStatuses(view: StoreView, nowMs: number): readonly Rout
   return statuses.sort((a, b) => compareText(a.route.host, b.route.host) || compareText(a.route.path, b.route.path));
 }
 
-/** The nodes that should run a proxy, ordered by host name. */
+/** The nodes that should run a proxy, ordered by host name. A manager without a worker runs none. */
 export function listProxyNodes(view: StoreView, settings: ProxySettings | undefined): readonly ProxyNode[] {
   return view
     .list('node')
-    .filter((node) => isProxyNode(settings, node))
+    .filter((node) => node.status.address !== '' && isProxyNode(settings, node))
     .map((node) => ({
       nodeId: node.id,
       hostname: hostnameOf(node),
@@ -58,8 +58,7 @@ export function listProxyNodes(view: StoreView, settings: ProxySettings | undefi
 }
 
 function problemOf({ status, description }: Node): string {
-  if (description === undefined) return 'The node has no worker. Start skep-worker there.';
   if (status.state === 'down') return 'The node is down.';
-  if (description.proxy === undefined) return "The node's worker is too old to run a proxy. Upgrade it.";
+  if (description?.proxy === undefined) return "The node's worker is too old to run a proxy. Upgrade it.";
   return description.proxy.problem || (description.proxy.serving === true ? '' : STARTING);
 }

@@ -182,7 +182,12 @@ describe('the proxy', () => {
       d: undefined,
     };
     for (const [id, proxy] of Object.entries(proxies)) {
-      const object = aNode({ id, spec: { labels: { edge: '1' } }, description: { hostname: id, proxy } });
+      const object = aNode({
+        id,
+        status: { address: '10.0.0.1' },
+        spec: { labels: { edge: '1' } },
+        description: { hostname: id, proxy },
+      });
       store.seed({ action: 'create', kind: 'node', object });
     }
     expect((await enable({ constraints: ['node.labels.edge==2'] })).warnings[0]).toContain('No node meets');
