@@ -15,7 +15,7 @@ Exit codes:
   0  Success
   1  The request failed
   2  Usage error, such as an unknown flag or an invalid value
-  3  The change was accepted but the service has not converged, or the job failed
+  3  The change was accepted but the service has not converged, the job failed, or "status" found a problem
   4  No manager is reachable
 "swarmctl run" and "swarmctl exec" exit with the exit code of what they ran.`;
 
@@ -48,6 +48,7 @@ const COMMANDS: CommandTable = [
   ['image', async () => (await import('./commands/streams/image.ts')).addImage],
   ['node', async () => (await import('./commands/node/node.ts')).addNode],
   ['cluster', async () => (await import('./commands/cluster/cluster.ts')).addCluster],
+  ['status', async () => (await import('./commands/status.ts')).addStatus],
   ['info', async () => (await import('./commands/cluster/info.ts')).addInfo],
   ['events', async () => (await import('./commands/events.ts')).addEvents],
   ['stats', async () => (await import('./commands/stats.ts')).addStats],

@@ -13,6 +13,7 @@ import type {
   ImagesMethods,
   LocalNodeMethods,
   LogsMethods,
+  ProblemsMethods,
   ProxyMethods,
   RecoveryMethods,
   StacksMethods,
@@ -51,6 +52,7 @@ export interface Connection {
   readonly volumeOperations: RpcClient<VolumeOperationsMethods>;
   readonly backups: RpcClient<BackupsMethods>;
   readonly proxy: RpcClient<ProxyMethods>;
+  readonly problems: RpcClient<ProblemsMethods>;
   readonly users: RpcClient<UsersMethods>;
   readonly dashboard: RpcClient<DashboardMethods>;
   readonly audit: RpcClient<AuditMethods>;
@@ -149,6 +151,7 @@ async function withChannel<T>(
       stacks: channel.client<StacksMethods>('Stacks'),
       volumeOperations: channel.client<VolumeOperationsMethods>('VolumeOperations'),
       backups: channel.client<BackupsMethods>('Backups'),
+      problems: channel.client<ProblemsMethods>('Problems'),
       proxy: channel.client<ProxyMethods>('Proxy'),
       archiveSettings: channel.client<ArchiveSettingsMethods>('ArchiveSettings'),
       users: channel.client<UsersMethods>('Users'),

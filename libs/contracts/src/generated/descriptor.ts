@@ -13493,6 +13493,105 @@ export const descriptor = {
       "StartManagerResponse": {
        "fields": {}
       },
+      "Problems": {
+       "methods": {
+        "ListProblems": {
+         "requestType": "ListProblemsRequest",
+         "responseType": "ListProblemsResponse"
+        }
+       }
+      },
+      "ListProblemsRequest": {
+       "fields": {}
+      },
+      "ListProblemsResponse": {
+       "fields": {
+        "problems": {
+         "rule": "repeated",
+         "type": "Problem",
+         "id": 1
+        }
+       }
+      },
+      "ProblemKind": {
+       "values": {
+        "PROBLEM_KIND_UNSPECIFIED": 0,
+        "PROBLEM_KIND_NO_LEADER": 1,
+        "PROBLEM_KIND_QUORUM": 2,
+        "PROBLEM_KIND_NODE_DOWN": 3,
+        "PROBLEM_KIND_NODE_FAULT": 4,
+        "PROBLEM_KIND_DISK": 5,
+        "PROBLEM_KIND_PROXY": 6,
+        "PROBLEM_KIND_REPLICAS": 7,
+        "PROBLEM_KIND_VOLUME_WAIT": 8,
+        "PROBLEM_KIND_UPDATE": 9,
+        "PROBLEM_KIND_JOB": 10,
+        "PROBLEM_KIND_BACKUP": 11,
+        "PROBLEM_KIND_CERTIFICATE": 12
+       }
+      },
+      "ProblemSeverity": {
+       "values": {
+        "PROBLEM_SEVERITY_UNSPECIFIED": 0,
+        "PROBLEM_SEVERITY_ERROR": 1,
+        "PROBLEM_SEVERITY_WARNING": 2
+       }
+      },
+      "ProblemSubject": {
+       "values": {
+        "PROBLEM_SUBJECT_UNSPECIFIED": 0,
+        "PROBLEM_SUBJECT_CLUSTER": 1,
+        "PROBLEM_SUBJECT_NODE": 2,
+        "PROBLEM_SUBJECT_SERVICE": 3,
+        "PROBLEM_SUBJECT_STACK": 4,
+        "PROBLEM_SUBJECT_VOLUME": 5,
+        "PROBLEM_SUBJECT_ROUTE": 6
+       }
+      },
+      "Problem": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "kind": {
+         "type": "ProblemKind",
+         "id": 2
+        },
+        "severity": {
+         "type": "ProblemSeverity",
+         "id": 3
+        },
+        "subject": {
+         "type": "ProblemSubject",
+         "id": 4
+        },
+        "subjectId": {
+         "type": "string",
+         "id": 5
+        },
+        "stack": {
+         "type": "string",
+         "id": 6
+        },
+        "title": {
+         "type": "string",
+         "id": 7
+        },
+        "reason": {
+         "type": "string",
+         "id": 8
+        },
+        "command": {
+         "type": "string",
+         "id": 9
+        },
+        "causeId": {
+         "type": "string",
+         "id": 10
+        }
+       }
+      },
       "Proxy": {
        "methods": {
         "UpdateProxy": {

@@ -500,6 +500,15 @@ export type {
   Task,
 } from './objects.ts';
 export type {
+  ListProblemsRequest,
+  ListProblemsResponse,
+  Problem,
+  ProblemKind,
+  ProblemSeverity,
+  ProblemSubject,
+  ProblemsMethods,
+} from './problems.ts';
+export type {
   OptionalPrograms,
 } from './programs.ts';
 export type {

@@ -4,6 +4,8 @@ import { hasHostPorts, resolveUpdateConfig } from '@skep/objects';
 import { ChangeDraft } from './plan.ts';
 import { rollbackTarget, withRollback } from './service-versions.ts';
 
+const FAILED = /^(?:\w+ paused|update rolled back to version \d+|rollback completed; the update failed) (.+)/s;
+
 /** The status message of an update that is in progress and not blocked. */
 export function inProgressMessage(service: Service): string {
   const isForced = resolveUpdateConfig(service.spec.update).order === 'start-first' && hasHostPorts(service.spec);
@@ -45,4 +47,16 @@ export function failUpdate(service: Service, now: number, rollsBack: boolean, ca
 
 function withStatus(service: Service, updateStatus: UpdateStatus): ChangeDraft {
   return new ChangeDraft().updateService(service, { ...service, updateStatus }, updateStatus.message);
+}
+
+/** The cause of the failure that paused or rolled back the update, as in "due to …". Undefined if it did not fail. */
+export function updateFailureOf({ message }: UpdateStatus): string | undefined {
+  const cause = FAILED.exec(message)?.[1];
+  return cause?.startsWith('by an operator') === true ? undefined : cause;
+}
+
+/** A rollback's last message keeps the failure that started it. */
+export function rollbackCompletedMessage(status: UpdateStatus | undefined): string {
+  const failure = status && updateFailureOf(status);
+  return failure === undefined ? 'rollback completed' : `rollback completed; the update failed ${failure}`;
 }

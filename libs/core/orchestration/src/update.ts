@@ -7,7 +7,7 @@ import type { ChangeDraft, PlanBuilder } from './plan.ts';
 import { needsPrepull, stepPrepull } from './prepull.ts';
 import { Rollout } from './rollout.ts';
 import { isRunning, isUnassigned, type ServiceContext } from './task-condition.ts';
-import { failUpdate, inProgressMessage, moveUpdate, startUpdate } from './update-status.ts';
+import { failUpdate, inProgressMessage, moveUpdate, rollbackCompletedMessage, startUpdate } from './update-status.ts';
 
 /**
  * One step of a rolling update. All its state is in the store (see Rollout), so it resumes after a leader change. It
@@ -67,7 +67,7 @@ export function* stepUpdate(
     return moveUpdate(service, now, 'canary', 'canary tasks are running; the update is waiting for promotion');
   }
   return isRollback
-    ? moveUpdate(service, now, 'rollback-completed', 'rollback completed')
+    ? moveUpdate(service, now, 'rollback-completed', rollbackCompletedMessage(service.updateStatus))
     : moveUpdate(service, now, 'completed', 'update completed');
 }
 

@@ -128,6 +128,7 @@ const OF_OPERATORS = [
   'Audit',
   'Backups',
   'Proxy',
+  'Problems',
   'Containers',
   'Control',
   'Dashboard',

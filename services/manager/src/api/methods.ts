@@ -9,6 +9,7 @@ import type {
   EnginesMethods,
   ImagesMethods,
   LogsMethods,
+  ProblemsMethods,
   ProxyMethods,
   Rpc,
   RpcShape,
@@ -48,6 +49,7 @@ export interface OperatorServices {
   readonly VolumeOperations: VolumeOperationsMethods;
   readonly Backups: BackupsMethods;
   readonly Proxy: ProxyMethods;
+  readonly Problems: ProblemsMethods;
   readonly Usage: UsageMethods;
   readonly ArchiveSettings: ArchiveSettingsMethods;
   readonly Users: UsersMethods;
@@ -218,6 +220,9 @@ export const OPERATOR_METHODS: MethodTable = {
     updateProxy: { ...WRITE, ...ADMIN, object: 'cluster' },
     getProxy: { ...VIEW, object: 'cluster', filter: messages },
     listRoutes: { ...VIEW, object: 'service', filter: filters.routeList },
+  },
+  Problems: {
+    listProblems: { ...VIEW, object: 'cluster', filter: filters.problemList },
   },
   Engines: {
     // The target comes in the stream. The handler needs an admin for an engine, checks a container, and records it.

@@ -2,6 +2,7 @@ import { mustExist } from '@skep/base';
 import type { RpcHandlers } from '@skep/ports';
 import { auditHandlers } from './audit/audit-handlers.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
+import { problemsOf } from '../problems/problems.ts';
 import { backupHandlers } from './backups/backup-handlers.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
 import { StoreAccess } from './base/store-access.ts';
@@ -59,6 +60,9 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     VolumeOperations: volumeOperationHandlers(access, dependencies),
     Backups: backupHandlers(access, dependencies),
     Proxy: proxyHandlers(access, dependencies),
+    Problems: {
+      listProblems: async () => ({ problems: problemsOf(dependencies.store, dependencies.clock.wallTimeMs()) }),
+    },
     Usage: { watchUsage: dependencies.watchUsage },
     ArchiveSettings: archiveSettingsHandlers(access, dependencies),
     Users: userHandlers(access, dependencies),

@@ -16,6 +16,7 @@ import type { VolumeObserver } from '../controllers/volume-controller.ts';
 import type { CertificateObserver } from '../route-certificates/certificate-context.ts';
 import { registerBackupMetrics } from './backup-metrics.ts';
 import { registerCertificateMetrics } from './certificate-metrics.ts';
+import { registerProblemMetrics } from './problem-metrics.ts';
 
 /** Series of a manager, all under `skep_`. Gauges are read from the store when they are scraped. */
 export class ManagerMetrics
@@ -182,6 +183,7 @@ export class ManagerMetrics
     this.registerServices(store);
     registerBackupMetrics(this.registry, store.view, this.clock);
     registerCertificateMetrics(this.registry, store.view);
+    registerProblemMetrics(this.registry, store, this.clock);
     const unsubscribe = store.subscribe((commit) => {
       if (store.leadership().role === 'leader') commit.events.forEach((event) => this.observeScheduling(event));
     });

@@ -10,17 +10,30 @@ export function isFull({ availableBytes, totalBytes }: DiskSpace, wasFull: boole
   return availableBytes < Math.min(RESERVE_BYTES, totalBytes / 100) * (wasFull ? 2 : 1);
 }
 
+/** A disk is filling with less than a tenth of it left, unless that is still more than this. */
+const FILLING_BYTES_MAX = 20 * 2 ** 30;
+
+/** A disk that was filling must have a fifth more room than the limit, so that the warning does not flap. */
+function isFilling({ availableBytes, totalBytes }: DiskSpace, wasFilling: boolean): boolean {
+  return availableBytes < Math.min(FILLING_BYTES_MAX, totalBytes / 10) * (wasFilling ? 1.2 : 1);
+}
+
 /** Watches one disk. `what` completes "The disk that holds". */
 export function watchSpace(
   what: string,
   read: (signal: AbortSignal) => Promise<DiskSpace>,
 ): (signal: AbortSignal) => Promise<NodeFault | undefined> {
   let wasFull = false;
+  let wasFilling = false;
   return async (signal) => {
-    wasFull = isFull(await read(signal), wasFull);
+    const space = await read(signal);
+    wasFull = isFull(space, wasFull);
+    wasFilling = isFilling(space, wasFilling);
     // Without numbers: each new message is a write to the cluster's store.
     const message = `The disk that holds ${what} is full. Free some space or inodes on it.`;
-    return wasFull ? { kind: 'disk full', message, blocksTasks: true } : undefined;
+    if (wasFull) return { kind: 'disk full', message, blocksTasks: true };
+    const warning = `The disk that holds ${what} is about nine tenths full. Free some space on it.`;
+    return wasFilling ? { kind: 'disk filling', message: warning, blocksTasks: false } : undefined;
   };
 }
 

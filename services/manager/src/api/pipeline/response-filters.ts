@@ -17,11 +17,13 @@ import type {
   ExplainTaskResponse,
   GetNetworkResponse,
   ListContainersResponse,
+  ListProblemsResponse,
   ListRevisionsResponse,
   ListRoutesResponse,
   ListServicesResponse,
   ListVolumeBackupsResponse,
   PlanChangesResponse,
+  Problem,
   SubscribeLogsResponse,
   VolumeOperation,
   WatchResponse,
@@ -137,6 +139,21 @@ export const routeList: Filter<ListRoutesResponse> = (response, audience) => ({
   ...response,
   routes: response.routes.filter(({ serviceId }) => serviceId === '' || seesService(audience, serviceId)),
 });
+
+/** The problems of nodes and of the cluster are everybody's. */
+export const problemList: Filter<ListProblemsResponse> = ({ problems }, audience) => {
+  const { view, principal } = audience;
+  const isShared = ({ subject }: Problem): boolean => subject === 'node' || subject === 'cluster';
+  const visible = problems.filter((problem) => isShared(problem) || isInScope(principal, problem.stack || undefined));
+  return {
+    problems: visible.map((problem) => {
+      const { subject, subjectId, reason } = problem;
+      if (subject === 'service') return { ...problem, ...visibleServiceTexts(view, principal, subjectId, { reason }) };
+      if (subject === 'volume') return { ...problem, ...visibleVolumeTexts(view, principal, subjectId, { reason }) };
+      return { ...problem, ...messages({ reason }, audience) };
+    }),
+  };
+};
 
 function visibleOperation(given: VolumeOperation, { view, principal }: Audience): VolumeOperation {
   return given.volumes.reduce((rest, name) => visibleVolumeTexts(view, principal, name, rest), given);

@@ -1,0 +1,114 @@
+import type { GetManagerStatusResponse, Node, Problem, ServiceStatus } from '@skep/contracts';
+import { hostnameOf } from '@skep/objects';
+import type { Command } from 'commander';
+import { CliError } from '../cli/cli-error.ts';
+import { printLine, type Terminal } from '../cli/terminal.ts';
+import { withConnection } from '../client/connection.ts';
+import { addHostFlag, addressFor } from '../client/host-flag.ts';
+import { listNodes, listServices, READ } from '../client/listing.ts';
+import { checkFormat, printJson } from '../output/format.ts';
+import { renderPairs } from '../output/table.ts';
+
+/** What fits on a screen. */
+const PROBLEMS_SHOWN_MAX = 8;
+const EFFECTS_SHOWN_MAX = 3;
+
+interface StatusFlags {
+  readonly format?: string;
+  readonly all?: boolean;
+}
+
+/** `swarmctl status` */
+export function addStatus(program: Command, terminal: Terminal): void {
+  const command = program
+    .command('status')
+    .description("Show the cluster's problems and a summary")
+    .option('-a, --all', 'Show every problem in full')
+    .option('--format <format>', 'Output format: table or json')
+    .addHelpText('after', '\nExits with 3 if there is a problem. Also works while the cluster has no leader.');
+  addHostFlag(command);
+  command.action(async (flags: StatusFlags) => {
+    checkFormat(flags);
+    const endpoint = { ...addressFor(command, terminal), onStaleRead: () => undefined };
+    const [{ problems }, managers, { nodes }, services] = await withConnection(endpoint, ({ control, problems }) =>
+      Promise.all([
+        problems.listProblems({}, READ),
+        control.getManagerStatus({}, READ),
+        listNodes(control),
+        listServices(control),
+      ]),
+    );
+    const summary = summarise(
+      managers,
+      nodes,
+      services.map(({ status }) => status),
+    );
+    if (flags.format === 'json') printJson(terminal.out, { problems, ...summary });
+    else {
+      for (const line of problemLines(problems, flags.all === true)) printLine(terminal.out, line);
+      terminal.out.write(describeSummary(summary));
+    }
+    if (problems.length > 0) throw new CliError('not-converged', '');
+  });
+}
+
+function problemLines(problems: readonly Problem[], showsAll: boolean): readonly string[] {
+  if (problems.length === 0) return ['No problems.', ''];
+  const effects = Map.groupBy(problems, ({ causeId }) => (showsAll ? '' : causeId));
+  const causes = effects.get('') ?? [];
+  const shown = showsAll ? causes : causes.slice(0, PROBLEMS_SHOWN_MAX);
+  const more = (count: number, indent: string): readonly string[] =>
+    count > 0 ? [`${indent}and ${count} more; see "swarmctl status --all"`] : [];
+  const lines = shown.flatMap(({ id, severity, title, reason, command }) => {
+    const own = effects.get(id) ?? [];
+    return [
+      `${severity.toUpperCase()}: ${title}`,
+      `  ${reason}`,
+      ...own.slice(0, EFFECTS_SHOWN_MAX).map((effect) => `  - ${effect.title} (${effect.command})`),
+      ...more(own.length - EFFECTS_SHOWN_MAX, '  - '),
+      `  Next: ${command}`,
+      '',
+    ];
+  });
+  return [...lines, ...more(causes.length - shown.length, '').flatMap((line) => [line, ''])];
+}
+
+interface Summary {
+  readonly managers: { readonly reachable: number; readonly total: number; readonly leader: string };
+  readonly nodes: { readonly ready: number; readonly total: number };
+  readonly services: { readonly total: number };
+  readonly tasks: { readonly running: number; readonly desired: number };
+}
+
+function summarise(
+  { members, leaderRaftId }: GetManagerStatusResponse,
+  nodes: readonly Node[],
+  statuses: readonly ServiceStatus[],
+): Summary {
+  const leaderId = members.find(({ raftId }) => raftId === leaderRaftId)?.nodeId;
+  const leader = nodes.find(({ id }) => id === leaderId);
+  const workers = nodes.filter(({ status, manager }) => status.address !== '' || manager === undefined);
+  const lasting = statuses.filter(({ completedTasks }) => completedTasks === undefined);
+  return {
+    managers: {
+      reachable: members.filter(({ reachability }) => reachability === 'reachable').length,
+      total: members.length,
+      leader: leader === undefined ? '' : hostnameOf(leader),
+    },
+    nodes: { ready: workers.filter(({ status }) => status.state === 'ready').length, total: workers.length },
+    services: { total: statuses.length },
+    tasks: {
+      running: lasting.reduce((sum, { runningTasks }) => sum + runningTasks, 0),
+      desired: lasting.reduce((sum, { desiredTasks }) => sum + desiredTasks, 0),
+    },
+  };
+}
+
+function describeSummary({ managers, nodes, services, tasks }: Summary): string {
+  const leader = managers.leader === '' ? 'no leader' : `leader ${managers.leader}`;
+  return renderPairs([
+    ['Managers', `${managers.reachable} of ${managers.total} reachable, ${leader}`],
+    ['Nodes', `${nodes.ready} of ${nodes.total} ready`],
+    ['Services', `${services.total}, with ${tasks.running} of ${tasks.desired} tasks running`],
+  ]);
+}

@@ -1,0 +1,65 @@
+// Generated from proto/ by `npm run contracts`. Do not edit.
+
+import type { Rpc } from '../rpc.ts';
+
+export interface ProblemsMethods {
+  /** Errors first. Answered from this manager's own state, so it also works without a leader. Callers: viewers. */
+  readonly listProblems: Rpc<'one-one', ListProblemsRequest, ListProblemsResponse>;
+}
+
+export type ListProblemsRequest = Readonly<Record<never, never>>;
+
+export interface ListProblemsResponse {
+  readonly problems: readonly Problem[];
+}
+
+export type ProblemKind =
+  | 'no-leader'
+  /** A manager is unreachable, which puts the quorum at risk. */
+  | 'quorum'
+  | 'node-down'
+  | 'node-fault'
+  /** A disk is filling or full. */
+  | 'disk'
+  | 'proxy'
+  /** A service is below its replicas, or its tasks keep failing. */
+  | 'replicas'
+  | 'volume-wait'
+  | 'update'
+  | 'job'
+  | 'backup'
+  | 'certificate';
+
+export type ProblemSeverity =
+  /** Something does not work. */
+  | 'error'
+  /** It may become an error, or pass by itself. */
+  | 'warning';
+
+export type ProblemSubject =
+  | 'cluster'
+  | 'node'
+  | 'service'
+  | 'stack'
+  | 'volume'
+  | 'route';
+
+export interface Problem {
+  /** Stays the same while the problem lasts, even if its kind, severity or texts change. */
+  readonly id: string;
+  readonly kind: ProblemKind;
+  readonly severity: ProblemSeverity;
+  readonly subject: ProblemSubject;
+  /** The ID of a node or a service, the name of a stack or a volume, or a host. Empty for the cluster. */
+  readonly subjectId: string;
+  /** Empty outside a stack. */
+  readonly stack: string;
+  /** One line, such as "Node w1 is down". */
+  readonly title: string;
+  /** It can quote what users and their programs wrote. */
+  readonly reason: string;
+  /** The next command to run. */
+  readonly command: string;
+  /** The ID of another problem in the list that explains this one, such as a node that is down. Usually empty. */
+  readonly causeId: string;
+}

@@ -1,0 +1,43 @@
+import type { BackupSchedule } from '@skep/contracts';
+import { isBackupOverdue } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { volumesWithPolicies } from './volume-policies.ts';
+
+/** How the backups of a volume, or of the cluster's state, are going. */
+export interface BackupHealth {
+  readonly name: string;
+  /** Why the latest backup failed. Undefined if it did not. */
+  readonly error: string | undefined;
+  readonly succeededAtMs: number | undefined;
+  readonly isOverdue: boolean;
+}
+
+/** For each volume that has a policy or has been backed up. One with a schedule but no pin becomes overdue. */
+export function volumeBackupHealth(view: StoreView, nowMs: number): readonly BackupHealth[] {
+  const policies = volumesWithPolicies(view);
+  const backedUp = view.list('pin').filter(({ backup }) => (backup?.succeededAtMs ?? backup?.error) !== undefined);
+  return [...new Set([...policies.keys(), ...backedUp.map(({ id }) => id)])].map((name) => {
+    const { error, succeededAtMs, schedule } = view.get('pin', name)?.backup ?? {};
+    const { service, policy } = policies.get(name) ?? {};
+    const sinceMs = schedule?.sinceMs ?? service?.meta.updatedAtMs ?? 0;
+    return { name, error, succeededAtMs, isOverdue: isLate(policy?.schedule, [succeededAtMs, sinceMs], nowMs) };
+  });
+}
+
+/** Empty unless the state has a schedule. */
+export function stateBackupHealth(view: StoreView, nowMs: number): readonly BackupHealth[] {
+  const cluster = view.cluster();
+  if (cluster?.backups?.state === undefined) return [];
+  const { runs, succeededAtMs, schedule, status } = cluster.backups.state;
+  const isOverdue = isLate(schedule, [succeededAtMs, status?.sinceMs ?? cluster.meta.updatedAtMs], nowMs);
+  return [{ name: cluster.spec.annotations.name, error: runs[0]?.error || undefined, succeededAtMs, isOverdue }];
+}
+
+/** Counts from the last success, or from when the schedule took effect if that is later. */
+function isLate(
+  schedule: BackupSchedule | undefined,
+  [succeededAtMs = 0, sinceMs]: readonly [number | undefined, number],
+  nowMs: number,
+): boolean {
+  return schedule !== undefined && isBackupOverdue(schedule, Math.max(succeededAtMs, sinceMs), nowMs);
+}
