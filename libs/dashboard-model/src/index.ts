@@ -1,5 +1,4 @@
 export { ClusterPicture } from './cluster-picture.ts';
-export { computeProblems, nodeProblems, type Problem, quorumOf, serviceProblems } from './problems.ts';
 export {
   BASE_PATH,
   type Calls,

@@ -6,6 +6,7 @@ import type {
   LogLine,
   ObjectKind,
   PlanChangesResponse,
+  Problem,
   SubscribeLogsRequest,
   UsageMethods,
   UsersMethods,
@@ -44,6 +45,8 @@ export interface LiveFrame {
   readonly reset?: boolean;
   readonly synced?: boolean;
   readonly status?: GetManagerStatusResponse;
+  /** All of them, whenever they have changed. Only in a frame with `status`. */
+  readonly problems?: readonly Problem[];
   readonly nodes?: readonly NodeSummary[];
   readonly services?: readonly ServiceSummary[];
   readonly tasks?: readonly TaskRow[];

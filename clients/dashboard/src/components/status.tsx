@@ -1,14 +1,8 @@
-import type { TaskState } from '@skep/contracts';
-import {
-  type NodeSummary,
-  type Problem,
-  type ServiceSummary,
-  serviceProblems,
-  type TaskSummary,
-} from '@skep/dashboard-model';
+import type { Problem, TaskState } from '@skep/contracts';
+import type { NodeSummary, ServiceSummary, TaskSummary } from '@skep/dashboard-model';
 import type { ComponentChildren, VNode } from 'preact';
 import { Link } from 'wouter-preact';
-import { cluster } from '../session/cluster.ts';
+import { cluster, problemsAbout } from '../session/cluster.ts';
 import { useFirst } from './layout.tsx';
 
 const PROBLEMS_AT_ONCE = 8;
@@ -47,17 +41,19 @@ export function NodeBadge({ node: { state, availability, hasWorker } }: { readon
 }
 
 export function ServiceBadge({ service }: { readonly service: ServiceSummary }): VNode {
-  const [problem] = serviceProblems(cluster(), service);
+  const [problem] = problemsAbout('service', service.id);
   const { update, lastRun, mode, replicas } = service;
   if (update?.state === 'updating') return <Badge tone="busy">updating</Badge>;
   if (update?.state === 'rollback-started') return <Badge tone="busy">rolling back</Badge>;
   if (update?.state === 'canary') return <Badge tone="busy">canary</Badge>;
-  if (problem?.severity === 'error') return <Badge tone="bad">{mode.endsWith('job') ? 'failed' : 'down'}</Badge>;
-  if (problem !== undefined)
-    return <Badge tone="warn">{update?.state.endsWith('paused') ? 'paused' : 'degraded'}</Badge>;
+  if (problem?.severity === 'error') return <Badge tone="bad">{problem.kind === 'job' ? 'failed' : 'down'}</Badge>;
+  if (update?.state.endsWith('paused')) return <Badge tone="warn">paused</Badge>;
+  if (problem !== undefined) return <Badge tone="warn">{problem.kind === 'update' ? 'rolled back' : 'degraded'}</Badge>;
   if (mode.endsWith('job'))
     return <Badge tone={lastRun?.state === 'running' ? 'busy' : 'idle'}>{lastRun?.state ?? 'scheduled'}</Badge>;
   if (cluster().hasCompleted(service)) return <Badge tone="idle">completed</Badge>;
+  const { running, desired } = cluster().countsOf(service);
+  if (running < desired) return <Badge tone="busy">starting</Badge>;
   return replicas === 0 ? <Badge tone="idle">stopped</Badge> : <Badge tone="good">healthy</Badge>;
 }
 
@@ -77,13 +73,15 @@ export function Problems({
   return (
     <>
       <ul class="problems">
-        {shown.map(({ severity, subject, title, reason }) => (
-          <li key={title + reason} class={`notice ${severity === 'error' ? 'bad' : 'warn'}`}>
+        {shown.map(({ id, severity, subject, subjectId, title, reason }) => (
+          <li key={id} class={`notice ${severity === 'error' ? 'bad' : 'warn'}`}>
             <strong>
-              {subject.kind === 'cluster' || !isLinked ? (
+              {subject === 'cluster' || !isLinked ? (
                 title
               ) : (
-                <Link href={`/${subject.kind}s/${subject.id}`}>{title}</Link>
+                <Link href={subject === 'route' ? '/routes' : `/${subject}s/${encodeURIComponent(subjectId)}`}>
+                  {title}
+                </Link>
               )}
             </strong>
             <span>{reason}</span>

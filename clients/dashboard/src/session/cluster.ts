@@ -1,5 +1,5 @@
 import { batch, computed, effect, signal } from '@preact/signals';
-import type { GetCallerResponse, GetManagerStatusResponse, UserRole } from '@skep/contracts';
+import type { GetCallerResponse, GetManagerStatusResponse, Problem, ProblemSubject, UserRole } from '@skep/contracts';
 import { ClusterPicture, type LiveFrame } from '@skep/dashboard-model';
 import { call, type CallError, openCall, socket } from './socket.ts';
 
@@ -11,6 +11,11 @@ const isSynced = signal(false);
 const lastCurrentAtMs = signal(0);
 
 export const managerStatus = signal<GetManagerStatusResponse | undefined>(undefined);
+export const problems = signal<readonly Problem[]>([]);
+const problemsBySubject = computed(() =>
+  Map.groupBy(problems.value, ({ subject, subjectId }) => `${subject}/${subjectId}`),
+);
+const problemsByStack = computed(() => Map.groupBy(problems.value, ({ stack }) => stack));
 export const user = signal<GetCallerResponse | undefined>(undefined);
 export const isLoaded = computed(() => shown.value !== undefined && user.value !== undefined);
 
@@ -28,12 +33,18 @@ export function cluster(): ClusterPicture {
   return shown.value?.picture ?? new ClusterPicture();
 }
 
+/** A stack's problems include those of its services, volumes and routes. */
+export function problemsAbout(subject: ProblemSubject, id: string): readonly Problem[] {
+  return (subject === 'stack' ? problemsByStack.value.get(id) : problemsBySubject.value.get(`${subject}/${id}`)) ?? [];
+}
+
 export function hasRole(role: UserRole): boolean {
   return ROLES.indexOf(user.value?.role ?? 'viewer') >= ROLES.indexOf(role);
 }
 
 export function forgetCluster(): void {
   shown.value = user.value = managerStatus.value = undefined;
+  problems.value = [];
 }
 
 effect(() => {
@@ -46,6 +57,7 @@ effect(() => {
     if (frame.status !== undefined) {
       if (frame.status.leaderRaftId !== '') lastCurrentAtMs.value = Date.now();
       managerStatus.value = frame.status;
+      if (frame.problems !== undefined) problems.value = frame.problems;
       return;
     }
     if (frame.reset) picture = new ClusterPicture();

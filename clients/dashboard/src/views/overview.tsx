@@ -1,4 +1,4 @@
-import { computeProblems, nodeProblems, type NodeSummary, quorumOf } from '@skep/dashboard-model';
+import type { NodeSummary } from '@skep/dashboard-model';
 import { isTerminal } from '@skep/objects';
 import type { ComponentChildren, VNode } from 'preact';
 import { Link } from 'wouter-preact';
@@ -6,7 +6,7 @@ import { useFilter } from '../components/filter.tsx';
 import { byName, countOf } from '../components/format.ts';
 import { Empty, Notice, Page, Section, useFirst } from '../components/layout.tsx';
 import { NodeBadge, Problems, toneOfTask } from '../components/status.tsx';
-import { cluster, managerStatus } from '../session/cluster.ts';
+import { cluster, managerStatus, problems, problemsAbout } from '../session/cluster.ts';
 
 const NODES_AT_ONCE = 48;
 /** Up to this many tasks of a node are shown by name, and more as squares. */
@@ -35,11 +35,10 @@ export function Overview(): VNode {
 }
 
 function ClusterProblems(): VNode {
-  const problems = computeProblems(cluster(), managerStatus.value);
-  if (problems.length === 0) return <Notice tone="good">No problems. Every service runs all of its tasks.</Notice>;
+  if (problems.value.length === 0) return <Notice tone="good">No problems.</Notice>;
   return (
     <Section title="Problems">
-      <Problems problems={problems} />
+      <Problems problems={problems.value} />
     </Section>
   );
 }
@@ -57,10 +56,12 @@ function Tile({ title, value, children }: { title: string; value: string; childr
 function Quorum(): VNode | null {
   const status = managerStatus.value;
   if (status === undefined) return null;
-  const { reachable, voters, needed } = quorumOf(status);
+  const voters = status.members.filter(({ voter }) => voter);
+  const reachable = voters.filter(({ reachability }) => reachability === 'reachable').length;
+  const needed = Math.floor(voters.length / 2) + 1;
   const leader = status.members.find(({ raftId }) => raftId === status.leaderRaftId);
   return (
-    <Tile title="Quorum" value={`${reachable} of ${voters}`}>
+    <Tile title="Quorum" value={`${reachable} of ${voters.length}`}>
       {leader === undefined ? 'no leader' : `${cluster().nameOfNode(leader.nodeId)} leads`}, {needed} needed
     </Tile>
   );
@@ -95,7 +96,7 @@ function NodeMap(): VNode {
   const { field, matches } = useFilter('Filter by node or service');
   const servicesOn = (id: string): string[] =>
     picture.tasksOnNode(id).map(({ serviceId }) => picture.services.get(serviceId)?.name ?? '');
-  const rank = (node: NodeSummary): number => (nodeProblems(node).length > 0 ? 0 : node.hasWorker ? 1 : 2);
+  const rank = (node: NodeSummary): number => (problemsAbout('node', node.id).length > 0 ? 0 : node.hasWorker ? 1 : 2);
   const nodes = [...picture.nodes.values()]
     .filter(({ id, name }) => matches(name) || matches(name, ...servicesOn(id)))
     .sort((a, b) => rank(a) - rank(b) || byName(a, b));

@@ -1,4 +1,4 @@
-import { serviceProblems, type ServiceSummary } from '@skep/dashboard-model';
+import type { ServiceSummary } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { byName, countOf, formatPorts } from '../components/format.ts';
@@ -7,7 +7,7 @@ import { ServiceTable } from '../components/lists.tsx';
 import { Logs } from '../components/logs.tsx';
 import { Badge, Problems } from '../components/status.tsx';
 import { Table } from '../components/table.tsx';
-import { cluster, hasRole } from '../session/cluster.ts';
+import { cluster, hasRole, problemsAbout } from '../session/cluster.ts';
 
 export function Stacks(): VNode {
   const groups = Map.groupBy(cluster().services.values(), ({ stack }) => stack);
@@ -53,7 +53,7 @@ export function StackPage({ name }: { readonly name: string }): VNode {
       status={<StackBadge services={services} />}
       actions={hasRole('operator') && update}
     >
-      <Problems problems={services.flatMap((service) => serviceProblems(cluster(), service))} />
+      <Problems problems={problemsAbout('stack', name)} />
       <ServiceTable services={services} empty={<Empty title="No services" />} />
       <Section title="Logs">
         <Logs name={name} selection={{ services: services.map(({ id }) => id).sort(), tasks: [] }} />
@@ -63,7 +63,7 @@ export function StackPage({ name }: { readonly name: string }): VNode {
 }
 
 function StackBadge({ services }: { readonly services: readonly ServiceSummary[] }): VNode {
-  const problems = services.flatMap((service) => serviceProblems(cluster(), service));
+  const problems = problemsAbout('stack', services[0]?.stack ?? '');
   if (problems.length === 0) return <Badge tone="good">healthy</Badge>;
   return (
     <Badge tone={problems.some(({ severity }) => severity === 'error') ? 'bad' : 'warn'}>

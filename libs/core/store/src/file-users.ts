@@ -4,8 +4,8 @@ import type { ObjectKind, StoreView } from './types.ts';
 
 /**
  * A service whose tasks or routes need the secret or config, a volume whose plugin needs the secret, or the
- * cluster if its archive, backups or dashboard do; undefined for every other kind. Looked for when a removal is applied, and
- * not only before it is proposed: something may have come to use it in between.
+ * cluster if its archive, backups or dashboard do. Undefined for every other kind. It is also checked when a removal
+ * is applied, because something may have started to use the file since the proposal.
  */
 export function userOfFile(
   view: Pick<StoreView, 'list' | 'cluster'>,

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { WatchEvent } from '@skep/contracts';
+import type { Problem, WatchEvent } from '@skep/contracts';
 import { HEARTBEAT_PERIOD_MS, type LiveFrame, toNodeSummary, toServiceSummary, toTaskRow } from '@skep/dashboard-model';
-import { watchOf } from '@skep/objects';
+import { deepEqual, watchOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { PageCall, PageHandler } from './page-call.ts';
 
@@ -11,14 +11,18 @@ const RETRY_PAUSE_MS = 1_000;
 
 type LiveCall = PageCall<LiveFrame>;
 
-/** Sends the cluster's nodes, services and tasks, then their changes, and this manager's view of the quorum. */
+/** Sends the cluster's nodes, services and tasks, then their changes, the problems and the quorum. */
 export const live: PageHandler<'live'> = async (_request, call) => {
   await Promise.race([sendHeartbeats(call), sendObjects(call)]);
 };
 
 async function sendHeartbeats({ api, context, clock, send }: LiveCall): Promise<void> {
+  let sent: readonly Problem[] | undefined;
   while (!context.signal.aborted) {
-    await send({ status: await api.Control.getManagerStatus({}, context) });
+    const status = await api.Control.getManagerStatus({}, context);
+    const { problems } = await api.Problems.listProblems({}, context);
+    await send(deepEqual(problems, sent) ? { status } : { status, problems });
+    sent = problems;
     await clock.sleep(HEARTBEAT_PERIOD_MS, context.signal);
   }
 }

@@ -1,5 +1,5 @@
 import type { NodeSpec } from '@skep/contracts';
-import { nodeProblems, type NodeSummary } from '@skep/dashboard-model';
+import type { NodeSummary } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { Action } from '../../components/action.tsx';
 import { countOf, formatBytes } from '../../components/format.ts';
@@ -8,7 +8,7 @@ import { TaskTable } from '../../components/lists.tsx';
 import { Plan } from '../../components/plan.tsx';
 import { NodeBadge, Problems } from '../../components/status.tsx';
 import { UsageCharts } from '../../components/usage.tsx';
-import { cluster, hasRole } from '../../session/cluster.ts';
+import { cluster, hasRole, problemsAbout } from '../../session/cluster.ts';
 import { useCall } from '../../session/hooks.ts';
 import { call, withFreshRead } from '../../session/socket.ts';
 import { Doctor } from './doctor.tsx';
@@ -26,7 +26,7 @@ export function NodePage({ id }: { readonly id: string }): VNode {
       status={<NodeBadge node={node} />}
       actions={hasRole('admin') && <NodeActions node={node} />}
     >
-      <Problems problems={nodeProblems(node)} isLinked={false} />
+      <Problems problems={problemsAbout('node', node.id)} isLinked={false} />
       <Facts
         facts={[
           ['Role', node.role],

@@ -1,5 +1,5 @@
 import type { GetServiceResponse, UpdateState } from '@skep/contracts';
-import { serviceProblems, type ServiceSummary } from '@skep/dashboard-model';
+import type { ServiceSummary } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { formatBytes, formatCpu, formatPorts } from '../../components/format.ts';
@@ -9,7 +9,7 @@ import { describeCounts, TaskTable } from '../../components/lists.tsx';
 import { Logs } from '../../components/logs.tsx';
 import { Problems, ServiceBadge } from '../../components/status.tsx';
 import { UsageCharts } from '../../components/usage.tsx';
-import { cluster, hasRole } from '../../session/cluster.ts';
+import { cluster, hasRole, problemsAbout } from '../../session/cluster.ts';
 import { useCall } from '../../session/hooks.ts';
 import { RolloutActions, ServiceActions } from './actions.tsx';
 import { Versions } from './versions.tsx';
@@ -53,7 +53,7 @@ function Service({ service, id, tab }: ServiceProps & { readonly service: Servic
       status={<ServiceBadge service={service} />}
       actions={hasRole('operator') && <ServiceActions service={service} />}
     >
-      <Problems problems={serviceProblems(cluster(), service)} isLinked={false} />
+      <Problems problems={problemsAbout('service', service.id)} isLinked={false} />
       <Rollout service={service} details={details.value} />
       <Tabs
         tabs={[
