@@ -232,6 +232,9 @@ it("shows a viewer only its stacks' problems, without hidden values", async () =
   ]);
   const caller = { kind: 'user', userId: 'ann', fingerprint: '', address: 'a:1' };
   const { problems } = await operatorApiOf(dependencies).Problems.listProblems({}, aCall({ caller }));
-  expect(problems.filter(({ kind }) => kind !== 'quorum').map(({ title }) => title)).toEqual(['Node alpha is down', 'shop_web runs 0 of 2 tasks']);
+  expect(problems.filter(({ kind }) => kind !== 'quorum').map(({ title }) => title)).toEqual([
+    'Node alpha is down',
+    'shop_web runs 0 of 2 tasks',
+  ]);
   expect(problems[1].reason).toMatch(/^bad value (?!hunter2)/);
 });

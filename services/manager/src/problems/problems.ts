@@ -24,7 +24,9 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
   ];
   const ids = new Set(problems.map(({ id }) => id));
   const rank = ({ severity, causeId, subject }: Problem): number =>
-    (severity === 'error' ? 0 : 4) + (causeId === '' ? 0 : 2) + (subject === 'cluster' || subject === 'node' ? 0 : 1);
+    (severity === 'error' ? 0 : 100) +
+    (causeId === '' ? 0 : 10) +
+    (subject === 'cluster' ? 0 : subject === 'node' ? 1 : 2);
   return problems
     .map((problem) => (ids.has(problem.causeId) ? problem : { ...problem, causeId: '' }))
     .sort((a, b) => rank(a) - rank(b) || compareText(a.title, b.title));
