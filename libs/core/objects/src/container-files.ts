@@ -1,4 +1,4 @@
-import type { ContainerSpec, FileReference, ServiceSpec } from '@skep/contracts';
+import type { ContainerSpec, FileReference, RouteSecret, ServiceSpec } from '@skep/contracts';
 import { routesOf, secretsOfRoute } from './routes.ts';
 
 /** Where secrets are that name no place of their own, as in Docker Swarm. */
@@ -51,9 +51,12 @@ function fileName({ name, source }: FileReference): string {
 
 /** The secrets and configs that a service needs: those of its containers, and those of its routes. */
 export function serviceFilesOf(spec: ServiceSpec): readonly Pick<ContainerFile, 'kind' | 'id' | 'name'>[] {
-  const routed = routesOf(spec).flatMap(secretsOfRoute);
+  const { secrets = [], configs = [] } = spec.task.container.files ?? {};
+  const named =
+    (kind: FileKind) =>
+    ({ source, name }: RouteSecret): Pick<ContainerFile, 'kind' | 'id' | 'name'> => ({ kind, id: source, name });
   return [
-    ...containerFilesOf(spec.task.container),
-    ...routed.map(({ source, name }) => ({ kind: 'secret', id: source, name }) as const),
+    ...[...secrets, ...routesOf(spec).flatMap(secretsOfRoute)].map(named('secret')),
+    ...configs.map(named('config')),
   ];
 }

@@ -3,7 +3,7 @@ import { appendFile, mkdir, rename, stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import path from 'node:path';
 import { messageOf } from '@skep/base';
-import type { NodeProxyOptions } from './node-proxy.ts';
+import type { NodeProxyOptions } from './proxy-options.ts';
 
 /** At this size the log replaces the previous one, "access.log.1". */
 const FILE_BYTES_MAX = 50 * 1024 * 1024;

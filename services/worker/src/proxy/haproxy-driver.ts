@@ -2,7 +2,7 @@ import { Permits } from '@skep/adapter-system';
 import { messageOf } from '@skep/base';
 import { checkPlan } from './checked-plan.ts';
 import { HaproxyInstance } from './haproxy-instance.ts';
-import type { NodeProxyOptions } from './node-proxy.ts';
+import type { NodeProxyOptions } from './proxy-options.ts';
 import { ProxyFiles } from './proxy-files.ts';
 import type { NodeProxy, ProxyCredentials, ProxyPlan } from './proxy-plan.ts';
 import { RouteMetrics } from './route-metrics.ts';

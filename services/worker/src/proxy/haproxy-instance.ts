@@ -8,7 +8,7 @@ import { findUser, HaproxyMaster } from './haproxy-master.ts';
 import { HaproxySession } from './haproxy-socket.ts';
 import { parseRequests, parseUnconnectedSlots } from './haproxy-tables.ts';
 import { findHaproxyProblem } from './haproxy-version.ts';
-import type { NodeProxyOptions } from './node-proxy.ts';
+import type { NodeProxyOptions } from './proxy-options.ts';
 import { layOutPools, type Pool, refillPools, slotNameOf } from './pools.ts';
 import type { ProxyFiles } from './proxy-files.ts';
 import { ADMIN_SOCKET, certificateFileOf, type Machine, renderFiles, renderSetup, type Setup } from './render-files.ts';

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { readIfPresent } from '@skep/adapter-state-dir';
 import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT } from '@skep/objects';
 import { ask } from './haproxy-socket.ts';
-import type { NodeProxyOptions } from './node-proxy.ts';
+import type { NodeProxyOptions } from './proxy-options.ts';
 import { CONFIG_FILE } from './render-files.ts';
 
 const MASTER_SOCKET = 'master.sock';

@@ -1,7 +1,7 @@
 import { chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readIfPresent, writeFileAtomic } from '@skep/adapter-state-dir';
-import type { NodeProxyOptions } from './node-proxy.ts';
+import type { NodeProxyOptions } from './proxy-options.ts';
 import type { ProxyCredentials } from './proxy-plan.ts';
 import { JAIL } from './render-frontend.ts';
 
