@@ -8,3 +8,8 @@ it("hides the keys of routes' certificates, of open orders and of the cluster's 
   expect(text).toMatch(/"chain".*"root"/);
   expect(text).not.toContain('SECRET');
 });
+
+it("hides a receiver's URL", () => {
+  const receiver = { id: 'team', url: 'https://chat.test/SECRET' };
+  expect(redact('receiver', receiver)).toEqual({ id: 'team', url: '(redacted)' });
+});

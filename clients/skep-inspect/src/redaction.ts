@@ -13,10 +13,10 @@ const SECRET_FIELDS: ReadonlySet<string> = new Set([
 ]);
 const REDACTED = '(redacted)';
 
-/** A copy of the object without keys, join tokens, registry credentials or secret data. */
+/** A copy of the object without keys, join tokens, registry credentials, secret data or a receiver's URL. */
 export function redact(kind: ObjectKind, object: unknown): unknown {
   // A revision's content has the registry credentials of its services.
-  const own = { secret: ['data'], revision: ['content'] }[kind as string] ?? [];
+  const own = { secret: ['data'], revision: ['content'], receiver: ['url'] }[kind as string] ?? [];
   return withoutFields(object, new Set([...SECRET_FIELDS, ...own]));
 }
 

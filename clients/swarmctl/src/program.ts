@@ -49,6 +49,7 @@ const COMMANDS: CommandTable = [
   ['node', async () => (await import('./commands/node/node.ts')).addNode],
   ['cluster', async () => (await import('./commands/cluster/cluster.ts')).addCluster],
   ['status', async () => (await import('./commands/status.ts')).addStatus],
+  ['notify', async () => (await import('./commands/notify.ts')).addNotify],
   ['info', async () => (await import('./commands/cluster/info.ts')).addInfo],
   ['events', async () => (await import('./commands/events.ts')).addEvents],
   ['stats', async () => (await import('./commands/stats.ts')).addStats],

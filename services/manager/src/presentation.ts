@@ -83,6 +83,7 @@ export function presentObject(stored: StoredObject, store: ReplicatedStore): Any
     case 'session':
     case 'revision':
     case 'certificate':
+    case 'receiver':
       return undefined;
   }
 }

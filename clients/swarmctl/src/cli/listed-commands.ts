@@ -40,6 +40,7 @@ const LISTED_COMMANDS = {
     ['node', 'Manage nodes'],
     ['cluster', 'Manage, back up and recover the cluster'],
     ['status [options]', "Show the cluster's problems and a summary"],
+    ['notify', 'Manage notifications about problems'],
     ['info [options]', 'Show information about this node and its cluster'],
     ['events [options]', 'Stream cluster events'],
     ['stats [options] [service...]', 'Show live CPU, memory and network usage'],

@@ -13,6 +13,7 @@ import type {
   ImagesMethods,
   LocalNodeMethods,
   LogsMethods,
+  NotificationsMethods,
   ProblemsMethods,
   ProxyMethods,
   RecoveryMethods,
@@ -53,6 +54,7 @@ export interface Connection {
   readonly backups: RpcClient<BackupsMethods>;
   readonly proxy: RpcClient<ProxyMethods>;
   readonly problems: RpcClient<ProblemsMethods>;
+  readonly notifications: RpcClient<NotificationsMethods>;
   readonly users: RpcClient<UsersMethods>;
   readonly dashboard: RpcClient<DashboardMethods>;
   readonly audit: RpcClient<AuditMethods>;
@@ -152,6 +154,7 @@ async function withChannel<T>(
       volumeOperations: channel.client<VolumeOperationsMethods>('VolumeOperations'),
       backups: channel.client<BackupsMethods>('Backups'),
       problems: channel.client<ProblemsMethods>('Problems'),
+      notifications: channel.client<NotificationsMethods>('Notifications'),
       proxy: channel.client<ProxyMethods>('Proxy'),
       archiveSettings: channel.client<ArchiveSettingsMethods>('ArchiveSettings'),
       users: channel.client<UsersMethods>('Users'),

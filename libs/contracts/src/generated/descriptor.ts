@@ -13493,6 +13493,304 @@ export const descriptor = {
       "StartManagerResponse": {
        "fields": {}
       },
+      "Notifications": {
+       "methods": {
+        "AddReceiver": {
+         "requestType": "AddReceiverRequest",
+         "responseType": "AddReceiverResponse"
+        },
+        "ListReceivers": {
+         "requestType": "ListReceiversRequest",
+         "responseType": "ListReceiversResponse"
+        },
+        "RemoveReceiver": {
+         "requestType": "RemoveReceiverRequest",
+         "responseType": "RemoveReceiverResponse"
+        },
+        "TestReceiver": {
+         "requestType": "TestReceiverRequest",
+         "responseType": "TestReceiverResponse"
+        }
+       }
+      },
+      "AddReceiverRequest": {
+       "oneofs": {
+        "_delayMs": {
+         "oneof": [
+          "delayMs"
+         ]
+        },
+        "_intervalMs": {
+         "oneof": [
+          "intervalMs"
+         ]
+        }
+       },
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "url": {
+         "type": "string",
+         "id": 2
+        },
+        "format": {
+         "type": "ReceiverFormat",
+         "id": 3
+        },
+        "delayMs": {
+         "type": "int64",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "intervalMs": {
+         "type": "int64",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "AddReceiverResponse": {
+       "fields": {}
+      },
+      "ListReceiversRequest": {
+       "fields": {}
+      },
+      "ListReceiversResponse": {
+       "fields": {
+        "receivers": {
+         "rule": "repeated",
+         "type": "ReceiverStatus",
+         "id": 1
+        }
+       }
+      },
+      "RemoveReceiverRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "RemoveReceiverResponse": {
+       "fields": {}
+      },
+      "TestReceiverRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "TestReceiverResponse": {
+       "fields": {
+        "error": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "ReceiverFormat": {
+       "values": {
+        "RECEIVER_FORMAT_UNSPECIFIED": 0,
+        "RECEIVER_FORMAT_JSON": 1,
+        "RECEIVER_FORMAT_SLACK": 2,
+        "RECEIVER_FORMAT_DISCORD": 3,
+        "RECEIVER_FORMAT_NTFY": 4,
+        "RECEIVER_FORMAT_HEARTBEAT": 5
+       }
+      },
+      "ReceiverStatus": {
+       "oneofs": {
+        "_delayMs": {
+         "oneof": [
+          "delayMs"
+         ]
+        },
+        "_intervalMs": {
+         "oneof": [
+          "intervalMs"
+         ]
+        }
+       },
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "origin": {
+         "type": "string",
+         "id": 2
+        },
+        "format": {
+         "type": "ReceiverFormat",
+         "id": 3
+        },
+        "delayMs": {
+         "type": "int64",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "intervalMs": {
+         "type": "int64",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "lastAttempt": {
+         "type": "DeliveryAttempt",
+         "id": 6
+        },
+        "waitingCount": {
+         "type": "uint32",
+         "id": 7
+        },
+        "droppedCount": {
+         "type": "uint32",
+         "id": 8
+        }
+       }
+      },
+      "DeliveryAttempt": {
+       "fields": {
+        "atMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "error": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "Receiver": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "meta": {
+         "type": "Meta",
+         "id": 2,
+         "options": {}
+        },
+        "url": {
+         "type": "string",
+         "id": 3
+        },
+        "format": {
+         "type": "ReceiverFormat",
+         "id": 4
+        },
+        "periodMs": {
+         "type": "int64",
+         "id": 5
+        },
+        "reported": {
+         "rule": "repeated",
+         "type": "ReportedProblem",
+         "id": 6
+        },
+        "ended": {
+         "rule": "repeated",
+         "type": "EndedProblem",
+         "id": 7
+        },
+        "outbox": {
+         "rule": "repeated",
+         "type": "Notification",
+         "id": 8
+        },
+        "lastAttempt": {
+         "type": "DeliveryAttempt",
+         "id": 9
+        },
+        "droppedCount": {
+         "type": "uint32",
+         "id": 10
+        }
+       }
+      },
+      "ReportedProblem": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "title": {
+         "type": "string",
+         "id": 2
+        },
+        "causeId": {
+         "type": "string",
+         "id": 3
+        },
+        "reportedAtMs": {
+         "type": "int64",
+         "id": 4
+        },
+        "isFlapping": {
+         "type": "bool",
+         "id": 5
+        }
+       }
+      },
+      "EndedProblem": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "endedAtMs": {
+         "type": "int64",
+         "id": 2
+        }
+       }
+      },
+      "Notification": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "createdAtMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "problems": {
+         "rule": "repeated",
+         "type": "Problem",
+         "id": 3
+        },
+        "problemCount": {
+         "type": "uint32",
+         "id": 4
+        },
+        "resolved": {
+         "rule": "repeated",
+         "type": "ReportedProblem",
+         "id": 5
+        },
+        "resolvedCount": {
+         "type": "uint32",
+         "id": 6
+        },
+        "failureCount": {
+         "type": "uint32",
+         "id": 7
+        }
+       }
+      },
       "Problems": {
        "methods": {
         "ListProblems": {

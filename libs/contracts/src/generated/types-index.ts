@@ -469,6 +469,24 @@ export type {
   StartManagerResponse,
 } from './node.ts';
 export type {
+  AddReceiverRequest,
+  AddReceiverResponse,
+  DeliveryAttempt,
+  EndedProblem,
+  ListReceiversRequest,
+  ListReceiversResponse,
+  Notification,
+  NotificationsMethods,
+  Receiver,
+  ReceiverFormat,
+  ReceiverStatus,
+  RemoveReceiverRequest,
+  RemoveReceiverResponse,
+  ReportedProblem,
+  TestReceiverRequest,
+  TestReceiverResponse,
+} from './notifications.ts';
+export type {
   AutoscaleChange,
   AutoscaleOutcome,
   AutoscaleStatus,

@@ -17,7 +17,7 @@ import type { Cluster } from '@skep/contracts';
  *    pull their image first.
  * 9. Tasks follow and create volume pins. Volumes can be moved, backed up and restored. Former versions of a
  *    service keep their registry credentials. Stored times that lie in the future are moved back. Stacks have
- *    revisions. Services have routes, and hosts have certificates.
+ *    revisions. Services have routes, and hosts have certificates. There are receivers of notifications.
  */
 export const FEATURE_LEVEL_SUPPORTED = 9;
 
@@ -82,6 +82,9 @@ export const LEVEL_OF_IMAGE_PINS = 9;
 
 /** From this level on there may be routes, a proxy and its certificates. */
 export const LEVEL_OF_ROUTES = 9;
+
+/** From this level on there may be receivers of notifications. */
+export const LEVEL_OF_RECEIVERS = 9;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;

@@ -51,6 +51,7 @@ export const KIND_TRAITS: {
   session: { ...PLAIN, isBookkeeping: true },
   revision: { ...PLAIN, labelsOf: ({ stack }) => ({ [STACK_LABEL]: stack }), isBookkeeping: true },
   certificate: { ...PLAIN, isBookkeeping: true },
+  receiver: { ...PLAIN, isBookkeeping: true },
 };
 
 export const OBJECT_KINDS = Object.keys(KIND_TRAITS) as readonly ObjectKind[];

@@ -6,6 +6,7 @@ import type {
   ImageName,
   Network,
   Node,
+  Receiver,
   RouteCertificate,
   Secret,
   Service,
@@ -36,6 +37,7 @@ export interface StoredObjects {
   readonly session: DashboardSession;
   readonly revision: StackRevision;
   readonly certificate: RouteCertificate;
+  readonly receiver: Receiver;
 }
 
 export type ObjectKind = keyof StoredObjects;

@@ -129,6 +129,7 @@ const OF_OPERATORS = [
   'Backups',
   'Proxy',
   'Problems',
+  'Notifications',
   'Containers',
   'Control',
   'Dashboard',

@@ -9,6 +9,7 @@ import type {
   EnginesMethods,
   ImagesMethods,
   LogsMethods,
+  NotificationsMethods,
   ProblemsMethods,
   ProxyMethods,
   Rpc,
@@ -50,6 +51,7 @@ export interface OperatorServices {
   readonly Backups: BackupsMethods;
   readonly Proxy: ProxyMethods;
   readonly Problems: ProblemsMethods;
+  readonly Notifications: NotificationsMethods;
   readonly Usage: UsageMethods;
   readonly ArchiveSettings: ArchiveSettingsMethods;
   readonly Users: UsersMethods;
@@ -223,6 +225,12 @@ export const OPERATOR_METHODS: MethodTable = {
   },
   Problems: {
     listProblems: { ...VIEW, object: 'cluster', filter: filters.problemList },
+  },
+  Notifications: {
+    addReceiver: { ...WRITE, ...ADMIN, object: 'receiver' },
+    listReceivers: { ...READ, ...ADMIN, object: 'receiver' },
+    removeReceiver: { ...WRITE, ...ADMIN, object: 'receiver' },
+    testReceiver: { ...WRITE, ...ADMIN, object: 'receiver' },
   },
   Engines: {
     // The target comes in the stream. The handler needs an admin for an engine, checks a container, and records it.

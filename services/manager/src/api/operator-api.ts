@@ -14,6 +14,7 @@ import { createControlHandlers } from './control-handlers.ts';
 import type { AnyHandler } from './forwarding.ts';
 import { createImageHandlers } from './images/image-handlers.ts';
 import { OPERATOR_METHODS, type OperatorMethod, type OperatorServices } from './methods.ts';
+import { notificationHandlers } from './notifications/notification-handlers.ts';
 import { Pipeline, type PipelineDependencies } from './pipeline/pipeline.ts';
 import { type ProxyDependencies, proxyHandlers } from './routes/proxy-handlers.ts';
 import { type SessionDependencies, sessionHandlers } from './sessions/session-handlers.ts';
@@ -60,6 +61,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     VolumeOperations: volumeOperationHandlers(access, dependencies),
     Backups: backupHandlers(access, dependencies),
     Proxy: proxyHandlers(access, dependencies),
+    Notifications: notificationHandlers(access, dependencies),
     Problems: {
       listProblems: async () => ({ problems: problemsOf(dependencies.store, dependencies.clock.wallTimeMs()) }),
     },

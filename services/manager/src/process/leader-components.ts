@@ -9,6 +9,8 @@ import { createControllers } from '../controllers/controllers.ts';
 import { VolumeController } from '../controllers/volume-controller.ts';
 import { Dispatcher } from '../dispatcher/dispatcher.ts';
 import { LogBroker } from '../logs/log-broker.ts';
+import { Notifier } from '../notifications/notifier.ts';
+import { sendRequest } from '../notifications/send-request.ts';
 import { BuildTagCollector } from '../pool/build-tag-collector.ts';
 import { EngineObserver } from '../pool/engine-observer.ts';
 import { StaleNameSweeper } from '../pool/stale-name-sweeper.ts';
@@ -42,6 +44,7 @@ export function createLeaderComponents(options: ClusterRuntimeOptions, wiring: A
     ...createBackupComponents({ ...volumeData, ...steady, captureState: () => store.captureState() }),
     new RevisionController({ ...steady, control: wiring.api.Control }),
     new CertificateController({ ...steady, signer, observer, loadAcme: () => import('@skep/adapter-acme') }),
+    new Notifier({ ...steady, send: sendRequest }),
     new BuildTagCollector(dependencies),
     new StaleNameSweeper({ ...dependencies, pool }),
     leading.dispatcher.hold(dispatcher),

@@ -1,4 +1,4 @@
-import type { Logger } from '@skep/ports';
+import type { Clock, Logger } from '@skep/ports';
 import {
   type Change,
   estimateTaskBytes,
@@ -26,6 +26,7 @@ export const PROPOSAL_DEADLINE_MS = 10_000;
  * faster.
  */
 const CONTROLLER_DEADLINE_MS = 60_000;
+const CONFLICT_RETRY_MS = 50;
 
 /**
  * Puts small changes together, to be made in one transaction each. Changes that speak of the same object stay in order
@@ -100,6 +101,20 @@ export async function proposeChanges(
     allApplied &&= applied.every((isApplied) => isApplied);
   }
   return allApplied;
+}
+
+/** Plans again after a conflict. For changes that must not be lost, such as the answer of an outside service. */
+export async function proposeUntilApplied(
+  { store, clock, logger }: { readonly store: ReplicatedStore; readonly clock: Clock; readonly logger: Logger },
+  signal: AbortSignal,
+  plan: () => Change | undefined,
+): Promise<void> {
+  for (;;) {
+    signal.throwIfAborted();
+    const change = plan();
+    if (change === undefined || (await proposeChanges(store, [change], logger))) return;
+    await clock.sleep(CONFLICT_RETRY_MS, signal);
+  }
 }
 
 async function proposeBatch(store: ReplicatedStore, batch: readonly Change[], logger: Logger): Promise<boolean> {

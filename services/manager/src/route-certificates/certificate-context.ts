@@ -1,11 +1,8 @@
 import type { ProxyKeys, RouteCertificate } from '@skep/contracts';
 import { deepEqual, EMPTY_META } from '@skep/objects';
 import type { AcmeAuthority, AcmeAuthorityOptions, Clock, Logger, Random, Signer } from '@skep/ports';
-import type { Change } from '@skep/store';
-import { proposeChanges } from '../reconcile/propose-changes.ts';
+import { proposeUntilApplied } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
-
-const CONFLICT_RETRY_MS = 50;
 
 export interface CertificateObserver {
   observeAcmeAttempt(outcome: 'ok' | 'failed'): void;
@@ -38,7 +35,7 @@ export function updateCertificate(
   signal: AbortSignal,
   update: (certificate: RouteCertificate) => RouteCertificate | undefined,
 ): Promise<void> {
-  return commit(context, signal, () => {
+  return proposeUntilApplied(context, signal, () => {
     const kind = 'certificate';
     const before = context.store.view.get(kind, host);
     const object = update(before ?? emptyCertificate(host));
@@ -54,7 +51,7 @@ export function updateKeys(
   signal: AbortSignal,
   update: (keys: ProxyKeys) => ProxyKeys,
 ): Promise<void> {
-  return commit(context, signal, () => {
+  return proposeUntilApplied(context, signal, () => {
     const cluster = context.store.view.cluster();
     const proxyKeys = update(cluster?.proxyKeys ?? {});
     if (cluster === undefined || deepEqual(proxyKeys, cluster.proxyKeys)) return undefined;
@@ -63,18 +60,4 @@ export function updateKeys(
       actions: [{ action: 'update', kind: 'cluster', object: { ...cluster, proxyKeys } }],
     };
   });
-}
-
-/** Plans again after a conflict, because what the authority has answered must not be lost. */
-async function commit(
-  { store, clock, logger }: CertificateContext,
-  signal: AbortSignal,
-  plan: () => Change | undefined,
-): Promise<void> {
-  for (;;) {
-    signal.throwIfAborted();
-    const change = plan();
-    if (change === undefined || (await proposeChanges(store, [change], logger))) return;
-    await clock.sleep(CONFLICT_RETRY_MS, signal);
-  }
 }

@@ -1,0 +1,63 @@
+import type { Notification, Receiver } from '@skep/contracts';
+import type { Report } from './compute-report.ts';
+
+const OUTBOX_MAX = 20;
+const LISTED_MAX = 20;
+const TEXT_LENGTH_MAX = 400;
+/** Together, a message is tried for about four hours. */
+const ATTEMPTS_MAX = 30;
+const RETRY_FIRST_MS = 5_000;
+const RETRY_MAX_MS = 10 * 60_000;
+
+export interface Outcome {
+  /** Empty after a success. Never contains the URL. */
+  readonly error: string;
+  /** The receiver refused this very message, so that another attempt would only hold up the next ones. */
+  readonly isFinal?: boolean;
+}
+
+export function toNotification(
+  { began, resolved }: Pick<Report, 'began' | 'resolved'>,
+  id: string,
+  nowMs: number,
+): Notification {
+  const cut = (text: string): string =>
+    text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX - 1).toWellFormed()}…` : text;
+  return {
+    id,
+    createdAtMs: nowMs,
+    problems: began.slice(0, LISTED_MAX).map((one) => ({ ...one, title: cut(one.title), reason: cut(one.reason) })),
+    problemCount: began.length,
+    resolved: resolved.slice(0, LISTED_MAX),
+    resolvedCount: resolved.length,
+    failureCount: 0,
+  };
+}
+
+/** Marks problems as reported and queues their message in one change, so that no leader does only one of the two. */
+export function withReport(receiver: Receiver, report: Report, id: string, nowMs: number): Receiver {
+  const { reported, ended, began, resolved } = report;
+  if (began.length + resolved.length === 0) return { ...receiver, reported, ended };
+  const all = [...receiver.outbox, toNotification(report, id, nowMs)];
+  const outbox = all.slice(-OUTBOX_MAX);
+  return { ...receiver, reported, ended, outbox, droppedCount: receiver.droppedCount + all.length - outbox.length };
+}
+
+/** Records an attempt to deliver the message with this ID. Heartbeats and tests are not in the outbox. */
+export function withOutcome(receiver: Receiver, id: string, { error, isFinal }: Outcome, nowMs: number): Receiver {
+  if (receiver.format === 'heartbeat' && receiver.lastAttempt?.error === error) return receiver;
+  const attempted = { ...receiver, lastAttempt: { atMs: nowMs, error } };
+  const [first, ...rest] = receiver.outbox;
+  if (first?.id !== id) return attempted;
+  if (error === '') return { ...attempted, outbox: rest };
+  const failureCount = first.failureCount + 1;
+  if (isFinal !== true && failureCount < ATTEMPTS_MAX) {
+    return { ...attempted, outbox: [{ ...first, failureCount }, ...rest] };
+  }
+  return { ...attempted, outbox: rest, droppedCount: receiver.droppedCount + 1 };
+}
+
+/** The pause before the next attempt to deliver a message. */
+export function retryPauseMs({ failureCount }: Notification): number {
+  return failureCount === 0 ? 0 : Math.min(RETRY_FIRST_MS * 2 ** (failureCount - 1), RETRY_MAX_MS);
+}
