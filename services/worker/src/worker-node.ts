@@ -57,6 +57,8 @@ import { hasContainerProcess, signalContainerProcess } from './task-manager/cont
 import { DockerSocket } from './task-manager/docker-socket.ts';
 import { AttachGate } from './tunnels/attach-gate.ts';
 import { TunnelAgent } from './tunnels/tunnel-agent.ts';
+import { readMachineCounters } from './usage/machine-counters.ts';
+import { MachineMeter } from './usage/machine-meter.ts';
 import { VolumeMounts } from './volumes/volume-mounts.ts';
 import { VolumePlugins } from './volumes/volume-plugins.ts';
 import { WakeSignal } from './wake-signal.ts';
@@ -256,6 +258,7 @@ export class WorkerNode implements Runnable {
       onManagersChanged: (addresses) => this.rememberManagers(withOwnManager(addresses, guard.settings)),
       observer: metrics,
       clock,
+      machine: new MachineMeter({ readCounters: readMachineCounters, engine, logger }),
       bootClock: new SystemBootClock(),
       random,
       logger,

@@ -250,6 +250,10 @@ export interface GetServiceResponse {
   readonly service: Service;
   readonly status: ServiceStatus;
   readonly staleRead?: StaleRead;
+  /** The version to roll back to. After a failed update, it is the one that an abort restores. Unset if there is none. */
+  readonly rollbackVersion?: number;
+  /** Why the last update or rollback failed, as in "due to …". Unset if it did not fail. */
+  readonly updateFailure?: string;
 }
 
 /** Task counts of a service. */

@@ -645,6 +645,18 @@ export const descriptor = {
        }
       },
       "GetServiceResponse": {
+       "oneofs": {
+        "_rollbackVersion": {
+         "oneof": [
+          "rollbackVersion"
+         ]
+        },
+        "_updateFailure": {
+         "oneof": [
+          "updateFailure"
+         ]
+        }
+       },
        "fields": {
         "service": {
          "type": "Service",
@@ -659,6 +671,20 @@ export const descriptor = {
         "staleRead": {
          "type": "StaleRead",
          "id": 3
+        },
+        "rollbackVersion": {
+         "type": "uint32",
+         "id": 640,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "updateFailure": {
+         "type": "string",
+         "id": 641,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -10398,6 +10424,10 @@ export const descriptor = {
          "rule": "repeated",
          "type": "TaskUsage",
          "id": 1
+        },
+        "machine": {
+         "type": "MachineUsage",
+         "id": 640
         }
        }
       },
@@ -12521,6 +12551,217 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 2
+        }
+       }
+      },
+      "Usage": {
+       "methods": {
+        "WatchUsage": {
+         "requestType": "WatchUsageRequest",
+         "responseType": "WatchUsageResponse",
+         "responseStream": true
+        }
+       }
+      },
+      "UsageGrouping": {
+       "values": {
+        "USAGE_GROUPING_UNSPECIFIED": 0,
+        "USAGE_GROUPING_SERVICE": 1,
+        "USAGE_GROUPING_TASK": 2,
+        "USAGE_GROUPING_NODE": 3
+       }
+      },
+      "WatchUsageRequest": {
+       "oneofs": {
+        "_history": {
+         "oneof": [
+          "history"
+         ]
+        }
+       },
+       "fields": {
+        "grouping": {
+         "type": "UsageGrouping",
+         "id": 1
+        },
+        "services": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "nodes": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        },
+        "history": {
+         "type": "bool",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "WatchUsageResponse": {
+       "oneofs": {
+        "_continues": {
+         "oneof": [
+          "continues"
+         ]
+        },
+        "_past": {
+         "oneof": [
+          "past"
+         ]
+        }
+       },
+       "fields": {
+        "atMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "rows": {
+         "rule": "repeated",
+         "type": "UsageRow",
+         "id": 2
+        },
+        "continues": {
+         "type": "bool",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "past": {
+         "type": "bool",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "warnings": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 5
+        }
+       }
+      },
+      "UsageRow": {
+       "oneofs": {
+        "_nanoCpus": {
+         "oneof": [
+          "nanoCpus"
+         ]
+        },
+        "_memoryBytes": {
+         "oneof": [
+          "memoryBytes"
+         ]
+        },
+        "_memoryLimitBytes": {
+         "oneof": [
+          "memoryLimitBytes"
+         ]
+        },
+        "_receivedBytesPerSecond": {
+         "oneof": [
+          "receivedBytesPerSecond"
+         ]
+        },
+        "_sentBytesPerSecond": {
+         "oneof": [
+          "sentBytesPerSecond"
+         ]
+        }
+       },
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "name": {
+         "type": "string",
+         "id": 2
+        },
+        "serviceId": {
+         "type": "string",
+         "id": 3
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 4
+        },
+        "taskCount": {
+         "type": "uint32",
+         "id": 5
+        },
+        "nanoCpus": {
+         "type": "int64",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "memoryBytes": {
+         "type": "int64",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "memoryLimitBytes": {
+         "type": "int64",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "receivedBytesPerSecond": {
+         "type": "int64",
+         "id": 9,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "sentBytesPerSecond": {
+         "type": "int64",
+         "id": 10,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "machine": {
+         "type": "MachineUsage",
+         "id": 640
+        }
+       }
+      },
+      "MachineUsage": {
+       "fields": {
+        "nanoCpus": {
+         "type": "int64",
+         "id": 1
+        },
+        "totalNanoCpus": {
+         "type": "int64",
+         "id": 2
+        },
+        "memoryBytes": {
+         "type": "int64",
+         "id": 3
+        },
+        "totalMemoryBytes": {
+         "type": "int64",
+         "id": 4
+        },
+        "diskBytes": {
+         "type": "int64",
+         "id": 5
+        },
+        "totalDiskBytes": {
+         "type": "int64",
+         "id": 6
         }
        }
       },
@@ -14866,185 +15107,6 @@ export const descriptor = {
         "file": {
          "type": "string",
          "id": 1
-        }
-       }
-      },
-      "Usage": {
-       "methods": {
-        "WatchUsage": {
-         "requestType": "WatchUsageRequest",
-         "responseType": "WatchUsageResponse",
-         "responseStream": true
-        }
-       }
-      },
-      "UsageGrouping": {
-       "values": {
-        "USAGE_GROUPING_UNSPECIFIED": 0,
-        "USAGE_GROUPING_SERVICE": 1,
-        "USAGE_GROUPING_TASK": 2,
-        "USAGE_GROUPING_NODE": 3
-       }
-      },
-      "WatchUsageRequest": {
-       "oneofs": {
-        "_history": {
-         "oneof": [
-          "history"
-         ]
-        }
-       },
-       "fields": {
-        "grouping": {
-         "type": "UsageGrouping",
-         "id": 1
-        },
-        "services": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 2
-        },
-        "nodes": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 3
-        },
-        "history": {
-         "type": "bool",
-         "id": 4,
-         "options": {
-          "proto3_optional": true
-         }
-        }
-       }
-      },
-      "WatchUsageResponse": {
-       "oneofs": {
-        "_continues": {
-         "oneof": [
-          "continues"
-         ]
-        },
-        "_past": {
-         "oneof": [
-          "past"
-         ]
-        }
-       },
-       "fields": {
-        "atMs": {
-         "type": "int64",
-         "id": 1
-        },
-        "rows": {
-         "rule": "repeated",
-         "type": "UsageRow",
-         "id": 2
-        },
-        "continues": {
-         "type": "bool",
-         "id": 3,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "past": {
-         "type": "bool",
-         "id": 4,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "warnings": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 5
-        }
-       }
-      },
-      "UsageRow": {
-       "oneofs": {
-        "_nanoCpus": {
-         "oneof": [
-          "nanoCpus"
-         ]
-        },
-        "_memoryBytes": {
-         "oneof": [
-          "memoryBytes"
-         ]
-        },
-        "_memoryLimitBytes": {
-         "oneof": [
-          "memoryLimitBytes"
-         ]
-        },
-        "_receivedBytesPerSecond": {
-         "oneof": [
-          "receivedBytesPerSecond"
-         ]
-        },
-        "_sentBytesPerSecond": {
-         "oneof": [
-          "sentBytesPerSecond"
-         ]
-        }
-       },
-       "fields": {
-        "id": {
-         "type": "string",
-         "id": 1
-        },
-        "name": {
-         "type": "string",
-         "id": 2
-        },
-        "serviceId": {
-         "type": "string",
-         "id": 3
-        },
-        "nodeId": {
-         "type": "string",
-         "id": 4
-        },
-        "taskCount": {
-         "type": "uint32",
-         "id": 5
-        },
-        "nanoCpus": {
-         "type": "int64",
-         "id": 6,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "memoryBytes": {
-         "type": "int64",
-         "id": 7,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "memoryLimitBytes": {
-         "type": "int64",
-         "id": 8,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "receivedBytesPerSecond": {
-         "type": "int64",
-         "id": 9,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "sentBytesPerSecond": {
-         "type": "int64",
-         "id": 10,
-         "options": {
-          "proto3_optional": true
-         }
         }
        }
       },

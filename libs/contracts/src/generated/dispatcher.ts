@@ -7,6 +7,7 @@ import type { Task } from './objects.ts';
 import type { OptionalPrograms } from './programs.ts';
 import type { ProxyAcknowledgement, ProxyCredentialsChange, Routing, RoutingChange } from './routing.ts';
 import type { AddressBlock, ContainerAttachment, EndpointMode, ImageCollection, Ipv6Subnet, LogDriver, NetworkFinding, NodeDescription, NodeEncryption, NodeRole, PlannedStop, PortProtocol, ProxyProtocol, RegistryCredentials, SessionAffinity, SystemSummary, TaskStatus, VolumeOptions } from './types.ts';
+import type { MachineUsage } from './usage.ts';
 import type { NodeVolumes, VolumeOrder, VolumeOrderResult } from './volumes.ts';
 
 /** Serves workers' sessions. */
@@ -46,6 +47,8 @@ export interface TaskUsage {
  */
 export interface ResourceUsageReport {
   readonly usages: readonly TaskUsage[];
+  /** Sent once in each `usage_period_ms`, also by a node without tasks. */
+  readonly machine?: MachineUsage;
 }
 
 /** First message of a session. */

@@ -737,6 +737,7 @@ export type {
   VolumeTopology,
 } from './types.ts';
 export type {
+  MachineUsage,
   UsageGrouping,
   UsageMethods,
   UsageRow,

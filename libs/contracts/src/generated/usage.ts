@@ -60,4 +60,22 @@ export interface UsageRow {
   readonly memoryLimitBytes?: number;
   readonly receivedBytesPerSecond?: number;
   readonly sentBytesPerSecond?: number;
+  /**
+   * For a node. Unset if its worker is unreachable or too old, and for a user with stacks, who could otherwise work out
+   * what other stacks use.
+   */
+  readonly machine?: MachineUsage;
+}
+
+/** What all processes of a machine use, whether or not they are tasks. */
+export interface MachineUsage {
+  /** 1,000,000,000 is one core. */
+  readonly nanoCpus: number;
+  readonly totalNanoCpus: number;
+  /** Without what the kernel can reclaim. */
+  readonly memoryBytes: number;
+  readonly totalMemoryBytes: number;
+  /** The file system that holds the engine's images, as df counts it. The total is 0 if it is unknown. */
+  readonly diskBytes: number;
+  readonly totalDiskBytes: number;
 }

@@ -306,7 +306,7 @@ export class Dispatcher implements Runnable {
         return;
       case 'resource-usage':
         checkLimit('measures', request.usages.length, USAGES_MAX);
-        this.dependencies.usages.note(session.nodeId, request.usages);
+        this.dependencies.usages.note(session.nodeId, request.usages, request.machine);
         return;
       case 'register':
         throw new RpcError('invalid-argument', 'Only the first message of a session may be "register".');

@@ -1,10 +1,18 @@
-import type { UsageRow } from '@skep/contracts';
+import type { MachineUsage, UsageRow } from '@skep/contracts';
 import { FIGURES } from './usage-rows.ts';
 
 /** An hour at 15-second steps. */
 export const HISTORY_FRAMES_MAX = 240;
 const HISTORY_AGE_MAX_MS = 3_600_000;
 const COLUMNS = ['taskCount', ...FIGURES] as const;
+const MACHINE_COLUMNS = [
+  'nanoCpus',
+  'totalNanoCpus',
+  'memoryBytes',
+  'totalMemoryBytes',
+  'diskBytes',
+  'totalDiskBytes',
+] as const;
 
 interface PackedFrame {
   readonly atMs: number;
@@ -13,9 +21,11 @@ interface PackedFrame {
   readonly stacks: readonly (string | undefined)[];
   /** COLUMNS for each ID, to seven digits. NaN is unknown. */
   readonly values: Float32Array;
+  /** Likewise MACHINE_COLUMNS. Empty for services. */
+  readonly machines: Float32Array;
 }
 
-/** The past frames of one grouping, at 20 bytes a row. Consecutive frames share their lists of IDs if they can. */
+/** The past frames of one grouping, at 20 bytes a service and 44 a node. Frames share their lists of IDs if they can. */
 export class UsageHistory {
   private readonly grouping: 'service' | 'node';
   private frames: readonly PackedFrame[] = [];
@@ -26,12 +36,10 @@ export class UsageHistory {
 
   record(atMs: number, rows: readonly UsageRow[], stackOf: (id: string) => string | undefined): void {
     const last = this.frames.at(-1);
-    const values = new Float32Array(rows.length * COLUMNS.length);
-    for (const [at, row] of rows.entries()) {
-      for (const [column, name] of COLUMNS.entries()) values[at * COLUMNS.length + column] = row[name] ?? Number.NaN;
-    }
+    const values = pack(COLUMNS, rows);
+    const machines = pack(MACHINE_COLUMNS, this.grouping === 'node' ? rows.map(({ machine }) => machine) : []);
     const ids = rows.map(({ id }) => id);
-    const frame = { atMs, ids: reuse(last?.ids, ids), stacks: reuse(last?.stacks, ids.map(stackOf)), values };
+    const frame = { atMs, ids: reuse(last?.ids, ids), stacks: reuse(last?.stacks, ids.map(stackOf)), values, machines };
     this.frames = [...this.frames.slice(1 - HISTORY_FRAMES_MAX), frame];
   }
 
@@ -40,21 +48,41 @@ export class UsageHistory {
     nowMs: number,
     includes: (id: string, stack: string | undefined) => boolean,
   ): Generator<{ readonly atMs: number; readonly rows: readonly UsageRow[] }> {
-    for (const { atMs, ids, stacks, values } of this.frames) {
+    for (const frame of this.frames) {
+      const { atMs, ids, stacks } = frame;
       if (atMs < nowMs - HISTORY_AGE_MAX_MS) continue;
-      yield { atMs, rows: ids.flatMap((id, at) => (includes(id, stacks[at]) ? this.unpack(id, values, at) : [])) };
+      yield { atMs, rows: ids.flatMap((id, at) => (includes(id, stacks[at]) ? this.rowOf(id, frame, at) : [])) };
     }
   }
 
-  private unpack(id: string, values: Float32Array, at: number): UsageRow {
-    const figures: Partial<Record<(typeof COLUMNS)[number], number>> = {};
-    for (const [column, name] of COLUMNS.entries()) {
-      const value = values[at * COLUMNS.length + column] ?? Number.NaN;
-      if (!Number.isNaN(value)) figures[name] = Math.min(value, Number.MAX_SAFE_INTEGER);
-    }
+  private rowOf(id: string, { values, machines }: PackedFrame, at: number): UsageRow {
     const [serviceId, nodeId] = this.grouping === 'service' ? [id, ''] : ['', id];
-    return { id, name: '', serviceId, nodeId, taskCount: 0, ...figures };
+    const row = { id, name: '', serviceId, nodeId, taskCount: 0, ...unpack(COLUMNS, values, at) };
+    const machine = unpack(MACHINE_COLUMNS, machines, at);
+    return machine.nanoCpus === undefined ? row : { ...row, machine: machine as MachineUsage };
   }
+}
+
+type Figures<Name extends string> = Partial<Record<Name, number>>;
+
+function pack<Name extends string>(
+  columns: readonly Name[],
+  rows: readonly (Figures<NoInfer<Name>> | undefined)[],
+): Float32Array {
+  const values = new Float32Array(rows.length * columns.length);
+  for (const [at, row] of rows.entries()) {
+    for (const [column, name] of columns.entries()) values[at * columns.length + column] = row?.[name] ?? Number.NaN;
+  }
+  return values;
+}
+
+function unpack<Name extends string>(columns: readonly Name[], values: Float32Array, at: number): Figures<Name> {
+  const figures: Figures<Name> = {};
+  for (const [column, name] of columns.entries()) {
+    const value = values[at * columns.length + column] ?? Number.NaN;
+    if (!Number.isNaN(value)) figures[name] = Math.min(value, Number.MAX_SAFE_INTEGER);
+  }
+  return figures;
 }
 
 function reuse<T>(old: readonly T[] | undefined, fresh: readonly T[]): readonly T[] {

@@ -84,6 +84,30 @@ describe('watching usage', () => {
     expect([first?.past, first?.warnings]).toEqual([undefined, [expect.stringContaining('no history')]]);
   });
 
+  it('shows a whole machine, now and in the past, except to a user with stacks', async () => {
+    const { clock, usages, watch } = aWorld();
+    const machine = {
+      nanoCpus: 90,
+      totalNanoCpus: 100,
+      memoryBytes: 500,
+      totalMemoryBytes: 800,
+      diskBytes: 1,
+      totalDiskBytes: 2,
+    };
+    usages.note(N1, [], machine);
+    usages.note(N2, [], { ...machine, nanoCpus: -1 });
+    await clock.advance(15_000);
+    const machines = async (stacks: string[]) =>
+      (await watch({ grouping: 'node', history: true }, stacks)).map(({ rows }) =>
+        rows.flatMap((row) => (row.machine ? [[row.id, row.machine]] : [])),
+      );
+    expect(await machines([])).toEqual([[[N1, machine]], [[N1, machine]]]);
+    expect(await machines(['bank'])).toEqual([[]]);
+    expect(usages.machineOf(N1)).toEqual(machine);
+    await clock.advance(30_000);
+    expect(usages.machineOf(N1)).toBeUndefined();
+  });
+
   it('speeds workers up only for a watcher, and forgets samples that are not renewed', async () => {
     const { clock, usages, watch } = aWorld();
     expect(usages.periodMs).toBe(15_000);

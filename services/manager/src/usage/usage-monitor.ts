@@ -83,7 +83,7 @@ export class UsageMonitor implements Runnable {
   }
 
   private select({ grouping, services, nodes }: WatchUsageRequest, principal: Principal): UsageSelection {
-    const { store, selfNodeId } = this.parts;
+    const { store, usages, selfNodeId } = this.parts;
     const serviceIds = new Set(services.map((reference) => resolveService(store.view, reference).id));
     const nodeIds = new Set(nodes.map((reference) => resolveNode(store.view, reference, selfNodeId).id));
     return {
@@ -91,6 +91,8 @@ export class UsageMonitor implements Runnable {
       ...(serviceIds.size === 0 ? {} : { serviceIds }),
       ...(nodeIds.size === 0 ? {} : { nodeIds }),
       isVisible: (id) => principal.stacks.length === 0 || isInScope(principal, this.stackOfService(id)),
+      // A machine's usage includes that of every stack.
+      ...(principal.stacks.length === 0 ? { machineOf: (id) => usages.machineOf(id) } : {}),
     };
   }
 
@@ -110,8 +112,12 @@ export class UsageMonitor implements Runnable {
 
   private async record(signal: AbortSignal): Promise<void> {
     const atMs = this.parts.clock.wallTimeMs();
+    const everything: Omit<UsageSelection, 'grouping'> = {
+      isVisible: () => true,
+      machineOf: (id) => this.parts.usages.machineOf(id),
+    };
     for (const grouping of ['service', 'node'] as const) {
-      const frame = await this.frameOf({ grouping, isVisible: () => true }, signal);
+      const frame = await this.frameOf({ grouping, ...everything }, signal);
       if (frame !== undefined) this.histories[grouping].record(atMs, frame.rows, (id) => this.stackOfService(id));
     }
   }

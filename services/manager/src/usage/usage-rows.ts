@@ -1,5 +1,5 @@
 import type { Steps } from '@skep/base';
-import type { Node, Task, TaskUsage, UsageGrouping, UsageRow } from '@skep/contracts';
+import type { MachineUsage, Node, Task, TaskUsage, UsageGrouping, UsageRow } from '@skep/contracts';
 import { hostnameOf, taskName } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
@@ -15,6 +15,8 @@ export interface UsageSelection {
   readonly nodeIds?: ReadonlySet<string>;
   /** Whether the caller may see a service. */
   readonly isVisible: (serviceId: string) => boolean;
+  /** Absent if the caller may not see whole machines. */
+  readonly machineOf?: (nodeId: string) => MachineUsage | undefined;
 }
 
 export interface UsageFrame {
@@ -43,6 +45,8 @@ export function* computeUsageFrame(view: StoreView, selection: UsageSelection, s
     if (tasks.length > 0 && tasks.every(({ id }) => sampleOf(id) === undefined)) silent.push(hostnameOf(node));
     if (grouping === 'node' && (tasks.length > 0 || serviceIds === undefined)) {
       const sum = sums.get(node.id) ?? idleRow({ id: node.id, name: hostnameOf(node), serviceId: '', nodeId: node.id });
+      const machine = selection.machineOf?.(node.id);
+      if (machine !== undefined) sum.machine = machine;
       sums.set(node.id, withNodeMemory(sum, node));
     }
     yield;

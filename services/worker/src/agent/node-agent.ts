@@ -8,6 +8,7 @@ import { Reporter } from '../reporter/reporter.ts';
 import { SessionLoop, type SessionLoopDependencies } from '../session/session-loop.ts';
 import type { TaskFiles } from '../task-files/task-files.ts';
 import { TaskExecutor, type TaskExecutorDependencies } from '../task-manager/task-executor.ts';
+import type { MachineMeter } from '../usage/machine-meter.ts';
 import { UsageMeter } from '../usage/usage-meter.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import type { WakeSignal } from '../wake-signal.ts';
@@ -45,6 +46,8 @@ export interface NodeAgentDependencies
   readonly volumes: TaskExecutorDependencies['volumes'] & Pick<VolumeMounts, 'takeVolumes'>;
   /** What belongs into the node's description and its engine does not know. */
   readonly describeMachine: (signal: AbortSignal) => Promise<Partial<NodeDescription>>;
+  /** A simulated node has no machine to measure. */
+  readonly machine?: MachineMeter;
   /** Raised when a change of the node's description must be reported before the next periodic check. */
   readonly descriptionChanged: WakeSignal;
   /** Told of everything the managers want of the node beside its tasks, after the agent has taken its own share. */
@@ -100,7 +103,13 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
     clock,
     logger,
   });
-  const usage = new UsageMeter({ engine, runningTasks: () => tasks.runningTasks(), clock, logger });
+  const usage = new UsageMeter({
+    engine,
+    machine: parts.machine,
+    runningTasks: () => tasks.runningTasks(),
+    clock,
+    logger,
+  });
   await tasks.load();
   const guard = new FenceGuard({ contact, file: parts.contactFile, tasks, clock, logger });
   await guard.load();

@@ -98,7 +98,12 @@ async function begin(addresses = ['a:1', 'b:1']) {
     contact,
     nodeRequests: { answer: async ({ inquiry }) => ({ error: `no ${inquiry.kind}` }) },
     containers: { attachments: undefined, onChange: () => {} },
-    usage: { takeUnsent: () => usages.splice(0), forgetUnsent: () => {}, onReport: (call) => (reportUsage = call) },
+    usage: {
+      takeUnsent: () => usages.splice(0),
+      takeUnsentMachine: () => undefined,
+      forgetUnsent: () => {},
+      onReport: (call) => (reportUsage = call),
+    },
     network: {
       applyState: (state) => states.push(state),
       onAcknowledge: (listener) => {

@@ -3,6 +3,7 @@ import type {
   ContainerAttachment,
   NetworkState,
   NodeAnswer,
+  MachineUsage,
   NodeDescription,
   NodeDirectives,
   NodeFiles,
@@ -71,6 +72,7 @@ export interface ContainerSource {
 export interface UsageSource {
   /** At most one report's; they count as sent. */
   takeUnsent(): readonly TaskUsage[];
+  takeUnsentMachine(): MachineUsage | undefined;
   /** A new session begins. */
   forgetUnsent(): void;
   /** Called whenever there is something to send. There is one listener: the session of the moment. */

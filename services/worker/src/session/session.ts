@@ -368,6 +368,8 @@ export class Session {
     for (let usages = this.parts.usage.takeUnsent(); usages.length > 0; usages = this.parts.usage.takeUnsent()) {
       await this.stream.write({ kind: 'resource-usage', usages });
     }
+    const machine = this.parts.usage.takeUnsentMachine();
+    if (machine !== undefined) await this.stream.write({ kind: 'resource-usage', usages: [], machine });
     for (const answer of this.answers.splice(0)) await this.stream.write({ kind: 'node-answer', ...answer });
     if (this.description.isUnsent) {
       const description = this.description.value;

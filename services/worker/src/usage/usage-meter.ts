@@ -1,6 +1,7 @@
-import type { MeasuredService, Task, TaskUsage } from '@skep/contracts';
+import type { MachineUsage, MeasuredService, Task, TaskUsage } from '@skep/contracts';
 import type { Clock, ContainerEngine, ContainerUsage, Logger, Runnable } from '@skep/ports';
 import { WakeSignal } from '../wake-signal.ts';
+import type { MachineMeter } from './machine-meter.ts';
 
 /** More at a time would only keep the engine, or the thread pool, from other work. */
 const MEASURES_AT_A_TIME = 4;
@@ -32,6 +33,7 @@ export interface MeasuredTask {
 
 export interface UsageMeterDependencies {
   readonly engine: Pick<ContainerEngine, 'measureContainer'>;
+  readonly machine?: Pick<MachineMeter, 'measure'> | undefined;
   /** The node's running tasks, as of now. */
   readonly runningTasks: () => readonly RunningTask[];
   readonly clock: Clock;
@@ -65,6 +67,7 @@ export class UsageMeter implements Runnable {
   /** By task ID: the latest sample, and those that the next rates start from. */
   private readonly samples = new Map<string, { latest: Sample } & Partial<Record<Purpose, Sample>>>();
   private unsent = new Map<string, TaskUsage>();
+  private unsentMachine: MachineUsage | undefined;
   private listener: () => void = () => {};
   private scrape: Promise<void> | undefined;
   private signal = AbortSignal.abort();
@@ -101,9 +104,17 @@ export class UsageMeter implements Runnable {
     return taken.map(([, usage]) => usage);
   }
 
+  /** The machine's sample, if it has not been sent yet. It counts as sent. */
+  takeUnsentMachine(): MachineUsage | undefined {
+    const machine = this.unsentMachine;
+    this.unsentMachine = undefined;
+    return machine;
+  }
+
   /** Samples from before a session are of no use to the next one's manager. */
   forgetUnsent(): void {
     this.unsent = new Map();
+    this.unsentMachine = undefined;
   }
 
   /** Samples all tasks for a scrape, so that counters are as of its timestamp. Concurrent calls share one round. */
@@ -147,13 +158,14 @@ export class UsageMeter implements Runnable {
     if (areAllDue) {
       stats.dueMs = nowMs + (stats.isFirst ? FIRST_PERIOD_MS : stats.periodMs);
       stats.isFirst = false;
+      this.unsentMachine = await this.parts.machine?.measure(this.signal);
     }
     const tasks = this.pruned().filter(({ task }) => areAllDue || due.has(task.serviceId));
     await this.sampleEach(tasks, ({ id, serviceId }) => {
       if (areAllDue) this.report(id, 'stats');
       if (due.has(serviceId)) this.report(id, 'autoscaler');
     });
-    if (this.unsent.size > 0) this.listener();
+    if (this.unsent.size > 0 || this.unsentMachine !== undefined) this.listener();
   }
 
   /** The running tasks, after dropping the samples that no longer apply. */

@@ -38,6 +38,7 @@ import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
 import { mergeById } from '../base/paging.ts';
 import { resolveService } from '../base/references.ts';
 import { routeWarnings } from '../routes/route-draft.ts';
+import { rollbackOffer } from './rollback-offer.ts';
 import { prepareSpec } from './service-draft.ts';
 import { withRolledBackImages } from './service-image.ts';
 import { serviceStatus } from '../base/service-status.ts';
@@ -64,7 +65,7 @@ export function serviceHandlers(
       const view = await access.read(context, request);
       const service = resolveService(view, request.reference);
       const status = serviceStatus(view, service, clock.wallTimeMs());
-      return { service: redactService(service), status, ...access.mark(request) };
+      return { service: redactService(service), status, ...rollbackOffer(service), ...access.mark(request) };
     },
 
     listServices: async (request, context) => {

@@ -1,4 +1,4 @@
-import type { TaskUsage } from '@skep/contracts';
+import type { MachineUsage, TaskUsage } from '@skep/contracts';
 import type { UsageSample } from '@skep/orchestration';
 import type { Clock } from '@skep/ports';
 import type { ReplicatedStore } from '../../replicated-store.ts';
@@ -13,7 +13,8 @@ type BoardClock = Pick<Clock, 'wallTimeMs' | 'monotonicMs'>;
 
 /**
  * What workers last measured: of every task, and separately of the tasks of autoscaled services, whose CPU usage is
- * averaged over the service's own period. In memory only, so a new leader starts empty. Bounded by the number of tasks.
+ * averaged over the service's own period. In memory only, so a new leader starts empty. Bounded by the number of tasks
+ * and nodes.
  */
 export class UsageBoard {
   private readonly store: Pick<ReplicatedStore, 'view'>;
@@ -21,6 +22,7 @@ export class UsageBoard {
   /** For the autoscaler: service id -> task id -> sample. */
   private readonly services = new Map<string, Map<string, UsageSample>>();
   private readonly latest = new Map<string, { readonly usage: TaskUsage; readonly atMs: number }>();
+  private readonly machines = new Map<string, { readonly usage: MachineUsage; readonly atMs: number }>();
   private period = { periodMs: IDLE_PERIOD_MS, sinceMs: 0 };
   private listener: () => void = () => {};
 
@@ -40,7 +42,7 @@ export class UsageBoard {
   }
 
   get hasLatest(): boolean {
-    return this.latest.size > 0;
+    return this.latest.size > 0 || this.machines.size > 0;
   }
 
   setPeriod(periodMs: number): void {
@@ -55,10 +57,13 @@ export class UsageBoard {
   }
 
   /** Takes a node's samples. Drops negative ones, and those of other nodes' tasks. */
-  note(nodeId: string, usages: readonly TaskUsage[]): void {
+  note(nodeId: string, usages: readonly TaskUsage[], machine?: MachineUsage): void {
     const { view } = this.store;
     const receivedAtMs = this.clock.wallTimeMs();
     const atMs = this.clock.monotonicMs();
+    if (machine !== undefined && Object.values(machine).every((figure) => figure >= 0)) {
+      this.machines.set(nodeId, { usage: machine, atMs });
+    }
     for (const usage of usages) {
       const { taskId, nanoCpus, memoryBytes, receivedBytesPerSecond = 0, sentBytesPerSecond = 0 } = usage;
       const task = view.get('task', taskId);
@@ -82,9 +87,17 @@ export class UsageBoard {
     };
   }
 
+  /** The latest sample of a node's whole machine, unless it is stale. */
+  machineOf(nodeId: string): MachineUsage | undefined {
+    const sample = this.machines.get(nodeId);
+    return sample !== undefined && sample.atMs >= this.freshSinceMs() ? sample.usage : undefined;
+  }
+
   dropStale(): void {
     const freshSinceMs = this.freshSinceMs();
-    for (const [taskId, { atMs }] of this.latest) if (atMs < freshSinceMs) this.latest.delete(taskId);
+    for (const samples of [this.latest, this.machines]) {
+      for (const [id, { atMs }] of samples) if (atMs < freshSinceMs) samples.delete(id);
+    }
   }
 
   /** The samples of a service, after those of tasks that are gone were dropped. */

@@ -1,0 +1,14 @@
+import type { GetServiceResponse, Service } from '@skep/contracts';
+import { rollbackTarget, updateFailureOf } from '@skep/orchestration';
+
+/** A client cannot work this out itself, because versions may differ only in values that are hidden from it. */
+export function rollbackOffer(service: Service): Pick<GetServiceResponse, 'rollbackVersion' | 'updateFailure'> {
+  const { updateStatus } = service;
+  const updateFailure = updateStatus && updateFailureOf(updateStatus);
+  const replacesTasks = updateFailure !== undefined && updateStatus?.state === 'paused';
+  const target = rollbackTarget(service, { replacesTasks });
+  return {
+    ...(target === undefined ? {} : { rollbackVersion: target.version }),
+    ...(updateFailure === undefined ? {} : { updateFailure }),
+  };
+}
