@@ -1,11 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdtempDisposable } from 'node:fs/promises';
-import { loadavg, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { CURRENT_RELEASE, findOnPath } from '@skep/testing';
 import { type Browser, chromium, type Page } from 'playwright-core';
+import { benchDashboardLists } from './dashboard-lists.ts';
+import { load, longTasksDuring, ms, newPage, paintedAfter, print } from './dashboard-page.ts';
 import { median } from './latency.ts';
 import { serviceOf } from './scale-objects.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
@@ -16,7 +18,6 @@ const REPLICAS = 30;
 const ROUNDS = 3;
 const ROLLOUT_SERVICES = 50;
 const ROLLOUT_PARALLELISM = 10;
-const PAGE_TIMEOUT_MS = 60_000;
 
 interface Round {
   readonly shownMs: number;
@@ -30,9 +31,16 @@ interface Round {
   readonly peerStallMs: number;
 }
 
-/** The dashboard of a large cluster in Chromium, beside `swarmctl task ls`. `--screenshot FILE` saves the overview. */
+/** `--lists-only` skips the large cluster. `--screenshot FILE` saves its overview. */
 export async function benchDashboard(args: readonly string[]): Promise<void> {
-  const { screenshot } = parseArgs({ args: [...args], options: { screenshot: { type: 'string' } } }).values;
+  const options = { screenshot: { type: 'string' }, 'lists-only': { type: 'boolean' } } as const;
+  const { values } = parseArgs({ args: [...args], options });
+  if (values['lists-only'] !== true) await benchLargeCluster(values.screenshot);
+  await benchDashboardLists();
+}
+
+/** The dashboard of a large cluster in Chromium, beside `swarmctl task ls`. */
+async function benchLargeCluster(screenshot: string | undefined): Promise<void> {
   const executablePath = findOnPath('chromium');
   if (executablePath === undefined) throw new Error('chromium is not on the PATH. Install it.');
   console.log(`\nDashboard: ${NODES} nodes, ${SERVICES} services, ${SERVICES * REPLICAS} tasks`);
@@ -53,11 +61,6 @@ export async function benchDashboard(args: readonly string[]): Promise<void> {
   await overviewShown(page);
   if (screenshot !== undefined) await page.screenshot({ path: screenshot });
   await measureRollout(page, cluster);
-}
-
-/** Each page has its own context, and so an empty cache. */
-function newPage(browser: Browser): Promise<Page> {
-  return browser.newPage({ ignoreHTTPSErrors: true, viewport: { width: 1280, height: 800 } });
 }
 
 async function measureRound(browser: Browser, cluster: SimulatedCluster): Promise<Round> {
@@ -87,21 +90,6 @@ async function measureRound(browser: Browser, cluster: SimulatedCluster): Promis
   return { ...opened, ...lists, scriptBytes, peerMs, peerStallMs: await cluster.takeStallMs() };
 }
 
-/** Runs `action` in the page, and waits until `condition` holds and is painted. Times count from the navigation. */
-function paintedAfter(page: Page, action: string, condition: string): Promise<{ startMs: number; endMs: number }> {
-  return page.evaluate(`(async () => {
-    const $ = (selector) => document.querySelector(selector);
-    const startMs = performance.now();
-    ${action};
-    do {
-      if (performance.now() > startMs + ${PAGE_TIMEOUT_MS}) throw new Error('Timed out at: ' + document.body.innerText);
-      await new Promise(requestAnimationFrame);
-    } while (!(${condition}));
-    await new Promise((resolve) => setTimeout(resolve));
-    return { startMs, endMs: performance.now() };
-  })()`);
-}
-
 async function overviewShown(page: Page): Promise<number> {
   const condition = `$('.map .node') && $('main').textContent.includes('runs 0 of 1') &&
     $('[aria-label=Tasks] strong').textContent.startsWith((${SERVICES * REPLICAS}).toLocaleString())`;
@@ -115,17 +103,12 @@ async function openList(page: Page, title: string): Promise<number> {
 }
 
 async function measureRollout(page: Page, cluster: SimulatedCluster): Promise<void> {
-  await page.evaluate(`globalThis.longTasks = [];
-    new PerformanceObserver((list) => longTasks.push(...list.getEntries().map(({ duration }) => duration)))
-      .observe({ type: 'longtask' })`);
   await cluster.takeStallMs();
   const startMs = performance.now();
-  await cluster.rollOut(ROLLOUT_SERVICES, ROLLOUT_PARALLELISM);
+  const longTasks = await longTasksDuring(page, () => cluster.rollOut(ROLLOUT_SERVICES, ROLLOUT_PARALLELISM));
   const durationMs = performance.now() - startMs;
-  const longTasks = await page.evaluate<number[]>('longTasks');
-  const longest = longTasks.length === 0 ? '' : `, the longest ${ms(Math.max(...longTasks))}`;
   console.log(`  rollout of ${ROLLOUT_SERVICES * REPLICAS} tasks in ${ms(durationMs)}, ${load()}`);
-  print('page tasks over 50 ms', `${longTasks.length}${longest}`);
+  print('page tasks over 50 ms', longTasks);
   print('longest manager stall', ms(await cluster.takeStallMs()));
 }
 
@@ -151,18 +134,6 @@ function allScriptBytes(): number {
   return readdirSync(CURRENT_RELEASE, { recursive: true, encoding: 'utf8' })
     .filter((path) => /\bdashboard\/assets\/.*\.js$/.test(path))
     .reduce((sum, path) => sum + gzipSync(readFileSync(join(CURRENT_RELEASE, path))).length, 0);
-}
-
-function print(name: string, text: string): void {
-  console.log(`    ${name.padEnd(32)}${text}`);
-}
-
-function load(): string {
-  return `load average ${loadavg()[0]?.toFixed(1)}`;
-}
-
-function ms(value: number): string {
-  return `${value.toFixed(0)} ms`;
 }
 
 function kB(bytes: number): string {

@@ -52,7 +52,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
 const ONLY_WHEN_ASKED: ReadonlySet<string> = new Set(['long-outage']);
 
 /** Those that need neither hosts nor a peer beside them. */
-const WITHOUT_LAB: ReadonlySet<string> = new Set(['placements', 'scale', 'dashboard', 'snapshot']);
+const WITHOUT_LAB: ReadonlySet<string> = new Set(['placements', 'scale', 'snapshot']);
 
 /** What benchmarks run beside the lab's own programs. */
 const PACKAGES = ['etcd-server', 'gcc', 'libc6-dev', 'wrk', 'haproxy', 'nginx-light', 'libnginx-mod-stream', 'rsync'];

@@ -165,7 +165,7 @@ async function settle(what: string, holds: () => Promise<boolean>): Promise<void
   await eventually(check, { what, timeoutMs: SETTLE_TIMEOUT_MS, intervalMs: 250 });
 }
 
-async function forEachIndex(count: number, work: (at: number) => Promise<void>): Promise<void> {
+export async function forEachIndex(count: number, work: (at: number) => Promise<void>): Promise<void> {
   const indexes = Array.from({ length: count }).keys();
   await Promise.all(
     Array.from({ length: CALLS_IN_FLIGHT }, async () => {
