@@ -3,6 +3,7 @@ export {
   BASE_PATH,
   type Calls,
   type ClientFrame,
+  EVENTS_MAX,
   type EventSummary,
   FORWARDED_METHODS,
   HEARTBEAT_PERIOD_MS,

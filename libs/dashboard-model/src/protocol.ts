@@ -22,6 +22,8 @@ export const SUBPROTOCOL = 'skep.v1';
 export const LOGGED_OUT = 4401;
 /** The `live` call sends a frame at least this often. */
 export const HEARTBEAT_PERIOD_MS = 1_000;
+/** The past events that a page starts with, and the most that it keeps. */
+export const EVENTS_MAX = 10_000;
 
 /** The methods of the operator API that the page calls as they are, with their services. */
 export const FORWARDED_METHODS = {

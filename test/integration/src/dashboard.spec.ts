@@ -73,6 +73,18 @@ async function snapshot(name, on = page) {
   if (SCREENSHOTS !== undefined) await on.screenshot({ path: `${SCREENSHOTS}/${name}.png`, fullPage: true });
 }
 
+/** In the light theme, in the dark one, and at a phone's width. */
+async function snapshots(name) {
+  if (SCREENSHOTS === undefined) return;
+  await snapshot(name);
+  await page.emulateMedia({ colorScheme: 'dark' });
+  await snapshot(`${name}-dark`);
+  await page.setViewportSize({ width: 375, height: 720 });
+  await page.emulateMedia({ colorScheme: 'light' });
+  await snapshot(`${name}-phone`);
+  await page.setViewportSize({ width: 1280, height: 800 });
+}
+
 /** Makes one call on a socket of its own, as a changed page could. */
 function rawCall(on, method, request) {
   return on.evaluate(
@@ -236,10 +248,12 @@ describe('the dashboard', () => {
     await see(/MiB|KiB/);
     await button('Run checks').click();
     await see(/Checked 2 nodes/);
-    await snapshot('nodes');
+    await see(/% of \d+00%\s*tasks [\d.]+%/, page.getByRole('row', { name: /w1/ }));
+    await snapshots('nodes');
     await link('w1').click();
-    await page.getByRole('figure', { name: 'Memory' }).waitFor();
-    await snapshot('node');
+    await see(/Machine [\d.]+ [MG]iB/, page.getByRole('figure', { name: 'Memory' }));
+    await page.getByRole('figure', { name: 'Disk' }).locator('canvas').waitFor();
+    await snapshots('node');
     await button('Drain').click();
     await see(/shop_web\.\d moves from w1 to w2/);
     await snapshot('drain');
@@ -275,6 +289,48 @@ describe('the dashboard', () => {
     await root('network', 'rm', 'pushed');
     await see('removeNetwork');
     await snapshot('audit');
+  });
+
+  it('offers the rollback of a failed update first, with the last lines of the task', async () => {
+    const script = 'if [ -n "$BAD" ]; then seq 30; echo no database >&2; exit 3; fi; seq 3000; sleep 3600';
+    const flags = ['--no-resolve-image', '--stop-grace-period=0s', '--restart-delay=1h', '--update-monitor=1s'];
+    await root('service', 'create', '--name=api', ...flags, 'skep/web:1', 'sh', '-c', script);
+    await root('service', 'update', '-d', '--env-add=BAD=1', '--update-monitor=1m', '--image=skep/web:2', 'api');
+    await visit('/services/api');
+    const rollout = page.getByRole('region', { name: 'Rollout' });
+    await see('returns to version 1, with the image skep/web:1', rollout);
+    await see('no database', rollout.getByRole('log'));
+    expect(await rollout.getByRole('button').allInnerTexts()).toEqual(['Roll back to version 1', 'Resume']);
+    await snapshots('failed-update');
+    await act('Roll back to version 1');
+    await see('The last update was rolled back');
+  });
+
+  it('draws only a part of a long log or table, and reaches all of it', async () => {
+    const [task] = await fixture.running('api', 1);
+    await visit(`/tasks/${task.id}/logs?tail=5000`);
+    const log = page.getByRole('log');
+    await see(/^3000$/, log);
+    expect(await log.locator('div').count()).toBeLessThan(200);
+    await log.evaluate((box) => box.scrollTo({ top: box.scrollHeight / 2 }));
+    await see(/^1510$/, log);
+    expect(await page.getByLabel('Follow').isChecked()).toBe(false);
+    await snapshots('long-log');
+    await page.getByLabel('Follow').check();
+    await see(/^3000$/, log);
+    await root('service', 'rm', 'api');
+    await link('Events').click();
+    await see('removed', page.getByRole('row', { name: /service api/ }).first());
+    await button('Next').click();
+    await see(/^\d+ to \d+ of/);
+    const first = await page.getByRole('row').nth(1).innerText();
+    const range = await page.getByRole('navigation', { name: 'Pages' }).locator('span').innerText();
+    await root('config', 'create', 'later', import.meta.filename);
+    await page.getByText(range).waitFor({ state: 'detached' });
+    expect(await page.getByRole('row').nth(1).innerText()).toBe(first);
+    await snapshots('events-page');
+    await button('First').click();
+    await see('later');
   });
 
   it('shows the output of a service that was removed', async () => {

@@ -17,11 +17,9 @@ export function useParameter(name: string, fallback = ''): readonly [string, (va
 /** A search field, and a test of whether some texts together contain all of its words. */
 export function useFilter(label: string): { readonly field: VNode; readonly matches: (...texts: string[]) => boolean } {
   const [query, setQuery] = useParameter('q');
-  const words = query.toLowerCase().split(/\s+/).filter(Boolean);
-  const matches = (...texts: string[]): boolean => {
-    const text = words.length === 0 ? '' : texts.join('\n').toLowerCase();
-    return words.every((word) => text.includes(word));
-  };
+  // Faster than converting every text of a long list to lower case.
+  const words = (query.match(/\S+/g) ?? []).map((word) => new RegExp(word.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&'), 'i'));
+  const matches = (...texts: string[]): boolean => words.every((word) => texts.some((text) => word.test(text)));
   const field = (
     <input
       type="search"

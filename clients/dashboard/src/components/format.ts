@@ -2,6 +2,9 @@ import type { PortConfig } from '@skep/contracts';
 import { formatBytes as formatKnownBytes } from '@skep/objects';
 
 const UNKNOWN = '–';
+// Making a format takes far longer than using it.
+const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium' });
+const DATE_AND_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
 
 export function formatBytes(bytes: number | undefined): string {
   return bytes === undefined ? UNKNOWN : formatKnownBytes(bytes);
@@ -21,7 +24,7 @@ export function formatTime(atMs: number): string {
   if (atMs === 0) return UNKNOWN;
   const date = new Date(atMs);
   const isToday = date.toDateString() === new Date().toDateString();
-  return date.toLocaleString(undefined, { timeStyle: 'medium', ...(isToday ? {} : { dateStyle: 'medium' }) });
+  return Number.isNaN(date.getTime()) ? UNKNOWN : (isToday ? TIME : DATE_AND_TIME).format(date);
 }
 
 export function formatPorts(ports: readonly PortConfig[]): string {

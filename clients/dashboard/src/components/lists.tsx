@@ -46,16 +46,19 @@ export function describeCounts(service: ServiceSummary): string {
 /** Live tasks by name, then ended ones, the newest first. */
 export function TaskTable({ tasks }: { readonly tasks: readonly TaskSummary[] }): VNode {
   const picture = cluster();
-  const named = tasks.map((task) => ({ ...task, name: picture.nameOfTask(task) }));
-  const live = named.filter(({ state }) => !isTerminal(state)).sort(byName);
-  const ended = named.filter(({ state }) => isTerminal(state)).sort((a, b) => b.atMs - a.atMs);
+  const named = (task: TaskSummary): { readonly name: string } => ({ name: picture.nameOfTask(task) });
+  // Comparing names is slow, and a service's replicas differ only in their slots.
+  const live = tasks
+    .filter(({ state }) => !isTerminal(state))
+    .sort((a, b) => (a.serviceId === b.serviceId && a.slot - b.slot) || byName(named(a), named(b)));
+  const ended = tasks.filter(({ state }) => isTerminal(state)).sort((a, b) => b.atMs - a.atMs);
   return (
     <Table
       rows={[...live, ...ended]}
       keyOf={idOf}
       empty={<Empty title="No tasks" />}
       columns={[
-        ['Task', ({ id, name }) => <Link href={`/tasks/${id}`}>{name}</Link>],
+        ['Task', (task) => <Link href={`/tasks/${task.id}`}>{picture.nameOfTask(task)}</Link>],
         ['State', (task) => <TaskBadge task={task} />],
         ['Node', ({ nodeId }) => <NodeLink id={nodeId} />],
         ['Since', ({ atMs }) => <time>{formatTime(atMs)}</time>],

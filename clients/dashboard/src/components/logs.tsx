@@ -1,19 +1,24 @@
 import type { TextLine } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { cluster } from '../session/cluster.ts';
+import { useState } from 'preact/hooks';
+import { useSearch } from 'wouter-preact';
 import { useStream } from '../session/hooks.ts';
-import { openCall } from '../session/socket.ts';
-import { useFilter } from './filter.tsx';
-import { formatTime } from './format.ts';
-import { Notice } from './layout.tsx';
+import { openCall, type ResponseOf } from '../session/socket.ts';
+import { useFilter, useParameter } from './filter.tsx';
+import { Loaded, Notice } from './layout.tsx';
+import { LogLine, LogLines, sourceOf } from './log-lines.tsx';
 
-/** Of each task when the view opens, and of all together while it follows. */
-const TAIL_LINES = 500;
-const KEPT_LINES_MAX = 5_000;
-const SHOWN_LINES_MAX = 1_000;
+/** The choices of how many past lines of each task the view starts with. */
+const TAILS = [500, 5_000, 50_000] as const;
+/** Of all tasks together. */
+const KEPT_LINES_MAX = 50_000;
+const KEPT_LENGTH_MAX = 30_000_000;
+const LAST_LINES = 10;
 const DOWNLOAD_LENGTH_MAX = 100_000_000;
-const COLOUR_CODES = /\u001b\[[\d;]*[a-zA-Z]/g;
+
+type Log = ResponseOf<'logs'>;
+
+const NO_LOG: Log = { lines: [], warning: '' };
 
 interface LogsProps {
   readonly name: string;
@@ -23,23 +28,17 @@ interface LogsProps {
 export function Logs({ name, selection }: LogsProps): VNode {
   const { field, matches } = useFilter('Filter lines');
   const [paused, setPaused] = useState<readonly TextLine[] | undefined>(undefined);
+  const search = useSearch();
   const [problem, setProblem] = useState('');
-  const { value, error } = useStream(
-    'logs',
-    { ...selection, follow: true, tail: TAIL_LINES },
-    { lines: [] as readonly TextLine[], warning: '' },
-    (before, { lines, warning }) => ({
-      lines: [...before.lines, ...lines].sort((a, b) => a.timestampMs - b.timestampMs).slice(-KEPT_LINES_MAX),
-      warning: warning || before.warning,
-    }),
-  );
+  const [chosenTail, chooseTail] = useParameter('tail', String(TAILS[0]));
+  const tail = TAILS.find((count) => String(count) === chosenTail) ?? TAILS[0];
+  const { value, error } = useStream('logs', { ...selection, follow: true, tail }, NO_LOG, withResponses);
   const all = paused ?? value?.lines ?? [];
-  const isSelected = (line: TextLine): boolean => matches(line.text, sourceOf(line));
-  const lines = all.filter(isSelected).slice(-SHOWN_LINES_MAX);
-  const box = useRef<HTMLDivElement>(null);
-  useLayoutEffect(() => {
-    if (paused === undefined) box.current?.scrollTo({ top: box.current.scrollHeight });
-  });
+  const sources = new Map<string, string>();
+  const isSelected = (line: TextLine): boolean => {
+    if (!sources.has(line.taskId)) sources.set(line.taskId, sourceOf(line));
+    return matches(line.text, sources.get(line.taskId) ?? '');
+  };
   const save = (): void => {
     download(name, selection, isSelected).then(
       () => setProblem(''),
@@ -50,6 +49,20 @@ export function Logs({ name, selection }: LogsProps): VNode {
     <>
       <div class="toolbar">
         {field}
+        <select
+          aria-label="Past lines of each task"
+          value={tail}
+          onChange={(event) => {
+            setPaused(undefined);
+            chooseTail(event.currentTarget.value);
+          }}
+        >
+          {TAILS.map((count) => (
+            <option key={count} value={count}>
+              Last {count.toLocaleString()} lines
+            </option>
+          ))}
+        </select>
         <label class="check">
           <input
             type="checkbox"
@@ -64,23 +77,45 @@ export function Logs({ name, selection }: LogsProps): VNode {
       </div>
       {(error ?? problem) && <Notice tone="bad">{error ?? problem}</Notice>}
       {value?.warning && <Notice tone="warn">{value.warning}</Notice>}
-      <div class="logs" ref={box} role="log" aria-label="Log" aria-live="off" tabIndex={0}>
-        {lines.map((line) => (
-          <div key={line} class={line.stream}>
-            <time>{formatTime(line.timestampMs)}</time>
-            <b>{sourceOf(line)}</b>
-            <span>{line.text.replace(COLOUR_CODES, '').trimEnd()}</span>
-          </div>
-        ))}
-        {lines.length === 0 && <p>{all.length === 0 ? 'No output yet.' : 'No line matches the filter.'}</p>}
-      </div>
+      <LogLines
+        key={search}
+        lines={all.filter(isSelected)}
+        empty={all.length === 0 ? 'No output yet.' : 'No line matches the filter.'}
+        isFollowing={paused === undefined}
+        onScrollBack={() => setPaused(all)}
+      />
     </>
   );
 }
 
-function sourceOf({ taskId, taskName }: TextLine): string {
-  const task = cluster().tasks.get(taskId);
-  return taskName ?? (task === undefined ? taskId.slice(0, 12) : cluster().nameOfTask(task));
+/** The end of a task's output. */
+export function LastLines({ taskId }: { readonly taskId: string }): VNode {
+  const request = { services: [], tasks: [taskId], follow: false, tail: LAST_LINES };
+  return (
+    <Loaded from={useStream('logs', request, NO_LOG, withResponses)}>
+      {({ lines, warning }) => (
+        <div class="logs last-lines" role="log" aria-label="Last lines" tabIndex={0}>
+          {lines.map((line) => (
+            <LogLine key={line} line={line} />
+          ))}
+          {lines.length === 0 && <p>{warning || 'The task printed nothing.'}</p>}
+        </div>
+      )}
+    </Loaded>
+  );
+}
+
+/** Keeps the newest lines, in the order of their times. */
+function withResponses(before: Log, responses: readonly Log[]): Log {
+  const added = responses.flatMap(({ lines }) => lines);
+  const lines = before.lines
+    .concat(added)
+    .sort((a, b) => a.timestampMs - b.timestampMs)
+    .slice(-KEPT_LINES_MAX);
+  let length = 0;
+  const lastDropped = lines.findLastIndex(({ text }) => (length += text.length) > KEPT_LENGTH_MAX);
+  const warning = responses.findLast((response) => response.warning !== '')?.warning ?? before.warning;
+  return { lines: lines.slice(lastDropped + 1), warning };
 }
 
 /** Saves the whole log, not only the lines on the screen. */
@@ -89,12 +124,14 @@ async function download(
   selection: LogsProps['selection'],
   isSelected: (line: TextLine) => boolean,
 ): Promise<void> {
-  const lines: TextLine[] = [];
+  const lines: { readonly timestampMs: number; readonly text: string }[] = [];
   let length = 0;
   await new Promise<void>((resolve, reject) => {
     const stream = openCall('logs', { ...selection, follow: false }, (response) => {
       for (const line of response.lines.filter(isSelected)) {
-        lines.push(line);
+        const { timestampMs } = line;
+        const text = `${new Date(timestampMs).toISOString()} ${sourceOf(line)} ${line.text.replace(/\n$/, '')}\n`;
+        lines.push({ timestampMs, text });
         length += line.text.length;
       }
       if (length <= DOWNLOAD_LENGTH_MAX) return;
@@ -103,10 +140,8 @@ async function download(
     });
     stream.ended.then(resolve, reject);
   });
-  const texts = lines
-    .sort((a, b) => a.timestampMs - b.timestampMs)
-    .map((line) => `${new Date(line.timestampMs).toISOString()} ${sourceOf(line)} ${line.text.replace(/\n$/, '')}\n`);
-  const href = URL.createObjectURL(new Blob(texts, { type: 'text/plain' }));
+  const texts = lines.sort((a, b) => a.timestampMs - b.timestampMs).map(({ text }) => text);
+  const href = URL.createObjectURL(new Blob([texts.join('')], { type: 'text/plain' }));
   Object.assign(document.createElement('a'), { href, download: `${name}.log` }).click();
   URL.revokeObjectURL(href);
 }

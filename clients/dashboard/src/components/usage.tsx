@@ -1,4 +1,4 @@
-import type { UsageGrouping, UsageRow, WatchUsageRequest } from '@skep/contracts';
+import type { UsageGrouping, UsageRow, WatchUsageRequest, WatchUsageResponse } from '@skep/contracts';
 import type { VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import type uPlot from 'uplot';
@@ -13,7 +13,7 @@ const CHART_HEIGHT = 170;
 const COLOURS = ['#d9920a', '#3f87d9'];
 const AXIS = { stroke: '#858b94', grid: { stroke: '#858b9430', width: 1 }, ticks: { show: false } };
 
-type Figure = 'nanoCpus' | 'memoryBytes' | 'receivedBytesPerSecond' | 'sentBytesPerSecond';
+type Series = readonly [label: string, figure: (row: UsageRow) => number | undefined];
 
 interface Sample {
   readonly atMs: number;
@@ -23,7 +23,7 @@ interface Sample {
 interface ChartProps {
   readonly title: string;
   readonly samples: readonly Sample[];
-  readonly series: readonly (readonly [label: string, figure: Figure])[];
+  readonly series: readonly Series[];
   readonly format: (value: number | undefined) => string;
   /** The least height of the scale, so that noise does not look like load. */
   readonly floor: number;
@@ -32,45 +32,89 @@ interface ChartProps {
 /** The present usage of every service or node, by ID. */
 export function useUsage(grouping: UsageGrouping): ReadonlyMap<string, UsageRow> | undefined {
   const initial = { complete: new Map<string, UsageRow>(), partial: [] as readonly UsageRow[] };
-  return useStream('watchUsage', { grouping, services: [], nodes: [] }, initial, ({ complete, partial }, frame) => {
-    const rows = [...partial, ...frame.rows];
-    return frame.continues
-      ? { complete, partial: rows }
-      : { complete: new Map(rows.map((row) => [row.id, row])), partial: [] };
-  }).value?.complete;
+  return useStream('watchUsage', { grouping, services: [], nodes: [] }, initial, (before, frames) =>
+    frames.reduce(({ complete, partial }, frame) => {
+      const rows = [...partial, ...frame.rows];
+      return frame.continues
+        ? { complete, partial: rows }
+        : { complete: new Map(rows.map((row) => [row.id, row])), partial: [] };
+    }, before),
+  ).value?.complete;
 }
 
 /** The charts of the one service, node or task with this ID. */
 export function UsageCharts({ id, request }: { readonly id: string; readonly request: WatchUsageRequest }): VNode {
-  const samples = useStream('watchUsage', request, [] as readonly Sample[], (before, { atMs, rows }) => {
+  const withFrame = (before: readonly Sample[], { atMs, rows }: WatchUsageResponse): readonly Sample[] => {
     const row = rows.find((one) => one.id === id);
     if (row === undefined || atMs <= (before.at(-1)?.atMs ?? 0)) return before;
     return [...before.filter((sample) => sample.atMs > atMs - HISTORY_MS), { atMs, row }];
-  });
-  const network = [
-    ['Received', 'receivedBytesPerSecond'],
-    ['Sent', 'sentBytesPerSecond'],
-  ] as const;
+  };
+  const samples = useStream('watchUsage', request, [] as readonly Sample[], (before, frames) =>
+    frames.reduce(withFrame, before),
+  );
   return (
     <Loaded from={samples}>
       {(all) =>
         all.length === 0 ? (
           <Empty title="No usage yet">It is measured while tasks run.</Empty>
         ) : (
-          <div class="charts">
-            <Chart title="CPU" samples={all} series={[['Used', 'nanoCpus']]} format={formatCpu} floor={1e8} />
-            <Chart
-              title="Memory"
-              samples={all}
-              series={[['Used', 'memoryBytes']]}
-              format={formatBytes}
-              floor={2 ** 23}
-            />
-            <Chart title="Network" samples={all} series={network} format={formatRate} floor={2 ** 12} />
-          </div>
+          <Charts samples={all} isNode={request.grouping === 'node'} />
         )
       }
     </Loaded>
+  );
+}
+
+/** A machine's charts reach up to its capacity. */
+function Charts({ samples, isNode }: { readonly samples: readonly Sample[]; readonly isNode: boolean }): VNode {
+  const machine = samples.findLast(({ row }) => row.machine !== undefined)?.row.machine;
+  const diskBytes = samples.findLast(({ row }) => row.machine?.totalDiskBytes)?.row.machine?.totalDiskBytes;
+  const seriesOf = (figure: 'nanoCpus' | 'memoryBytes'): readonly Series[] => [
+    [isNode ? 'Tasks' : 'Used', (row) => row[figure]],
+    ...(machine === undefined ? [] : [['Machine', (row) => row.machine?.[figure]] satisfies Series]),
+  ];
+  const disk: Series = ['Used', (row) => (row.machine?.totalDiskBytes ? row.machine.diskBytes : undefined)];
+  const network: readonly Series[] = [
+    ['Received', (row) => row.receivedBytesPerSecond],
+    ['Sent', (row) => row.sentBytesPerSecond],
+  ];
+  // A chart's series and scale are fixed when it is made.
+  return (
+    <div
+      class={diskBytes === undefined ? 'charts' : 'charts pairs'}
+      key={`${machine?.totalNanoCpus} ${diskBytes === undefined}`}
+    >
+      <Chart
+        title="CPU"
+        samples={samples}
+        series={seriesOf('nanoCpus')}
+        format={formatCpu}
+        floor={machine?.totalNanoCpus ?? 1e8}
+      />
+      <Chart
+        title="Memory"
+        samples={samples}
+        series={seriesOf('memoryBytes')}
+        format={formatBytes}
+        floor={machine?.totalMemoryBytes ?? 2 ** 23}
+      />
+      {diskBytes !== undefined && (
+        <Chart
+          title={`Disk of ${formatBytes(diskBytes)}`}
+          samples={samples}
+          series={[disk]}
+          format={formatBytes}
+          floor={diskBytes}
+        />
+      )}
+      <Chart
+        title={isNode ? 'Network of tasks' : 'Network'}
+        samples={samples}
+        series={network}
+        format={formatRate}
+        floor={2 ** 12}
+      />
+    </div>
   );
 }
 
@@ -78,9 +122,10 @@ function Chart({ title, samples, series, format, floor }: ChartProps): VNode {
   const holder = useRef<HTMLDivElement>(null);
   const chart = useRef<uPlot>();
   const data = useRef<uPlot.AlignedData>([]);
+  const latest = samples.at(-1)?.row;
   data.current = [
     samples.map(({ atMs }) => atMs / 1_000),
-    ...series.map(([, figure]) => samples.map(({ row }) => row[figure] ?? null)),
+    ...series.map(([, figure]) => samples.map(({ row }) => figure(row) ?? null)),
   ];
   useEffect(() => chart.current?.setData(data.current), [samples]);
   useEffect(() => {
@@ -137,7 +182,7 @@ function Chart({ title, samples, series, format, floor }: ChartProps): VNode {
         <strong>{title}</strong>
         {series.map(([label, figure], at) => (
           <span key={label} class={`series-${at}`}>
-            {label} <b>{format(samples.at(-1)?.row[figure])}</b>
+            {label} <b>{format(latest && figure(latest))}</b>
           </span>
         ))}
       </figcaption>

@@ -3,6 +3,10 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { call, type CallError, openCall, type RequestOf, type ResponseOf, socket } from './socket.ts';
 
 const RETRY_PAUSE_MS = 1_000;
+/** A stream redraws its view at most this often. */
+const BATCH_PERIOD_MS = 250;
+/** Browsers delay the timers of a hidden page, so a batch also ends at this many responses. */
+const BATCH_RESPONSES_MAX = 5_000;
 
 /** Neither field is set while the first answer is awaited. */
 export interface Loading<T> {
@@ -48,12 +52,15 @@ export interface Streamed<T> extends Loading<T> {
   readonly hasEnded?: boolean;
 }
 
-/** Folds a stream's responses into a value. After a lost connection or leader it starts again, from `initial`. */
+/**
+ * Folds a stream's responses into a value, a batch at a time, so that the page's work does not grow with their rate.
+ * After a lost connection or leader it starts again, from `initial`.
+ */
 export function useStream<M extends keyof Calls, T>(
   method: M,
   request: RequestOf<M>,
   initial: T,
-  fold: (value: T, response: ResponseOf<M>) => T,
+  fold: (value: T, responses: readonly ResponseOf<M>[]) => T,
 ): Streamed<T> {
   const key = JSON.stringify(request);
   const [state, setState] = useState<Streamed<T> & { readonly key: string }>({ key });
@@ -63,16 +70,34 @@ export function useStream<M extends keyof Calls, T>(
     if (open === undefined) return undefined;
     let value = initial;
     let timer = 0;
-    const stream = openCall(method, request, (response) => setState({ key, value: (value = fold(value, response)) }));
+    let batchTimer = 0;
+    let shownAtMs = Number.NEGATIVE_INFINITY;
+    const batch: ResponseOf<M>[] = [];
+    const show = (): void => {
+      clearTimeout(batchTimer);
+      shownAtMs = performance.now();
+      if (batch.length > 0) setState({ key, value: (value = fold(value, batch.splice(0))) });
+    };
+    const stream = openCall(method, request, (response) => {
+      batch.push(response);
+      if (batch.length === 1)
+        batchTimer = setTimeout(show, Math.max(0, shownAtMs + BATCH_PERIOD_MS - performance.now()));
+      else if (batch.length === BATCH_RESPONSES_MAX) show();
+    });
     stream.ended.then(
-      () => setState({ key, value, hasEnded: true }),
+      () => {
+        show();
+        setState({ key, value, hasEnded: true });
+      },
       ({ code, message }: CallError) => {
+        show();
         if (code === 'unavailable') timer = setTimeout(() => setAttempt(attempt + 1), RETRY_PAUSE_MS);
         if (code !== 'disconnected') setState((before) => ({ ...(before.key === key && before), key, error: message }));
       },
     );
     return () => {
       clearTimeout(timer);
+      clearTimeout(batchTimer);
       stream.cancel();
     };
   }, [open, key, attempt]);

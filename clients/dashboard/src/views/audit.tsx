@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { useFilter, usePeriod } from '../components/filter.tsx';
 import { formatTime } from '../components/format.ts';
-import { Empty, Loaded, Page } from '../components/layout.tsx';
+import { Empty, Loaded, Notice, Page } from '../components/layout.tsx';
 import { Badge } from '../components/status.tsx';
 import { idOf, Table } from '../components/table.tsx';
 import { hasRole, managerStatus } from '../session/cluster.ts';
@@ -13,6 +13,7 @@ import { call } from '../session/socket.ts';
 
 /** Records can be stored a while after their time, and managers' clocks differ. */
 const OVERLAP_MS = 60_000;
+const KEPT_RECORDS_MAX = 50_000;
 const LONG_ID = /\b([0-9a-f]{12})[0-9a-f]{52}\b/;
 const TONES = { succeeded: 'good', denied: 'bad', failed: 'warn' } as const;
 
@@ -44,6 +45,11 @@ function Records(): VNode {
         </>
       }
     >
+      {records.value?.length === KEPT_RECORDS_MAX && (
+        <Notice tone="warn">
+          These are the newest {KEPT_RECORDS_MAX.toLocaleString()} records. <code>swarmctl audit</code> shows all.
+        </Notice>
+      )}
       <Loaded from={records}>
         {(all) => (
           <Table
@@ -85,6 +91,11 @@ async function loadNew(known: Map<string, AuditRecord>, periodStartMs: number): 
   do {
     const page = await call('listAuditRecords', { sinceAtMs, pageToken, stale: true });
     for (const record of page.records) known.set(record.id, record);
+    // Records arrive oldest first, and a map keeps that order.
+    for (const id of known.keys()) {
+      if (known.size <= KEPT_RECORDS_MAX) break;
+      known.delete(id);
+    }
     pageToken = page.nextPageToken;
   } while (pageToken !== '');
   return [...known.values()].sort((a, b) => (a.id < b.id ? 1 : -1));

@@ -1,4 +1,4 @@
-import type { EventSummary } from '@skep/dashboard-model';
+import { EVENTS_MAX, type EventSummary } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { useFilter, usePeriod } from '../components/filter.tsx';
@@ -9,15 +9,16 @@ import { Table } from '../components/table.tsx';
 import { cluster } from '../session/cluster.ts';
 import { useStream } from '../session/hooks.ts';
 
-const KEPT_EVENTS_MAX = 2_000;
 const TONES = { created: 'good', updated: 'busy', removed: 'idle' } as const;
+
+interface ListedEvent extends EventSummary {
+  readonly serial: number;
+}
 
 export function Events(): VNode {
   const { field, matches } = useFilter('Filter events');
   const period = usePeriod();
-  const events = useStream('events', { sinceAtMs: period.sinceAtMs }, [] as readonly EventSummary[], (before, added) =>
-    [...added.toReversed(), ...before].slice(0, KEPT_EVENTS_MAX),
-  );
+  const events = useStream('events', { sinceAtMs: period.sinceAtMs }, [], withEvents);
   return (
     <Page
       title="Events"
@@ -28,15 +29,16 @@ export function Events(): VNode {
         </>
       }
     >
-      {events.value?.length === KEPT_EVENTS_MAX && (
+      {events.value?.length === EVENTS_MAX && (
         <Notice tone="warn">
-          These are the newest {KEPT_EVENTS_MAX.toLocaleString()} events. <code>swarmctl events</code> shows all.
+          These are the newest {EVENTS_MAX.toLocaleString()} events. <code>swarmctl events</code> shows all.
         </Notice>
       )}
       <Loaded from={events}>
         {(all) => (
           <Table
             rows={all.filter(({ action, kind, name, detail }) => matches(action, kind, name, detail))}
+            keyOf={({ serial }) => String(serial)}
             empty={<Empty title={all.length === 0 ? 'No events in this period' : 'No event matches the filter'} />}
             columns={[
               ['Time', ({ atMs }) => <time>{formatTime(atMs)}</time>],
@@ -50,6 +52,16 @@ export function Events(): VNode {
       </Loaded>
     </Page>
   );
+}
+
+/** The newest first. */
+function withEvents(
+  before: readonly ListedEvent[],
+  added: readonly (readonly EventSummary[])[],
+): readonly ListedEvent[] {
+  const next = (before[0]?.serial ?? 0) + 1;
+  const listed = added.flat().map((event, at) => ({ ...event, serial: next + at }));
+  return [...listed.reverse(), ...before].slice(0, EVENTS_MAX);
 }
 
 function nameOf({ kind, id, name }: EventSummary): VNode | string {

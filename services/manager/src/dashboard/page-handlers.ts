@@ -1,16 +1,13 @@
 import { decode, encode } from '@skep/adapter-grpc';
 import { mustExist } from '@skep/base';
 import { services, type SubscribeLogsRequest, type WatchRequest } from '@skep/contracts';
-import { describeObject, FORWARDED_METHODS, type OwnCalls } from '@skep/dashboard-model';
+import { describeObject, EVENTS_MAX, FORWARDED_METHODS, type OwnCalls } from '@skep/dashboard-model';
 import { watchOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { AnyHandler } from '../api/forwarding.ts';
 import { live } from './live-feed.ts';
 import type { PageCall, PageHandler } from './page-call.ts';
 import { terminal } from './terminal.ts';
-
-/** Past events that a page starts with. */
-const EVENTS_MAX = 2_000;
 
 type AnyPageHandler = (request: unknown, call: PageCall) => Promise<void>;
 

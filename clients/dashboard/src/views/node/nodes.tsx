@@ -1,3 +1,4 @@
+import type { UsageRow } from '@skep/contracts';
 import type { NodeSummary } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { useFilter } from '../../components/filter.tsx';
@@ -8,6 +9,8 @@ import { idOf, Table } from '../../components/table.tsx';
 import { useUsage } from '../../components/usage.tsx';
 import { cluster } from '../../session/cluster.ts';
 import { Doctor } from './doctor.tsx';
+
+const NEARLY_FULL = 0.9;
 
 export function Nodes(): VNode {
   const picture = cluster();
@@ -25,13 +28,9 @@ export function Nodes(): VNode {
           ['State', (node) => <NodeBadge node={node} />],
           ['Role', ({ role }) => role],
           ['Tasks', ({ id }) => picture.tasksOnNode(id).filter(({ state }) => state === 'running').length],
-          ['CPU', ({ id, nanoCpus }) => <Share used={usage?.get(id)?.nanoCpus} total={nanoCpus} format={formatCpu} />],
-          [
-            'Memory',
-            ({ id, memoryBytes }) => (
-              <Share used={usage?.get(id)?.memoryBytes} total={memoryBytes} format={formatBytes} />
-            ),
-          ],
+          ['CPU', ({ id }) => <Cpu row={usage?.get(id)} />],
+          ['Memory', ({ id }) => <Memory row={usage?.get(id)} />],
+          ['Disk', ({ id }) => <Disk row={usage?.get(id)} />],
           ['Labels', (node) => labelsOf(node).join(', ') || '–'],
         ]}
       />
@@ -44,20 +43,59 @@ export function labelsOf({ labels }: NodeSummary): readonly string[] {
   return Object.entries(labels).map((pair) => pair.join('='));
 }
 
-function Share({
-  used,
-  total,
-  format,
-}: {
-  used: number | undefined;
-  total: number;
-  format: (value?: number) => string;
-}): VNode {
-  if (used === undefined || total === 0) return <>–</>;
+interface UsageProps {
+  readonly row: UsageRow | undefined;
+}
+
+function Cpu({ row }: UsageProps): VNode {
+  const { nanoCpus = 0, totalNanoCpus = 0 } = row?.machine ?? {};
   return (
-    <span class="share">
-      <progress aria-label={`${format(used)} of ${format(total)}`} max={total} value={used} />
-      {format(used)}
+    <Share used={nanoCpus} total={totalNanoCpus} label={`${formatCpu(nanoCpus)} of ${formatCpu(totalNanoCpus)}`}>
+      {row?.nanoCpus !== undefined && `tasks ${formatCpu(row.nanoCpus)}`}
+    </Share>
+  );
+}
+
+function Memory({ row }: UsageProps): VNode {
+  const { memoryBytes = 0, totalMemoryBytes = 0 } = row?.machine ?? {};
+  return (
+    <Share
+      used={memoryBytes}
+      total={totalMemoryBytes}
+      label={`${formatBytes(memoryBytes)} of ${formatBytes(totalMemoryBytes)}`}
+    >
+      {row?.memoryBytes !== undefined && `tasks ${formatBytes(row.memoryBytes)}`}
+    </Share>
+  );
+}
+
+function Disk({ row }: UsageProps): VNode {
+  const { diskBytes = 0, totalDiskBytes = 0 } = row?.machine ?? {};
+  return (
+    <Share
+      used={diskBytes}
+      total={totalDiskBytes}
+      label={`${formatBytes(diskBytes)} of ${formatBytes(totalDiskBytes)}`}
+    />
+  );
+}
+
+interface ShareProps {
+  /** Of the whole machine. The total is 0 if it is unknown. */
+  readonly used: number;
+  readonly total: number;
+  readonly label: string;
+  /** What the tasks use. */
+  readonly children?: string | false;
+}
+
+function Share({ used, total, label, children }: ShareProps): VNode {
+  if (total === 0) return <>{children || '–'}</>;
+  return (
+    <span class={used / total >= NEARLY_FULL ? 'share full' : 'share'}>
+      {label}
+      <progress aria-label={label} max={total} value={used} />
+      <span class="muted">{children}</span>
     </span>
   );
 }

@@ -1,7 +1,9 @@
-import type { ServiceSpec, UpdateState, UpdateSteering } from '@skep/contracts';
+import type { GetServiceResponse, ServiceSpec, UpdateState, UpdateSteering } from '@skep/contracts';
 import type { ServiceSummary } from '@skep/dashboard-model';
+import { changedFields, type FormerVersion, formerVersions } from '@skep/objects';
 import type { VNode } from 'preact';
 import { Action } from '../../components/action.tsx';
+import { Diff } from '../../components/plan.tsx';
 import { call, withFreshRead } from '../../session/socket.ts';
 
 const STEERING: readonly { steering: UpdateSteering; label: string; states: readonly UpdateState[]; effect: string }[] =
@@ -21,7 +23,13 @@ const STEERING: readonly { steering: UpdateSteering; label: string; states: read
     },
   ];
 
-export function ServiceActions({ service: { id, name, mode, replicas } }: { readonly service: ServiceSummary }): VNode {
+export interface ServiceDetails {
+  readonly service: ServiceSummary;
+  /** Undefined while they load. */
+  readonly details: GetServiceResponse | undefined;
+}
+
+export function ServiceActions({ service: { id, name, mode, replicas }, details }: ServiceDetails): VNode {
   const scale = (form: FormData): Promise<void> =>
     changeSpec(id, (spec) => ({ ...spec, mode: { kind: 'replicated', replicas: Number(form.get('replicas')) } }));
   const restart = (): Promise<void> =>
@@ -39,28 +47,60 @@ export function ServiceActions({ service: { id, name, mode, replicas } }: { read
       <Action label="Restart" title={`Restart ${name}?`} run={restart}>
         <p>Every task is replaced, following the service's update policy.</p>
       </Action>
-      <Action label="Roll back" title={`Roll back ${name}?`} run={() => call('rollBackService', { reference: id })}>
-        <p>The service returns to its last version that was fully rolled out.</p>
-      </Action>
+      {details !== undefined && !hasFailed(details) && <RollBack details={details} />}
     </>
   );
 }
 
-export function RolloutActions({
-  service,
-  state,
-}: {
-  readonly service: ServiceSummary;
-  readonly state: UpdateState;
-}): VNode {
+/** Whether an update or rollback has stopped because it failed. */
+export function hasFailed({ service, updateFailure }: GetServiceResponse): boolean {
+  return updateFailure !== undefined && service.updateStatus?.state.endsWith('paused') === true;
+}
+
+export function rollbackTargetOf({ service, rollbackVersion }: GetServiceResponse): FormerVersion | undefined {
+  return formerVersions(service).find(({ version }) => version === rollbackVersion);
+}
+
+export function imageOf({ task }: ServiceSpec): string {
+  return task.container.image.replace(/@sha256:\w+$/, '');
+}
+
+function RollBack({ details }: { readonly details: GetServiceResponse }): VNode | null {
+  const target = rollbackTargetOf(details);
+  if (target === undefined) return null;
+  const { id, spec } = details.service;
+  // A rollback keeps the number of replicas.
+  const restored = spec.mode.kind === target.spec.mode.kind ? { ...target.spec, mode: spec.mode } : target.spec;
+  return (
+    <Action
+      label={hasFailed(details) ? `Roll back to version ${target.version}` : 'Roll back'}
+      title={`Roll back ${spec.annotations.name}?`}
+      {...(hasFailed(details) && { tone: 'primary' })}
+      run={() => call('rollBackService', { reference: id, toVersion: target.version })}
+    >
+      <p>
+        The service returns to version {target.version}, with the image <code>{imageOf(target.spec)}</code>.
+      </p>
+      <Diff fields={changedFields(spec, restored)} />
+    </Action>
+  );
+}
+
+/** After a failure, the rollback comes first and takes the place of Abort. */
+export function RolloutActions({ service, details, state }: ServiceDetails & { readonly state: UpdateState }): VNode {
+  const isFailed = details !== undefined && hasFailed(details);
+  const offered = STEERING.filter(
+    ({ steering, states }) => states.includes(state) && !(isFailed && steering === 'abort'),
+  );
   return (
     <div class="actions">
-      {STEERING.filter(({ states }) => states.includes(state)).map(({ steering, label, effect }) => (
+      {isFailed && <RollBack details={details} />}
+      {offered.map(({ steering, label, effect }) => (
         <Action
           key={steering}
           label={label}
           title={`${label} the update of ${service.name}?`}
-          tone={steering === 'abort' ? 'danger' : 'primary'}
+          {...(!isFailed && { tone: steering === 'abort' ? 'danger' : 'primary' })}
           run={() => call('steerUpdate', { reference: service.id, steering })}
         >
           <p>{effect}</p>

@@ -1,26 +1,19 @@
-import type { GetServiceResponse, UpdateState } from '@skep/contracts';
+import type { GetServiceResponse } from '@skep/contracts';
 import type { ServiceSummary } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { formatBytes, formatCpu, formatPorts } from '../../components/format.ts';
 import { Gone } from '../../components/gone.tsx';
-import { Facts, Loaded, Notice, Page, Section, Tabs } from '../../components/layout.tsx';
+import { Facts, Loaded, Page, Section, Tabs } from '../../components/layout.tsx';
 import { describeCounts, TaskTable } from '../../components/lists.tsx';
 import { Logs } from '../../components/logs.tsx';
 import { Problems, ServiceBadge } from '../../components/status.tsx';
 import { UsageCharts } from '../../components/usage.tsx';
 import { cluster, hasRole, problemsAbout } from '../../session/cluster.ts';
 import { useCall } from '../../session/hooks.ts';
-import { RolloutActions, ServiceActions } from './actions.tsx';
+import { ServiceActions } from './actions.tsx';
+import { Rollout } from './rollout.tsx';
 import { Versions } from './versions.tsx';
-
-const ROLLOUT_TITLES: Partial<Record<UpdateState, string>> = {
-  updating: 'Updating',
-  canary: 'Canaries are running',
-  paused: 'The update is paused',
-  'rollback-started': 'Rolling back',
-  'rollback-paused': 'The rollback is paused',
-};
 
 interface ServiceProps {
   readonly id: string;
@@ -51,7 +44,7 @@ function Service({ service, id, tab }: ServiceProps & { readonly service: Servic
       title={service.name}
       parent={['/services', 'Services']}
       status={<ServiceBadge service={service} />}
-      actions={hasRole('operator') && <ServiceActions service={service} />}
+      actions={hasRole('operator') && <ServiceActions service={service} details={details.value} />}
     >
       <Problems problems={problemsAbout('service', service.id)} isLinked={false} />
       <Rollout service={service} details={details.value} />
@@ -89,33 +82,6 @@ function Service({ service, id, tab }: ServiceProps & { readonly service: Servic
       {tab === 'versions' && <Loaded from={details}>{(found) => <Versions service={found.service} />}</Loaded>}
       {tab === 'settings' && <Loaded from={details}>{(found) => <Settings {...found} />}</Loaded>}
     </Page>
-  );
-}
-
-function Rollout({
-  service,
-  details,
-}: {
-  service: ServiceSummary;
-  details: GetServiceResponse | undefined;
-}): VNode | null {
-  const { update } = service;
-  if (update?.state === 'rollback-completed') return <Notice tone="warn">The last update was rolled back.</Notice>;
-  const title = update && ROLLOUT_TITLES[update.state];
-  if (update === undefined || title === undefined) return null;
-  const { updatedTasks = 0, desiredTasks = cluster().countsOf(service).desired } = details?.status ?? {};
-  return (
-    <section class="card rollout" aria-label="Rollout">
-      <div>
-        <strong>{title}</strong>{' '}
-        <span class="muted">
-          {updatedTasks} of {desiredTasks} tasks updated
-        </span>
-        <progress aria-label="Tasks updated" max={desiredTasks} value={updatedTasks} />
-        <span class="muted">{update.message}</span>
-      </div>
-      {hasRole('operator') && <RolloutActions service={service} state={update.state} />}
-    </section>
   );
 }
 
