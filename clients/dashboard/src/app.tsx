@@ -9,13 +9,18 @@ import { loggedOutReason, logOut } from './session/login.ts';
 import { Audit } from './views/audit.tsx';
 import { Deploy } from './views/deploy.tsx';
 import { Events } from './views/events.tsx';
+import { Files } from './views/files.tsx';
 import { NodePage } from './views/node/node.tsx';
 import { Nodes } from './views/node/nodes.tsx';
 import { Overview } from './views/overview.tsx';
+import { ProxyRoutes } from './views/routes.tsx';
 import { ServicePage } from './views/service/service.tsx';
 import { Services } from './views/service/services.tsx';
 import { StackPage, Stacks } from './views/stacks.tsx';
 import { TaskPage } from './views/task.tsx';
+import { Users } from './views/users.tsx';
+import { VolumePage } from './views/volume/volume.tsx';
+import { Volumes } from './views/volume/volumes.tsx';
 
 const THEME_KEY = 'skep-theme';
 
@@ -25,9 +30,14 @@ const SECTIONS = [
   ['/stacks', 'Stacks', /^\/(stacks|deploy)/],
   ['/services', 'Services', /^\/(services|tasks)/],
   ['/nodes', 'Nodes', /^\/nodes/],
+  ['/volumes', 'Volumes', /^\/volumes/],
+  ['/routes', 'Routes', /^\/routes/],
+  ['/secrets', 'Secrets', /^\/(secrets|configs)/],
   ['/events', 'Events', /^\/events/],
+  ['/users', 'Users', /^\/users/],
   ['/audit', 'Audit log', /^\/audit/],
 ] as const;
+const ADMIN_SECTIONS: readonly string[] = ['/users', '/audit'];
 
 export function App(): VNode {
   if (loggedOutReason.value !== undefined) return <LoggedOut reason={loggedOutReason.value} />;
@@ -49,13 +59,19 @@ function Routes(): VNode {
     <Switch>
       <Route path="/" component={Overview} />
       <Route path="/stacks" component={Stacks} />
-      <Route path="/stacks/:name">{({ name }) => <StackPage name={name} />}</Route>
+      <Route path="/stacks/:name/:tab?">{({ name, tab }) => <StackPage key={name} name={name} tab={tab} />}</Route>
       <Route path="/deploy" component={Deploy} />
       <Route path="/services" component={Services} />
       <Route path="/services/:id/:tab?">{({ id, tab }) => <ServicePage key={id} id={id} tab={tab} />}</Route>
       <Route path="/tasks/:id/:tab?">{({ id, tab }) => <TaskPage key={id} id={id} tab={tab} />}</Route>
       <Route path="/nodes" component={Nodes} />
       <Route path="/nodes/:id">{({ id }) => <NodePage key={id} id={id} />}</Route>
+      <Route path="/volumes" component={Volumes} />
+      <Route path="/volumes/:name">{({ name }) => <VolumePage key={name} name={name} />}</Route>
+      <Route path="/routes" component={ProxyRoutes} />
+      <Route path="/secrets">{() => <Files kind="secret" />}</Route>
+      <Route path="/configs">{() => <Files kind="config" />}</Route>
+      <Route path="/users" component={Users} />
       <Route path="/events" component={Events} />
       <Route path="/audit" component={Audit} />
       <Route>
@@ -77,7 +93,7 @@ function Sidebar(): VNode {
     <aside>
       <span class="brand">Skep</span>
       <nav aria-label="Main">
-        {SECTIONS.filter(([href]) => href !== '/audit' || hasRole('admin')).map(([href, label, paths]) => (
+        {SECTIONS.filter(([href]) => !ADMIN_SECTIONS.includes(href) || hasRole('admin')).map(([href, label, paths]) => (
           <Link key={href} href={href} aria-current={paths.test(location) ? 'page' : undefined}>
             {label}
           </Link>

@@ -1,4 +1,5 @@
 export { ClusterPicture } from './cluster-picture.ts';
+export { toEditableFile } from './editable-file.ts';
 export {
   BASE_PATH,
   type Calls,

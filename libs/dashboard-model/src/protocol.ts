@@ -1,5 +1,6 @@
 import type {
   AuditMethods,
+  BackupsMethods,
   ChangeAction,
   ControlMethods,
   GetManagerStatusResponse,
@@ -7,9 +8,13 @@ import type {
   ObjectKind,
   PlanChangesResponse,
   Problem,
+  ProxyMethods,
+  StacksMethods,
   SubscribeLogsRequest,
   UsageMethods,
   UsersMethods,
+  VolumeOperationsMethods,
+  VolumePinsMethods,
 } from '@skep/contracts';
 import type { NodeSummary, ServiceSummary, TaskRow } from './summaries.ts';
 
@@ -37,7 +42,24 @@ export const FORWARDED_METHODS = {
   getNode: 'Control',
   updateNode: 'Control',
   diagnoseNetwork: 'Control',
+  listSecrets: 'Control',
+  listConfigs: 'Control',
+  listVolumes: 'Control',
+  listLocalVolumes: 'VolumePins',
+  moveVolume: 'VolumeOperations',
+  watchVolumeOperation: 'VolumeOperations',
+  cancelVolumeOperation: 'VolumeOperations',
+  backUpVolume: 'Backups',
+  listVolumeBackups: 'Backups',
+  restoreVolume: 'Backups',
+  getProxy: 'Proxy',
+  listRoutes: 'Proxy',
+  listRevisions: 'Stacks',
+  getRevisionChanges: 'Stacks',
+  getRevisionFile: 'Stacks',
+  rollBackStack: 'Stacks',
   listAuditRecords: 'Audit',
+  listUsers: 'Users',
   getCaller: 'Users',
   watchUsage: 'Usage',
 } as const;
@@ -107,7 +129,18 @@ export interface OwnCalls {
 }
 
 export type Calls = OwnCalls &
-  Pick<ControlMethods & AuditMethods & UsersMethods & UsageMethods, keyof typeof FORWARDED_METHODS>;
+  Pick<
+    ControlMethods &
+      AuditMethods &
+      UsersMethods &
+      UsageMethods &
+      VolumePinsMethods &
+      VolumeOperationsMethods &
+      BackupsMethods &
+      ProxyMethods &
+      StacksMethods,
+    keyof typeof FORWARDED_METHODS
+  >;
 
 export type ClientFrame =
   | { readonly id: number; readonly method: keyof Calls; readonly request: unknown }

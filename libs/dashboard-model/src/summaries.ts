@@ -12,7 +12,7 @@ import type {
   TaskState,
   UpdateStatus,
 } from '@skep/contracts';
-import { resolveReplicas, resolveRestartPolicy, STACK_LABEL } from '@skep/objects';
+import { resolveReplicas, resolveRestartPolicy, serviceFilesOf, STACK_LABEL } from '@skep/objects';
 
 /** Enough for the reason of a task that waits for a volume, which repeats the volume's name in each remedy. */
 const NOTE_LENGTH_MAX = 1_500;
@@ -50,6 +50,8 @@ export interface ServiceSummary {
   readonly update: UpdateStatus | undefined;
   readonly lastRun: JobRun | undefined;
   readonly ports: readonly PortConfig[];
+  /** The secrets and configs that it uses. */
+  readonly fileIds: readonly string[];
 }
 
 export interface TaskSummary {
@@ -102,6 +104,7 @@ export function toServiceSummary(service: Service): ServiceSummary {
     update: updateStatus,
     lastRun: jobStatus?.runs.find(({ iteration }) => iteration === jobStatus.iteration),
     ports: endpoint.ports,
+    fileIds: serviceFilesOf(spec).map((file) => file.id),
   };
 }
 

@@ -1,14 +1,12 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { chromiumOn, eventually } from '@skep/testing';
-import { chromium } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { eventually } from '@skep/testing';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { browserForFile, rawCall } from './dashboard-browser.ts';
 
 const fixture = clusterForFile('dashboard', { managers: 3, workers: 2 });
 const directory = mkdtempSync(`${tmpdir()}/skep-dashboard-`);
-/** With this set to a directory, the tests save a screenshot of each view there. */
-const SCREENSHOTS = process.env['SKEP_SCREENSHOTS'];
 const MARKUP = '<img src=x onerror=alert(1)>';
 const STACK = `services:
   web:
@@ -29,85 +27,17 @@ secrets:
   key: { file: ./key.txt }
 `;
 
-let browser;
 let page;
-/** Script errors, violations of the content security policy, and dialogs that injected markup would open. */
-const complaints = [];
+const { launch, open, see, link, button, visit, confirm, act, snapshot } = browserForFile(() => page);
 const root = (...args) => fixture.cluster.mustSwarmctl(args);
 const within = (what) => ({ timeoutMs: SETTLE_TIMEOUT_MS, what });
-const see = (text, on = page) => on.getByText(text).first().waitFor();
-const link = (name, on = page) => on.getByRole('link', { name, exact: true }).first();
-const button = (name, on = page) => on.getByRole('button', { name, exact: true }).first();
-const visit = (path, on = page) => on.goto(new URL(`/dashboard${path}`, on.url()).href);
 const service = async () => JSON.parse(await root('service', 'inspect', 'shop_web'))[0];
 
-async function open(url, options = {}) {
-  const context = await browser.newContext({
-    ignoreHTTPSErrors: true,
-    viewport: { width: 1280, height: 800 },
-    ...options,
-  });
-  context.setDefaultTimeout(60_000);
-  const opened = await context.newPage();
-  opened.on('pageerror', (error) => complaints.push(error.message));
-  opened.on('dialog', (dialog) => complaints.push(`dialog: ${dialog.message()}`));
-  opened.on(
-    'console',
-    (message) => /Content.Security.Policy|Trusted/.test(message.text()) && complaints.push(message.text()),
-  );
-  await opened.goto(url.trim());
-  return opened;
-}
-
-async function confirm(name, on = page) {
-  await button(name, on.getByRole('dialog')).click();
-  await on.getByRole('dialog').waitFor({ state: 'detached' });
-}
-
-async function act(name) {
-  await button(name).click();
-  await confirm(name);
-}
-
-async function snapshot(name, on = page) {
-  if (SCREENSHOTS !== undefined) await on.screenshot({ path: `${SCREENSHOTS}/${name}.png`, fullPage: true });
-}
-
-/** In the light theme, in the dark one, and at a phone's width. */
-async function snapshots(name) {
-  if (SCREENSHOTS === undefined) return;
-  await snapshot(name);
-  await page.emulateMedia({ colorScheme: 'dark' });
-  await snapshot(`${name}-dark`);
-  await page.setViewportSize({ width: 375, height: 720 });
-  await page.emulateMedia({ colorScheme: 'light' });
-  await snapshot(`${name}-phone`);
-  await page.setViewportSize({ width: 1280, height: 800 });
-}
-
-/** Makes one call on a socket of its own, as a changed page could. */
-function rawCall(on, method, request) {
-  return on.evaluate(
-    (frame) =>
-      new Promise((resolve) => {
-        const token = localStorage.getItem('skep-session');
-        const socket = new WebSocket(`wss://${globalThis.location.host}/dashboard/api/socket`, ['skep.v1', token]);
-        socket.onopen = () => socket.send(JSON.stringify(frame));
-        socket.onmessage = ({ data }) => resolve(JSON.parse(data).error?.code ?? 'ok');
-      }),
-    { id: 1, method, request },
-  );
-}
-
 beforeAll(async () => {
-  browser = await chromium.launch({ executablePath: chromiumOn(fixture.cluster.client) });
+  await launch(fixture.cluster.client);
   page = await open(await fixture.cluster.mustSwarmctl(['dashboard'], await fixture.leader()));
 });
-afterEach(() => expect(complaints.splice(0)).toEqual([]));
-afterAll(async () => {
-  await browser?.close();
-  rmSync(directory, { recursive: true });
-});
+afterAll(() => rmSync(directory, { recursive: true }));
 
 describe('the dashboard', () => {
   it('shows an empty cluster, and its quorum', async () => {

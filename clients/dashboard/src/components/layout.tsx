@@ -115,6 +115,18 @@ export function Notice({ tone, children }: Parent & { readonly tone: 'bad' | 'wa
   );
 }
 
+export function Warnings({ texts = [] }: { readonly texts: readonly string[] | undefined }): VNode {
+  return (
+    <>
+      {texts.map((text) => (
+        <Notice key={text} tone="warn">
+          {text}
+        </Notice>
+      ))}
+    </>
+  );
+}
+
 /** The value, or that it is loading or has failed. */
 export function Loaded<T>({
   from,

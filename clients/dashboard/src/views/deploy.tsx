@@ -1,11 +1,13 @@
 import type { StackFileRequest, StackOutcome } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { useLocation } from 'wouter-preact';
 import { useParameter } from '../components/filter.tsx';
-import { Empty, Notice, Page, Section, Spinner } from '../components/layout.tsx';
+import { Empty, Loaded, Notice, Page, Section, Spinner, Warnings } from '../components/layout.tsx';
 import { Plan } from '../components/plan.tsx';
 import { hasRole } from '../session/cluster.ts';
+import { useLoad } from '../session/hooks.ts';
+import { loadRecordedFile, type RecordedFile } from '../session/recorded-file.ts';
 import { call } from '../session/socket.ts';
 
 /** In Base64, a request must fit into one frame. */
@@ -13,19 +15,32 @@ const REQUEST_LENGTH_MAX = 3_000_000;
 const EXAMPLE = 'services:\n  web:\n    image: nginx:1.27\n    ports: ["8080:80"]\n    deploy:\n      replicas: 3';
 
 export function Deploy(): VNode {
+  const [stack] = useParameter('stack');
+  const editor = stack === '' ? <Editor stack="" /> : <RecordedEditor key={stack} stack={stack} />;
   return (
-    <Page title="Deploy a stack" parent={['/stacks', 'Stacks']}>
-      {hasRole('operator') ? <Editor /> : <Empty title="Deploying needs the operator role">Ask an admin.</Empty>}
+    <Page
+      title={stack === '' ? 'Deploy a stack' : `Edit ${stack}`}
+      parent={stack === '' ? ['/stacks', 'Stacks'] : [`/stacks/${encodeURIComponent(stack)}`, stack]}
+    >
+      {hasRole('operator') ? editor : <Empty title="Deploying needs the operator role">Ask an admin.</Empty>}
     </Page>
   );
 }
 
-function Editor(): VNode {
+function RecordedEditor({ stack }: { readonly stack: string }): VNode {
+  // The first answer stays, so that a reconnection does not replace what the user has typed.
+  const first = useRef<RecordedFile>();
+  const loading = useLoad(async () => (first.current ??= await loadRecordedFile(stack)), stack);
+  return <Loaded from={loading}>{(recorded) => <Editor stack={stack} recorded={recorded} />}</Loaded>;
+}
+
+function Editor({ stack, recorded }: { readonly stack: string; readonly recorded?: RecordedFile }): VNode {
   const [, navigate] = useLocation();
-  const [stack] = useParameter('stack');
+  // A draft belongs to one revision, so it cannot undo a later deploy.
+  const draftKey = `stack-file:${stack}/${recorded?.newestNumber ?? 0}`;
   const [request, setRequest] = useState<StackFileRequest>({
     ...{ stack, attachments: [], prune: false, pinImages: true },
-    text: sessionStorage.getItem(`stack-file:${stack}`) ?? '',
+    text: sessionStorage.getItem(draftKey) ?? recorded?.text ?? '',
   });
   // An outcome belongs to one request, so only what was planned can be deployed.
   const [answer, setAnswer] = useState<{ readonly request: StackFileRequest; readonly outcome?: StackOutcome }>();
@@ -35,9 +50,11 @@ function Editor(): VNode {
   const send = async (method: 'planStack' | 'deployStack'): Promise<void> => {
     if (isBusy) return;
     setAnswer({ request });
-    const result = await submit(method, request);
+    const result = await submit(method, request, draftKey);
     setAnswer({ request, outcome: result });
-    if (method === 'deployStack' && result.problems.length === 0) navigate(`/stacks/${request.stack}`);
+    if (method !== 'deployStack' || result.problems.length > 0) return;
+    sessionStorage.removeItem(draftKey);
+    navigate(`/stacks/${request.stack}`);
   };
   const plan = (event: SubmitEvent): void => {
     event.preventDefault();
@@ -51,15 +68,23 @@ function Editor(): VNode {
   return (
     <div class="split">
       <form class="fields" onSubmit={plan}>
-        <label>
-          Stack name
-          <input
-            required
-            value={request.stack}
-            autocapitalize="off"
-            onInput={(event) => change({ stack: event.currentTarget.value })}
-          />
-        </label>
+        {recorded === undefined ? (
+          <label>
+            Stack name
+            <input
+              required
+              value={request.stack}
+              autocapitalize="off"
+              onInput={(event) => change({ stack: event.currentTarget.value })}
+            />
+          </label>
+        ) : (
+          <div class="muted">
+            {recorded.notes.map((note) => (
+              <p key={note}>{note}</p>
+            ))}
+          </div>
+        )}
         <label>
           Compose file
           <textarea
@@ -93,10 +118,21 @@ function Editor(): VNode {
           <input type="checkbox" checked={request.prune} onChange={() => change({ prune: !request.prune })} />
           Remove services that are not in the file
         </label>
-        <div>
+        <div class="actions">
           <button type="submit" aria-disabled={isBusy}>
             Show plan
           </button>
+          {recorded?.text && recorded.text !== request.text && (
+            <button
+              type="button"
+              onClick={() => {
+                sessionStorage.removeItem(draftKey);
+                change({ text: recorded.text });
+              }}
+            >
+              Discard my changes
+            </button>
+          )}
         </div>
       </form>
       <Section title="Plan" actions={deploy}>
@@ -109,24 +145,24 @@ function Editor(): VNode {
             {text}
           </Notice>
         ))}
-        {outcome?.warnings.map((text) => (
-          <Notice key={text} tone="warn">
-            {text}
-          </Notice>
-        ))}
+        <Warnings texts={outcome?.warnings} />
         {outcome?.plan && <Plan plan={outcome.plan} nothing="The stack already matches this file" />}
       </Section>
     </div>
   );
 }
 
-async function submit(method: 'planStack' | 'deployStack', request: StackFileRequest): Promise<StackOutcome> {
+async function submit(
+  method: 'planStack' | 'deployStack',
+  request: StackFileRequest,
+  draftKey: string,
+): Promise<StackOutcome> {
   try {
     if (JSON.stringify(request).length > REQUEST_LENGTH_MAX) {
       throw new Error('The files have more than 2 MB together. Use "swarmctl stack deploy".');
     }
     // For this tab only, since a file can hold passwords.
-    sessionStorage.setItem(`stack-file:${request.stack}`, request.text);
+    sessionStorage.setItem(draftKey, request.text);
     return await call(method, request);
   } catch (error) {
     return { problems: [(error as Error).message], warnings: [] };

@@ -2,12 +2,13 @@ import type { ServiceSummary } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { byName, countOf, formatPorts } from '../components/format.ts';
-import { Empty, NotFound, Page, Section } from '../components/layout.tsx';
+import { Empty, NotFound, Page, Section, Tabs } from '../components/layout.tsx';
 import { ServiceTable } from '../components/lists.tsx';
 import { Logs } from '../components/logs.tsx';
 import { Badge, Problems } from '../components/status.tsx';
 import { Table } from '../components/table.tsx';
 import { cluster, hasRole, problemsAbout } from '../session/cluster.ts';
+import { Revisions } from './revisions.tsx';
 
 export function Stacks(): VNode {
   const groups = Map.groupBy(cluster().services.values(), ({ stack }) => stack);
@@ -38,12 +39,13 @@ export function Stacks(): VNode {
   );
 }
 
-export function StackPage({ name }: { readonly name: string }): VNode {
+export function StackPage({ name, tab }: { readonly name: string; readonly tab: string | undefined }): VNode {
   const services = [...cluster().services.values()].filter(({ stack }) => stack === name);
   if (services.length === 0) return <NotFound what="stack" />;
-  const update = (
+  const path = `/stacks/${encodeURIComponent(name)}`;
+  const edit = (
     <Link href={`/deploy?stack=${encodeURIComponent(name)}`} class="button primary">
-      Update
+      Edit
     </Link>
   );
   return (
@@ -51,13 +53,25 @@ export function StackPage({ name }: { readonly name: string }): VNode {
       title={name}
       parent={['/stacks', 'Stacks']}
       status={<StackBadge services={services} />}
-      actions={hasRole('operator') && update}
+      actions={hasRole('operator') && edit}
     >
       <Problems problems={problemsAbout('stack', name)} />
-      <ServiceTable services={services} empty={<Empty title="No services" />} />
-      <Section title="Logs">
-        <Logs name={name} selection={{ services: services.map(({ id }) => id).sort(), tasks: [] }} />
-      </Section>
+      <Tabs
+        tabs={[
+          [path, 'Services'],
+          [`${path}/revisions`, 'Revisions'],
+        ]}
+      />
+      {tab === 'revisions' ? (
+        <Revisions stack={name} />
+      ) : (
+        <>
+          <ServiceTable services={services} empty={<Empty title="No services" />} />
+          <Section title="Logs">
+            <Logs name={name} selection={{ services: services.map(({ id }) => id).sort(), tasks: [] }} />
+          </Section>
+        </>
+      )}
     </Page>
   );
 }

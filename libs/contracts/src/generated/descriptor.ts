@@ -14818,6 +14818,10 @@ export const descriptor = {
          "requestType": "ListRevisionsRequest",
          "responseType": "ListRevisionsResponse"
         },
+        "GetRevisionChanges": {
+         "requestType": "GetRevisionChangesRequest",
+         "responseType": "GetRevisionChangesResponse"
+        },
         "GetRevisionFile": {
          "requestType": "GetRevisionFileRequest",
          "responseType": "GetRevisionFileResponse"
@@ -15087,6 +15091,52 @@ export const descriptor = {
          "rule": "repeated",
          "type": "StackRevision",
          "id": 1
+        }
+       }
+      },
+      "GetRevisionChangesRequest": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "number": {
+         "type": "uint64",
+         "id": 2
+        },
+        "asRollback": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "GetRevisionChangesResponse": {
+       "fields": {
+        "services": {
+         "rule": "repeated",
+         "type": "ServiceDifference",
+         "id": 1
+        },
+        "known": {
+         "type": "bool",
+         "id": 2
+        }
+       }
+      },
+      "ServiceDifference": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "deed": {
+         "type": "PlannedDeed",
+         "id": 2
+        },
+        "fields": {
+         "rule": "repeated",
+         "type": "PlannedField",
+         "id": 3
         }
        }
       },

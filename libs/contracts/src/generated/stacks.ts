@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
+import type { PlannedDeed, PlannedField } from './control.ts';
 import type { Meta } from './types.ts';
 
 export interface StacksMethods {
@@ -15,6 +16,11 @@ export interface StacksMethods {
   readonly rollBackStack: Rpc<'one-one', RollBackStackRequest, RollBackStackResponse>;
   /** Callers: viewers. */
   readonly listRevisions: Rpc<'one-one', ListRevisionsRequest, ListRevisionsResponse>;
+  /**
+   * Compares a revision's services with those of the revision before it. Callers: viewers, for whom the values that
+   * they cannot see in a service are redacted.
+   */
+  readonly getRevisionChanges: Rpc<'one-one', GetRevisionChangesRequest, GetRevisionChangesResponse>;
   /** Callers: operators, because the file has the values of environment variables. */
   readonly getRevisionFile: Rpc<'one-one', GetRevisionFileRequest, GetRevisionFileResponse>;
 }
@@ -137,6 +143,28 @@ export interface ListRevisionsRequest {
 export interface ListRevisionsResponse {
   /** Newest first. */
   readonly revisions: readonly StackRevision[];
+}
+
+export interface GetRevisionChangesRequest {
+  readonly stack: string;
+  readonly number: number;
+  /** Instead, return what a rollback to this revision would change now. */
+  readonly asRollback: boolean;
+}
+
+export interface GetRevisionChangesResponse {
+  /** Ordered by name. */
+  readonly services: readonly ServiceDifference[];
+  /** False if one side of the comparison was not recorded, or is no longer kept. */
+  readonly known: boolean;
+}
+
+export interface ServiceDifference {
+  readonly name: string;
+  /** Create, update or remove. */
+  readonly deed: PlannedDeed;
+  /** For an update. Empty if only redacted values differ. */
+  readonly fields: readonly PlannedField[];
 }
 
 export interface GetRevisionFileRequest {

@@ -639,6 +639,8 @@ export type {
   BeginDeployResponse,
   DeployStep,
   DeployWatch,
+  GetRevisionChangesRequest,
+  GetRevisionChangesResponse,
   GetRevisionFileRequest,
   GetRevisionFileResponse,
   ListRevisionsRequest,
@@ -647,6 +649,7 @@ export type {
   RevisionState,
   RollBackStackRequest,
   RollBackStackResponse,
+  ServiceDifference,
   StackRevision,
   StacksMethods,
 } from './stacks.ts';

@@ -15,6 +15,7 @@ export { FAILURE_BURST_MAX, FAILURE_PERIOD_MS, FailureLimiter } from './failure-
 export { volumeOptionsReachNode } from './fields/setting-checks.ts';
 export { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
 export { REDACTED, redactOptions } from './redacted-values.ts';
+export { redactServiceSpec } from './redaction.ts';
 export { reservedPortDenial } from './reserved-ports.ts';
 export { rootAccessDenial } from './root-access.ts';
 export { hideOtherNames, nameDenial } from './stack-names.ts';

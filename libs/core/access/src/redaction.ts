@@ -45,6 +45,10 @@ export function redactService(original: Service): { readonly service: Service; r
   });
 }
 
+export function redactServiceSpec(spec: ServiceSpec): ServiceSpec {
+  return redactIn({ fields: SERVICE_FIELDS }, spec, () => undefined);
+}
+
 export function redactVolume(original: Volume): Volume {
   const hidden = [original.spec.driverOptions, original.pluginVolume?.context];
   const redact = redactorOf([...hidden, ...original.attachments.map(({ context }) => context)]);

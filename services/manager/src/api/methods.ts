@@ -180,6 +180,7 @@ export const OPERATOR_METHODS: MethodTable = {
     advanceDeploy: { ...CHANGE_STACK, isAudited: false },
     rollBackStack: CHANGE_STACK,
     listRevisions: { ...VIEW, object: 'revision', scope: namedStack, filter: filters.revisionList },
+    getRevisionChanges: { ...VIEW, object: 'revision', scope: namedStack, filter: messages },
     getRevisionFile: { ...READ, object: 'revision', role: 'operator', scope: namedStack, filter: nothingHidden },
   },
   Logs: {

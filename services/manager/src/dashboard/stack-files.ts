@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { StackFileRequest, StackOutcome } from '@skep/dashboard-model';
 import { DeployError, deployStack, type ImageResolver, planStack, type StackRequest, type Stacks } from '@skep/deploy';
 import { type Control, pinImage } from '@skep/deploy/control';
-import { parseImageReference, withDefaultTag } from '@skep/objects';
+import { isBuildName, parseImageReference, withDefaultTag } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { AnyHandler } from '../api/forwarding.ts';
 import type { PageCall, PageHandler } from './page-call.ts';
@@ -74,7 +74,8 @@ function imageResolver({ api, context }: StackCall, warnings: string[]): ImageRe
   return async (service, current) => {
     const { spec } = service;
     const { image } = spec.task.container;
-    if (parseImageReference(image)?.digest !== '') return service;
+    // An image that the cluster has built is in no registry.
+    if (parseImageReference(image)?.digest !== '' || isBuildName(image)) return service;
     const request = { image: withDefaultTag(image), serviceName: spec.annotations.name };
     const found = await api.Images.resolveImage(request, context).catch((error: unknown) => {
       if (!(error instanceof RpcError) || error.code !== 'failed-precondition') throw error;

@@ -119,6 +119,31 @@ describe("a stack's history", () => {
     expect(await revisions('support')).toMatchObject([{ state: 'failed', error: '' }]);
   });
 
+  it('shows what each revision changed, and what a rollback would, without hidden values for a viewer', async () => {
+    const { deploy, client } = cluster();
+    const release = (image, password) => {
+      const { spec, ...rest } = web(image);
+      const container = { ...spec.task.container, env: [`PASSWORD=${password}`], args: ['--token', password] };
+      return { ...rest, spec: { ...spec, task: { ...spec.task, container } } };
+    };
+    await deploy([release('web:1', 'hunter2'), migrate('migrate:1')]);
+    await deploy([release('web:2', 'hunter3')]);
+    const changes = (user, number, asRollback = false) =>
+      client('Stacks', user).getRevisionChanges({ stack: 'shop', number, asRollback });
+    const image = (before, after) => ({ path: 'task.container.image', before: `"${before}"`, after: `"${after}"` });
+    expect((await changes('ci', 1)).services.map(({ deed }) => deed)).toEqual(['create', 'create']);
+    expect(JSON.stringify(await changes('ci', 2))).toMatch(/PASSWORD=hunter2.*PASSWORD=hunter3/);
+    expect((await changes('support', 2)).services).toEqual([
+      { name: 'shop_migrate', deed: 'remove', fields: [] },
+      { name: 'shop_web', deed: 'update', fields: [image('web:1', 'web:2')] },
+    ]);
+    expect((await changes('support', 1, true)).services).toEqual([
+      { name: 'shop_migrate', deed: 'create', fields: [] },
+      { name: 'shop_web', deed: 'update', fields: [image('web:2', 'web:1')] },
+    ]);
+    expect((await failureOf(changes('other', 2))).code).toBe('permission-denied');
+  });
+
   it('is bounded, but keeps the last revision that succeeded', async () => {
     const { deploy, revisions } = cluster();
     await deploy([web('web:good')]);

@@ -1,7 +1,9 @@
+import { hasRole, type Principal, redactServiceSpec } from '@skep/access';
 import type {
   AdvanceDeployRequest,
   BeginDeployResponse,
   ControlMethods,
+  ServiceSpec,
   StackRevision,
   StacksMethods,
 } from '@skep/contracts';
@@ -9,6 +11,7 @@ import { isStackName } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_REVISIONS, type StoreView } from '@skep/store';
 import { computeRestoreSteps } from '../../revisions/restore-steps.ts';
+import { changesOfRevision, changesOfRollback } from '../../revisions/revision-changes.ts';
 import { contentOf } from '../../revisions/revision-content.ts';
 import { isLeased, LEASE_MS, RevisionHistory, revisionsOf } from '../../revisions/revision-history.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
@@ -19,6 +22,7 @@ const TOKEN_LENGTH_MAX = 100;
 
 export interface StackDependencies {
   readonly clock: Clock;
+  readonly guard: { principalOf(context: CallContext): Principal };
   /** The use case, which checks each change with the rights in the call's context. */
   readonly planChanges: RpcHandlers<ControlMethods>['planChanges'];
 }
@@ -109,6 +113,17 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
     listRevisions: async (request, context) => ({
       revisions: revisionsOf(await access.read(context, request), request.stack).map(present),
     }),
+
+    getRevisionChanges: async ({ stack, number, asRollback }, context) => {
+      const view = await access.read(context);
+      const revisions = revisionsOf(view, stack);
+      const revision = mustFind(revisions, stack, number);
+      const isOperator = hasRole(dependencies.guard.principalOf(context), 'operator');
+      const shown = (spec: ServiceSpec): ServiceSpec => (isOperator ? spec : redactServiceSpec(spec));
+      return asRollback
+        ? changesOfRollback(view, revisions, revision, shown)
+        : changesOfRevision(revisions, revision, shown);
+    },
 
     getRevisionFile: async ({ stack, number }, context) => {
       const file = contentOf(mustFind(revisionsOf(await access.read(context), stack), stack, number))?.file;

@@ -1,0 +1,23 @@
+import type { VNode } from 'preact';
+import { Link } from 'wouter-preact';
+
+const NAMES_SHOWN_MAX = 10;
+
+export function ServiceLinks({ names }: { readonly names: readonly string[] }): VNode {
+  return (
+    <>
+      {names.length === 0 && <span class="muted">no service</span>}
+      {names.slice(0, NAMES_SHOWN_MAX).map((name, index) => (
+        <span key={name}>
+          {index > 0 && ', '}
+          <Link href={`/services/${encodeURIComponent(name)}`}>{name}</Link>
+        </span>
+      ))}
+      {names.length > NAMES_SHOWN_MAX && ` and ${names.length - NAMES_SHOWN_MAX} more`}
+    </>
+  );
+}
+
+export function StackLink({ name = '' }: { readonly name: string | undefined }): VNode {
+  return name === '' ? <>–</> : <Link href={`/stacks/${encodeURIComponent(name)}`}>{name}</Link>;
+}

@@ -1,0 +1,114 @@
+import type { GetRevisionChangesResponse, RevisionState, StackRevision } from '@skep/contracts';
+import type { VNode } from 'preact';
+import { Action } from '../components/action.tsx';
+import { formatTime } from '../components/format.ts';
+import { Empty, Loaded, Notice, useFirst } from '../components/layout.tsx';
+import { Diff } from '../components/plan.tsx';
+import { Badge, type Tone } from '../components/status.tsx';
+import { hasRole } from '../session/cluster.ts';
+import { useCall } from '../session/hooks.ts';
+import { useTick } from '../session/polling.ts';
+import { call } from '../session/socket.ts';
+
+const POLL_PERIOD_MS = 1_000;
+const SERVICES_AT_ONCE = 10;
+const TONES: Record<RevisionState, Tone> = {
+  applying: 'busy',
+  converging: 'busy',
+  succeeded: 'good',
+  failed: 'bad',
+  superseded: 'idle',
+};
+const VERBS: Readonly<Record<string, string>> = { create: 'added', update: 'changed', remove: 'removed' };
+
+/** A stack's revisions, each with what it changed. */
+export function Revisions({ stack }: { readonly stack: string }): VNode {
+  return (
+    <Loaded from={useCall('listRevisions', { stack, stale: true }, useTick(POLL_PERIOD_MS))}>
+      {({ revisions }) =>
+        revisions.length === 0 ? (
+          <Empty title="No revisions yet">
+            They start with a deploy from this dashboard or with <code>swarmctl stack deploy</code>.
+          </Empty>
+        ) : (
+          <ul class="card entries">
+            {revisions.map((revision, index) => (
+              <Revision
+                key={`${revision.id} ${revision.meta.createdAtMs}`}
+                revision={revision}
+                isNewest={index === 0}
+              />
+            ))}
+          </ul>
+        )
+      }
+    </Loaded>
+  );
+}
+
+function Revision({ revision, isNewest }: { readonly revision: StackRevision; readonly isNewest: boolean }): VNode {
+  const { stack, number, state, error, rolledBack, meta } = revision;
+  const changes = useCall('getRevisionChanges', { stack, number, asRollback: false }, state);
+  const rollBack = async (): Promise<void> => {
+    const { busyWith } = await call('rollBackStack', { stack, toNumber: number });
+    if (busyWith === undefined) return;
+    throw new Error(`${busyWith.user || 'The leader'} is changing this stack. Try again when that has ended.`);
+  };
+  return (
+    <li aria-label={`Revision ${number}`}>
+      <div class="title">
+        <strong>Revision {number}</strong>
+        <Badge tone={TONES[state]}>{state}</Badge>
+        {rolledBack && <Badge tone="idle">rolled back</Badge>}
+        <span class="muted">
+          {formatTime(meta.createdAtMs)}, {describeCause(revision)}
+        </span>
+        {!isNewest && hasRole('operator') && (
+          <Action label="Roll back" title={`Roll ${stack} back to revision ${number}?`} run={rollBack}>
+            <RollbackPreview stack={stack} number={number} />
+            <p>Data in volumes is not rolled back, and migrations are neither undone nor run again.</p>
+          </Action>
+        )}
+      </div>
+      {error !== '' && <Notice tone="bad">{error}</Notice>}
+      {state !== 'applying' && (
+        <Loaded from={changes}>
+          {(found) => <Changes {...found} unknown="This revision or the one before it is not recorded." />}
+        </Loaded>
+      )}
+    </li>
+  );
+}
+
+function RollbackPreview({ stack, number }: { readonly stack: string; readonly number: number }): VNode {
+  return (
+    <Loaded from={useCall('getRevisionChanges', { stack, number, asRollback: true })}>
+      {(found) => <Changes {...found} unknown="This revision was too large to be recorded." />}
+    </Loaded>
+  );
+}
+
+function Changes({ services, known, unknown }: GetRevisionChangesResponse & { readonly unknown: string }): VNode {
+  const { shown, more } = useFirst(services, SERVICES_AT_ONCE, 'on-click');
+  if (services.length === 0) return <p class="muted">{known ? 'No service differs.' : unknown}</p>;
+  return (
+    <>
+      {shown.map(({ name, deed, fields }) => (
+        <div key={name}>
+          {name} <span class="muted">{VERBS[deed]}</span>
+          <Diff fields={fields} />
+          {deed === 'update' && fields.length === 0 && <p class="muted">Only values that you cannot see differ.</p>}
+        </div>
+      ))}
+      {more}
+    </>
+  );
+}
+
+function describeCause({ cause, user, restoredNumber }: StackRevision): string {
+  if (cause === 'found') return 'changed outside a deploy';
+  if (cause === 'deploy') return `deployed by ${user}`;
+  return user === ''
+    ? `automatic rollback to revision ${restoredNumber}`
+    : `rollback to revision ${restoredNumber} by ${user}`;
+}

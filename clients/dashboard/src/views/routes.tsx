@@ -1,0 +1,106 @@
+import type { CertificateStatus, ProxyNode, RouteStatus } from '@skep/contracts';
+import { ROUTE_DEFAULTS, routeNameOf, tlsOf } from '@skep/objects';
+import type { VNode } from 'preact';
+import { Link } from 'wouter-preact';
+import { useFilter } from '../components/filter.tsx';
+import { formatTime } from '../components/format.ts';
+import { Empty, Loaded, Notice, Page, Section } from '../components/layout.tsx';
+import { Badge, NodeLink } from '../components/status.tsx';
+import { Table } from '../components/table.tsx';
+import { useCall } from '../session/hooks.ts';
+import { useTick } from '../session/polling.ts';
+
+export function ProxyRoutes(): VNode {
+  const { field, matches } = useFilter('Filter routes');
+  const tick = useTick();
+  const listing = useCall('listRoutes', {}, tick);
+  const proxy = useCall('getProxy', {}, tick);
+  return (
+    <Page title="Routes" actions={field}>
+      {listing.value?.proxyEnabled === false && (
+        <Notice tone="warn">
+          The proxy is disabled, so no route is served. An admin can run <code>swarmctl proxy enable</code>.
+        </Notice>
+      )}
+      <Loaded from={listing}>
+        {({ routes }) => (
+          <Table
+            rows={routes.filter(({ route, serviceName }) => matches(routeNameOf(route), serviceName))}
+            keyOf={({ route, serviceId }) => `${routeNameOf(route)} ${serviceId}`}
+            empty={
+              routes.length > 0 ? (
+                <Empty title="No route matches the filter" />
+              ) : (
+                <Empty title="No routes yet">A route gives a service a domain name with HTTPS.</Empty>
+              )
+            }
+            columns={[
+              ['Route', ({ route }) => <strong>{routeNameOf(route)}</strong>],
+              ['Target', (status) => <Target status={status} />],
+              ['Backends', (status) => <Backends status={status} />],
+              ['TLS', ({ route }) => tlsOf(route)],
+              ['Certificate', ({ certificate }) => <Certificate status={certificate} />],
+            ]}
+          />
+        )}
+      </Loaded>
+      {listing.value?.proxyEnabled === true && (
+        <Section title="Proxy nodes">
+          <Loaded from={proxy}>{({ nodes }) => <ProxyNodes nodes={nodes} />}</Loaded>
+        </Section>
+      )}
+    </Page>
+  );
+}
+
+function Target({ status: { route, serviceId, serviceName } }: { readonly status: RouteStatus }): VNode {
+  if (route.redirectTo !== undefined) return <>redirect to {route.redirectTo}</>;
+  if (serviceId === '') return <>this dashboard</>;
+  return <Link href={`/services/${serviceId}`}>{`${serviceName}:${route.port ?? ROUTE_DEFAULTS.port}`}</Link>;
+}
+
+function Backends({ status }: { readonly status: RouteStatus }): VNode {
+  const { route, healthyBackends: healthy, desiredBackends: desired } = status;
+  if (route.redirectTo !== undefined) return <>–</>;
+  const tone = healthy === 0 ? 'bad' : healthy < desired ? 'warn' : 'good';
+  return <Badge tone={desired === 0 ? 'idle' : tone}>{`${healthy} of ${desired}`}</Badge>;
+}
+
+function Certificate({ status }: { readonly status: CertificateStatus }): VNode {
+  const { state, expiresAtMs, error, retryAtMs } = status;
+  if (state === 'none') return <>–</>;
+  const tone = ({ pending: 'busy', valid: 'good', expired: 'bad' } as const)[state];
+  return (
+    <>
+      <Badge tone={error === '' || tone === 'bad' ? tone : 'warn'}>{state}</Badge>
+      {expiresAtMs !== undefined && ` ${state === 'valid' ? 'until' : 'since'} ${formatTime(expiresAtMs)}`}
+      {error !== '' && <p>{error}</p>}
+      {retryAtMs !== undefined && <p class="muted">Next attempt: {formatTime(retryAtMs)}</p>}
+    </>
+  );
+}
+
+function ProxyNodes({ nodes }: { readonly nodes: readonly ProxyNode[] }): VNode {
+  return (
+    <Table
+      rows={nodes}
+      keyOf={({ nodeId }) => nodeId}
+      empty={<Empty title="No node runs the proxy">No worker matches its constraints.</Empty>}
+      columns={[
+        ['Node', ({ nodeId }) => <NodeLink id={nodeId} />],
+        ['Address', ({ address }) => address],
+        [
+          'State',
+          ({ problem, starting }) =>
+            problem === '' ? (
+              <Badge tone="good">serving</Badge>
+            ) : (
+              <>
+                <Badge tone={starting ? 'busy' : 'bad'}>{starting ? 'starting' : 'faulty'}</Badge> {problem}
+              </>
+            ),
+        ],
+      ]}
+    />
+  );
+}

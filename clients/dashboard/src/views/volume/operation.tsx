@@ -1,0 +1,75 @@
+import type { WatchVolumeOperationResponse } from '@skep/contracts';
+import type { VNode } from 'preact';
+import { Action } from '../../components/action.tsx';
+import { formatBytes, formatTime } from '../../components/format.ts';
+import { Badge } from '../../components/status.tsx';
+import { cluster, hasRole } from '../../session/cluster.ts';
+import { call, type CallError, openCall } from '../../session/socket.ts';
+
+const TITLES = { move: 'Move', backup: 'Backup', restore: 'Restore' } as const;
+const TONES = { running: 'busy', succeeded: 'good', failed: 'bad', cancelled: 'idle' } as const;
+
+/** The running operation, or else the latest. Undefined if the volume has had none. */
+export function readOperation(name: string): Promise<WatchVolumeOperationResponse | undefined> {
+  return new Promise((resolve, reject) => {
+    const watch = openCall('watchVolumeOperation', { name, operationId: '' }, (response) => {
+      watch.cancel();
+      resolve(response);
+    });
+    watch.ended.then(
+      () => resolve(undefined),
+      (error: CallError) => (error.code === 'not-found' ? resolve(undefined) : reject(error)),
+    );
+  });
+}
+
+export function Operation({
+  name,
+  progress,
+}: {
+  readonly name: string;
+  readonly progress: WatchVolumeOperationResponse;
+}): VNode {
+  const { operation, doneBytes, totalBytes, awaitedNode } = progress;
+  const { kind, state, phase, volumes, targetNodeId, error, notes, cancelRequested } = operation;
+  const isRunning = state === 'running';
+  const place = targetNodeId === '' ? '' : ` ${kind === 'move' ? 'to' : 'on'} ${cluster().nameOfNode(targetNodeId)}`;
+  const amount = totalBytes > 0 ? `${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}` : formatBytes(doneBytes);
+  return (
+    <section class="card rollout" aria-label="Latest operation">
+      <div>
+        <div class="title">
+          <strong>{`${TITLES[kind]}${volumes.length > 1 ? ` of ${volumes.join(', ')}` : ''}${place}`}</strong>
+          <Badge tone={TONES[state]}>{isRunning && cancelRequested ? 'cancelling' : state}</Badge>
+          <span class="muted">{formatTime(operation.endedAtMs || operation.startedAtMs)}</span>
+        </div>
+        {isRunning && (
+          <>
+            <progress aria-label="Progress" max={totalBytes || 1} value={totalBytes > 0 ? doneBytes : 0} />
+            <p>
+              Step: {phase.replaceAll('-', ' ')}
+              {doneBytes + totalBytes > 0 && `, ${amount}`}
+              {awaitedNode !== '' && `, waiting for node ${awaitedNode}`}
+            </p>
+          </>
+        )}
+        {error !== '' && <p>{error}</p>}
+        {notes.map((note) => (
+          <p key={note} class="muted">
+            {note}
+          </p>
+        ))}
+      </div>
+      {isRunning && !cancelRequested && hasRole('operator') && (
+        <Action
+          label="Stop"
+          title={`Stop the ${kind}?`}
+          tone="danger"
+          run={() => call('cancelVolumeOperation', { name })}
+        >
+          <p>The volume stays as it was before the {kind}.</p>
+        </Action>
+      )}
+    </section>
+  );
+}

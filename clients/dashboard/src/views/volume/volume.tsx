@@ -1,0 +1,156 @@
+import type { LocalVolume } from '@skep/contracts';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { formatBytes, formatTime } from '../../components/format.ts';
+import { Empty, Facts, Loaded, Notice, Page, Section, Warnings } from '../../components/layout.tsx';
+import { StackLink } from '../../components/service-links.tsx';
+import { Badge, Problems } from '../../components/status.tsx';
+import { idOf, Table } from '../../components/table.tsx';
+import { hasRole, problemsAbout } from '../../session/cluster.ts';
+import { useCall, useLoad } from '../../session/hooks.ts';
+import { useTick } from '../../session/polling.ts';
+import { BackUpAction, MoveAction, RestoreAction, type Started } from './actions.tsx';
+import { Operation, readOperation } from './operation.tsx';
+import { describeLastBackup, LISTING_PERIOD_MS, VolumeBadge, VolumePlace, VolumeUsers } from './volumes.tsx';
+
+const PROGRESS_PERIOD_MS = 1_000;
+/** As restic shows it. */
+const SHORT_ID_LENGTH = 8;
+
+export function VolumePage({ name }: { readonly name: string }): VNode {
+  const [started, setStarted] = useState<Started>();
+  const progress = useLoad(() => readOperation(name), name, `${useTick(PROGRESS_PERIOD_MS)} ${started?.operation.id}`);
+  const operation = progress.value?.operation;
+  const request = { names: [name], withSizes: false, stale: true };
+  const listing = useCall(
+    'listLocalVolumes',
+    request,
+    `${useTick(LISTING_PERIOD_MS)} ${operation?.id} ${operation?.state}`,
+  );
+  const volume = listing.value?.volumes.find((one) => one.name === name);
+  const canAct = hasRole('operator') && operation?.state !== 'running';
+  const problems = problemsAbout('volume', name);
+  return (
+    <Page
+      title={name}
+      parent={['/volumes', 'Volumes']}
+      status={volume && <VolumeBadge volume={volume} />}
+      actions={
+        canAct &&
+        volume?.state === 'pinned' && (
+          <>
+            <MoveAction volume={volume} onStarted={setStarted} />
+            <BackUpAction volume={volume} onStarted={setStarted} />
+          </>
+        )
+      }
+    >
+      {problems.length > 0 && <Problems problems={problems} isLinked={false} />}
+      <Warnings
+        texts={[
+          ...(listing.value?.warnings ?? []),
+          ...(started?.warnings ?? []),
+          ...(volume?.remedy ? [volume.remedy] : []),
+        ]}
+      />
+      {progress.value && <Operation name={name} progress={progress.value} />}
+      <Loaded from={listing}>
+        {() => (
+          <>
+            {volume === undefined ? (
+              <Empty title="There is no such local volume">
+                It may have been removed, or belong to a stack that you cannot see.
+              </Empty>
+            ) : (
+              <Facts
+                facts={[
+                  ['Node', <VolumePlace key="node" volume={volume} />],
+                  ['Stack', <StackLink key="stack" name={volume.stack} />],
+                  ['Used by', <VolumeUsers key="users" volume={volume} />],
+                  ['Driver', volume.driver],
+                  ['Last backup', describeLastBackup(volume)],
+                ]}
+              />
+            )}
+            <Backups name={name} volume={volume} onStarted={canAct ? setStarted : undefined} />
+            {volume && <Copies volume={volume} />}
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+interface BackupsProps {
+  readonly name: string;
+  readonly volume: LocalVolume | undefined;
+  /** Undefined if no restore can be started. */
+  readonly onStarted: ((started: Started) => void) | undefined;
+}
+
+/** Reading the repository is slow and may cost money, so it is repeated only when the volume changes. */
+function Backups({ name, volume, onStarted }: BackupsProps): VNode {
+  const listing = useCall('listVolumeBackups', { name }, `${volume?.backedUpAtMs} ${volume?.state === 'backing-up'}`);
+  return (
+    <Section title="Backups">
+      {listing.error !== undefined ? (
+        <Empty title="Backups cannot be listed">{listing.error}</Empty>
+      ) : (
+        <Loaded from={listing}>
+          {({ snapshots, failures: [failure] }) => (
+            <>
+              {failure && (
+                <Notice tone="bad">
+                  The backup at {formatTime(failure.endedAtMs)} failed. {failure.error}
+                </Notice>
+              )}
+              <Table
+                rows={snapshots.toReversed()}
+                keyOf={idOf}
+                empty={<Empty title="No backups yet" />}
+                columns={[
+                  ['Taken', ({ takenAtMs }) => <time>{formatTime(takenAtMs)}</time>],
+                  ['ID', ({ id }) => <code>{id.slice(0, SHORT_ID_LENGTH)}</code>],
+                  ['Method', ({ method }) => method],
+                  ['Files', ({ fileCount }) => fileCount.toLocaleString()],
+                  ['Size', ({ sizeBytes }) => formatBytes(sizeBytes)],
+                  ['', (snapshot) => onStarted && <RestoreAction {...{ volume, snapshot, onStarted }} />],
+                ]}
+              />
+            </>
+          )}
+        </Loaded>
+      )}
+    </Section>
+  );
+}
+
+/** An engine reads every file to measure a volume, so sizes are read again only when the volume changes. */
+function Copies({ volume: { name, state, copies } }: { readonly volume: LocalVolume }): VNode {
+  const keyOf = (copy: LocalVolume['copies'][number]): string => `${copy.nodeId}/${copy.name}`;
+  const measured = useCall('listLocalVolumes', { names: [name], withSizes: true }, `${state} ${copies.length}`);
+  const sizes = new Map(measured.value?.volumes[0]?.copies.map((copy) => [keyOf(copy), copy.sizeBytes]));
+  return (
+    <Section title="Copies">
+      <Table
+        rows={copies}
+        keyOf={keyOf}
+        empty={<Empty title="No node has a copy" />}
+        columns={[
+          ['Node', ({ hostname }) => hostname],
+          ['Name', (copy) => copy.name],
+          [
+            'State',
+            ({ stale, confirmed }) => (
+              <>
+                <Badge tone={stale ? 'idle' : 'good'}>{stale ? 'stale' : 'current'}</Badge>
+                {!confirmed && ' as last reported'}
+              </>
+            ),
+          ],
+          ['Size', (copy) => formatBytes(sizes.get(keyOf(copy)))],
+        ]}
+      />
+    </Section>
+  );
+}

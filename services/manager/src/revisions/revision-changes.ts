@@ -1,0 +1,57 @@
+import { compareText } from '@skep/base';
+import type { GetRevisionChangesResponse, ServiceDifference, ServiceSpec, StackRevision } from '@skep/contracts';
+import { changedFields, deepEqual } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { computeRestoreSteps } from './restore-steps.ts';
+import { contentOf, type RecordedService, servicesOfStack } from './revision-content.ts';
+
+/** A spec as the caller may see it. */
+type Shown = (spec: ServiceSpec) => ServiceSpec;
+
+const UNKNOWN: GetRevisionChangesResponse = { services: [], known: false };
+
+/** What a revision changed since the one before it. */
+export function changesOfRevision(
+  revisions: readonly StackRevision[],
+  revision: StackRevision,
+  shown: Shown,
+): GetRevisionChangesResponse {
+  const previous = revisions.find(({ number }) => number === revision.number - 1);
+  const before = revision.number === 1 ? [] : previous && contentOf(previous)?.services;
+  const after = contentOf(revision)?.services;
+  return before === undefined || after === undefined ? UNKNOWN : compare(before, after, shown);
+}
+
+/** What a rollback to `target` would change now. */
+export function changesOfRollback(
+  view: StoreView,
+  [newest]: readonly StackRevision[],
+  target: StackRevision,
+  shown: Shown,
+): GetRevisionChangesResponse {
+  if (target.content === '') return UNKNOWN;
+  const { removed, restored } = computeRestoreSteps(view, target, newest);
+  const touched = new Set([...removed, ...restored].map(nameOf));
+  const present = servicesOfStack(view, target.stack).filter((service) => touched.has(nameOf(service)));
+  return compare(present, restored, shown);
+}
+
+function compare(
+  before: readonly RecordedService[],
+  after: readonly RecordedService[],
+  shown: Shown,
+): GetRevisionChangesResponse {
+  const olds = new Map(before.map((service) => [nameOf(service), service.spec]));
+  const news = new Map(after.map((service) => [nameOf(service), service.spec]));
+  const names = [...new Set([...olds.keys(), ...news.keys()])].sort(compareText);
+  const services = names.flatMap((name): ServiceDifference[] => {
+    const [from, to] = [olds.get(name), news.get(name)];
+    if (from === undefined || to === undefined) return [{ name, deed: from ? 'remove' : 'create', fields: [] }];
+    return deepEqual(from, to) ? [] : [{ name, deed: 'update', fields: changedFields(shown(from), shown(to)) }];
+  });
+  return { services, known: true };
+}
+
+function nameOf({ spec }: RecordedService): string {
+  return spec.annotations.name;
+}
