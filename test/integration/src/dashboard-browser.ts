@@ -4,6 +4,13 @@ import { afterAll, afterEach, expect } from 'vitest';
 
 /** With this set to a directory, the tests save a screenshot of each view there. */
 const SCREENSHOTS = process.env['SKEP_SCREENSHOTS'];
+export const DESKTOP = { width: 1280, height: 800 };
+export const PHONE = { width: 375, height: 720 };
+const VARIANTS = [
+  ['dark', 'dark', DESKTOP],
+  ['light', 'light', DESKTOP],
+  ['phone', 'light', PHONE],
+] as const;
 
 type Scope = Page | Locator;
 
@@ -18,6 +25,7 @@ interface DashboardBrowser {
   /** Presses a button of the open dialog, and waits until that has closed. */
   readonly confirm: (name: string, on?: Page) => Promise<void>;
   readonly act: (name: string) => Promise<void>;
+  /** In both themes, and at a phone's width. */
   readonly snapshot: (name: string, on?: Page) => Promise<void>;
 }
 
@@ -44,7 +52,7 @@ export function browserForFile(main: () => Page): DashboardBrowser {
       if (browser === undefined) throw new Error('The browser has not been launched.');
       const context = await browser.newContext({
         ignoreHTTPSErrors: true,
-        viewport: { width: 1280, height: 800 },
+        viewport: DESKTOP,
         ...options,
       });
       context.setDefaultTimeout(60_000);
@@ -66,7 +74,14 @@ export function browserForFile(main: () => Page): DashboardBrowser {
       await confirm(name);
     },
     snapshot: async (name, on = main()) => {
-      if (SCREENSHOTS !== undefined) await on.screenshot({ path: `${SCREENSHOTS}/${name}.png`, fullPage: true });
+      if (SCREENSHOTS === undefined) return;
+      const original = on.viewportSize() ?? DESKTOP;
+      for (const [variant, colorScheme, size] of VARIANTS) {
+        await on.emulateMedia({ colorScheme });
+        await on.setViewportSize(size);
+        await on.screenshot({ path: `${SCREENSHOTS}/${name}-${variant}.png`, fullPage: true });
+      }
+      await on.setViewportSize(original);
     },
   };
 }

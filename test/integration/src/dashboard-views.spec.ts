@@ -3,12 +3,10 @@ import { tmpdir } from 'node:os';
 import { eventually } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
-import { browserForFile, rawCall } from './dashboard-browser.ts';
+import { browserForFile, DESKTOP, PHONE, rawCall } from './dashboard-browser.ts';
 import { RCLONE, startS3Server } from './s3-server.ts';
 
 const HOST = 'skep.test';
-const PHONE = { width: 375, height: 720 };
-const DESKTOP = { width: 1280, height: 800 };
 const STACK = `
 x-app: &app
   image: skep/web:1
@@ -56,11 +54,7 @@ describe("the dashboard's views, through its route", () => {
   /** The view must fit a phone. */
   async function look(name) {
     await snapshot(name);
-    await page.emulateMedia({ colorScheme: 'dark' });
-    await snapshot(`${name}-dark`);
-    await page.emulateMedia({ colorScheme: 'light' });
     await page.setViewportSize(PHONE);
-    await snapshot(`${name}-phone`);
     expect(await page.evaluate(() => globalThis.document.documentElement.scrollWidth), name).toBe(PHONE.width);
     await page.setViewportSize(DESKTOP);
   }

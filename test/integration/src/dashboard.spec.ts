@@ -114,6 +114,13 @@ describe('the dashboard', () => {
     expect((await service()).spec.task.forceUpdate).toBe(1);
     await eventually(async () => expect((await service()).updateStatus.state).toBe('completed'), within('the restart'));
     await snapshot('service');
+    await link('Settings').click();
+    await see('PASSWORD=hunter2');
+    await snapshot('settings');
+    await link('Services').click();
+    await link('shop_report').waitFor();
+    await snapshot('services');
+    await link('shop_web').click();
   });
 
   it('aborts a canary, promotes another, shows the difference, and rolls back', async () => {
@@ -162,7 +169,10 @@ describe('the dashboard', () => {
 
   it('opens a terminal in a task', async () => {
     const [task] = await fixture.running('shop_web', 3);
-    await visit(`/tasks/${task.id}/terminal`);
+    await visit(`/tasks/${task.id}`);
+    await page.getByRole('figure', { name: 'CPU' }).locator('canvas').waitFor();
+    await snapshot('task');
+    await link('Terminal').click();
     await button('Connect').click();
     await see('/ #');
     await page.keyboard.type('cat /run/secrets/key; echo; stty size\n');
@@ -179,11 +189,11 @@ describe('the dashboard', () => {
     await button('Run checks').click();
     await see(/Checked 2 nodes/);
     await see(/% of \d+00%\s*tasks [\d.]+%/, page.getByRole('row', { name: /w1/ }));
-    await snapshots('nodes');
+    await snapshot('nodes');
     await link('w1').click();
     await see(/Machine [\d.]+ [MG]iB/, page.getByRole('figure', { name: 'Memory' }));
     await page.getByRole('figure', { name: 'Disk' }).locator('canvas').waitFor();
-    await snapshots('node');
+    await snapshot('node');
     await button('Drain').click();
     await see(/shop_web\.\d moves from w1 to w2/);
     await snapshot('drain');
@@ -231,7 +241,7 @@ describe('the dashboard', () => {
     await see('returns to version 1, with the image skep/web:1', rollout);
     await see('no database', rollout.getByRole('log'));
     expect(await rollout.getByRole('button').allInnerTexts()).toEqual(['Roll back to version 1', 'Resume']);
-    await snapshots('failed-update');
+    await snapshot('failed-update');
     await act('Roll back to version 1');
     await see('The last update was rolled back');
   });
@@ -245,7 +255,7 @@ describe('the dashboard', () => {
     await log.evaluate((box) => box.scrollTo({ top: box.scrollHeight / 2 }));
     await see(/^1510$/, log);
     expect(await page.getByLabel('Follow').isChecked()).toBe(false);
-    await snapshots('long-log');
+    await snapshot('long-log');
     await page.getByLabel('Follow').check();
     await see(/^3000$/, log);
     await root('service', 'rm', 'api');
@@ -258,7 +268,7 @@ describe('the dashboard', () => {
     await root('config', 'create', 'later', import.meta.filename);
     await page.getByText(range).waitFor({ state: 'detached' });
     expect(await page.getByRole('row').nth(1).innerText()).toBe(first);
-    await snapshots('events-page');
+    await snapshot('events-page');
     await button('First').click();
     await see('later');
   });
@@ -294,7 +304,6 @@ describe('the dashboard', () => {
         path,
       ).toEqual(['Log out']);
       expect(await phone.evaluate(() => globalThis.document.documentElement.scrollWidth), path).toBe(375);
-      await snapshot(`phone${path.replace(task.id, '').replace(/\W+/g, '-')}`, phone);
     }
     const stackFile = { stack: 'mine', text: STACK, attachments: [] };
     const attempts = {
@@ -350,8 +359,8 @@ describe('the dashboard', () => {
     await follower.kill();
     await see('The cluster has no leader.');
     await see('This page shows stale data');
-    await page.getByLabel('Theme').selectOption('dark');
     await snapshot('stale');
+    await page.getByLabel('Theme').selectOption('dark');
     await follower.start();
     await page.getByText('stale data').waitFor({ state: 'detached' });
   });
