@@ -52,9 +52,20 @@ describe('the health of a node', () => {
     read.mockRejectedValue(new Error('the engine is away'));
     await clock.advance(5_000);
     expect(health.faults).toMatchObject([{ kind: 'disk full', blocksTasks: true }]);
-    read.mockResolvedValue({ availableBytes: 500 * MIB, totalBytes: 10_000 * MIB });
+    read.mockResolvedValue({ availableBytes: 5_000 * MIB, totalBytes: 10_000 * MIB });
     await clock.advance(5_000);
     expect([health.faults, onChange.mock.calls.length]).toEqual([[], 2]);
+  });
+
+  it('warns of a disk that is filling without blocking tasks, until there is clearly more room', async () => {
+    const read = vi.fn().mockResolvedValue({ availableBytes: 900 * MIB, totalBytes: 10_000 * MIB });
+    const { health, clock } = await begin({ checks: [watchSpace('images', read)] });
+    read.mockResolvedValue({ availableBytes: 1_100 * MIB, totalBytes: 10_000 * MIB });
+    await clock.advance(5_000);
+    expect(health.faults).toMatchObject([{ kind: 'disk filling', blocksTasks: false }]);
+    read.mockResolvedValue({ availableBytes: 1_300 * MIB, totalBytes: 10_000 * MIB });
+    await clock.advance(5_000);
+    expect(health.faults).toEqual([]);
   });
 
   it('has only the network faults that stop all tasks block them, and never leaves these out', async () => {
