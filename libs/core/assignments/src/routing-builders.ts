@@ -73,7 +73,9 @@ export function buildProxyOptions(view: StoreView, cluster: Cluster): ProxyOptio
 
 /** Where the node serves the dashboard. Undefined unless it is a manager that is not down. */
 export function dashboardAddressOf({ manager, status }: Node): string | undefined {
-  return manager !== undefined && status.state !== 'down' && isIpv4(status.address) ? status.address : undefined;
+  if (manager === undefined || status.state === 'down') return undefined;
+  // Only a worker reports `status.address`, and a manager may have none.
+  return [status.address, manager.address.replace(/:\d+$/, '')].find((address) => isIpv4(address));
 }
 
 function buildDashboard(view: StoreView, route: Route, { rootCa }: Cluster): DashboardRoute {

@@ -115,6 +115,14 @@ describe('the routing model', () => {
     expect(rootsPem.trim()).toBe(aCluster().rootCa.certificate.trim());
   });
 
+  it('routes the dashboard to a manager that has no worker', () => {
+    const world = aWorld({ dashboard: aRoute('ui.test', { port: 2378 }) });
+    const manager = { raftId: '1', address: '192.168.0.9:2377', leader: false };
+    world.node('m', { manager, status: { state: 'unknown', message: '', address: '', sinceAtMs: 0 } });
+    world.update();
+    expect(world.routingOf('a').proxy.dashboard.backends).toEqual([{ nodeId: anId('m'), address: '192.168.0.9' }]);
+  });
+
   it('equals that of a new leader after any changes, and names every node whose part has changed', () => {
     const pick = fc.constantFrom;
     const routes = fc.subarray([aRoute('x.test'), aRoute('y.test', { port: 81 })]);
