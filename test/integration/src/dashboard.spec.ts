@@ -232,7 +232,8 @@ describe('the dashboard', () => {
   });
 
   it('offers the rollback of a failed update first, with the last lines of the task', async () => {
-    const script = 'if [ -n "$BAD" ]; then seq 30; echo no database >&2; exit 3; fi; seq 3000; sleep 3600';
+    // All on one stream, because the engine does not keep the order between stdout and stderr.
+    const script = 'if [ -n "$BAD" ]; then seq 30 >&2; echo no database >&2; exit 3; fi; seq 3000; sleep 3600';
     const flags = ['--no-resolve-image', '--stop-grace-period=0s', '--restart-delay=1h', '--update-monitor=1s'];
     await root('service', 'create', '--name=api', ...flags, 'skep/web:1', 'sh', '-c', script);
     await root('service', 'update', '-d', '--env-add=BAD=1', '--update-monitor=1m', '--image=skep/web:2', 'api');

@@ -45,6 +45,14 @@ export function LogLines({ lines, empty, isFollowing, onScrollBack }: LogLinesPr
       if (Math.abs(shift) >= 1) element.scrollTop += shift;
     }
   }, [anchor, isFollowing, isFollowing && lines.at(-1), isFollowing && lines.length]);
+  useLayoutEffect(() => {
+    if (!isFollowing) return undefined;
+    const element = box.current as HTMLDivElement;
+    // Lines wrap differently at another width.
+    const observer = new ResizeObserver(() => (element.scrollTop = element.scrollHeight));
+    observer.observe(element);
+    return () => observer.disconnect();
+  }, [isFollowing]);
   const onScroll = (): void => {
     const element = box.current as HTMLDivElement;
     const isAtEnd = element.scrollHeight - element.scrollTop - element.clientHeight < LINE_HEIGHT;

@@ -95,9 +95,11 @@ export function LastLines({ taskId }: { readonly taskId: string }): VNode {
     <Loaded from={useStream('logs', request, NO_LOG, withResponses)}>
       {({ lines, warning }) => (
         <div class="logs last-lines" role="log" aria-label="Last lines" tabIndex={0}>
-          {lines.map((line) => (
-            <LogLine key={line} line={line} />
-          ))}
+          <section>
+            {lines.map((line) => (
+              <LogLine key={line} line={line} />
+            ))}
+          </section>
           {lines.length === 0 && <p>{warning || 'The task printed nothing.'}</p>}
         </div>
       )}

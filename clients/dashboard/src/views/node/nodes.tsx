@@ -15,6 +15,7 @@ const NEARLY_FULL = 0.9;
 export function Nodes(): VNode {
   const picture = cluster();
   const usage = useUsage('node');
+  const usageOf = ({ id, hasWorker }: NodeSummary): UsageRow | undefined => (hasWorker ? usage?.get(id) : undefined);
   const { field, matches } = useFilter('Filter by name or label');
   const nodes = [...picture.nodes.values()].filter((node) => matches(node.name, node.address, ...labelsOf(node)));
   return (
@@ -28,9 +29,9 @@ export function Nodes(): VNode {
           ['State', (node) => <NodeBadge node={node} />],
           ['Role', ({ role }) => role],
           ['Tasks', ({ id }) => picture.tasksOnNode(id).filter(({ state }) => state === 'running').length],
-          ['CPU', ({ id }) => <Cpu row={usage?.get(id)} />],
-          ['Memory', ({ id }) => <Memory row={usage?.get(id)} />],
-          ['Disk', ({ id }) => <Disk row={usage?.get(id)} />],
+          ['CPU', (node) => <Cpu row={usageOf(node)} />],
+          ['Memory', (node) => <Memory row={usageOf(node)} />],
+          ['Disk', (node) => <Disk row={usageOf(node)} />],
           ['Labels', (node) => labelsOf(node).join(', ') || '–'],
         ]}
       />
