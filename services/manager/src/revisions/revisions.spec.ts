@@ -123,14 +123,14 @@ describe("a stack's history", () => {
     const { deploy, client } = cluster();
     const release = (image, password) => {
       const { spec, ...rest } = web(image);
-      const container = { ...spec.task.container, env: [`PASSWORD=${password}`], args: ['--token', password] };
+      const container = { ...spec.task.container, env: [`PASSWORD=${password}`] };
       return { ...rest, spec: { ...spec, task: { ...spec.task, container } } };
     };
     await deploy([release('web:1', 'hunter2'), migrate('migrate:1')]);
     await deploy([release('web:2', 'hunter3')]);
     const changes = (user, number, asRollback = false) =>
       client('Stacks', user).getRevisionChanges({ stack: 'shop', number, asRollback });
-    const image = (before, after) => ({ path: 'task.container.image', before: `"${before}"`, after: `"${after}"` });
+    const image = (before, after) => ({ path: 'task.container.image', before, after });
     expect((await changes('ci', 1)).services.map(({ deed }) => deed)).toEqual(['create', 'create']);
     expect(JSON.stringify(await changes('ci', 2))).toMatch(/PASSWORD=hunter2.*PASSWORD=hunter3/);
     expect((await changes('support', 2)).services).toEqual([

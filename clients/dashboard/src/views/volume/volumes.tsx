@@ -67,7 +67,7 @@ export function Volumes(): VNode {
   );
 }
 
-export function ClusterVolumes({ volumes }: { readonly volumes: readonly Volume[] }): VNode {
+function ClusterVolumes({ volumes }: { readonly volumes: readonly Volume[] }): VNode {
   return (
     <Table
       rows={volumes.toSorted((a, b) => a.spec.annotations.name.localeCompare(b.spec.annotations.name))}
