@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { aNodeNetwork, buildTestImage, eventually, Lab, type LabProcess, nodeBinary, requireLab } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANSWER_ANY_NAME } from './answer-printer.ts';
@@ -225,6 +226,40 @@ describe('a published port', () => {
     for (const probe of [outside, node.host.probe()]) {
       expect(await probe.getMany(`http://${node.host.address}:8081/`, 1)).toMatchObject([{ body: 'mine' }]);
     }
+    await listener.kill();
+    cluster.ports = ports;
+    await cluster.publish();
+  });
+
+  it('takes new connections from a process that listens there, leaves it the old ones, and gives it back', async () => {
+    const [, node] = nodes;
+    const listener = await startAnswering(node, 8082);
+    const ports = cluster.ports;
+    const publish = (takesOver: boolean) => {
+      cluster.ports = [...ports, { protocol: 'tcp', publishedPort: 8082, targetPort: 80, serviceId: 'web', takesOver }];
+      return cluster.publish();
+    };
+    const outside = lab.host('ec');
+    const url = `http://${node.host.address}:8082/`;
+    await publish(false);
+    // Connects now, and sends its request on SIGUSR2.
+    const script = `const socket = require("net").connect(8082, "${node.host.address}", () => console.log("connected"));
+      process.on("SIGUSR2", () => socket.write("GET / HTTP/1.0\\r\\n\\r\\n"));
+      socket.pipe(process.stdout);`;
+    const early = await outside.spawn([nodeBinary(), '-e', script]);
+    const output = () => readFileSync(early.logFile, 'utf8');
+    await eventually(() => output().includes('connected'), { timeoutMs: 20_000, what: 'the early connection' });
+
+    await publish(true);
+    expect(replicasIn(answersOf(await outside.probe().getMany(url, 9)))).toEqual(EVERY_REPLICA);
+    expect(await node.ask({ do: 'findings' })).toEqual([]);
+    process.kill(early.pid, 'SIGUSR2');
+    await early.exited;
+    expect(output()).toContain('mine');
+
+    await publish(false);
+    expect(await outside.probe().getMany(url, 1)).toMatchObject([{ body: 'mine' }]);
+    expect(await node.ask({ do: 'findings' })).toMatchObject([{ code: 'port-held', publishedPort: 8082 }]);
     await listener.kill();
     cluster.ports = ports;
     await cluster.publish();

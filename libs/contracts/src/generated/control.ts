@@ -718,6 +718,11 @@ export interface NodeContainer {
 
 export interface CreateNetworkRequest {
   readonly spec: NetworkSpec;
+  /**
+   * Name an attachable network "skep-ID" on the engines, like any other, because they already have a network of its
+   * name, such as Swarm's. The cluster's Docker API still knows it by its own name. Needs feature level 9.
+   */
+  readonly privateEngineName?: boolean;
 }
 
 export interface CreateNetworkResponse {

@@ -1860,11 +1860,25 @@ export const descriptor = {
        }
       },
       "CreateNetworkRequest": {
+       "oneofs": {
+        "_privateEngineName": {
+         "oneof": [
+          "privateEngineName"
+         ]
+        }
+       },
        "fields": {
         "spec": {
          "type": "NetworkSpec",
          "id": 1,
          "options": {}
+        },
+        "privateEngineName": {
+         "type": "bool",
+         "id": 680,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -4130,6 +4144,13 @@ export const descriptor = {
        }
       },
       "Network": {
+       "oneofs": {
+        "_privateEngineName": {
+         "oneof": [
+          "privateEngineName"
+         ]
+        }
+       },
        "fields": {
         "id": {
          "type": "string",
@@ -4169,6 +4190,13 @@ export const descriptor = {
         "allocationError": {
          "type": "string",
          "id": 8
+        },
+        "privateEngineName": {
+         "type": "bool",
+         "id": 680,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -11307,6 +11335,11 @@ export const descriptor = {
          "oneof": [
           "encrypted"
          ]
+        },
+        "_privateEngineName": {
+         "oneof": [
+          "privateEngineName"
+         ]
         }
        },
        "fields": {
@@ -11369,6 +11402,13 @@ export const descriptor = {
         "encrypted": {
          "type": "bool",
          "id": 13,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "privateEngineName": {
+         "type": "bool",
+         "id": 680,
          "options": {
           "proto3_optional": true
          }
@@ -11585,6 +11625,11 @@ export const descriptor = {
          "oneof": [
           "standalone"
          ]
+        },
+        "_takesOver": {
+         "oneof": [
+          "takesOver"
+         ]
         }
        },
        "fields": {
@@ -11641,6 +11686,13 @@ export const descriptor = {
         "standalone": {
          "type": "bool",
          "id": 120,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "takesOver": {
+         "type": "bool",
+         "id": 680,
          "options": {
           "proto3_optional": true
          }

@@ -442,6 +442,8 @@ export interface NodeNetwork {
   readonly mtuBytes: number;
   /** Traffic between nodes must go through WireGuard. */
   readonly encrypted?: boolean;
+  /** The engine calls it "skep-ID" even if it is attachable. */
+  readonly privateEngineName?: boolean;
 }
 
 /** A standalone container. */
@@ -550,6 +552,8 @@ export interface PublishedPort {
    * leaves the port to its engine.
    */
   readonly standalone?: boolean;
+  /** While it has a backend, the port is open even on a node where another program listened on it first. */
+  readonly takesOver?: boolean;
 }
 
 export interface LostNodes {

@@ -295,6 +295,8 @@ export interface Network {
   readonly addressBlocks: readonly AddressBlock[];
   /** Why the network has no subnet yet, or a node has no block. Empty if nothing is wrong. */
   readonly allocationError: string;
+  /** The engines call it "skep-ID" even if it is attachable. Set at creation. */
+  readonly privateEngineName?: boolean;
 }
 
 /** Sensitive data for containers. Immutable, except for its labels. */

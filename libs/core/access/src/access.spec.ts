@@ -1,4 +1,4 @@
-import { differenceOf, formerVersions, STACK_LABEL } from '@skep/objects';
+import { differenceOf, formerVersions, STACK_LABEL, TAKE_PORTS_LABEL } from '@skep/objects';
 import { aCluster, aNetwork, aNode, aService, aTask } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import { describe, expect, it } from 'vitest';
@@ -293,6 +293,26 @@ describe('a port of Skep', () => {
 
   it('leaves the other protocol free', () => {
     expect(denialOf(operator, publishing(2378, 'udp'))).toBeUndefined();
+  });
+});
+
+describe("another program's port", () => {
+  const taking = (value, numbers, image = 'a') => {
+    const { spec, ...rest } = service('shop', { image });
+    const labelled = { ...spec.annotations, labels: { ...spec.annotations.labels, [TAKE_PORTS_LABEL]: value } };
+    const ports = numbers.map((publishedPort) => ({ targetPort: 80, publishedPort }));
+    return { ...rest, spec: { ...spec, annotations: labelled, endpoint: { ports } } };
+  };
+
+  it('can be taken only by an admin', () => {
+    expect(denialOf(operator, taking('true', [80]), taking('false', [80]))).toContain(TAKE_PORTS_LABEL);
+    expect(denialOf(operator, taking('true', [80, 22]), taking('true', [80]))).toContain('Adding a port');
+    expect(denialOf(admin, taking('true', [80]))).toBeUndefined();
+  });
+
+  it('stays taken through updates by an operator, who can also give it back', () => {
+    expect(denialOf(operator, taking('true', [80], 'b'), taking('true', [80]))).toBeUndefined();
+    expect(denialOf(operator, taking('false', [80]), taking('true', [80]))).toBeUndefined();
   });
 });
 

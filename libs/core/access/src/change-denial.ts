@@ -14,6 +14,8 @@ import {
   secretsOfRoute,
   serviceFilesOf,
   STACK_LABEL,
+  TAKE_PORTS_LABEL,
+  takesPorts,
   withImageId,
 } from '@skep/objects';
 import { type Change, nameOf, type StoreAction, type StoredObject, type StoreView } from '@skep/store';
@@ -156,7 +158,25 @@ function grantsOf(question: Question, service: Service): readonly Grant[] {
     key: `port ${port.publishedPort}/${port.protocol} ${port.publishMode} ${port.hostAddress}`,
     denial: () => reservedPortDenial(view, principal, [port], ownPorts),
   }));
-  return [...settings, ...ports, ...(principal.stacks.length === 0 ? [] : stackGrantsOf(question, service))];
+  const ofStacks = principal.stacks.length === 0 ? [] : stackGrantsOf(question, service);
+  return [...settings, ...ports, ...takeOverGrantsOf(principal, spec), ...ofStacks];
+}
+
+/** Each port is a grant of its own. Otherwise one could add port 22 to a service that an admin has labelled. */
+function takeOverGrantsOf(principal: Principal, spec: ServiceSpec): readonly Grant[] {
+  if (!takesPorts(spec)) return [];
+  const { name } = spec.annotations;
+  const grant = (key: string, action: string): Grant => ({ key, denial: () => roleDenial(principal, 'admin', action) });
+  const ports = (spec.endpoint?.ports ?? []).map(resolvePort).filter(({ publishMode }) => publishMode === 'ingress');
+  return [
+    grant(TAKE_PORTS_LABEL, `Giving the service "${name}" the label ${TAKE_PORTS_LABEL}`),
+    ...ports.map(({ publishedPort, protocol, hostAddress, hostInterface }) =>
+      grant(
+        `take ${publishedPort}/${protocol} ${hostAddress} ${hostInterface}`,
+        `Adding a port to the service "${name}", which has the label ${TAKE_PORTS_LABEL},`,
+      ),
+    ),
+  ];
 }
 
 /** The objects and names that a service uses, which must not be those of another stack. */

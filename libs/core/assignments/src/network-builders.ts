@@ -17,6 +17,8 @@ import {
   resolvePort,
   resolveNetworkOptions,
   isShuttingDown,
+  reservedPorts,
+  takesPorts,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { computeBalancing } from './balancing.ts';
@@ -97,6 +99,7 @@ export function buildNetwork(
     endpoints,
     services: services.flatMap((service) => serviceIn(view, draft, service) ?? []),
     attachable: network.spec.attachable,
+    ...present('privateEngineName', network.privateEngineName),
     addressBlocks: network.addressBlocks,
     containers,
     mtuBytes: Number(network.spec.driverOptions['mtu'] ?? 0),
@@ -199,12 +202,16 @@ function ipv6Of(backends: readonly DraftBackend[]): string[] {
   return backends.flatMap(({ ipv6Address }) => ipv6Address ?? []);
 }
 
-/** A service's published ports as a node is told of them; '' stands for a node without replicas of its own. */
+/**
+ * A service's published ports as a node is told of them; '' stands for a node without replicas of its own. `ownPorts`
+ * are the TCP ports in this manager's settings.
+ */
 export function portsOf(
   view: StoreView,
   service: Service,
   replicas: readonly PortReplica[],
   toldNodeId: string,
+  ownPorts: readonly number[] = [],
 ): PublishedPort[] {
   const published = service.endpoint.ports
     .map(resolvePort)
@@ -220,6 +227,7 @@ export function portsOf(
   const balancing = computeBalancing(view, service, tasks);
   const lost = nodesWith(replicas, 'lost');
   const lostNodes = lost.length === 0 ? undefined : { nodeIds: lost };
+  const reserved = takesPorts(service.spec) ? reservedPorts(view.cluster(), view.list('node'), ownPorts) : undefined;
   return published.map(({ protocol, publishedPort, targetPort, hostAddress, hostInterface, proxyProtocol }) => ({
     protocol,
     publishedPort,
@@ -231,6 +239,7 @@ export function portsOf(
     ...present('hostInterface', hostInterface),
     ...present('proxyProtocol', proxyProtocol),
     ...present('lostNodes', lostNodes),
+    ...(reserved !== undefined && !reserved[protocol]?.includes(publishedPort) && { takesOver: true }),
   }));
 }
 

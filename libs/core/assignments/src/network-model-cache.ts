@@ -76,6 +76,12 @@ export class NetworkModelCache {
   private portsOfNode: ReadonlyMap<string, readonly PublishedPort[]> = new Map();
   private readonly networks = new Map<string, NodeNetwork>();
   private readonly networksOfNode = new Map<string, Set<string>>();
+  private readonly ownPorts: readonly number[];
+
+  /** `ownPorts` are the TCP ports in this manager's settings, which no service takes over. */
+  constructor(ownPorts: readonly number[] = []) {
+    this.ownPorts = ownPorts;
+  }
 
   /**
    * Loads the whole view. Runs once, to completion, before the first `update`. The view and the exposures may change
@@ -343,14 +349,16 @@ export class NetworkModelCache {
       .map((task) => ({ task, reach: reachOf(view, task, exposures) }))
       .filter(({ reach }) => reach.ports !== 'nowhere');
     this.replicasOfService.set(serviceId, replicas);
-    this.portsOfService.set(serviceId, portsOf(view, service, replicas, ''));
+    this.portsOfService.set(serviceId, portsOf(view, service, replicas, '', this.ownPorts));
   }
 
   private portsFor(nodeId: string, view: StoreView): readonly PublishedPort[] {
     const lists = [...this.portsOfService].map(([serviceId, ports]) => {
       const replicas = this.replicasOfService.get(serviceId) ?? [];
       const isOwn = replicas.some(({ task, reach }) => reach.ports === 'own-node' && task.nodeId === nodeId);
-      return isOwn ? portsOf(view, mustExist(view.get('service', serviceId), 'the service'), replicas, nodeId) : ports;
+      return isOwn
+        ? portsOf(view, mustExist(view.get('service', serviceId), 'the service'), replicas, nodeId, this.ownPorts)
+        : ports;
     });
     return withContainerPorts(view, lists.flat()).sort(comparePorts);
   }

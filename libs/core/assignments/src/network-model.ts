@@ -1,6 +1,6 @@
 import { compareText } from '@skep/base';
 import type { Network, NetworkContainer, NetworkPeer, Node, NodeNetwork, PublishedPort, Task } from '@skep/contracts';
-import { DEFAULT_VXLAN_PORT, deepEqual, STACK_LABEL } from '@skep/objects';
+import { DEFAULT_VXLAN_PORT, deepEqual, STACK_LABEL, takesPorts } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import { isAttachedTo, peerOf } from './reported-addresses.ts';
 
@@ -66,6 +66,7 @@ export function affectsNetworkModel(event: ChangeEvent): boolean {
   return !(
     after.spec.annotations.name === before.spec.annotations.name &&
     after.spec.annotations.labels[STACK_LABEL] === before.spec.annotations.labels[STACK_LABEL] &&
+    takesPorts(after.spec) === takesPorts(before.spec) &&
     (after.specVersion === before.specVersion || after.spec.endpoint?.canaryPercent === undefined) &&
     deepEqual(after.endpoint, before.endpoint) &&
     deepEqual(after.spec.endpoint, before.spec.endpoint) &&

@@ -1,4 +1,5 @@
 import type { Network, Node, Service, Task } from '@skep/contracts';
+import { TAKE_PORTS_LABEL } from '@skep/objects';
 import {
   aNodeNetwork,
   aCluster,
@@ -12,6 +13,7 @@ import {
 import { Store, type StoreAction } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { computeNetworkModel, computeNetworkState } from '../testing/reference-model.ts';
+import { portsOf } from './network-builders.ts';
 import { affectsNetworkModel } from './network-model.ts';
 import { type UnversionedNetworkState } from './network-state.ts';
 
@@ -280,6 +282,19 @@ describe('the network state of a node', () => {
   });
 });
 
+describe('a service that takes ports', () => {
+  it.each([
+    ['true', [8080]],
+    ['false', []],
+  ])("with the value %s takes %j, and none of Skep's", (value, taken) => {
+    const ports = [8080, 9323, 7377, 8443].map((publishedPort) => ({ name: '', targetPort: 80, publishedPort }));
+    const service = aService({ spec: { annotations: { labels: { [TAKE_PORTS_LABEL]: value } } }, endpoint: { ports } });
+    const store = storeOf({ nodes: { n1: { manager: { address: '192.168.0.1:7377' } } } });
+    const told = portsOf(store, service, [], '', [8443]);
+    expect(told.filter(({ takesOver }) => takesOver).map(({ publishedPort }) => publishedPort)).toEqual(taken);
+  });
+});
+
 describe('affectsNetworkModel', () => {
   const before = aService(theService);
   const updated = (change: DeepPartial<Service>): boolean =>
@@ -294,6 +309,7 @@ describe('affectsNetworkModel', () => {
   it.each<[string, DeepPartial<Service>, boolean]>([
     ['nothing', {}, false],
     ['labels', { spec: { ...spec, annotations: { ...spec?.annotations, labels: { tier: 'front' } } } }, false],
+    ['taking ports', { spec: { annotations: { labels: { [TAKE_PORTS_LABEL]: 'true' } } } }, true],
     ['the image', { spec: { ...spec, task: { ...spec?.task, container: { image: 'other:2' } } } }, false],
     ['the name', { spec: { ...spec, annotations: { name: 'other' } } }, true],
     ['the endpoint mode', { spec: { ...spec, endpoint: { mode: 'dnsrr' } } }, true],

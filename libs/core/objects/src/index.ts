@@ -172,6 +172,7 @@ export { NAME_LENGTH_MAX } from './validation/text-check.ts';
 export { watchOf } from './watch-request.ts';
 export { groupOfMount, usesSecret, validateVolumeSpec } from './validation/volume-spec-check.ts';
 export { STARTUP_DOMAIN, withoutStartupDns, withStartupDns } from './startup-dns.ts';
+export { reservedPorts, TAKE_PORTS_LABEL, takesPorts } from './node-ports.ts';
 export { API_SOCKET_LABEL, asksForApiSocket, withApiSocket } from './api-socket.ts';
 export {
   DEFAULT_REDIS_RETENTION,

@@ -18,6 +18,7 @@ import type { Cluster } from '@skep/contracts';
  * 9. Tasks follow and create volume pins. Volumes can be moved, backed up and restored. Former versions of a
  *    service keep their registry credentials. Stored times that lie in the future are moved back. Stacks have
  *    revisions. Services have routes, and hosts have certificates. There are receivers of notifications.
+ *    Networks can have private engine names, and services can take ports from other programs.
  */
 export const FEATURE_LEVEL_SUPPORTED = 9;
 
@@ -85,6 +86,9 @@ export const LEVEL_OF_ROUTES = 9;
 
 /** From this level on there may be receivers of notifications. */
 export const LEVEL_OF_RECEIVERS = 9;
+
+/** From this level on a network may have a private engine name, and a service may take ports from other programs. */
+export const LEVEL_OF_SHARED_ENGINES = 9;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;

@@ -2,7 +2,7 @@ import type { FixedAddress, Network } from '@skep/contracts';
 import { DockerError } from '../docker-error.ts';
 import { findPredefinedNetwork, formatPredefinedNetwork } from '../swarm/network.ts';
 import type { BodyFields, JsonObject } from './body-fields.ts';
-import type { EndpointJson, NetworkSettingsJson } from './engine-json.ts';
+import type { EndpointJson, HostConfigJson, NetworkSettingsJson } from './engine-json.ts';
 
 /** The engine network that gives containers on cluster networks their egress and published ports. */
 export const GATEWAY_NETWORK = 'skep_gw';
@@ -36,8 +36,8 @@ export function findNetwork(networks: readonly Network[], reference: string): Ne
 }
 
 /** A cluster network's name on the engines. */
-export function engineNetworkName({ id, spec }: Network): string {
-  return spec.attachable ? spec.annotations.name : `skep-${id.slice(0, 12)}`;
+export function engineNetworkName({ id, spec, privateEngineName }: Network): string {
+  return spec.attachable && privateEngineName !== true ? spec.annotations.name : `skep-${id.slice(0, 12)}`;
 }
 
 /** Throws DockerError for a cluster network that containers may not join. */
@@ -57,7 +57,7 @@ export function readEndpoint(networks: readonly Network[], reference: string, se
   }
   const address = settings.object('IPAMConfig').text('IPv4Address');
   const fixedAddresses = address === '' ? [] : [{ networkId: network.id, address }];
-  return { name, network, settings: { ...settings.json, NetworkID: '' }, fixedAddresses };
+  return { name: engineNetworkName(network), network, settings: { ...settings.json, NetworkID: '' }, fixedAddresses };
 }
 
 /** Whether a container on these networks needs the gateway network. */
@@ -80,6 +80,12 @@ export class NetworkNames {
     if (network !== undefined) return { name: network.spec.annotations.name, id: network.id };
     const predefined = findPredefinedNetwork(engineName);
     return { name: engineName, id: predefined === undefined ? engineId : formatPredefinedNetwork(predefined).Id };
+  }
+
+  /** A container's `HostConfig` with the cluster's name as its network mode. */
+  presentMode(config: HostConfigJson): HostConfigJson {
+    const network = this.byEngineName.get(config.NetworkMode ?? '');
+    return network?.privateEngineName === true ? { ...config, NetworkMode: network.spec.annotations.name } : config;
   }
 
   present<T extends NetworkSettingsJson>(settings: T): T {

@@ -11,8 +11,12 @@ const ZERO_TIME = '0001-01-01T00:00:00Z';
 
 /** An engine's list entry as clients see it. */
 export function presentSummary(summary: ContainerSummary, names: NetworkNames): ContainerSummary {
-  const { NetworkSettings: settings } = summary;
-  return settings ? { ...summary, NetworkSettings: names.present(settings) } : summary;
+  const { HostConfig: config, NetworkSettings: settings } = summary;
+  return {
+    ...summary,
+    ...(config && { HostConfig: names.presentMode(config) }),
+    ...(settings && { NetworkSettings: names.present(settings) }),
+  };
 }
 
 /** An engine's inspection as clients see it: without what the cluster added, and with `Node` as in classic Swarm. */
@@ -26,7 +30,7 @@ export function presentInspection(
     ...inspection,
     Node: nodeJson(context.node),
     HostConfig: {
-      ...config,
+      ...context.names.presentMode(config),
       ...ownDns(config),
       ...(ports.length > 0 && { PortBindings: clientBindings(config.PortBindings, ports) }),
     },

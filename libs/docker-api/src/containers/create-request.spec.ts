@@ -1,5 +1,7 @@
 import { aNetwork, anId } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
+import { NetworkNames } from './container-networks.ts';
+import { presentSummary } from './container-view.ts';
 import { CreateRequest, parseContainerName } from './create-request.ts';
 
 const NETWORKS = [
@@ -44,6 +46,23 @@ describe('a create request', () => {
         DnsOptions: ['ndots:1'],
       },
       NetworkingConfig: { EndpointsConfig: { shop_front: { ...EndpointsConfig.shop_front, NetworkID: '' } } },
+    });
+  });
+
+  it("gives the engine a network's private name, and the client its own", () => {
+    const spec = { annotations: { name: 'proxy' }, attachable: true };
+    const network = aNetwork({ id: anId('proxy'), spec, privateEngineName: true });
+    const engineName = `skep-${network.id.slice(0, 12)}`;
+    const request = new CreateRequest({ Image: 'web', HostConfig: { NetworkMode: 'proxy' } }, [network]);
+    const body = request.engineBody([], 44);
+    expect(body).toMatchObject({
+      HostConfig: { NetworkMode: engineName },
+      NetworkingConfig: { EndpointsConfig: { [engineName]: {} } },
+    });
+    const summary = { HostConfig: body.HostConfig, NetworkSettings: { Networks: { [engineName]: {} } } };
+    expect(presentSummary(summary, new NetworkNames([network]))).toMatchObject({
+      HostConfig: { NetworkMode: 'proxy' },
+      NetworkSettings: { Networks: { proxy: { NetworkID: network.id } } },
     });
   });
 

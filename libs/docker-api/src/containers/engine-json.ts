@@ -15,6 +15,7 @@ export interface PortBindingJson {
 }
 
 export interface HostConfigJson {
+  readonly NetworkMode?: string;
   readonly NanoCpus?: number;
   readonly Memory?: number;
   readonly MemoryReservation?: number;
@@ -33,6 +34,7 @@ export interface ContainerSummary {
   readonly State: string;
   readonly Labels: Readonly<Record<string, string>> | null;
   readonly SizeRw?: number;
+  readonly HostConfig?: HostConfigJson;
   readonly NetworkSettings?: NetworkSettingsJson | null;
 }
 

@@ -64,6 +64,8 @@ export interface DispatcherDependencies {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  /** The TCP ports in this manager's settings. */
+  readonly ownPorts?: readonly number[];
   /** Receives the containers' resource usage samples. */
   readonly usages: Pick<UsageBoard, 'note' | 'periodMs' | 'onPeriodChange'>;
 }

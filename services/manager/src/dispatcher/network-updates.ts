@@ -35,6 +35,8 @@ const MODEL = 'model';
 export interface NetworkUpdatesOptions {
   readonly store: ReplicatedStore;
   readonly clock: Clock;
+  /** The TCP ports in this manager's settings. */
+  readonly ownPorts?: readonly number[];
   readonly exposures: () => Exposures;
   /** The node's session, if it has one. */
   readonly sessionOf: (nodeId: string) => NodeSession | undefined;
@@ -55,7 +57,7 @@ export class NetworkUpdates implements Runnable {
   readonly digests = new NetworkDigests(digestOf);
   private readonly options: NetworkUpdatesOptions;
   private readonly due = new DirtyKeys();
-  private readonly cache = new NetworkModelCache();
+  private readonly cache: NetworkModelCache;
   private readonly routing = new RoutingModel();
   /** The exposure generation and the store version that the model reflects. */
   private generation = 0;
@@ -63,6 +65,7 @@ export class NetworkUpdates implements Runnable {
 
   constructor(options: NetworkUpdatesOptions) {
     this.options = options;
+    this.cache = new NetworkModelCache(options.ownPorts);
   }
 
   /** The newest generation of the exposures that the model reflects. */

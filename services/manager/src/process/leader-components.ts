@@ -30,7 +30,7 @@ export function createLeaderComponents(options: ClusterRuntimeOptions, wiring: A
   const dependencies = { store, clock, random, logger };
   const steady = { ...dependencies, clock: new SteadyClock(dependencies) };
   const usages = new UsageBoard(dependencies);
-  const dispatcher = new Dispatcher({ ...dependencies, usages });
+  const dispatcher = new Dispatcher({ ...dependencies, usages, ownPorts: wiring.ownPorts });
   const volumeData = { ...dependencies, pool, progress: wiring.volumeProgress };
   return [
     ...createControllers(steady),

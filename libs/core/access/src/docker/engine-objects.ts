@@ -68,8 +68,9 @@ export function networkJoinDenial(
     if (['', 'default', 'bridge', 'none'].includes(name)) return undefined;
     return rootAccessDenial(principal, `The request uses the network "${name}", not one of the cluster`);
   }
-  const stack = network.spec.annotations.labels[STACK_LABEL];
-  return stack === undefined ? undefined : scopeDenial(principal, stack, `network "${name}"`);
+  const { annotations } = network.spec;
+  const stack = annotations.labels[STACK_LABEL];
+  return stack === undefined ? undefined : scopeDenial(principal, stack, `network "${annotations.name}"`);
 }
 
 /** A container inherits labels from its image, so its name must agree. */

@@ -4,6 +4,7 @@ import { checkBackupPolicies } from '../backups/backup-policy.ts';
 import { checkContainer } from './container-check.ts';
 import { checkDependencies } from './dependencies-check.ts';
 import { checkEndpoint } from './endpoint-check.ts';
+import { TAKE_PORTS_LABEL } from '../node-ports.ts';
 import { checkNodeLoss } from '../node-loss.ts';
 import { checkServiceRebalance } from '../rebalance.ts';
 import { checkPlacement } from './placement-check.ts';
@@ -25,6 +26,9 @@ export function validateServiceSpec(spec: ServiceSpec): readonly SpecProblem[] {
   const list = new ProblemList();
   checkName(list, 'annotations.name', spec.annotations.name);
   checkLabels(list, 'annotations.labels', spec.annotations.labels);
+  const takePorts = spec.annotations.labels[TAKE_PORTS_LABEL] ?? 'false';
+  const expected = `"true" or "false" as the value of ${TAKE_PORTS_LABEL}`;
+  list.check(takePorts === 'true' || takePorts === 'false', 'annotations.labels', takePorts, expected);
   checkTask(list, spec.task);
   checkPredefinedNetwork(list, spec);
   if (spec.mode.kind === 'replicated' && spec.mode.replicas !== undefined) {

@@ -16,9 +16,9 @@ import type {
 } from '@skep/contracts';
 import { deepEqual, EMPTY_META, hostnameIn, isTerminal, validateNetworkSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import type { StoreView } from '@skep/store';
+import { LEVEL_OF_SHARED_ENGINES, type StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseProblems, versionMismatch } from '../base/errors.ts';
+import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
@@ -35,9 +35,9 @@ export function networkHandlers(
   { random }: ControlDependencies,
 ): RpcHandlers<Pick<ControlMethods, NetworkMethod>> {
   return {
-    createNetwork: ({ spec }, context) => {
+    createNetwork: ({ spec, privateEngineName }, context) => {
       const id = random.objectId();
-      return access.write(context, (view) => planCreate(view, spec, id));
+      return access.write(context, (view) => planCreate(view, spec, id, privateEngineName));
     },
 
     getNetwork: async (request, context) => {
@@ -58,7 +58,13 @@ export function networkHandlers(
   };
 }
 
-export function planCreate(view: StoreView, spec: NetworkSpec, id: string): WritePlan<{ network: Network }> {
+export function planCreate(
+  view: StoreView,
+  spec: NetworkSpec,
+  id: string,
+  privateEngineName = false,
+): WritePlan<{ network: Network }> {
+  if (privateEngineName) refuseBelowLevel(view, LEVEL_OF_SHARED_ENGINES, 'give a network a private engine name');
   refuseProblems(validateNetworkSpec(spec));
   const { name } = spec.annotations;
   const holder = view.byName('network', name);
@@ -74,6 +80,7 @@ export function planCreate(view: StoreView, spec: NetworkSpec, id: string): Writ
     id,
     meta: EMPTY_META,
     spec,
+    ...(privateEngineName && { privateEngineName }),
     // The allocator's to give.
     vni: 0,
     subnet: '',

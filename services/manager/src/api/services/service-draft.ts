@@ -1,6 +1,7 @@
 import type { NetworkAttachmentConfig, PortConfig, Service, ServiceSpec } from '@skep/contracts';
 import {
   asksForApiSocket,
+  takesPorts,
   deepEqual,
   isBackupSecret,
   normaliseServiceSpec,
@@ -13,7 +14,7 @@ import {
   withRequestedPolicies,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { LEVEL_OF_API_SOCKETS, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { LEVEL_OF_API_SOCKETS, LEVEL_OF_SHARED_ENGINES, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
@@ -54,6 +55,7 @@ export function prepareSpec(
   refuseTakenRoutes(view, spec, serviceId);
   refusePrivileged(view, spec);
   if (asksForApiSocket(spec.task.container)) refuseBelowLevel(view, LEVEL_OF_API_SOCKETS, 'give tasks an API socket');
+  if (takesPorts(spec)) refuseBelowLevel(view, LEVEL_OF_SHARED_ENGINES, 'take ports from other programs');
   if (spec.backups !== undefined) refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'use a backup policy');
   refuseBackupSecrets(view, spec);
   if (!isRestored)

@@ -46,7 +46,11 @@ export async function waitForNetworks(
       const found = await engine.find<{ Labels: Record<string, string> | null }>(request);
       if (found?.Labels?.[NETWORK_ID_LABEL] === network.id) break;
       const remedy = 'Run "swarmctl doctor network" to see why.';
-      await pause(call, deadlineMs, `Node ${engine.name} has not set up network "${name}". ${remedy}`);
+      await pause(
+        call,
+        deadlineMs,
+        `Node ${engine.name} has not set up network "${network.spec.annotations.name}". ${remedy}`,
+      );
     }
   }
 }

@@ -3,7 +3,7 @@ import {
   type ContainerInspection,
   DockerError,
   type Endpoint,
-  findNetwork,
+  engineNetworkName,
   GATEWAY_NETWORK,
   needsGateway,
   readEndpoint,
@@ -41,7 +41,7 @@ export async function disconnectContainer(
     return located.engine.json({ method: 'POST', path, json, apiMinor: call.apiMinor, signal: call.signal });
   };
   await leave(endpoint.name);
-  const remaining = joined.filter((name) => name !== endpoint.name).map((name) => findNetwork(networks, name));
+  const remaining = networks.filter((one) => one !== endpoint.network && joined.includes(engineNetworkName(one)));
   if (endpoint.network !== undefined && joined.includes(GATEWAY_NETWORK) && !needsGateway(remaining)) {
     await leave(GATEWAY_NETWORK);
   }

@@ -54,6 +54,22 @@ describe('precedence on a published port', () => {
     expect(isOpen(precedence.plan(withProgram))).toBe(true);
   });
 
+  it('goes to a port that takes over while it has a backend, and back to the process afterwards', () => {
+    const clock = new VirtualClock();
+    const precedence = new PortPrecedence(clock);
+    const served = { ...port, backends: [{ taskId: 't1', nodeId: 'n2' }] };
+    const plan = (one: PublishedPort) =>
+      precedence.plan({ ...withProgram, ports: [one], peerIndexes: new Map([['n2', 2]]) });
+    expect(isOpen(plan({ ...port, takesOver: true }))).toBe(false);
+    for (let minute = 0; minute < 15; minute += 1) {
+      clock.stall(MINUTE_MS);
+      const taken = plan({ ...served, takesOver: true });
+      expect([isOpen(taken), taken.obstacles]).toEqual([true, []]);
+    }
+    const returned = plan(served);
+    expect([isOpen(returned), returned.obstacles]).toMatchObject([false, [{ code: 'port-held' }]]);
+  });
+
   it("is decided again when the port's binding changes or it was unpublished in between", () => {
     const precedence = new PortPrecedence(new VirtualClock());
     precedence.plan({ ...input, ports: [{ ...port, hostAddress: '10.1.0.3' }] });

@@ -43,7 +43,9 @@ export class PortPrecedence {
     const fromMs = (port: PublishedPort): number | undefined => this.staysOpenFromMs.get(keyOf(port, family));
     const openBefore = new Set(input.ports.filter((port) => (fromMs(port) ?? Number.POSITIVE_INFINITY) <= nowMs));
     const plan = planPublishedPorts({ ...input, openBefore });
-    const contested = new Set(plan.obstacles.filter(({ code }) => code !== 'late-listener').map(({ port }) => port));
+    const closed = plan.obstacles.filter(({ code }) => code !== 'late-listener').map(({ port }) => port);
+    // A process keeps its claim to a port that is taken over, and gets it back when that ends.
+    const contested = new Set([...closed, ...plan.takenOver]);
     const noted = input.ports.map((port): [string, number] => {
       return [keyOf(port, family), contested.has(port) ? nowMs + RETURN_MS : (fromMs(port) ?? nowMs)];
     });

@@ -44,7 +44,12 @@ const meshPort = {
 
 describe('planPublishedPorts', () => {
   it('lists local replicas by address and remote ones by node, and omits unreachable ones', () => {
-    expect(planPublishedPorts(input)).toEqual({ ports: [meshPort], specificListeners: [], obstacles: [] });
+    expect(planPublishedPorts(input)).toEqual({
+      ports: [meshPort],
+      specificListeners: [],
+      obstacles: [],
+      takenOver: [],
+    });
   });
 
   it('uses only IPv6 replicas and IPv6 listeners for IPv6', () => {
@@ -75,12 +80,17 @@ describe('planPublishedPorts', () => {
       addressesOfDevice: new Map([['eth0', ['fd00::3']]]),
       family: IPV6,
     };
-    expect(planPublishedPorts(ipv6)).toEqual({ ports: [], specificListeners: [], obstacles: [] });
+    expect(planPublishedPorts(ipv6)).toEqual({ ports: [], specificListeners: [], obstacles: [], takenOver: [] });
   });
 
   it('opens a port bound to an IPv6 address only there, however the address is written', () => {
     const ports = [{ ...port, hostAddress: 'FD00:0::3' }];
-    expect(planPublishedPorts({ ...input, ports })).toEqual({ ports: [], specificListeners: [], obstacles: [] });
+    expect(planPublishedPorts({ ...input, ports })).toEqual({
+      ports: [],
+      specificListeners: [],
+      obstacles: [],
+      takenOver: [],
+    });
     const ipv6: PublishedPortsInput = { ...input, ports, family: IPV6 };
     const addressesOfDevice = new Map([['eth0', ['fd00::3', 'fd00::4']]]);
     expect(planPublishedPorts({ ...ipv6, addressesOfDevice }).ports).toMatchObject([
@@ -100,6 +110,7 @@ describe('planPublishedPorts', () => {
       ports: [{ ...meshPort, binding: { addresses: [] } }],
       specificListeners: [],
       obstacles: [{ code: 'port-held', port: held, listener }],
+      takenOver: [],
     });
   });
 
@@ -109,6 +120,7 @@ describe('planPublishedPorts', () => {
       ports: [meshPort],
       specificListeners: [listener],
       obstacles: [{ code: 'port-held', port, listener }],
+      takenOver: [],
     });
   });
 
@@ -121,6 +133,7 @@ describe('planPublishedPorts', () => {
         ports: [meshPort],
         specificListeners: [],
         obstacles: [{ code: 'late-listener', port, listener }],
+        takenOver: [],
       });
       expect(conflictsAmong(plan.obstacles)).toEqual([]);
     },
@@ -132,7 +145,7 @@ describe('planPublishedPorts', () => {
   ])('reports no conflict with a loopback listener that starts $when the port opens', ({ openBefore }) => {
     const listener = { protocol: 'tcp', address: '127.0.0.53', port: 8080, inode: 7 } as const;
     const plan = planPublishedPorts({ ...input, listeners: [listener], openBefore: new Set(openBefore) });
-    expect(plan).toEqual({ ports: [meshPort], specificListeners: [listener], obstacles: [] });
+    expect(plan).toEqual({ ports: [meshPort], specificListeners: [listener], obstacles: [], takenOver: [] });
   });
 
   it("keeps the agent's own sockets reachable without calling them a conflict", () => {

@@ -1,14 +1,15 @@
 import type { Listener } from '@skep/adapter-iproute';
 import type { NetworkState, PublishedPort } from '@skep/contracts';
 import { type AddressFamily, canonicalAddress, IPV4, IPV6 } from '../model/address-family.ts';
-import type {
-  HostListener,
-  LocalBackend,
-  MeshPort,
-  PortBinding,
-  RelayedPort,
-  RemoteBackend,
-  SpecificListener,
+import {
+  hasAnyBackend,
+  type HostListener,
+  type LocalBackend,
+  type MeshPort,
+  type PortBinding,
+  type RelayedPort,
+  type RemoteBackend,
+  type SpecificListener,
 } from './mesh-port.ts';
 import { weightAt } from '../model/spread.ts';
 
@@ -61,6 +62,8 @@ export interface PublishedPortsPlan {
   readonly ports: readonly MeshPort[];
   readonly specificListeners: readonly SpecificListener[];
   readonly obstacles: readonly PortObstacle[];
+  /** The ports that are open only because their service takes them from a process that listened first. */
+  readonly takenOver: readonly PublishedPort[];
 }
 
 /**
@@ -68,11 +71,15 @@ export interface PublishedPortsPlan {
  * left to it: entirely if it listens on all addresses, and otherwise only on its address. A port bound to an address or
  * device is open only there. Connections forwarded by other nodes always reach the local replicas, because those nodes
  * know nothing about this node's processes and addresses.
+ *
+ * A port that takes over is open despite such a process, but only while it has a backend: until then it could only
+ * refuse the connections that the process still serves.
  */
 export function planPublishedPorts(input: PublishedPortsInput): PublishedPortsPlan {
   const ports: MeshPort[] = [];
   const specific = new Map<string, SpecificListener>();
   const obstacles: PortObstacle[] = [];
+  const takenOver: PublishedPort[] = [];
   const { family = IPV4 } = input;
   for (const listener of input.ownListeners) specific.set(listenerKey(listener), listener);
   for (const port of input.ports.filter((one) => isFor(family, one))) {
@@ -85,18 +92,24 @@ export function planPublishedPorts(input: PublishedPortsInput): PublishedPortsPl
       (listener) => !specific.has(listenerKey(listener)) && isInTheWay(listener, binding, family),
     );
     const isLate = input.openBefore.has(port);
+    const open = toMeshPort(port, binding, input);
+    const takesOver = port.takesOver === true && hasAnyBackend(open);
     const holders: Listener[] = [];
     for (const listener of foreign) {
       // A loopback listener serves only local programs, so it does not compete with a port open on all addresses.
       const isRival = !family.isLoopback(listener.address) || binding !== undefined;
+      if (isRival && takesOver) {
+        if (!isLate) takenOver.push(port);
+        continue;
+      }
       if (isRival) obstacles.push({ code: isLate ? 'late-listener' : 'port-held', port, listener });
       if (!isRival || !isLate) holders.push(listener);
     }
     const isHeld = holders.some((listener) => listener.address === family.anyAddress);
     if (!isHeld) for (const listener of holders) specific.set(listenerKey(listener), listener);
-    ports.push(toMeshPort(port, isHeld ? { addresses: [] } : binding, input));
+    ports.push(isHeld ? { ...open, binding: { addresses: [] } } : open);
   }
-  return { ports, specificListeners: [...specific.values()], obstacles };
+  return { ports, specificListeners: [...specific.values()], obstacles, takenOver };
 }
 
 /**

@@ -129,9 +129,11 @@ export function engineNetworkName(networkId: string): string {
   return `skep-${networkId.slice(0, 12)}`;
 }
 
-/** The engine's network for a cluster network. An attachable one keeps its own name, for use with `docker run`. */
-export function engineNetworkOf(network: Pick<NodeNetwork, 'networkId' | 'name' | 'attachable'>): string {
-  return network.attachable ? network.name : engineNetworkName(network.networkId);
+/** The engine's network for a cluster network. An attachable one usually keeps its own name, for `docker run`. */
+export function engineNetworkOf(
+  network: Pick<NodeNetwork, 'networkId' | 'name' | 'attachable' | 'privateEngineName'>,
+): string {
+  return network.attachable && network.privateEngineName !== true ? network.name : engineNetworkName(network.networkId);
 }
 
 /** The MAC address under which other nodes know an endpoint: derived, so it is known before the container exists. */
