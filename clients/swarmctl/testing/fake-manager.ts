@@ -403,6 +403,7 @@ export class FakeManager {
           advertiseAddress: `${request.advertiseAddress}:2377`,
           workerJoinToken: 'SWMTKN-1-worker',
           managerJoinToken: 'SWMTKN-1-manager',
+          warnings: [],
         },
       join: async (request, context) => {
         this.joins.push(request);

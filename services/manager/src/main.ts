@@ -15,6 +15,8 @@ import { PRODUCT_VERSION } from './version.ts';
 
 /** Beyond this a process that was told to end is stuck, and whoever told it would kill it. */
 const STOP_TIMEOUT_MS = 10_000;
+/** The default, which is also the usual port of the Docker Engine's own metrics. */
+const SHARED_METRICS_PORT = 9323;
 
 async function run(settings: ManagerSettings): Promise<void> {
   countBuffersAsHeap();
@@ -50,7 +52,16 @@ async function run(settings: ManagerSettings): Promise<void> {
   watchLock(() => manager.isLocked, registry);
   const certificateProblem = watchOwnCertificate(stateDirectory, registry, clock);
   const health = async (): Promise<string> => (await certificateProblem()) || manager.health;
-  const http = await startHttpServer(settings.metricsAddress, { metrics: registry, health });
+  const http = await startHttpServer(settings.metricsAddress, { metrics: registry, health }).catch(
+    (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EADDRINUSE' || !settings.metricsAddress.endsWith(`:${SHARED_METRICS_PORT}`)) throw error;
+      // It is not tried again: an engine that restarts must find its port free.
+      const remedy =
+        "Set the manager's SKEP_METRICS_ADDRESS to a free port. After a reboot it may take this one first.";
+      logger.error('metrics-not-served', { error, remedy });
+      manager.startWarnings.push(`Port ${SHARED_METRICS_PORT} is in use, so this manager serves no metrics. ${remedy}`);
+    },
+  );
   const docker = manager.dockerApi;
   // Managers that share a socket directory also share the default path, and must still start.
   await Promise.all([
@@ -65,7 +76,7 @@ async function run(settings: ManagerSettings): Promise<void> {
     logger.error('manager-failed', { error });
     throw error;
   } finally {
-    await Promise.all([http.close(), docker.close()]);
+    await Promise.all([http?.close(), docker.close()]);
   }
 }
 

@@ -85,6 +85,6 @@ export function halfJoined(missing: 'manager' | 'worker', problem: string): CliE
   );
 }
 
-export function printWarnings({ warnings }: JoinResponse, terminal: Terminal): void {
+export function printWarnings({ warnings }: Pick<JoinResponse, 'warnings'>, terminal: Terminal): void {
   for (const warning of warnings) printLine(terminal.err, `Warning: ${warning}`);
 }

@@ -7,7 +7,7 @@ export {
   writeJson,
 } from './atomic-file.ts';
 export type { NodeCertificates } from './certificate-files.ts';
-export { type InterfaceAddress, originOf } from './node-address.ts';
+export { type InterfaceAddress, originOf, portOriginOf } from './node-address.ts';
 export type { NodeSettings } from './node-settings.ts';
 export { setAddress } from './set-address.ts';
 export { type FormerNode, type NodeState, StateDirectory } from './state-directory.ts';

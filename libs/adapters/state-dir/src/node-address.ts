@@ -23,6 +23,11 @@ export function originOf(host: string, isDetected: boolean, local: readonly Inte
   return isDetected ? { addressInterface: found.interfaceName } : {};
 }
 
+/** Marks the settings of a node whose operator gave these addresses, if none of them has a port. */
+export function portOriginOf(...given: readonly string[]): Pick<NodeSettings, 'isPortAutomatic'> {
+  return given.some((address) => splitPort(address.trim())[1] !== '') ? {} : { isPortAutomatic: true };
+}
+
 /** Reads an IPv4 address or an interface's name. Returns the problem, with the remedy, if it is neither. */
 export function parseAddressChoice(text: string, local: readonly InterfaceAddress[]): AddressChoice | string {
   if (isIPv4(text)) {

@@ -15,6 +15,8 @@ export interface NodeSettings {
   readonly reservedRange?: string;
   /** host:port the manager listens on. */
   readonly listenAddress: string;
+  /** The operator gave no port, so the node may pick a free one when it becomes a manager. */
+  readonly isPortAutomatic?: boolean;
   /** Its member id in the raft configuration, while it is one. */
   readonly raftId?: string;
 }

@@ -13555,6 +13555,11 @@ export const descriptor = {
         "managerJoinToken": {
          "type": "string",
          "id": 5
+        },
+        "warnings": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 680
         }
        }
       },

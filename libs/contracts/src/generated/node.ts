@@ -60,7 +60,10 @@ export interface LocalNodeMethods {
 export interface InitRequest {
   /** host or host:port at which other nodes reach this one. If empty, it is detected on a machine with one address. */
   readonly advertiseAddress: string;
-  /** host:port to listen on. Default: 0.0.0.0:2377. */
+  /**
+   * host:port to listen on. Default: 0.0.0.0:2377. If neither address has a port and 2377 is taken, the first free one
+   * from 7377 to 7379.
+   */
   readonly listenAddress: string;
   /** IPv4 and IPv6 CIDRs. A family without any uses its default pool. */
   readonly addressPools: readonly string[];
@@ -77,6 +80,8 @@ export interface InitResponse {
   readonly advertiseAddress: string;
   readonly workerJoinToken: string;
   readonly managerJoinToken: string;
+  /** What needs the operator's attention, such as a port other than the default. */
+  readonly warnings: readonly string[];
 }
 
 export interface JoinRequest {

@@ -146,7 +146,7 @@ export {
 } from './root-rotation.ts';
 export { isStackName, STACK_LABEL, VERSION_OF_LABEL } from './stack.ts';
 export { describeProblems, type SpecProblem } from './validation/spec-problem.ts';
-export { fullTaskName, TASK_ID_LABEL, taskName } from './task-names.ts';
+export { fullTaskName, isSwarmContainer, NODE_ID_LABEL, TASK_ID_LABEL, taskName } from './task-names.ts';
 export {
   agentMayWrite,
   canAdvance,

@@ -2,6 +2,13 @@ import type { Task } from '@skep/contracts';
 
 /** The label of a container that names its task, as in Docker Swarm. */
 export const TASK_ID_LABEL = 'com.docker.swarm.task.id';
+/** The label of a task's container that names its node. Docker Swarm's containers lack it. */
+export const NODE_ID_LABEL = 'com.skep.node.id';
+
+/** Whether a container is a task of a Docker Swarm on the same engine, which Skep must leave alone. */
+export function isSwarmContainer(labels: Readonly<Record<string, string>> | null | undefined): boolean {
+  return labels?.['com.docker.swarm.node.id'] !== undefined && labels[NODE_ID_LABEL] === undefined;
+}
 
 /** As in listings: web.1, or web.NODEID for a task of a global service. */
 export function taskName({ serviceName, slot, nodeId }: Task): string {

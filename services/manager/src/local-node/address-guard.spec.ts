@@ -26,4 +26,23 @@ describe("a manager's address guard", () => {
     await clock.advance(10_000);
     expect(manager.restarts).toBe(1);
   });
+
+  it('stores a spare port again if the worker has overwritten it', async () => {
+    const clock = new VirtualClock();
+    const settings = { role: 'manager', advertiseAddress: '10.0.0.1:2377', listenAddress: '', isPortAutomatic: true };
+    const updateSettings = async (change) => Object.assign(settings, change);
+    const restarts = [];
+    const guard = new AddressGuard({
+      stateDirectory: { followAddress: async () => settings, loadIdentity: async () => ({ settings }), updateSettings },
+      localAddresses: () => [],
+      announced: () => '10.0.0.1:7377',
+      restart: async (state) => void restarts.push(state),
+      clock,
+      logger: { warn: () => {} },
+    });
+    void guard.run(new AbortController().signal);
+    await clock.advance(10_000);
+    expect(settings).toMatchObject({ advertiseAddress: '10.0.0.1:7377', listenAddress: '0.0.0.0:7377' });
+    expect(restarts).toEqual([]);
+  });
 });

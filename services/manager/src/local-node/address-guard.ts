@@ -1,10 +1,12 @@
 import type { InterfaceAddress, NodeState, StateDirectory } from '@skep/adapter-state-dir';
 import type { Clock, Logger } from '@skep/ports';
+import { DEFAULT_PORT, hostOf } from './addresses.ts';
+import { onPort, portOf } from './cluster-port.ts';
 
 const CHECK_PERIOD_MS = 2_000;
 
 export interface AddressGuardDependencies {
-  readonly stateDirectory: Pick<StateDirectory, 'followAddress' | 'loadIdentity'>;
+  readonly stateDirectory: Pick<StateDirectory, 'followAddress' | 'loadIdentity' | 'updateSettings'>;
   readonly localAddresses: () => readonly InterfaceAddress[];
   /** The host:port that the running manager announces; undefined while it takes no part in a cluster. */
   readonly announced: () => string | undefined;
@@ -41,6 +43,11 @@ export class AddressGuard {
     try {
       const settings = await stateDirectory.followAddress(localAddresses());
       if (settings?.role !== 'manager' || settings.advertiseAddress === from) return undefined;
+      // The worker writes the same file, and can undo the choice of a spare port if both write at once.
+      if (settings.isPortAutomatic === true && settings.advertiseAddress === `${hostOf(from)}:${DEFAULT_PORT}`) {
+        await stateDirectory.updateSettings(onPort(settings, portOf(from)));
+        return undefined;
+      }
       return await stateDirectory.loadIdentity();
     } catch (error) {
       logger.warn('address-not-checked', { error });

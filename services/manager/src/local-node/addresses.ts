@@ -1,10 +1,10 @@
-import { type NodeSettings, originOf } from '@skep/adapter-state-dir';
+import { type NodeSettings, originOf, portOriginOf } from '@skep/adapter-state-dir';
 import type { LocalAddress } from '@skep/adapter-system';
 import type { NodeRoute } from '@skep/contracts';
 import { formatSubnet, parseSubnet } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 
-const DEFAULT_PORT = 2377;
+export const DEFAULT_PORT = 2377;
 const DEFAULT_LISTEN_HOST = '0.0.0.0';
 /** Of a manager that nobody told where: one that was a worker, which does not listen. */
 export const DEFAULT_LISTEN_ADDRESS = `${DEFAULT_LISTEN_HOST}:${DEFAULT_PORT}`;
@@ -111,10 +111,14 @@ function format({ host, port }: HostAndPort): string {
 export function resolveAddressSettings(
   given: NodeAddresses,
   localAddresses: readonly LocalAddress[],
-): NodeAddresses & Pick<NodeSettings, 'addressInterface' | 'isAddressTranslated'> {
+): NodeAddresses & Pick<NodeSettings, 'addressInterface' | 'isAddressTranslated' | 'isPortAutomatic'> {
   const addresses = resolveAddresses(given, localAddresses);
   const isDetected = given.advertiseAddress === '' && isWildcard(hostOf(addresses.listenAddress));
-  return { ...addresses, ...originOf(hostOf(addresses.advertiseAddress), isDetected, localAddresses) };
+  return {
+    ...addresses,
+    ...originOf(hostOf(addresses.advertiseAddress), isDetected, localAddresses),
+    ...portOriginOf(given.listenAddress, given.advertiseAddress),
+  };
 }
 
 /** The host of host:port. */

@@ -25,6 +25,7 @@ import {
   resolveAddressSettings,
   resolveManagerAddress,
 } from './addresses.ts';
+import { chooseClusterPort, portWarnings } from './cluster-port.ts';
 import { resolveReservedRange } from './reserved-range.ts';
 
 /** For the whole exchange with the cluster. swarmctl waits longer. */
@@ -42,6 +43,10 @@ export interface LocalNodeDependencies extends UnlockDependencies {
   readonly localAddresses: () => readonly LocalAddress[];
   /** The machine's addresses and routes, now. */
   readonly machineNetworks: () => readonly NodeRoute[];
+  /** Whether another program listens on host:port. */
+  readonly isAddressTaken: (address: string) => Promise<boolean>;
+  /** What went wrong when the process started, for whoever makes it a manager. */
+  readonly startWarnings: () => readonly string[];
   /**
    * Starts raft as the only member of a new cluster and serves it. Resolves once `change` is applied. The identity is
    * not on disk yet: it is saved when this has succeeded.
@@ -111,7 +116,10 @@ class NodeSetup {
     const present = await stateDirectory.loadIdentity();
     if (present !== undefined) throw alreadyMember(present.settings);
     const localAddresses = this.dependencies.localAddresses();
-    const addresses = resolveAddressSettings(request, localAddresses);
+    const wanted = resolveAddressSettings(request, localAddresses);
+    // An attempt that failed before it saved the identity still holds the port.
+    if (this.dependencies.isServing()) await this.dependencies.halt();
+    const addresses = { ...wanted, ...(await chooseClusterPort(wanted, this.dependencies.isAddressTaken)) };
     const reserved = resolveReservedRange(request.reservedRange, this.networksWith(addresses.advertiseAddress));
     const ipv6AddressPools = request.addressPools.filter((pool) => pool.includes(':'));
     const addressPools = request.addressPools.filter((pool) => !pool.includes(':'));
@@ -146,6 +154,7 @@ class NodeSetup {
       advertiseAddress: addresses.advertiseAddress,
       workerJoinToken: made.joinTokens.worker,
       managerJoinToken: made.joinTokens.manager,
+      warnings: this.warningsOf(state.settings),
     };
   }
 
@@ -228,8 +237,15 @@ class NodeSetup {
   /** A worker's identity needs nothing more from this process: the worker process beside it takes it up. */
   private async serve(state: NodeState): Promise<JoinResponse> {
     const { nodeId, clusterId, role } = state.settings;
-    if (role === 'manager' && !this.dependencies.isServing()) await this.dependencies.joinRaft(state);
-    return { nodeId, clusterId, role, warnings: [] };
+    if (role !== 'manager') return { nodeId, clusterId, role, warnings: [] };
+    if (!this.dependencies.isServing()) await this.dependencies.joinRaft(state);
+    // Joining may have changed the port.
+    const settings = (await this.dependencies.stateDirectory.loadSettings()) ?? state.settings;
+    return { nodeId, clusterId, role, warnings: this.warningsOf(settings) };
+  }
+
+  private warningsOf(settings: NodeSettings): readonly string[] {
+    return [...portWarnings(settings), ...this.dependencies.startWarnings()];
   }
 }
 

@@ -46,6 +46,8 @@ async function createMachine(change: Partial<LocalNodeDependencies> = {}) {
     hostname: 'm1',
     localAddresses: () => [{ interfaceName: 'eth0', address: '127.0.0.1', prefixLength: 16 }],
     machineNetworks: () => [],
+    isAddressTaken: async () => false,
+    startWarnings: () => [],
     startCluster: async (state, firstChange) => {
       await store.propose(firstChange);
       const server = new RpcServer({ logger });
@@ -97,6 +99,21 @@ describe('init', () => {
       nodeId: response.nodeId,
       clusterId: response.clusterId,
       version: '1.2.3',
+    });
+  });
+
+  it('uses another port when the default is taken, and says so', async () => {
+    const machine = await createMachine({ isAddressTaken: async (address) => address.endsWith(':2377') });
+    for (const given of [{ listenAddress: '0.0.0.0:2377' }, { advertiseAddress: '127.0.0.1:2377' }]) {
+      await expect(machine.handlers.init({ ...init, ...given }, context)).rejects.toThrow('Cannot listen on');
+    }
+    expect(await machine.handlers.init(init, context)).toMatchObject({
+      advertiseAddress: '127.0.0.1:7377',
+      warnings: [expect.stringContaining('uses port 7377')],
+    });
+    expect(await machine.stateDirectory.loadSettings()).toMatchObject({
+      listenAddress: '0.0.0.0:7377',
+      managerAddresses: ['127.0.0.1:7377'],
     });
   });
 

@@ -6,7 +6,9 @@ import { type Change, FeatureLevelError, StoreFormatError } from '@skep/store';
 import { isMemberRefusal } from '../cluster-operations/ask-to-join.ts';
 import { becomeWorker, type FormerMemberOptions, untilRemoved } from '../cluster-operations/former-member.ts';
 import { describeLossOfManager } from '../cluster-operations/loss-of-manager.ts';
+import { chooseClusterPort, isAddressTaken } from '../local-node/cluster-port.ts';
 import type { Joined } from '../raft-node/membership.ts';
+import { RaftNode } from '../raft-node/raft-node.ts';
 import { ClusterRuntime } from './cluster-runtime.ts';
 import type { ClusterRuntimeOptions } from './runtime-options.ts';
 
@@ -103,8 +105,9 @@ export class ClusterMembership {
     }
   }
 
-  private async resumeOnce(state: NodeState, signal: AbortSignal): Promise<void> {
+  private async resumeOnce(stored: NodeState, signal: AbortSignal): Promise<void> {
     try {
+      const state = await this.withFreePort(stored);
       this.start(await ClusterRuntime.join(this.runtimeOptions(state), signal), state);
     } catch (error) {
       // Halted while it still asked to be taken in.
@@ -114,6 +117,16 @@ export class ClusterMembership {
       this.why = isDamaged ? `This manager's Raft log is damaged: ${error.message}. ${REJOIN_HINT}` : error.message;
       this.options.logger.error('not-taking-part', { error });
     }
+  }
+
+  /** The port is chosen and stored before the cluster learns of it. A member keeps the port that it has. */
+  private async withFreePort(state: NodeState): Promise<NodeState> {
+    const { stateDirectory, logger } = this.options;
+    if (await RaftNode.isMember(stateDirectory.path)) return state;
+    const addresses = await chooseClusterPort(state.settings, isAddressTaken);
+    if (addresses.advertiseAddress === state.settings.advertiseAddress) return state;
+    logger.warn('cluster-port-changed', { taken: state.settings.advertiseAddress, ...addresses });
+    return { ...state, settings: await stateDirectory.updateSettings(addresses) };
   }
 
   /** Takes part for the first time, as the member that a leader has added. */

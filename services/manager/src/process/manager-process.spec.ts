@@ -23,7 +23,11 @@ it('a manager that is stopped while it waits to be taken into its cluster ends a
   const signer = new X509Signer();
   const stateDirectory = await StateDirectory.open(join(parent, 'state'));
   const { nodeId, clusterId, identity } = await createClusterObjects({ signer, clock, random });
-  const addresses = { managerAddresses: ['127.0.0.1:1'], advertiseAddress: '127.0.0.1:2', listenAddress: '' };
+  const addresses = {
+    managerAddresses: ['127.0.0.1:1'],
+    advertiseAddress: '127.0.0.1:2',
+    listenAddress: '127.0.0.1:0',
+  };
   const settings = { nodeId, clusterId, role: 'manager', ...addresses } as const;
   await stateDirectory.saveIdentity({ settings, certificates: identity });
   const asked = Promise.withResolvers<void>();

@@ -13,6 +13,7 @@ import { DashboardServer } from '../dashboard/dashboard-server.ts';
 import { Backend } from '../http/backend.ts';
 import { DockerServer } from '../http/docker-server.ts';
 import { AddressGuard } from '../local-node/address-guard.ts';
+import { isAddressTaken } from '../local-node/cluster-port.ts';
 import { createLocalNodeHandlers } from '../local-node/local-node-handlers.ts';
 import { ELECTION_TIMEOUT_TICKS, HEARTBEAT_TICKS } from '../raft-node/limits.ts';
 import type { SnapshotSettings } from '../raft-node/options.ts';
@@ -49,6 +50,8 @@ export class ManagerProcess {
   private readonly options: ManagerProcessOptions;
   private readonly local: RpcServer;
   readonly dockerApi: DockerServer;
+  /** Shown by `init` and `join`. */
+  readonly startWarnings: string[] = [];
   private readonly dashboard: DashboardServer;
   private readonly stop = new AbortController();
   private readonly membership: ClusterMembership;
@@ -79,6 +82,8 @@ export class ManagerProcess {
       ...options,
       localAddresses: systemAddresses,
       machineNetworks: systemNetworks,
+      isAddressTaken,
+      startWarnings: () => this.startWarnings,
       startCluster: (state, change) => membership.bootstrap(state, change),
       joinRaft: (state) => membership.resume(state),
       isServing: () => membership.runtime !== undefined,

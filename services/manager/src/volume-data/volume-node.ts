@@ -1,5 +1,5 @@
 import { DockerError, isPlainVolume, type VolumeJson } from '@skep/docker-api';
-import { TASK_ID_LABEL } from '@skep/objects';
+import { isSwarmContainer, TASK_ID_LABEL } from '@skep/objects';
 import { volumePath } from '../pool/engine-volumes.ts';
 import type { EngineRequest, NodeEngine } from '../pool/node-engine.ts';
 import { removeHelper } from './helper-containers/helper-creation.ts';
@@ -21,6 +21,8 @@ export interface VolumeUser {
   readonly id: string;
   readonly name: string;
   readonly isTask: boolean;
+  /** A task of a Docker Swarm on the same engine. */
+  readonly isOfSwarm: boolean;
 }
 
 interface ContainerJson {
@@ -67,7 +69,8 @@ export class VolumeNode {
       .map(({ Id, Names, Labels }) => ({
         id: Id,
         name: Names?.[0]?.slice(1) ?? Id,
-        isTask: Labels?.[TASK_ID_LABEL] !== undefined,
+        isTask: Labels?.[TASK_ID_LABEL] !== undefined && !isSwarmContainer(Labels),
+        isOfSwarm: isSwarmContainer(Labels),
       }));
   }
 

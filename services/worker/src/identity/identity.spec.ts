@@ -102,6 +102,7 @@ describe('joining a cluster', () => {
       managerAddresses: [address],
       advertiseAddress: '10.0.0.5:2377',
       listenAddress: '',
+      isPortAutomatic: true,
     });
     expect(members.length).toBe(1);
     expect((await state.loadIdentity())?.settings).toEqual(settings);

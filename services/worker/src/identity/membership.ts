@@ -8,6 +8,7 @@ import {
   type NodeSettings,
   type NodeState,
   originOf,
+  portOriginOf,
   setAddress,
   type StateDirectory,
 } from '@skep/adapter-state-dir';
@@ -235,7 +236,8 @@ export class Membership {
         managerAddresses: known,
         advertiseAddress: withPort(advertiseAddress, portOf(request.listenAddress)),
         ...originOf(hostOf(advertiseAddress), given === '', this.parts.localAddresses()),
-        listenAddress: request.listenAddress,
+        listenAddress: request.listenAddress && withPort(request.listenAddress),
+        ...portOriginOf(given, request.listenAddress),
         ...(issued.reservedRange === undefined ? {} : { reservedRange: issued.reservedRange }),
       },
       certificates: issued.identity,

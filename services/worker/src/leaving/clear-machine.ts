@@ -1,9 +1,8 @@
 import type { Task } from '@skep/contracts';
-import { DEFAULT_STOP_GRACE_PERIOD_MS, resolveStopGracePeriodMs, TASK_ID_LABEL } from '@skep/objects';
+import { NODE_ID_LABEL, DEFAULT_STOP_GRACE_PERIOD_MS, resolveStopGracePeriodMs, TASK_ID_LABEL } from '@skep/objects';
 import type { ContainerEngine, ContainerInspection, Logger } from '@skep/ports';
 import type { NetworkAgent } from '../network/model/network-agent.ts';
 import type { TaskFiles } from '../task-files/task-files.ts';
-import { NODE_ID_LABEL } from '../task-manager/container-creation.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 
 export interface ClearMachineDependencies {

@@ -114,15 +114,15 @@ function resolveManagerAddress(text: string): string {
   return resolveAddress(text, "a manager's address");
 }
 
-/** Fills in default ports, and refuses addresses that no machine could join with. The token is checked later. */
+/** Fills in managers' ports, and refuses addresses that no machine could join with. The token is checked later. */
 function checkJoin(request: JoinRequest): JoinRequest {
   const managerAddresses = request.managerAddresses.map(resolveManagerAddress);
-  const listenAddress = request.listenAddress && resolveAddress(request.listenAddress, 'the listen address');
+  if (request.listenAddress !== '') resolveAddress(request.listenAddress, 'the listen address');
   if (!/^(\d{1,3}(\.\d{1,3}){3}(:\d{1,5})?)?$/.test(request.advertiseAddress)) {
     const given = request.advertiseAddress;
     throw new RpcError('invalid-argument', `Cannot advertise "${given}". Use an IPv4 address, with or without a port.`);
   }
-  return { ...request, managerAddresses, listenAddress };
+  return { ...request, managerAddresses };
 }
 
 function remainingMs({ deadlineAtMs }: CallContext, longestMs: number): number {

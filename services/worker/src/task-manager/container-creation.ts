@@ -7,14 +7,11 @@ import type {
   ResourceRequirements,
   Task,
 } from '@skep/contracts';
-import { fullTaskName, TASK_ID_LABEL } from '@skep/objects';
+import { fullTaskName, NODE_ID_LABEL, TASK_ID_LABEL } from '@skep/objects';
 import type { ContainerCreation, MountedFile } from '@skep/ports';
 import type { TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumeLocation } from '../volumes/volume-mounts.ts';
 import { type ContainerNode, fillInTemplates } from './task-template.ts';
-
-/** The node whose worker made the container. Only what carries its own node id is ever cleaned up. */
-export const NODE_ID_LABEL = 'com.skep.node.id';
 
 /** Whose containers these are. */
 export interface WorkerIdentity {

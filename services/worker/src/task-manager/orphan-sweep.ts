@@ -1,8 +1,7 @@
-import { DEFAULT_STOP_GRACE_PERIOD_MS, TASK_ID_LABEL } from '@skep/objects';
+import { NODE_ID_LABEL, DEFAULT_STOP_GRACE_PERIOD_MS, TASK_ID_LABEL } from '@skep/objects';
 import type { ContainerEngine, ContainerInspection, Logger } from '@skep/ports';
 import type { OutputCapture } from '../logs/output-shipper.ts';
 import type { NetworkAgent } from '../network/model/network-agent.ts';
-import { NODE_ID_LABEL } from './container-creation.ts';
 
 export interface OrphanSweepDependencies {
   readonly engine: ContainerEngine;

@@ -7,7 +7,8 @@ import { READ } from '../../client/listing.ts';
 const INIT_DEADLINE_MS = 60_000;
 
 /** What `init` needs to finish its work. */
-export interface MadeCluster extends Pick<InitResponse, 'nodeId' | 'advertiseAddress' | 'workerJoinToken'> {
+export interface MadeCluster
+  extends Pick<InitResponse, 'nodeId' | 'advertiseAddress' | 'workerJoinToken' | 'warnings'> {
   /** An earlier `init` created the cluster, and was cut off before the worker joined. */
   readonly isResumed: boolean;
 }
@@ -21,7 +22,7 @@ export async function initOrResume(connection: Connection, request: InitRequest)
     const { nodeId, role, locked, managerAddress = '' } = await connection.localNode.getLocalStatus({}, READ);
     if (role !== 'manager' || locked === true) throw error;
     const { tokens } = await connection.control.getJoinTokens({}, READ);
-    return { nodeId, advertiseAddress: managerAddress, workerJoinToken: tokens.worker, isResumed: true };
+    return { nodeId, advertiseAddress: managerAddress, workerJoinToken: tokens.worker, warnings: [], isResumed: true };
   }
 }
 

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, localManagerAddress } from '../../client/host-flag.ts';
-import { joinSibling, startLocalManager } from '../../client/local-processes.ts';
+import { joinSibling, printWarnings, startLocalManager } from '../../client/local-processes.ts';
 import { mustBeAbleToRunTasks } from '../../client/machine-check.ts';
 import { parseInteger } from '../../spec/flag-reader.ts';
 import { accept } from '../../spec/flag-reader.ts';
@@ -78,6 +78,7 @@ Examples:
         terminal.out,
         made.isResumed ? resumed : `Node ${made.nodeId} is now the first manager of a new cluster.`,
       );
+      printWarnings(made, terminal);
       printLine(terminal.out);
       printLine(terminal.out, 'To add a worker, run this command on it:');
       printLine(terminal.out);

@@ -1,7 +1,7 @@
 import { type Principal, volumeScopeDenial } from '@skep/access';
 import type { Node, RemoveVolumeCopyRequest, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { isTerminal, TASK_ID_LABEL } from '@skep/objects';
+import { isSwarmContainer, isTerminal, TASK_ID_LABEL } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { placeOfPin } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -93,7 +93,7 @@ async function endedUsers(
   const containers = await engine.json<ListedContainer[]>({ path: '/containers/json', query, signal });
   const other = containers.find(({ State, Labels }) => {
     const taskId = Labels?.[TASK_ID_LABEL];
-    if (taskId === undefined || !STOPPED_STATES.includes(State)) return true;
+    if (taskId === undefined || isSwarmContainer(Labels) || !STOPPED_STATES.includes(State)) return true;
     const task = view.get('task', taskId);
     return task !== undefined && !isTerminal(task.status.state);
   });

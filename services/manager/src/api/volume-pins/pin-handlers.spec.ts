@@ -214,6 +214,11 @@ describe('removing a copy', () => {
   it.each([
     ['a running container', 'shutdown', ofTask('running')],
     ['a task that is about to start', 'ready', ofTask('created')],
+    [
+      "Swarm's stopped container",
+      'shutdown',
+      { Id: 'c3', State: 'exited', Labels: { 'com.docker.swarm.task.id': 't', 'com.docker.swarm.node.id': 'n' } },
+    ],
     ["a user's stopped container", 'shutdown', { Id: 'c2', State: 'exited', Labels: {} }],
   ])('changes nothing while %s refers to it', async (_, state, container) => {
     const { remove, engines, deleted } = cluster({ objects: [['task', taskOn('w2', state)]] });

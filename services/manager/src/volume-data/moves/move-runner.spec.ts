@@ -168,6 +168,16 @@ it.each(['source', 'target'])('fails without downtime if a standalone container 
   expectOneCompleteCopy(world);
 });
 
+it("fails without downtime if a Swarm's task uses the volume", async () => {
+  const { world } = aMove();
+  const Labels = { 'com.docker.swarm.task.id': 't', 'com.docker.swarm.node.id': 'n' };
+  world.source.containers.push({ Id: 'old', volume: 'wal', Labels, isRunning: true });
+  world.start();
+  await runToEnd(world);
+  expect(world.operation.error).toContain('Stop its service in Docker Swarm');
+  expect(world.source.containers.every(({ isRunning }) => isRunning)).toBe(true);
+});
+
 it('does not take the users of an unreachable source node for stopped', async () => {
   const { world } = aMove((pass, copy) => {
     world.source.isUp = true;

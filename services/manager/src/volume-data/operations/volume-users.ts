@@ -86,8 +86,9 @@ async function stopContainers(run: OperationRun, users: readonly VolumeUser[]): 
   await Promise.all(users.map(({ id }) => run.node(sourceNodeId).stop(id)));
 }
 
-async function mustBeStoppable(node: VolumeNode, { id, name }: VolumeUser, mayStop: boolean): Promise<void> {
+async function mustBeStoppable(node: VolumeNode, { id, name, isOfSwarm }: VolumeUser, mayStop: boolean): Promise<void> {
   const place = `The container ${name} on node ${node.name} uses the volume`;
+  if (isOfSwarm) throw new OperationFailure(`${place}. Stop its service in Docker Swarm, and try again.`);
   if (!mayStop) throw new OperationFailure(`${place}. Remove the container, and try again.`);
   if (!(await node.removesItself(id))) return;
   throw new OperationFailure(`${place}, and would be removed if it were stopped (--rm). Try again when it has ended.`);

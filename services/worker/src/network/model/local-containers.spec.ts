@@ -1,6 +1,6 @@
 import type { Clock } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
-import { type LocalContainer, LocalContainers } from './local-containers.ts';
+import { findRunningTasks, type LocalContainer, LocalContainers } from './local-containers.ts';
 
 /** A fake clock that advances only on request, and then wakes the sleepers that are due. */
 class HandClock implements Clock {
@@ -99,4 +99,17 @@ describe('LocalContainers', () => {
     giveUp.abort();
     await expect(settled).rejects.toThrow();
   });
+});
+
+it('leaves out the containers of a Swarm on the same engine', async () => {
+  const task = (id: string, more: object) => ({
+    id,
+    pid: 1,
+    status: 'running',
+    addresses: { overlay: '10.0.0.2' },
+    labels: { 'com.docker.swarm.task.id': id, 'com.docker.swarm.node.id': 'n1', ...more },
+  });
+  const engine = { listContainers: async () => [task('swarm', {}), task('skep', { 'com.skep.node.id': 'n1' })] };
+  const found = await findRunningTasks(engine, { networkNamespace: async () => 'net' }, new AbortController().signal);
+  expect(found.map(({ taskId }) => taskId)).toEqual(['skep']);
 });

@@ -1,6 +1,6 @@
 import type { IprouteHost } from '@skep/adapter-iproute';
 import type { NodeNetwork } from '@skep/contracts';
-import { isPredefinedNetwork, TASK_ID_LABEL } from '@skep/objects';
+import { isSwarmContainer, isPredefinedNetwork, TASK_ID_LABEL } from '@skep/objects';
 import type { Clock, ContainerEngine, ContainerInspection, FilterNamespace } from '@skep/ports';
 import { DUAL_GATEWAY_NETWORK, engineNetworkOf, GATEWAY_NETWORK } from './data-plane-names.ts';
 
@@ -219,6 +219,7 @@ export async function findRunningTasks(
   for (const inspection of await engine.listContainers({ name: TASK_ID_LABEL }, signal)) {
     const taskId = inspection.labels[TASK_ID_LABEL];
     if (inspection.status !== 'running' || taskId === undefined || isOutside(inspection)) continue;
+    if (isSwarmContainer(inspection.labels)) continue;
     const namespace = await host.networkNamespace(inspection.pid);
     if (namespace !== undefined) found.push(toLocalContainer(taskId, inspection, namespace));
   }
