@@ -70,7 +70,6 @@ export {
 export {
   type Endpoint,
   engineNetworkName,
-  findNetwork,
   GATEWAY_NETWORK,
   isPredefinedMode,
   needsGateway,

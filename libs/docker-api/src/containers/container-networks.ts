@@ -28,7 +28,7 @@ export function isPredefinedMode(name: string): boolean {
 }
 
 /** The cluster network with this ID, name or unique ID prefix. */
-export function findNetwork(networks: readonly Network[], reference: string): Network | undefined {
+function findNetwork(networks: readonly Network[], reference: string): Network | undefined {
   if (isPredefinedMode(reference)) return undefined;
   const exact = networks.find(({ id, spec }) => id === reference || spec.annotations.name === reference);
   const [prefixed, ...others] = networks.filter(({ id }) => id.startsWith(reference));
