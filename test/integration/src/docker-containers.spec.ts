@@ -187,10 +187,14 @@ describe.skipIf(DOCKER === undefined)('standalone containers on the pool', () =>
 
   it('joins several networks, with a fixed address, and connects and disconnects later', async () => {
     await docker('network create --subnet 10.77.0.0/24 left');
-    await docker('network create --internal right');
-    await docker(`run -d --name both -h both --network name=left,ip=10.77.0.10 --network right ${on('w2')} ${IMAGE}`);
+    await docker('network create --internal right.side');
+    await docker(
+      `run -d --name both -h both --network name=left,ip=10.77.0.10 --network right.side ${on('w2')} ${IMAGE}`,
+    );
     expect(await docker(`run --rm --network left ${on('w3')} ${IMAGE} wget -qO- 10.77.0.10`)).toContain('"both"');
-    expect(await docker(`run --rm --network right ${on('w3')} ${IMAGE} wget -qO- both`)).toContain('"both"');
+    expect(await docker(`run --rm --network right.side ${on('w3')} ${IMAGE} wget -qO- both.right.side`)).toContain(
+      '"both"',
+    );
     await docker(`run -d --name late -h late ${on('w3')} ${IMAGE}`);
     await docker('network connect --alias extra left late');
     expect(await docker('exec both wget -qO- extra')).toContain('"late"');
@@ -198,7 +202,7 @@ describe.skipIf(DOCKER === undefined)('standalone containers on the pool', () =>
     expect((await attempt('exec both wget -qO- extra')).stderr).toContain('bad address');
     expect(Object.keys((await engineOf('w3').inspect('late')).NetworkSettings.Networks)).toEqual(['bridge']);
     await docker('rm -f both');
-    await docker('network rm left right');
+    await docker('network rm left right.side');
   });
 
   it('lists and prunes over the pool, and spares what belongs to services', async () => {

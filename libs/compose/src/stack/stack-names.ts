@@ -9,10 +9,11 @@ export const STACK_DEFAULT_NETWORK = 'default';
 /** The definitions of a file, by the names that its services use. Each has its name in the cluster. */
 export type StackNames = { readonly stack: string } & Readonly<Record<Section, ReadonlyMap<string, NormalResource>>>;
 
-/** The name of a service or network is one DNS label, so it cannot have dots. */
+/** A service's name is one DNS label. Networks are renamed too, so that deployed stacks keep theirs. */
 export function withoutDots(name: string, report: Report): string {
   const label = name.replaceAll('.', '-');
-  if (label !== name) report.warn([], `is named ${label} in the cluster, where such a name cannot contain dots.`);
+  if (label !== name)
+    report.warn([], `is named ${label} in the cluster, because a stack's services and networks have no dots.`);
   return label;
 }
 

@@ -11331,6 +11331,11 @@ export const descriptor = {
       },
       "NodeNetwork": {
        "oneofs": {
+        "_dottedName": {
+         "oneof": [
+          "dottedName"
+         ]
+        },
         "_encrypted": {
          "oneof": [
           "encrypted"
@@ -11350,6 +11355,13 @@ export const descriptor = {
         "name": {
          "type": "string",
          "id": 2
+        },
+        "dottedName": {
+         "type": "string",
+         "id": 670,
+         "options": {
+          "proto3_optional": true
+         }
         },
         "vni": {
          "type": "uint32",

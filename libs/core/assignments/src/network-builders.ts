@@ -91,7 +91,7 @@ export function buildNetwork(
   const draft = { network, backends, members };
   return {
     networkId: network.id,
-    name: network.spec.annotations.name,
+    ...namesOfNetwork(network),
     vni: network.vni,
     subnet: network.subnet,
     gateway: network.gateway,
@@ -106,6 +106,11 @@ export function buildNetwork(
     ...(resolveNetworkOptions(network.spec).isEncrypted ? { encrypted: true } : {}),
     ...present('ipv6', network.ipv6),
   };
+}
+
+function namesOfNetwork({ id, spec }: Network): Pick<NodeNetwork, 'name' | 'dottedName'> {
+  const { name } = spec.annotations;
+  return spec.attachable && name.includes('.') ? { name: `skep-${id.slice(0, 12)}`, dottedName: name } : { name };
 }
 
 function endpointOf(view: StoreView, task: Task, { address, ipv6Address }: NetworkAttachment): NetworkEndpoint {

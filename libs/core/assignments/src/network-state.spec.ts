@@ -149,6 +149,13 @@ describe('the network state of a node', () => {
     expect(state.peers).toMatchObject([{ address: '192.168.0.2', ipv6Address: '2001:db8::2' }]);
   });
 
+  it('gives older workers a name without dots for an attachable network', () => {
+    const network = { spec: { annotations: { name: 'meet.jitsi' }, attachable: true } };
+    expect(stateOf('n1', { tasks: { a: {} }, network }).networks).toMatchObject([
+      { name: expect.stringMatching(/^[\w-]+$/), dottedName: 'meet.jitsi' },
+    ]);
+  });
+
   it('without a task on the node holds peers and published ports only', () => {
     const { networks, ports, peers } = stateOf('n2', { tasks: { a: {} } });
     expect({ networks, ports: ports.length, peers: peers.length }).toEqual({ networks: [], ports: 1, peers: 1 });

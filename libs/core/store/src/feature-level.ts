@@ -19,6 +19,8 @@ import type { Cluster } from '@skep/contracts';
  *    service keep their registry credentials. Stored times that lie in the future are moved back. Stacks have
  *    revisions. Services have routes, and hosts have certificates. There are receivers of notifications.
  *    Networks can have private engine names, and services can take ports from other programs.
+
+ *    Names of networks may have dots.
  */
 export const FEATURE_LEVEL_SUPPORTED = 9;
 
@@ -89,6 +91,9 @@ export const LEVEL_OF_RECEIVERS = 9;
 
 /** From this level on a network may have a private engine name, and a service may take ports from other programs. */
 export const LEVEL_OF_SHARED_ENGINES = 9;
+
+/** From this level on a network's name may have dots, which an older leader would send to workers that refuse them. */
+export const LEVEL_OF_DOTTED_NETWORKS = 9;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;

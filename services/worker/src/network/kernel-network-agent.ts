@@ -34,6 +34,7 @@ import {
 import { meshMtuOf } from './host/host-plan.ts';
 import { HostPlane } from './host/host-plane.ts';
 import { bindHostPorts, describeHostPortConflict } from './mesh/host-port-holders.ts';
+import { nameOfNetwork } from './model/data-plane-names.ts';
 import type { HostPortPlan } from './model/host-ports.ts';
 import { interruptible } from './interruptible.ts';
 import { findRunningTasks, type LocalContainers, toLocalContainer } from './model/local-containers.ts';
@@ -625,7 +626,7 @@ function refuseImpossible(task: Task, state: NetworkState | undefined, limits: N
   const ids = new Set(task.networks.map(({ networkId }) => networkId));
   const network = encryptedNetworks(state).find(({ networkId }) => ids.has(networkId));
   if (network === undefined) return;
-  const message = `${cannot}: its network "${network.name}" is encrypted. ${limits.encryptionProblem}`;
+  const message = `${cannot}: its network "${nameOfNetwork(network)}" is encrypted. ${limits.encryptionProblem}`;
   throw new NetworkAgentError('no-encryption', message);
 }
 

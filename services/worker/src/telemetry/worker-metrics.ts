@@ -1,6 +1,7 @@
 import { Counter, Gauge, Histogram, LATENCY_BUCKETS_SECONDS, type Registry } from '@skep/adapter-prometheus';
 import { enums, type NetworkState, type TaskState } from '@skep/contracts';
 import type { DiskUsage } from '@skep/ports';
+import { nameOfNetwork } from '../network/model/data-plane-names.ts';
 import { DRIFT_KINDS, type DriftKind } from '../network/model/drift.ts';
 import type { ImageObserver } from '../images/image-collector.ts';
 import type { OutputObserver } from '../logs/last-outputs.ts';
@@ -183,7 +184,7 @@ export class WorkerMetrics implements SessionObserver, OutputObserver, ImageObse
     for (const network of state.networks) {
       for (const service of network.services.filter((candidate) => candidate.virtualIp !== '')) {
         count += 1;
-        this.virtualIpBackends.set({ network: network.name, service: service.name }, service.backends.length);
+        this.virtualIpBackends.set({ network: nameOfNetwork(network), service: service.name }, service.backends.length);
       }
     }
     this.virtualIps.set(count);

@@ -5,6 +5,7 @@ import { resolveNetworkOptions, validateNetworkSpec } from './network-spec-check
 describe('a network spec', () => {
   it.each([
     { name: 'leaves everything open', over: {} },
+    { name: 'has a dot in its name', over: { annotations: { name: 'meet.jitsi', labels: {} } } },
     { name: 'names its addresses', over: { subnet: '10.9.0.0/24', gateway: '10.9.0.254', ipRange: '10.9.0.128/25' } },
     { name: 'has options', over: { attachable: true, driverOptions: { mtu: '1400', 'node-addresses': '32' } } },
     { name: 'is encrypted by the word alone', over: { driverOptions: { encrypted: '' } } },
@@ -37,6 +38,7 @@ describe('a network spec', () => {
       over: { driverOptions: { 'node-addresses': '16' } },
       path: 'driverOptions.node-addresses',
     },
+    { name: 'two dots in a row', over: { annotations: { name: 'a..b', labels: {} } }, path: 'annotations.name' },
     { name: "an engine's name", over: { annotations: { name: 'Bridge', labels: {} } }, path: 'annotations.name' },
   ])('with $name is refused', ({ over, path }) => {
     expect(validateNetworkSpec({ ...emptyNetworkSpec('front'), ...over }).map((problem) => problem.path)).toEqual([

@@ -3,7 +3,7 @@ import { checkIpv6Config } from './ipv6-config-check.ts';
 import { isIpv4 } from '../ip/network-address.ts';
 import { PREDEFINED_NETWORKS } from '../predefined-network.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
-import { checkLabels, checkName } from './text-check.ts';
+import { checkLabels, checkNetworkName } from './text-check.ts';
 
 /** The smallest packet every IPv4 host must take, and the largest there is. */
 const MTU_BOUNDS = { low: 576, high: 65_535 } as const;
@@ -27,7 +27,7 @@ const ENCRYPTED_VALUES = ['', 'true', 'false'];
 export function validateNetworkSpec(spec: NetworkSpec): readonly SpecProblem[] {
   const list = new ProblemList();
   const { name } = spec.annotations;
-  checkName(list, 'annotations.name', name);
+  checkNetworkName(list, 'annotations.name', name);
   list.check(
     !ENGINE_NETWORK_NAMES.includes(name.toLowerCase()),
     'annotations.name',

@@ -8,7 +8,17 @@ const NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9_-]*[a-zA-Z0-9])?$/;
 const HOSTNAME_LABEL = /^[a-zA-Z0-9_](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?$/;
 const HOSTNAME_LENGTH_MAX = 253;
 
-/** The name of a service, network or cluster. */
+/** A network's name ends the DNS names of its members, so it may have several labels. */
+export function checkNetworkName(list: ProblemList, path: string, name: string): void {
+  list.check(
+    name.length <= NAME_LENGTH_MAX && name.split('.').every((label) => NAME.test(label)),
+    path,
+    name,
+    `1 to ${NAME_LENGTH_MAX} letters, digits, "-", "_" and ".", with a letter or digit at both ends and around dots`,
+  );
+}
+
+/** The name of a service, volume or cluster. */
 export function checkName(list: ProblemList, path: string, name: string): void {
   list.check(
     name.length <= NAME_LENGTH_MAX && NAME.test(name),

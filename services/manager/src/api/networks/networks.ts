@@ -16,7 +16,7 @@ import type {
 } from '@skep/contracts';
 import { deepEqual, EMPTY_META, hostnameIn, isTerminal, validateNetworkSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_SHARED_ENGINES, type StoreView } from '@skep/store';
+import { LEVEL_OF_DOTTED_NETWORKS, LEVEL_OF_SHARED_ENGINES, type StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
@@ -67,6 +67,7 @@ export function planCreate(
   if (privateEngineName) refuseBelowLevel(view, LEVEL_OF_SHARED_ENGINES, 'give a network a private engine name');
   refuseProblems(validateNetworkSpec(spec));
   const { name } = spec.annotations;
+  if (name.includes('.')) refuseBelowLevel(view, LEVEL_OF_DOTTED_NETWORKS, "use a dot in a network's name");
   const holder = view.byName('network', name);
   if (holder !== undefined) {
     throw new RpcError(

@@ -8,6 +8,7 @@ import {
   parseIpv6,
   parseIpv6Range,
 } from '@skep/objects';
+import { nameOfNetwork } from '../model/data-plane-names.ts';
 
 /** The container that sent a query. */
 export interface Asker {
@@ -125,7 +126,7 @@ function answerReverse(name: string, asker: Asker, own: readonly NodeNetwork[]):
     ...network.containers
       .filter((one) => one.address === address || one.ipv6Address === address)
       .map((one) => one.names[0]),
-  ].flatMap((found) => (found === undefined ? [] : [`${found}.${network.name}`]));
+  ].flatMap((found) => (found === undefined ? [] : [`${found}.${nameOfNetwork(network)}`]));
   return names.length === 0 ? NO_SUCH_NAME : { kind: 'known', addresses: [], names: names.slice(0, 1) };
 }
 
@@ -148,7 +149,7 @@ function isAddressOf(network: NodeNetwork, address: string): boolean {
 }
 
 function withoutNetworkName(name: string, network: NodeNetwork): string {
-  const suffix = `.${network.name.toLowerCase()}`;
+  const suffix = `.${nameOfNetwork(network).toLowerCase()}`;
   return name.endsWith(suffix) ? name.slice(0, -suffix.length) : name;
 }
 
@@ -244,11 +245,11 @@ function locationsOf(
   network: NodeNetwork,
 ): ServiceLocation[] {
   if (!wantsTasks && service.mode === 'vip' && service.virtualIp !== '') {
-    return [{ target: `${service.name}.${network.name}`, port, addresses: addressesOf(service) }];
+    return [{ target: `${service.name}.${nameOfNetwork(network)}`, port, addresses: addressesOf(service) }];
   }
   return service.backends.map((address) => {
     const own = network.endpoints.find((endpoint) => endpoint.address === address);
-    const target = `${own?.names?.names[0] ?? `tasks.${service.name}`}.${network.name}`;
+    const target = `${own?.names?.names[0] ?? `tasks.${service.name}`}.${nameOfNetwork(network)}`;
     return { target, port, addresses: own === undefined ? [address] : addressesAt(own) };
   });
 }

@@ -129,11 +129,18 @@ export function engineNetworkName(networkId: string): string {
   return `skep-${networkId.slice(0, 12)}`;
 }
 
+/** The name that users know the network by. */
+export function nameOfNetwork({ name, dottedName }: Pick<NodeNetwork, 'name' | 'dottedName'>): string {
+  return dottedName ?? name;
+}
+
 /** The engine's network for a cluster network. An attachable one usually keeps its own name, for `docker run`. */
 export function engineNetworkOf(
-  network: Pick<NodeNetwork, 'networkId' | 'name' | 'attachable' | 'privateEngineName'>,
+  network: Pick<NodeNetwork, 'networkId' | 'name' | 'dottedName' | 'attachable' | 'privateEngineName'>,
 ): string {
-  return network.attachable && network.privateEngineName !== true ? network.name : engineNetworkName(network.networkId);
+  return network.attachable && network.privateEngineName !== true
+    ? nameOfNetwork(network)
+    : engineNetworkName(network.networkId);
 }
 
 /** The MAC address under which other nodes know an endpoint: derived, so it is known before the container exists. */

@@ -1,5 +1,5 @@
 import type { NetworkState, NodeNetwork, PublishedPort } from '@skep/contracts';
-import { MESH_VNI, STAND_IN_MESH_INDEX } from './data-plane-names.ts';
+import { MESH_VNI, nameOfNetwork, STAND_IN_MESH_INDEX } from './data-plane-names.ts';
 import {
   containsAddress,
   containsIpv6,
@@ -19,7 +19,7 @@ const ID = /^[a-z0-9]{1,64}$/;
 const PUBLIC_KEY = /^[A-Za-z0-9+/]{43}=$/;
 
 /** Becomes the name of an engine's network. */
-const NAME = /^[a-zA-Z0-9][a-zA-Z0-9_-]{0,62}$/;
+const NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}$/;
 
 /** At most 256 addresses per block, because each becomes a forwarding entry in the kernel. */
 const BLOCK_PREFIX_MIN = 24;
@@ -69,7 +69,8 @@ function findNetworkProblems(network: NodeNetwork): string[] {
     const isOk = range !== undefined && range.prefixLength >= BLOCK_PREFIX_MIN && containsAddress(subnet, range.base);
     if (!isOk) problems.push(`address block "${block.subnet}" of network ${networkId}`);
   }
-  if (network.attachable && !NAME.test(network.name)) problems.push(`name "${network.name}" of network ${networkId}`);
+  const name = nameOfNetwork(network);
+  if (network.attachable && !NAME.test(name)) problems.push(`name "${name}" of network ${networkId}`);
   if (network.mtuBytes !== 0 && !(network.mtuBytes >= 576 && network.mtuBytes <= 65_535)) {
     problems.push(`MTU ${network.mtuBytes} of network ${networkId}`);
   }
