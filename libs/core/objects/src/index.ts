@@ -144,6 +144,7 @@ export {
   type RotationWait,
   rotationWaitOf,
 } from './root-rotation.ts';
+export { withStoredSpelling } from './stored-spelling.ts';
 export { isStackName, STACK_LABEL, VERSION_OF_LABEL } from './stack.ts';
 export { describeProblems, type SpecProblem } from './validation/spec-problem.ts';
 export { fullTaskName, isSwarmContainer, NODE_ID_LABEL, TASK_ID_LABEL, taskName } from './task-names.ts';

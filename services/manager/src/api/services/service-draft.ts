@@ -12,6 +12,7 @@ import {
   routesOf,
   validateServiceSpec,
   withRequestedPolicies,
+  withStoredSpelling,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { LEVEL_OF_API_SOCKETS, LEVEL_OF_SHARED_ENGINES, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
@@ -63,11 +64,12 @@ export function prepareSpec(
   const dependsOn = dependenciesOf(view, spec);
   const networks = attachmentsOf(view, spec);
   refuseIpv6Ports(view, spec, networks);
-  const prepared = {
+  const resolved = {
     ...spec,
     task: { ...spec.task, networks },
     ...(dependsOn === undefined ? {} : { dependsOn }),
   };
+  const prepared = isRestored || stored === undefined ? resolved : withStoredSpelling(resolved, stored);
   const pinned = isRestored ? withRestoredImage(view, prepared) : withPinnedImage(view, prepared, before);
   refuseOversizedService(view, pinned, serviceId);
   return pinned;
