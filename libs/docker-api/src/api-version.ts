@@ -2,7 +2,7 @@ import { DockerError } from './docker-error.ts';
 
 /** Every version of the Engine API is 1.x, so a version is its minor number. */
 export const API_MINOR_MIN = 24;
-export const API_MINOR_MAX = 47;
+export const API_MINOR_MAX = 55;
 
 /** The minor number of "1.41"; undefined when the text is not a 1.x version. */
 export function parseApiVersion(text: string): number | undefined {

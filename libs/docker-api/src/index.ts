@@ -1,8 +1,17 @@
 export { API_MINOR_MAX, API_MINOR_MIN, parseApiVersion, servedVersion, splitVersion } from './api-version.ts';
 export { withDockerSocket } from './containers/docker-socket.ts';
 export { DockerError, statusOfCode } from './docker-error.ts';
+export { findNewerFeature } from './engine-features.ts';
+export { unservedEndpoint } from './unserved.ts';
+export { parseExactJson } from './wide-integer.ts';
 export { CLUSTER_EVENT_TYPES, ClusterEvents, type EventLine, needsEngineEvents } from './events/cluster-events.ts';
-export { type EngineEvent, formatTimestamp, parseTimestamp, toClusterEvent } from './events/engine-events.ts';
+export {
+  type EngineEvent,
+  eventFormat,
+  formatTimestamp,
+  parseTimestamp,
+  toClusterEvent,
+} from './events/engine-events.ts';
 export { checkJsonLimits, JSON_VALUES_MAX } from './json-limits.ts';
 export { type Filters, formatFilters, parseFilters, parseFlag } from './query.ts';
 export {
@@ -31,7 +40,14 @@ export {
   swarmLocked,
   type RaftSettings,
 } from './swarm/cluster.ts';
-export { FILE_FILTERS, fileFilter, formatFile, parseFileSpec } from './swarm/file.ts';
+export {
+  FILE_FILTERS,
+  fileFilter,
+  type FileVersions,
+  formatFile,
+  parseFileSpec,
+  withFileVersions,
+} from './swarm/file.ts';
 export { type EngineInfo, formatIdleInfo, formatManagerInfo, sumEngineInfo } from './swarm/info.ts';
 export { formatLogFailure, formatLogLines, parseLogOptions } from './swarm/logs.ts';
 export { outOfSequence, parseVersion } from './swarm/meta.ts';
@@ -82,6 +98,12 @@ export { CreateRequest, parseContainerName, reservationsOf } from './containers/
 export type { ContainerInspection, ContainerSummary, VolumeJson } from './containers/engine-json.ts';
 export { namedHostPorts } from './containers/port-bindings.ts';
 export { containerPruneFilter, isPlainVolume, volumePruneFilter } from './containers/prune.ts';
-export { DISK_USAGE_TYPES, type DiskUsage, clusterDiskUsage } from './images/disk-usage.ts';
+export {
+  DISK_USAGE_TYPES,
+  type DiskUsage,
+  clusterDiskUsage,
+  LISTED_USAGE_API_MAX,
+  withUsageTotals,
+} from './images/disk-usage.ts';
 export { type ImageUser, isLastName, refuseDeletion } from './images/image-removal.ts';
 export { type IssuerOf, rootOfNode } from './swarm/tls-info.ts';

@@ -23,9 +23,9 @@ it('reads flags as the engine does', () => {
   expect(['1', 'True', 'yes'].map(parseFlag)).not.toContain(false);
 });
 
-it('serves versions 1.24 to 1.47, and the newest without a prefix', () => {
+it('serves versions 1.24 to 1.55, and the newest without a prefix', () => {
   const served = (url: string) => servedVersion(splitVersion(url).version);
-  expect(['/v1.24/info', '/v1.47/info', '/version', '/volumes/v1.2/x'].map(served)).toEqual([24, 47, 47, 47]);
-  expect(() => served('/v1.48/info')).toThrow('client version 1.48 is too new. Maximum supported API version is 1.47');
+  expect(['/v1.24/info', '/v1.55/info', '/version', '/volumes/v1.2/x'].map(served)).toEqual([24, 55, 55, 55]);
+  expect(() => served('/v1.56/info')).toThrow('client version 1.56 is too new. Maximum supported API version is 1.55');
   expect(() => served('/v1.23/info')).toThrow('client version 1.23 is too old');
 });

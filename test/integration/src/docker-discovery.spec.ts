@@ -91,6 +91,8 @@ describe.skipIf(DOCKER === undefined)('service discovery through the Docker API'
   it('gives Prometheus its targets in the roles services, tasks and nodes', async () => {
     await ensureDebianPackages(['prometheus']);
     const { client, managers, workers } = pool.cluster;
+    const exporter = '--name exporter --mode global --publish mode=host,target=80,published=9100 skep/web:1';
+    await pool.mustDocker(...`service create --detach --no-resolve-image ${exporter}`.split(' '));
     const directory = `${client.directory}/prometheus`;
     const host = `unix://${pool.entry.dockerApiSocketPath}`;
     const filters = { services: [{ name: 'name', values: ['app_web'] }], tasks: [], nodes: [] };
@@ -116,6 +118,7 @@ describe.skipIf(DOCKER === undefined)('service discovery through the Docker API'
     const expected = {
       services: service.endpoint.virtualIps.map(({ address }) => target(address)),
       tasks: (await pool.runningTasks('app_web')).map(({ networks }) => target(networks[0]?.address)).sort(),
+      exporter: workers.map(({ host }) => `${host.address}:9100`).sort(),
       nodes: [...managers, ...workers].map((node) => target(node.host.address)).sort(),
     };
     await soon('Prometheus has all targets', async () => {
@@ -131,6 +134,7 @@ describe.skipIf(DOCKER === undefined)('service discovery through the Docker API'
       expect({
         services: addresses('services', 'network_name', /^public$/),
         tasks: addresses('tasks', 'service_label_traefik_enable', /^true$/),
+        exporter: addresses('tasks', 'service_name', /^exporter$/),
         nodes: addresses('nodes', 'node_role', /^(manager|worker)$/),
       }).toEqual(expected);
     });

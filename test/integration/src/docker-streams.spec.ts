@@ -154,8 +154,9 @@ describe.skipIf(DOCKER === undefined)('the Docker API', () => {
   });
 
   it.each([
-    ['GET', '/v1.47/checkpoints', undefined, 501, 'Skep does not serve the endpoint GET /checkpoints.'],
-    ['GET', '/v1.99/_ping', undefined, 400, 'client version 1.99 is too new. Maximum supported API version is 1.47'],
+    ['GET', '/v1.47/checkpoints', undefined, 404, 'page not found'],
+    ['PUT', '/volumes/data', undefined, 501, 'Skep does not serve the endpoint PUT /volumes/data.'],
+    ['GET', '/v1.99/_ping', undefined, 400, 'client version 1.99 is too new. Maximum supported API version is 1.55'],
     ['GET', '/containers/%zz/top', undefined, 400, 'The request path has an invalid percent-encoding.'],
     ['GET', '/containers/nobody/top', undefined, 404, 'No such container: nobody'],
     ['POST', '/exec/nothing/start', '{}', 404, 'No such exec instance: nothing'],

@@ -67,7 +67,7 @@ describe.skipIf(DOCKER === undefined)("the docker CLI's swarm commands", () => {
     expect(info).toMatchObject({ Name: 'w1', NCPU: 3 * engine.NCPU, MemTotal: 3 * engine.MemTotal, Images: 6 });
     expect(info.Swarm).toMatchObject({ ControlAvailable: true, Nodes: 4, Managers: 2, Error: '' });
     expect(await docker('info')).toContain('Is Manager: true');
-    expect(await docker('version')).toMatch(/Server: Skep .*API version: +1\.47 \(minimum version 1\.24\)/s);
+    expect(await docker('version')).toMatch(/Server: Skep .*API version: +1\.55 \(minimum version 1\.24\)/s);
     expect(await docker('plugin ls --quiet')).toBe('');
   });
 
@@ -147,7 +147,8 @@ describe.skipIf(DOCKER === undefined)("the docker CLI's swarm commands", () => {
 
   it('updates a service right after its creation, and reads its logs before a task has started', async () => {
     const TaskTemplate = { ContainerSpec: { Image: 'skep/web:1' }, Placement: { Constraints: ['node.labels.no==1'] } };
-    await send('POST', '/services/create', { Name: 'early', TaskTemplate });
+    const EndpointSpec = { Ports: [{ TargetPort: 80 }] };
+    await send('POST', '/services/create', { Name: 'early', TaskTemplate, EndpointSpec });
     const { Spec, Version, Endpoint } = JSON.parse((await send('GET', '/services/early')).body);
     expect(Endpoint.VirtualIPs).toHaveLength(1);
     const update = `/services/early/update?version=${Version.Index}`;
@@ -249,7 +250,7 @@ describe.skipIf(DOCKER === undefined)("the docker CLI's swarm commands", () => {
     const job = `${CREATE} --name count --mode replicated-job --replicas 3 --max-concurrent 2`;
     await docker(`${job} --env SLOT={{.Task.Slot}} skep/web:1 sh -c`, 'echo first; echo slot $SLOT');
     expect(await docker('service ls --filter mode=replicated-job --format', '{{.Replicas}}')).toBe(
-      '0/0 (3/3 completed)',
+      '0/2 (3/3 completed)',
     );
     expect(await lines('service logs --raw --tail 1 count')).toEqual(['slot 1', 'slot 2', 'slot 3']);
     expect(await docker('service logs --timestamps count')).toMatch(/^\d{4}-\S+Z count\.2\.\w{12}@w\d +\| slot 3$/m);
@@ -280,6 +281,9 @@ describe.skipIf(DOCKER === undefined)("the docker CLI's swarm commands", () => {
       what: 'the published port answers',
     });
     const before = await taskIds('shop_web');
+    const deployWithSwarmctl = () =>
+      pool.cluster.mustSwarmctl(['stack', 'deploy', '--no-resolve-image', '-c', file, 'shop']);
+    await deployWithSwarmctl();
     await docker(deploy);
     expect(await taskIds('shop_web')).toEqual(before);
 
@@ -299,6 +303,16 @@ describe.skipIf(DOCKER === undefined)("the docker CLI's swarm commands", () => {
     expect(await failure('network rm shop_front')).toContain('is in use by service');
     writeFileSync(`${pool.configDirectory}/token`, 'changed');
     expect(await failure(deploy)).toContain('only updates to Labels are allowed');
+
+    writeFileSync(`${pool.configDirectory}/page`, 'changed');
+    await deployWithSwarmctl();
+    const rotated = await taskIds('shop_web');
+    await docker(deploy);
+    expect(await taskIds('shop_web')).toEqual(rotated);
+    expect((await inspect('service inspect shop_web')).Spec.TaskTemplate.ContainerSpec).toMatchObject({
+      Secrets: [{ SecretName: 'shop_token.v2' }],
+      Configs: [{ ConfigName: 'shop_page.v2' }],
+    });
 
     await docker('stack rm shop');
     for (const kind of ['service', 'network', 'secret', 'config']) {

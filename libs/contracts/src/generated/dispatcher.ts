@@ -418,7 +418,7 @@ export interface NetworkPeer {
 export interface NodeNetwork {
   readonly networkId: string;
   readonly name: string;
-  /** The real name of an attachable network, if it has dots. Older workers refuse those, so `name` is a substitute then. */
+  /** The real name of an attachable network, if it has dots. Older workers refuse those, so `name` is a substitute. */
   readonly dottedName?: string;
   /** VXLAN network identifier. */
   readonly vni: number;

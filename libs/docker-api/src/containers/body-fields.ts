@@ -1,4 +1,5 @@
 import { DockerError } from '../docker-error.ts';
+import { WideInteger } from '../wide-integer.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
@@ -26,6 +27,7 @@ export class BodyFields {
 
   integer(key: string): number {
     const value = this.json[key] ?? 0;
+    if (value instanceof WideInteger) return value.valueOf();
     return typeof value === 'number' && Number.isSafeInteger(value) ? value : this.refuse(key, 'an integer');
   }
 

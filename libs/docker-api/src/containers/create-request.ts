@@ -40,6 +40,8 @@ export class CreateRequest {
   /** Names of named volumes. */
   readonly volumes: readonly string[];
   readonly volumeDrivers: readonly string[];
+  /** The images that are mounted. */
+  readonly mountedImages: readonly string[];
   readonly logDriver: string;
   readonly hasBindMount: boolean;
   readonly publishesAll: boolean;
@@ -68,6 +70,7 @@ export class CreateRequest {
     ];
     this.volumeDrivers = [...new Set(mounts.flatMap(({ driver }) => (driver === '' ? [] : [driver])))];
     this.hasBindMount = mounts.some(({ type }) => type === 'bind');
+    this.mountedImages = [...new Set(mounts.flatMap(({ type, source }) => (type === 'image' ? [source] : [])))];
     this.publishesAll = this.hostConfig.flag('PublishAllPorts');
     this.logDriver = this.hostConfig.object('LogConfig').text('Type');
   }

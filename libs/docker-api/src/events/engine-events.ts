@@ -77,3 +77,9 @@ export function parseTimestamp(name: string, text: string | null): bigint | unde
 export function formatTimestamp(nanos: bigint): string {
   return `${nanos / NANOS_PER_SECOND}.${String(nanos % NANOS_PER_SECOND).padStart(9, '0')}`;
 }
+
+/** The content type for a client's Accept header, and what comes before each event. */
+export function eventFormat(accept: string): { readonly contentType: string; readonly separator: string } {
+  const [contentType = 'application/json'] = /application\/(jsonl|x-ndjson|json-seq)\b/.exec(accept) ?? [];
+  return { contentType, separator: contentType === 'application/json-seq' ? '\x1e' : '' };
+}

@@ -2,6 +2,7 @@ import type { ContainerSpec, FileReference, SecurityConfig } from '@skep/contrac
 import { DEFAULT_FILE_MODE } from '@skep/objects';
 import {
   base64,
+  count,
   type Decoder,
   defined,
   duration,
@@ -113,7 +114,7 @@ export const CONTAINER_SPEC: Decoder<ContainerSpec> = mapped(
       Timeout: duration,
       StartPeriod: since(29, duration),
       StartInterval: since(44, duration),
-      Retries: uint32,
+      Retries: count,
     }),
     Hosts: since(25, texts),
     DNSConfig: since(25, struct({ Nameservers: texts, Search: texts, Options: texts })),

@@ -1,4 +1,4 @@
-import type { Config, ConfigSpec, Secret } from '@skep/contracts';
+import type { Config, ConfigSpec, FileReference, Secret, ServiceSpec } from '@skep/contracts';
 import type { Filters } from '../query.ts';
 import {
   base64,
@@ -50,4 +50,21 @@ export function fileFilter(filters: Filters): (file: Secret | Config) => boolean
   return ({ id, spec: { annotations } }) =>
     matchesCommon(filters, id, annotations) &&
     matchesAny(filters, 'names', (name) => name.toLowerCase() === annotations.name.toLowerCase());
+}
+
+/** By the ID of a secret or config: the version of it that a deploy is to use. */
+export type FileVersions = ReadonlyMap<string, Secret | Config>;
+
+/** The files keep their paths in the container. */
+export function withFileVersions(spec: ServiceSpec, versions: FileVersions): ServiceSpec {
+  const { container } = spec.task;
+  if (container.files === undefined) return spec;
+  const replace = (reference: FileReference): FileReference => {
+    const version = versions.get(reference.source);
+    if (version === undefined) return reference;
+    const target = reference.target || reference.name;
+    return { ...reference, source: version.id, name: version.spec.annotations.name, target };
+  };
+  const files = { secrets: container.files.secrets.map(replace), configs: container.files.configs.map(replace) };
+  return { ...spec, task: { ...spec.task, container: { ...container, files } } };
 }

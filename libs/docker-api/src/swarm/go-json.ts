@@ -1,12 +1,21 @@
 import { DockerError } from '../docker-error.ts';
+import { WideInteger } from '../wide-integer.ts';
+import { exactLabel } from './exact-integers.ts';
 
 const NANOSECONDS_PER_MS = 1_000_000;
+const UINT32_MAX = 0xffff_ffff;
+const INT64_MAX = 2n ** 63n - 1n;
+const UINT64_MAX = 2n ** 64n - 1n;
+/** It leaves room to count on, and round numbers in base 2 or 10 are no multiples of it. */
+const COUNTER_MODULUS = 10n ** 15n + 37n;
 const WARNINGS_MAX = 20;
 const KEY_LENGTH_SHOWN_MAX = 80;
 
 /** The state of reading one request body. */
 export class Reading {
   readonly warnings: string[] = [];
+  /** For the integers that a spec cannot hold as they were given. */
+  readonly exactLabels: (readonly [string, string])[] = [];
   /** Fields that came after this API version are read as absent. */
   readonly apiMinor: number;
 
@@ -67,18 +76,51 @@ export function integer(low: number, high: number): Decoder<number> {
   };
 }
 
-export const uint32 = integer(0, 0xffff_ffff);
-export const uint64 = integer(0, Number.MAX_SAFE_INTEGER);
-export const int64 = integer(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+export const uint32 = integer(0, UINT32_MAX);
+
+/** A 64-bit integer. `shownAs` gives the nearest number that a spec can hold, and the reading notes any difference. */
+function integer64(low: bigint, high: bigint, shownAs: (given: bigint) => number): Decoder<number> {
+  return (value, path, reading) => {
+    const given = isAbsent(value) ? 0n : toBigInt(value);
+    if (given === undefined || given < low || given > high)
+      throw invalid(path, `a whole number from ${low} to ${high}`);
+    const shown = shownAs(given);
+    if (String(shown) !== String(given)) reading.exactLabels.push(exactLabel(path, given, shown));
+    return shown;
+  };
+}
+
+function toBigInt(value: unknown): bigint | undefined {
+  if (value instanceof WideInteger) return BigInt(value.digits);
+  return typeof value === 'number' && Number.isInteger(value) ? BigInt(value) : undefined;
+}
+
+function nearestSafe(given: bigint): number {
+  return new WideInteger(String(given)).valueOf();
+}
+
+export const uint64 = integer64(0n, UINT64_MAX, nearestSafe);
+export const int64 = integer64(-INT64_MAX - 1n, INT64_MAX, nearestSafe);
+
+/** Docker's uint64 for something that Skep counts in 32 bits. */
+export const count = integer64(0n, UINT64_MAX, (given) => Math.min(Number(given), UINT32_MAX));
+
+/** A uint64 of which only a change matters. Clients add 1 to it, or set it to the time or to a random number. */
+export const counter = integer64(0n, UINT64_MAX, (given) => Number(given % COUNTER_MODULUS));
+
+const wholeMilliseconds = integer64(0n, INT64_MAX, (given) => {
+  const unit = BigInt(NANOSECONDS_PER_MS);
+  return nanoseconds(Math.min(Number((given + unit - 1n) / unit), Number(INT64_MAX / unit)));
+});
 
 /** Nanoseconds in, milliseconds out. */
 export const duration: Decoder<number> = (value, path, reading) => {
-  const nanoseconds = integer(0, 2 ** 63)(value, path, reading);
-  const ms = nanoseconds / NANOSECONDS_PER_MS;
-  // Beyond 104 days, a double no longer holds every number of nanoseconds.
-  if (!Number.isSafeInteger(nanoseconds) || Number.isInteger(ms)) return Math.round(ms);
-  reading.warn(`${path} was rounded up to ${Math.ceil(ms)} ms, because Skep counts in milliseconds.`);
-  return Math.ceil(ms);
+  const shown = wholeMilliseconds(value, path, reading);
+  const ms = Math.round(shown / NANOSECONDS_PER_MS);
+  if (Number.isSafeInteger(shown) && shown !== Number(value ?? 0)) {
+    reading.warn(`${path} was rounded up to ${ms} ms, because Skep counts in milliseconds.`);
+  }
+  return ms;
 };
 
 /** Go's []byte. The result stays in base64. */
@@ -208,7 +250,9 @@ function isEmpty(value: unknown, depth = 4): boolean {
 
 function entriesOf(value: unknown, path: string): [string, unknown][] {
   if (isAbsent(value)) return [];
-  if (typeof value !== 'object' || Array.isArray(value)) throw invalid(path, 'an object');
+  if (typeof value !== 'object' || Array.isArray(value) || value instanceof WideInteger) {
+    throw invalid(path, 'an object');
+  }
   return Object.entries(value);
 }
 

@@ -9,6 +9,7 @@ import { formatLogLines, parseLogOptions } from './logs.ts';
 import { formatNetwork, NetworkIndex, networkFilter, parseNetworkSpec, pruneFilter } from './network.ts';
 import { formatNode, nodeFilter, parseNodeUpdate } from './node.ts';
 import { awaitsEndpoint, formatService, parseRegistryAuth } from './service.ts';
+import { parseServiceSpec } from './service-spec.ts';
 import { formatTask, taskFilter } from './task.ts';
 
 const RAFT = { SnapshotInterval: 10_000, KeepOldSnapshots: 1, ElectionTick: 10, HeartbeatTick: 1 };
@@ -67,7 +68,37 @@ it.each(
   await expect(`${JSON.stringify(formatted, null, 2)}\n`).toMatchFileSnapshot(`golden/${kind}.golden`);
 });
 
+it.each([
+  ['no port', [], [], 0],
+  ['a host port', [], [{ ...port, publishMode: 'host' }], 0],
+  ['an ingress port', [], [port], 1],
+  ['an alias', ['web'], [], 1],
+])('shows addresses on the default network as Swarm would for a service with %s', (_name, aliases, ports, count) => {
+  const index = new NetworkIndex([aNetwork({ id: network.id, spec: { annotations: { name: 'default' } } })]);
+  const taskSpec = { ...task.spec, networks: [{ target: network.id, aliases }] };
+  const spec = { ...service.spec, task: taskSpec, endpoint: { ports } };
+  expect(formatTask({ ...task, spec: taskSpec, ports }, index).NetworksAttachments ?? []).toHaveLength(count);
+  expect(formatService({ ...service, spec }, index).Endpoint.VirtualIPs ?? []).toHaveLength(count);
+});
+
+it('leaves out a placement preference that Swarm ignores, with a warning', () => {
+  const Preferences = ['node.id', 'node.labels.zone'].map((SpreadDescriptor) => ({ Spread: { SpreadDescriptor } }));
+  const { value, warnings } = parseServiceSpec({ TaskTemplate: { Placement: { Preferences } } });
+  expect(value.task.placement?.preferences).toEqual([{ spreadDescriptor: 'node.labels.zone' }]);
+  expect(warnings).toEqual([expect.stringContaining('Placement.Preferences[0] was ignored')]);
+});
+
 describe('jobs', () => {
+  it.each([
+    [{ kind: 'replicated-job', totalCompletions: 3, maxConcurrent: 2 }, 2],
+    [{ kind: 'replicated-job', totalCompletions: 3, maxConcurrent: 5 }, 5],
+    [{ kind: 'global-job' }, 0],
+  ])("have Swarm's desired count when they are done: %j", (mode, desired) => {
+    const status = { serviceId: service.id, runningTasks: 0, desiredTasks: 3, completedTasks: 3 };
+    const job = { ...service, spec: { ...service.spec, mode } };
+    expect(formatService(job, networks, status).ServiceStatus.DesiredTasks).toBe(desired);
+  });
+
   it('announce the run that the orchestrator is about to start', () => {
     const run = { iteration: 4, specVersion: 1, startedAtMs: 0 };
     const iterationOf = (overrides: object) =>

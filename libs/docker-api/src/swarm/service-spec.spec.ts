@@ -176,7 +176,7 @@ describe('updating a service', () => {
   it('changes nothing when a client posts back what it read', () => {
     const stored = fc.tuple(fc.constantFrom(FULL, PLAIN), skepOnly, fc.subarray([...LOSSY]));
     fc.assert(
-      fc.property(stored, fc.integer({ min: 24, max: 47 }), ([base, own, lossy], apiMinor) => {
+      fc.property(stored, fc.integer({ min: 24, max: 55 }), ([base, own, lossy], apiMinor) => {
         const spec = normaliseServiceSpec(edited(base, [...own, ...lossy]));
         expect(changesOf(spec, updated(spec, shown(spec), apiMinor))).toEqual([]);
       }),

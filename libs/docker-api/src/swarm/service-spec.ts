@@ -10,7 +10,10 @@ import {
   resolveUpdateConfig,
 } from '@skep/objects';
 import { DockerError } from '../docker-error.ts';
+import { withExactIntegers } from './exact-integers.ts';
+import { type FileVersions, withFileVersions } from './file.ts';
 import {
+  count,
   type Decoder,
   defined,
   duration,
@@ -40,7 +43,7 @@ const MODE: Decoder<ServiceMode> = mapped(
   struct({
     Replicated: optional(struct({ Replicas: optional(uint32) })),
     Global: optional(struct({})),
-    ReplicatedJob: optional(struct({ MaxConcurrent: optional(uint32), TotalCompletions: optional(uint32) })),
+    ReplicatedJob: optional(struct({ MaxConcurrent: optional(count), TotalCompletions: optional(count) })),
     GlobalJob: optional(struct({})),
   }),
   (mode, path): ServiceMode => {
@@ -57,7 +60,7 @@ const MODE: Decoder<ServiceMode> = mapped(
 /** As in Docker, a config that is given without Parallelism updates all tasks at once, and Monitor 0 is the default. */
 const UPDATE_CONFIG: Decoder<UpdateConfig> = mapped(
   struct({
-    Parallelism: uint32,
+    Parallelism: count,
     Delay: duration,
     FailureAction: word('pause', 'continue', 'rollback'),
     Monitor: since(25, duration),
@@ -105,9 +108,9 @@ const SERVICE_SPEC: Decoder<ServiceSpec> = mapped(
     Networks: NETWORK_ATTACHMENTS,
     EndpointSpec: struct({ Mode: word('vip', 'dnsrr'), Ports: list(PORT) }),
   }),
-  ({ TaskTemplate: task, Mode: mode, ...spec }) =>
+  ({ TaskTemplate: task, Mode: mode, ...spec }, _path, { exactLabels }) =>
     defined({
-      annotations: { name: spec.Name, labels: spec.Labels },
+      annotations: { name: spec.Name, labels: { ...spec.Labels, ...Object.fromEntries(exactLabels) } },
       task: {
         ...task,
         networks: task.networks.length > 0 ? task.networks : spec.Networks,
@@ -129,6 +132,13 @@ export function parseServiceSpec(body: unknown): Parsed<ServiceSpec> {
   return { value: withoutBlanks(readBody(SERVICE_SPEC, body, reading)), warnings: reading.warnings };
 }
 
+interface UpdateContext {
+  readonly networks: NetworkIndex;
+  readonly apiMinor: number;
+  /** They apply only to a spec that was written from a file. */
+  readonly versions?: FileVersions;
+}
+
 /**
  * The body of POST /services/{id}/update. It replaces everything that the client's API version can express. The rest of
  * the current spec is kept, and so is every part that the client sent back as it was shown.
@@ -136,10 +146,12 @@ export function parseServiceSpec(body: unknown): Parsed<ServiceSpec> {
 export function parseServiceUpdate(
   body: unknown,
   current: ServiceSpec,
-  { networks, apiMinor }: { readonly networks: NetworkIndex; readonly apiMinor: number },
+  { networks, apiMinor, versions = new Map() }: UpdateContext,
 ): Parsed<ServiceSpec> & { readonly isDeploy: boolean } {
   const reading = new Reading();
-  const given = readBody(SERVICE_SPEC, body, reading);
+  const isDeploy = !isReadBack(body);
+  const read = readBody(SERVICE_SPEC, body, reading);
+  const given = isDeploy ? withFileVersions(read, versions) : read;
   const { name } = current.annotations;
   if (![name, ''].includes(given.annotations.name)) throw new DockerError(501, 'renaming services is not supported');
   if (given.mode.kind !== current.mode.kind) throw new DockerError(501, 'service mode change is not allowed');
@@ -153,7 +165,7 @@ export function parseServiceUpdate(
   };
   const merged = mergeSpec(views, normaliseServiceSpec(sent), current);
   const value = withoutBlanks(merged, current);
-  return { value, isDeploy: !isReadBack(body), warnings: reading.warnings };
+  return { value, isDeploy, warnings: reading.warnings };
 }
 
 /**
@@ -182,7 +194,7 @@ function withoutBlanks(spec: ServiceSpec, current?: ServiceSpec): ServiceSpec {
 
 /** Defaults are always written out, as Docker does with `insertDefaults`. */
 export function formatServiceSpec(spec: ServiceSpec, networks: NetworkIndex): object {
-  return {
+  const shown = {
     Name: spec.annotations.name,
     Labels: spec.annotations.labels,
     TaskTemplate: formatTaskSpec(spec.task, networks),
@@ -191,6 +203,7 @@ export function formatServiceSpec(spec: ServiceSpec, networks: NetworkIndex): ob
     RollbackConfig: spec.rollback && formatUpdateConfig(spec.rollback),
     EndpointSpec: formatEndpointSpec(spec),
   };
+  return withExactIntegers(shown);
 }
 
 export function formatEndpointSpec(spec: ServiceSpec): object {

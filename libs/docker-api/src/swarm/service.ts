@@ -8,6 +8,7 @@ import {
   registryOf,
   resolveEndpointMode,
   resolvePort,
+  resolveReplicatedJob,
 } from '@skep/objects';
 import { DockerError } from '../docker-error.ts';
 import { checkJsonLimits } from '../json-limits.ts';
@@ -16,13 +17,15 @@ import { omitEmpty, timestamp } from './go-json.ts';
 import { checkFilterValues, formatMeta, matchesAny, matchesCommon } from './meta.ts';
 import type { NetworkIndex } from './network.ts';
 import { formatEndpointSpec, formatPorts, formatServiceSpec } from './service-spec.ts';
+import { showsAddresses } from './task-spec.ts';
 
 export const SERVICE_FILTERS = ['id', 'label', 'mode', 'name', 'runtime'];
 
 export function formatService(service: Service, networks: NetworkIndex, status?: ServiceStatus): object {
   const { spec, endpoint, updateStatus } = service;
   const previous = previousVersion(service);
-  const addresses = endpoint.virtualIps.map(({ networkId, address }) => ({
+  const virtualIps = showsAddresses(spec.task, spec.endpoint?.ports ?? [], networks) ? endpoint.virtualIps : [];
+  const addresses = virtualIps.map(({ networkId, address }) => ({
     NetworkID: networkId,
     Addr: networks.withPrefix(networkId, address),
   }));
@@ -57,11 +60,10 @@ export function previousVersion({ spec, history }: Service): FormerVersion | und
   return history && formerVersions({ spec, history: { ...history, former: history.former.slice(0, 1) } })[0];
 }
 
-/** For a job, Swarm counts the tasks that should be running now. */
+/** Swarm gives a replicated job's concurrency, also when it is done, and the tasks that a global job has left. */
 function desiredTasks({ spec: { mode } }: Service, { desiredTasks: total, completedTasks = 0 }: ServiceStatus): number {
   if (mode.kind === 'replicated') return total;
-  const left = Math.max(0, total - completedTasks);
-  return mode.kind === 'replicated-job' ? Math.min(left, mode.maxConcurrent || left) : left;
+  return resolveReplicatedJob(mode)?.maxConcurrent ?? Math.max(0, total - completedTasks);
 }
 
 /** Docker has no canaries. Reported as paused, they make the CLI print the message instead of waiting for ever. */

@@ -1,7 +1,16 @@
-import type { NetworkAttachmentConfig, Placement, ResourceRequirements, Resources, TaskSpec } from '@skep/contracts';
-import { resolveRestartPolicy } from '@skep/objects';
+import type {
+  NetworkAttachmentConfig,
+  Placement,
+  PortConfig,
+  ResourceRequirements,
+  Resources,
+  TaskSpec,
+} from '@skep/contracts';
+import { parseSpreadDescriptor, resolvePort, resolveRestartPolicy } from '@skep/objects';
 import { CONTAINER_SPEC, formatContainerSpec } from './container-spec.ts';
 import {
+  count,
+  counter,
   type Decoder,
   defined,
   duration,
@@ -20,7 +29,6 @@ import {
   text,
   textMap,
   texts,
-  uint32,
   uint64,
   word,
 } from './go-json.ts';
@@ -53,13 +61,12 @@ const AMOUNTS: Decoder<Resources | undefined> = mapped(
     ),
 );
 
-/** The two swap fields came with API 1.52. They are accepted, but not shown: older clients would drop them. */
 const RESOURCES: Decoder<ResourceRequirements> = mapped(
   struct({
     Limits: AMOUNTS,
     Reservations: AMOUNTS,
-    SwapBytes: optional(int64),
-    MemorySwappiness: optional(integer(-1, 100)),
+    SwapBytes: since(52, optional(int64)),
+    MemorySwappiness: since(52, optional(integer(-1, 100))),
   }),
   ({ Limits, Reservations, SwapBytes, MemorySwappiness }) =>
     defined({
@@ -70,16 +77,24 @@ const RESOURCES: Decoder<ResourceRequirements> = mapped(
     }),
 );
 
+/** Swarm accepts any preference, and skips those that name no label. */
+const PREFERENCE = mapped(struct({ Spread: struct({ SpreadDescriptor: text }) }), ({ Spread }, path, reading) => {
+  const { SpreadDescriptor: spreadDescriptor } = Spread;
+  if (parseSpreadDescriptor(spreadDescriptor) !== undefined) return [{ spreadDescriptor }];
+  reading.warn(`${path} was ignored: tasks can be spread only over node.labels.NAME or engine.labels.NAME.`);
+  return [];
+});
+
 const PLACEMENT: Decoder<Placement> = mapped(
   struct({
     Constraints: texts,
-    Preferences: since(28, list(struct({ Spread: struct({ SpreadDescriptor: text }) }))),
-    MaxReplicas: since(40, uint32),
+    Preferences: since(28, list(PREFERENCE)),
+    MaxReplicas: since(40, count),
     Platforms: since(30, list(struct({ Architecture: text, OS: text }))),
   }),
   ({ Constraints, Preferences, MaxReplicas, Platforms }) => ({
     constraints: Constraints,
-    preferences: Preferences.map(({ Spread }) => ({ spreadDescriptor: Spread.SpreadDescriptor })),
+    preferences: Preferences.flat(),
     maxReplicasPerNode: MaxReplicas,
     platforms: Platforms.map(({ Architecture, OS }) => ({ os: OS, architecture: Architecture })),
     affinities: [],
@@ -108,13 +123,13 @@ export const TASK_SPEC: Decoder<TaskSpec> = mapped(
     RestartPolicy: struct({
       Condition: word('none', 'on-failure', 'any'),
       Delay: optional(duration),
-      MaxAttempts: uint32,
+      MaxAttempts: count,
       Window: duration,
     }),
     Placement: PLACEMENT,
     Networks: NETWORK_ATTACHMENTS,
     LogDriver: struct({ Name: text, Options: textMap }),
-    ForceUpdate: since(25, uint64),
+    ForceUpdate: since(25, counter),
   }),
   ({ RestartPolicy: restart, LogDriver: log, ...task }) =>
     defined({
@@ -141,6 +156,8 @@ export function formatTaskSpec(task: TaskSpec, networks: NetworkIndex): object {
     Resources: {
       Limits: resources?.limits && formatResources(resources.limits),
       Reservations: resources?.reservations && formatResources(resources.reservations),
+      SwapBytes: resources?.swapBytes,
+      MemorySwappiness: resources?.swappiness,
     },
     RestartPolicy: {
       Condition: restart.condition,
@@ -186,8 +203,20 @@ export function formatGenericResources(generic: Resources['generic']): readonly 
 }
 
 /** A service that named no network is stored with the default one, and is shown as it was written. */
-function formatAttachments(attachments: readonly NetworkAttachmentConfig[], { defaultId }: NetworkIndex): unknown {
-  if (attachments.every(({ target, aliases }) => target === defaultId && aliases.length === 0)) return undefined;
+function namesNoNetwork(attachments: readonly NetworkAttachmentConfig[], { defaultId }: NetworkIndex): boolean {
+  return attachments.every(({ target, aliases }) => target === defaultId && aliases.length === 0);
+}
+
+/**
+ * Whether Swarm would give a service and its tasks addresses, each of which Prometheus takes for a target. For a
+ * service that names no network, the default network stands in for Swarm's ingress network.
+ */
+export function showsAddresses(task: TaskSpec, ports: readonly PortConfig[], networks: NetworkIndex): boolean {
+  return !namesNoNetwork(task.networks, networks) || ports.some((port) => resolvePort(port).publishMode === 'ingress');
+}
+
+function formatAttachments(attachments: readonly NetworkAttachmentConfig[], networks: NetworkIndex): unknown {
+  if (namesNoNetwork(attachments, networks)) return undefined;
   return attachments.map(({ target, aliases }) => {
     const predefined = findPredefinedNetwork(target);
     return { Target: predefined === undefined ? target : predefinedNetworkId(predefined), Aliases: omitEmpty(aliases) };

@@ -5,21 +5,26 @@ import { omitEmpty, timestamp } from './go-json.ts';
 import { checkFilterValues, formatMeta, matchesAny, matchesCommon } from './meta.ts';
 import { formatSwarmNetwork, type NetworkIndex } from './network.ts';
 import { formatPorts } from './service-spec.ts';
-import { formatGenericResources, formatTaskSpec } from './task-spec.ts';
+import { formatGenericResources, formatTaskSpec, showsAddresses } from './task-spec.ts';
 
 export const TASK_FILTERS = ['desired-state', 'id', 'label', 'name', 'node', 'runtime', 'service', '_up-to-date'];
 
 export function formatTask(task: Task, networks: NetworkIndex): object {
   const { status, jobIteration } = task;
   const { container } = status;
-  const attachments = task.networks.flatMap(({ networkId, address, ipv6Address }) => {
-    const network = networks.get(networkId);
-    if (network === undefined) return [];
-    const addresses = ipv6Address === undefined ? [address] : [address, ipv6Address];
-    return [
-      { Network: formatSwarmNetwork(network), Addresses: addresses.map((one) => networks.withPrefix(networkId, one)) },
-    ];
-  });
+  const attachments = (showsAddresses(task.spec, task.ports, networks) ? task.networks : []).flatMap(
+    ({ networkId, address, ipv6Address }) => {
+      const network = networks.get(networkId);
+      if (network === undefined) return [];
+      const addresses = ipv6Address === undefined ? [address] : [address, ipv6Address];
+      return [
+        {
+          Network: formatSwarmNetwork(network),
+          Addresses: addresses.map((one) => networks.withPrefix(networkId, one)),
+        },
+      ];
+    },
+  );
   return {
     ...formatMeta(task),
     Labels: {},

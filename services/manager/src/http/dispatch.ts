@@ -22,7 +22,7 @@ import { CONTROLLERS, PROVIDERS } from './routes.ts';
 const UPGRADE_BODY_DEADLINE_MS = 60_000;
 
 /** Image names contain slashes, which must not split the route's parameter. */
-const IMAGE_PATH = /^\/(images|distribution)\/(.+?)(\/(?:json|history|push|tag|get))?$/;
+const IMAGE_PATH = /^\/(images|distribution)\/(.+?)(\/(?:json|history|attestations|push|tag|get))?$/;
 const PROGRESS_PATH = /^\/(build|images\/(create|load|.+\/push))$/;
 const INSPECTED_PATHS = [
   /^\/(containers|plugins)\/(.+)(\/json)$/,

@@ -9,6 +9,7 @@ import {
   DockerError,
   type Filters,
   JSON_VALUES_MAX,
+  parseExactJson,
   parseFilters,
   parseFlag,
   servedVersion,
@@ -216,7 +217,7 @@ export class DockerCall implements OperationCall {
     if (text.trim() === '') return undefined;
     checkJsonLimits(text, 'The request body', this.bodyLimits.valuesMax);
     try {
-      return JSON.parse(text);
+      return parseExactJson(text);
     } catch (cause) {
       throw new DockerError(400, `invalid JSON: ${messageOf(cause)}`, { cause });
     }

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { type ArgumentsHost, Catch, type ExceptionFilter, HttpException } from '@nestjs/common';
 import { hideOtherNames } from '@skep/access';
-import { DockerError, statusOfCode } from '@skep/docker-api';
+import { DockerError, statusOfCode, unservedEndpoint } from '@skep/docker-api';
 import { RpcError } from '@skep/ports';
 import type { Backend } from './backend.ts';
 import { DockerCall } from './docker-call.ts';
@@ -37,9 +37,7 @@ export class ErrorFilter implements ExceptionFilter {
   private toDockerError({ method, path }: DockerCall, error: unknown): DockerError {
     if (error instanceof DockerError) return error;
     if (error instanceof RpcError) return new DockerError(statusOfCode(error.code), error.message);
-    if (error instanceof HttpException && error.getStatus() === 404) {
-      return new DockerError(501, `Skep does not serve the endpoint ${method} ${path.slice(0, 200)}.`);
-    }
+    if (error instanceof HttpException && error.getStatus() === 404) return unservedEndpoint(method, path);
     const errorId = randomBytes(4).toString('hex');
     this.backend.process.logger.error('docker-api-failed', { method, path, errorId, error });
     return new DockerError(500, `Internal error ${errorId}: see the manager's log.`);

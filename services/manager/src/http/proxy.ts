@@ -46,11 +46,15 @@ export async function forward(
 /**
  * Sends an engine's response to the client, with back-pressure. After a 101 it relays bytes both ways. With
  * `beforeBody`, the head is sent at once, and the body when it is complete and that function has run.
+ * `afterHead` only delays the body's start.
  */
 export async function relay(
   call: DockerCall,
   { message, upgraded }: EngineResponse,
-  beforeBody?: () => Promise<void>,
+  {
+    beforeBody,
+    afterHead,
+  }: { readonly beforeBody?: () => Promise<void>; readonly afterHead?: () => Promise<void> } = {},
 ): Promise<void> {
   assert(!call.isFiltered, `the answer to ${call.method} ${call.path} has a filter, and cannot be relayed`);
   const { statusCode = 500, headers } = message;
@@ -62,6 +66,7 @@ export async function relay(
   if (upgraded !== undefined) {
     if (call.upgrade === undefined) return void upgraded.destroy();
     call.upgrade.socket.write(rawHead(message));
+    await afterHead?.();
     await splice(call.upgrade.socket, upgraded);
     return;
   }
@@ -73,6 +78,7 @@ export async function relay(
   }
   // "docker run" waits for the head of /wait before it starts the container.
   response.writeHead(statusCode, forwardedHeaders(headers)).flushHeaders();
+  await afterHead?.();
   const body = beforeBody === undefined ? message : heldBack(message, beforeBody);
   await pipeline(body, response).catch(() => response.destroy());
 }

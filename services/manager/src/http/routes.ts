@@ -23,7 +23,7 @@ import { PingController } from './system/ping.controller.ts';
 import { PluginsController } from './system/plugins.controller.ts';
 import { VolumesController } from './volumes/volumes.controller.ts';
 
-/** Every route of the Engine API. What is not here is answered with 501. */
+/** Every route of the Engine API. Docker's other endpoints are answered with 501. */
 export const CONTROLLERS: readonly Type[] = [
   // System
   PingController,

@@ -1,7 +1,7 @@
 import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request as httpRequest } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';
 import type { Node } from '@skep/contracts';
-import { DockerError, parseApiVersion } from '@skep/docker-api';
+import { DockerError, findNewerFeature, parseApiVersion, parseExactJson } from '@skep/docker-api';
 import { hostnameOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 
@@ -17,7 +17,10 @@ export interface EngineRequest {
   /** Without the version prefix and the query, with its parts already percent-encoded. */
   readonly path: string;
   readonly query?: URLSearchParams | Readonly<Record<string, string>>;
-  /** The client's API version. The nearest one that the engine serves is used. Absent: the path gets no prefix. */
+  /**
+   * The client's API version. The nearest one that the engine serves is used, unless the engine would then ignore a
+   * part of the request. Absent: the path gets no prefix.
+   */
   readonly apiMinor?: number;
   readonly headers?: OutgoingHttpHeaders;
   /** Sent as JSON. */
@@ -75,14 +78,24 @@ export class NodeEngine {
     const { apiMinor, signal } = request;
     if (apiMinor === undefined) return this.exchange(request, '');
     const { min, max } = await this.apiRange(signal);
+    if (apiMinor > max) await this.refuseNewerFeatures({ ...request, apiMinor });
     return this.exchange(request, `/v1.${Math.min(Math.max(apiMinor, min), max)}`);
+  }
+
+  /** Rejects with DockerError if the engine is too old for a part of the request. */
+  async refuseNewerFeatures(request: EngineRequest & { readonly apiMinor: number }): Promise<void> {
+    const { max } = await this.apiRange(request.signal);
+    const feature = findNewerFeature(request, max);
+    if (feature === undefined) return;
+    const problem = `${feature.name} needs API version 1.${feature.apiMinor}, and node ${this.name} serves 1.${max}`;
+    throw new DockerError(400, `${problem}. Upgrade its Docker Engine.`);
   }
 
   /** The parsed reply; undefined for an empty one. Rejects with the engine's own error for a status of 400 or more. */
   async json<T>(request: EngineRequest): Promise<T> {
     const message = await this.open(request);
     const text = await this.readText(message);
-    return (text === '' ? undefined : JSON.parse(text)) as T;
+    return (text === '' ? undefined : parseExactJson(text)) as T;
   }
 
   /** As `json`, with undefined for a 404. */

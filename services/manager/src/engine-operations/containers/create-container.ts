@@ -61,7 +61,9 @@ export async function createContainer(call: OperationCall, wanted: NewContainer)
   const created = await withRenewals(call, record, async () => {
     const engine = call.cluster.pool.engine(record.nodeId);
     for await (const volume of bringVolumes(call, engine, placed, findings)) brought.add(volume);
-    if (!(await ensureImage(call, engine, request.image))) throw noSuchImage(request.image);
+    for (const image of [request.image, ...request.mountedImages]) {
+      if (!(await ensureImage(call, engine, image))) throw noSuchImage(image);
+    }
     await waitForNetworks(call, engine, request.endpoints);
     return withDeadline(call, ENGINE_DEADLINE_MS, (signal) => createOn(call, engine, wanted, record, signal));
   }).catch(async (error: unknown) => {

@@ -11,7 +11,7 @@ import {
   refuseDeletion,
 } from '@skep/docker-api';
 import { listedImageName, STACK_LABEL } from '@skep/objects';
-import { deleteImage, type RemovedItem, tagImage } from '../../pool/engine-images.ts';
+import { deleteImage, imagePath, type RemovedItem, tagImage } from '../../pool/engine-images.ts';
 import type { ImageScan } from '../../pool/image-catalog.ts';
 import { computeRetainedImages, imageReferencesOf } from '../../pool/image-retention.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
@@ -60,6 +60,29 @@ export async function removeImage(
   const isKept =
     (await call.cluster.images.catalog.lookUp(image.id, call.signal)).inventory.find(image.id) !== undefined;
   return [...names.map((Untagged) => ({ Untagged })), ...(isKept ? [] : deleted)];
+}
+
+/** `docker rmi --platform`, on every node that has the image under the reference. `query` is the client's own. */
+export async function removePlatforms(
+  call: OperationCall,
+  { scan, reference, name, image }: ImageToRemove,
+  query: URLSearchParams,
+): Promise<readonly RemovedItem[]> {
+  if (image === undefined) throw noSuchImage(reference);
+  const { apiMinor, signal, cluster } = call;
+  const request = { method: 'DELETE', path: imagePath(name ?? image.id), query, apiMinor, signal };
+  const holders = image.copies
+    .filter(({ tags }) => name === undefined || name.includes('@') || tags.includes(name))
+    .map(({ nodeId }) => cluster.pool.engine(nodeId));
+  for (const engine of holders) await engine.refuseNewerFeatures(request);
+  const items = (await Promise.all(holders.map((engine) => engine.json<RemovedItem[] | null>(request)))).flatMap(
+    (list) => list ?? [],
+  );
+  // The classic image store has one platform of an image, and removes its names with it.
+  const untagged = new Set(items.map(({ Untagged = '' }) => listedImageName(Untagged)));
+  const names = image.tags.filter((tag) => untagged.has(tag));
+  for (const tag of names) await dropName(call, tag, scan, { deleted: image });
+  return [...names.map((Untagged) => ({ Untagged })), ...deletedIn(items)];
 }
 
 /** `docker image prune`. `query` is the client's own, for the engines that can prune by themselves. */

@@ -157,6 +157,8 @@ export const ROUTE_RULES: Readonly<Record<string, Operation>> = {
   'GET /images/json': read('image.list', 'none', 'nothing-to-hide'),
   'GET /images/{id}/json': read('image.inspect', 'none', 'image'),
   'GET /images/{id}/history': read('image.history', 'none', 'history'),
+  // They can hold a build's arguments.
+  'GET /images/{id}/attestations': operate('image.attestations', 'none', 'nothing-to-hide'),
   'GET /images/get': SAVE,
   'GET /images/{id}/get': SAVE,
   'POST /images/create': write('image.pull', 'pulled-name', 'nothing-to-hide'),

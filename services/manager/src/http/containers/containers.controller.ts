@@ -14,6 +14,8 @@ import type { EngineResponse } from '../../pool/node-engine.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { forward, proxy, relay } from '../proxy.ts';
 
+const ATTACH_PAUSE_MS = 100;
+
 const ofContainer = (...actions: string[]): string[] => actions.map((action) => `:reference/${action}`);
 
 /** The containers of all nodes, tasks' containers included. */
@@ -50,16 +52,35 @@ export class ContainersController {
     await relay(call, await startContainer(call, call.target('container'), () => send(call)));
   }
 
-  @Post(ofContainer('stop', 'kill', 'update'))
+  @Post(ofContainer('stop', 'kill'))
   async change(@Call() call: DockerCall): Promise<void> {
     await relay(call, await changeContainer(call, call.target('container'), () => send(call)));
+  }
+
+  @Post(':reference/update')
+  async update(@Call() call: DockerCall): Promise<void> {
+    const located = call.target('container');
+    const changes = { path: `/containers/${located.id}/update`, json: (await call.json()) ?? {} };
+    await relay(call, await changeContainer(call, located, () => forward(call, located.engine, changes)));
+  }
+
+  /**
+   * docker-py loses what arrives together with the response's head. Past output would follow at once, so it is held
+   * back to let the client read the head.
+   */
+  @Post(':reference/attach')
+  async attach(@Call() call: DockerCall): Promise<void> {
+    const pause = (): Promise<void> => call.process.clock.sleep(ATTACH_PAUSE_MS, call.signal);
+    await relay(call, await send(call), call.flag('logs') ? { afterHead: pause } : {});
   }
 
   /** The body tells the client that the container has ended. "docker run" exits when it arrives. */
   @Post(':reference/wait')
   async wait(@Call() call: DockerCall): Promise<void> {
     const isRemoved = call.query.get('condition') === 'removed';
-    await relay(call, await send(call), () => settleAfterWait(call, call.target('container'), isRemoved));
+    await relay(call, await send(call), {
+      beforeBody: () => settleAfterWait(call, call.target('container'), isRemoved),
+    });
   }
 
   @Post(':reference/rename')
@@ -93,7 +114,7 @@ export class ContainersController {
     await relay(call, await send(call));
   }
 
-  @Post(ofContainer('pause', 'unpause', 'attach', 'resize'))
+  @Post(ofContainer('pause', 'unpause', 'resize'))
   async post(@Call() call: DockerCall): Promise<void> {
     await relay(call, await send(call));
   }

@@ -92,6 +92,9 @@ export class BuildController {
   async prune(@Call() call: DockerCall): Promise<void> {
     const { apiMinor } = call;
     const query = new URLSearchParams(call.query);
+    // Engines below API 1.48 know only the older name, and would keep nothing.
+    const reserved = query.get('reserved-space');
+    if (reserved !== null) query.set('keep-storage', reserved);
     const { answers } = await askLiveEngines(call, (engine, signal) =>
       engine.json<{ CachesDeleted: string[] | null; SpaceReclaimed: number }>({
         method: 'POST',

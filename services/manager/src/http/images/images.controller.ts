@@ -6,17 +6,20 @@ import {
   DockerError,
   IMAGE_LIST_FILTERS,
   IMAGE_PRUNE_FILTERS,
+  LISTED_USAGE_API_MAX,
   listImages,
+  withUsageTotals,
 } from '@skep/docker-api';
 import { askLiveEngines } from '../../engine-operations/ask-engines.ts';
 import { locateImage, scanImages } from '../../engine-operations/images/image-locator.ts';
 import { addName, recordNames } from '../../engine-operations/images/image-names.ts';
-import { pruneImages, removeImage } from '../../engine-operations/images/removal.ts';
+import { pruneImages, removeImage, removePlatforms } from '../../engine-operations/images/removal.ts';
 import { imagePath } from '../../pool/engine-images.ts';
 import { Call, DockerCall } from '../docker-call.ts';
+import { proxy } from '../proxy.ts';
 
 /** Parameters of /images/json that add to its entries. */
-const DETAIL_PARAMETERS = ['shared-size', 'digests', 'manifests'];
+const DETAIL_PARAMETERS = ['shared-size', 'digests', 'manifests', 'identity'];
 
 /** Lists, describes, names and removes images. */
 @Controller()
@@ -54,6 +57,12 @@ export class ImagesController {
     call.reply(200, steps);
   }
 
+  @Get('images/:reference/attestations')
+  async attestations(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
+    const { image, engine } = locateImage(call, await scanImages(call), reference);
+    await proxy(call, engine, { path: imagePath(image.id, '/attestations') });
+  }
+
   @Post('images/:reference/tag')
   async tag(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const name = call.target('imageName');
@@ -83,8 +92,11 @@ export class ImagesController {
 
   @Delete('images/:reference')
   async remove(@Call() call: DockerCall): Promise<void> {
-    const options = { force: call.flag('force'), noprune: call.flag('noprune') };
-    call.reply(200, await removeImage(call, call.target('imageToRemove'), options));
+    const target = call.target('imageToRemove');
+    if (call.apiMinor >= 50 && call.query.has('platforms')) {
+      return call.reply(200, await removePlatforms(call, target, call.query));
+    }
+    call.reply(200, await removeImage(call, target, { force: call.flag('force'), noprune: call.flag('noprune') }));
   }
 
   @Post('images/prune')
@@ -94,7 +106,8 @@ export class ImagesController {
 
   @Get('system/df')
   async diskUsage(@Call() call: DockerCall): Promise<void> {
-    const { query, apiMinor } = call;
+    const { query } = call;
+    const apiMinor = Math.min(call.apiMinor, LISTED_USAGE_API_MAX);
     const types = apiMinor < 42 ? [] : query.getAll('type');
     const unknown = types.find((type) => !DISK_USAGE_TYPES.includes(type));
     if (unknown !== undefined) throw new DockerError(400, `unknown object type: ${unknown}`);
@@ -104,6 +117,8 @@ export class ImagesController {
     const lists = answers.map(({ engine, value }) => ({ engine, value: value.Images ?? [] }));
     const { inventory } = await call.cluster.images.catalog.combine({ answers: lists, silent }, call.signal);
     const usages = answers.map(({ value }) => value);
-    call.reply(200, clusterDiskUsage(usages, inventory, { types, apiMinor }));
+    // The response filter knows the lists by their older names.
+    const usage = call.visible(clusterDiskUsage(usages, inventory, { types, apiMinor }));
+    call.reply(200, call.apiMinor === apiMinor ? usage : withUsageTotals(usage, call.flag('verbose')));
   }
 }

@@ -5,6 +5,7 @@ import { FILE_FILTERS, fileFilter, formatFile, parseFileSpec, parseVersion } fro
 import { allPages, filterInSlices } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about, explainImmutable, hasCode, refuseInUse } from './errors.ts';
+import { asFileUpdate, withVersionLabel } from './file-versions.ts';
 
 @Controller('configs')
 export class ConfigsController {
@@ -38,7 +39,8 @@ export class ConfigsController {
   @Post('create')
   async create(@Call() call: DockerCall): Promise<void> {
     const { Control } = call.api;
-    const { value: spec, warnings } = parseFileSpec(await call.json());
+    const { value, warnings } = parseFileSpec(await call.json());
+    const spec = (await withVersionLabel(call, 'config', value)) ?? value;
     const { config } = await about('config', spec.annotations.name, Control.createConfig({ spec }, call.context));
     call.warn(warnings);
     call.reply(201, { ID: config.id });
@@ -47,7 +49,8 @@ export class ConfigsController {
   @Post(':reference/update')
   async update(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const versionIndex = parseVersion('config', call.query.get('version'));
-    const { value: spec, warnings } = parseFileSpec(await call.json());
+    const { value, warnings } = parseFileSpec(await call.json());
+    const spec = await asFileUpdate(call, 'config', value);
     const request = { configId: (await this.get(call, reference)).config.id, versionIndex, spec };
     await about('config', reference, call.api.Control.updateConfig(request, call.context)).catch(explainImmutable);
     call.warn(warnings);

@@ -4,6 +4,7 @@ import { FILE_FILTERS, fileFilter, formatFile, parseFileSpec, parseVersion } fro
 import { allPages, filterInSlices } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about, explainImmutable, refuseInUse } from './errors.ts';
+import { asFileUpdate, withVersionLabel } from './file-versions.ts';
 import { ListWriter } from './list-writer.ts';
 
 @Controller('secrets')
@@ -24,7 +25,8 @@ export class SecretsController {
   @Post('create')
   async create(@Call() call: DockerCall): Promise<void> {
     const { Control } = call.api;
-    const { value: spec, warnings } = parseFileSpec(await call.json());
+    const { value, warnings } = parseFileSpec(await call.json());
+    const spec = (await withVersionLabel(call, 'secret', value)) ?? value;
     const { secret } = await about('secret', spec.annotations.name, Control.createSecret({ spec }, call.context));
     call.warn(warnings);
     call.reply(201, { ID: secret.id });
@@ -33,7 +35,8 @@ export class SecretsController {
   @Post(':reference/update')
   async update(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const versionIndex = parseVersion('secret', call.query.get('version'));
-    const { value: spec, warnings } = parseFileSpec(await call.json());
+    const { value, warnings } = parseFileSpec(await call.json());
+    const spec = await asFileUpdate(call, 'secret', value);
     const request = { secretId: (await this.get(call, reference)).secret.id, versionIndex, spec };
     await about('secret', reference, call.api.Control.updateSecret(request, call.context)).catch(explainImmutable);
     call.warn(warnings);

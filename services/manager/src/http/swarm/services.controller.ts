@@ -14,6 +14,7 @@ import {
   previousVersion,
   SERVICE_FILTERS,
   serviceFilter,
+  withFileVersions,
   withGeneratedName,
 } from '@skep/docker-api';
 import { serviceWarningsOf } from '@skep/deploy/control';
@@ -22,6 +23,7 @@ import { RpcError } from '@skep/ports';
 import { filterInSlices, listServices } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { about, hasCode } from './errors.ts';
+import { versionsFor } from './file-versions.ts';
 import { Formats } from './formats.ts';
 
 const ALLOCATION_WAIT_MS = 2000;
@@ -62,7 +64,10 @@ export class ServicesController {
   async create(@Call() call: DockerCall): Promise<void> {
     const { Control } = call.api;
     const { value, warnings: ignored } = parseServiceSpec(await call.json());
-    const spec = withGeneratedName(value, randomBytes(4).toString('hex'));
+    const spec = withGeneratedName(
+      withFileVersions(value, await versionsFor(call, value)),
+      randomBytes(4).toString('hex'),
+    );
     const creation = Control.createService({ spec, ...credentialsOf(call, spec) }, call.context);
     const created = await about('service', spec.annotations.name, this.explained(call, spec, creation));
     const { service } = created;
@@ -114,7 +119,12 @@ export class ServicesController {
   private async change(call: DockerCall, service: Service, body: unknown): Promise<readonly string[]> {
     const { id: serviceId, meta } = service;
     const { networks } = await this.formats.current(call);
-    const { value, isDeploy, warnings } = parseServiceUpdate(body, service.spec, { networks, apiMinor: call.apiMinor });
+    const context = {
+      networks,
+      apiMinor: call.apiMinor,
+      versions: await versionsFor(call, parseServiceSpec(body).value),
+    };
+    const { value, isDeploy, warnings } = parseServiceUpdate(body, service.spec, context);
     const spec = isDeploy ? withImageId(value, '') : value;
     // The CLI takes the outcome of an earlier update for that of this one, and would stop waiting.
     const request = { serviceId, versionIndex: meta.versionIndex, spec, clearFinishedUpdate: true };

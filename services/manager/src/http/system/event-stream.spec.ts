@@ -26,6 +26,7 @@ it('ends a past range only after a slow archive has been read', async () => {
   const call = {
     context,
     cluster: { api },
+    headers: {},
     process: { clock },
     signal: context.signal,
     warn: () => undefined,

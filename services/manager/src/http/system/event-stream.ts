@@ -8,6 +8,7 @@ import {
   engineNetworkName,
   type EventLine,
   type Filters,
+  eventFormat,
   formatFilters,
   formatTimestamp,
   needsEngineEvents,
@@ -40,6 +41,7 @@ export class EventStream {
   private readonly cluster: ClusterParts;
   private readonly clock: Clock;
   private readonly query: EventQuery;
+  private readonly format: ReturnType<typeof eventFormat>;
   private readonly ended = new AbortController();
   private readonly context: CallContext;
   private readonly startedAt: bigint;
@@ -55,6 +57,7 @@ export class EventStream {
     this.cluster = call.cluster;
     this.clock = call.process.clock;
     this.query = query;
+    this.format = eventFormat(call.headers.accept ?? '');
     this.context = { ...call.context, signal: AbortSignal.any([call.signal, this.ended.signal]) };
     this.startedAt = this.now();
   }
@@ -172,7 +175,7 @@ export class EventStream {
   private async emit(line: EventLine | undefined): Promise<void> {
     const { until } = this.query;
     if (line === undefined || (until !== undefined && line.timeNano > until)) return;
-    if (this.backlog === undefined) return this.call.write(line.text);
+    if (this.backlog === undefined) return this.call.write(this.format.separator + line.text);
     if (this.backlog.push(line) >= REPLAY_LINES_MAX) await this.flush();
   }
 
@@ -180,9 +183,9 @@ export class EventStream {
     const lines = this.backlog?.sort((a, b) => Number(a.timeNano - b.timeNano));
     if (lines === undefined) return;
     this.backlog = undefined;
-    this.call.startStream('application/json');
+    this.call.startStream(this.format.contentType);
     // Some clients parse each chunk as one event.
-    for (const { text } of lines) this.call.response.write(text);
+    for (const { text } of lines) this.call.response.write(this.format.separator + text);
     await this.call.write('');
   }
 
