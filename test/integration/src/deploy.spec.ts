@@ -157,10 +157,10 @@ describe('a running cluster', () => {
 
   it.each(['Managers', 'Workers'] as const)('exposes just what docs/reference/metrics.md says of %s', (kind) => {
     const own = [...exposed[kind]].filter(([name]) => name.startsWith('skep_'));
-    // This cluster has no backups, so their metrics have no samples to show labels on. backups.spec.ts checks those.
+    // This cluster has no backups or certificates, so their metrics have no samples to show labels on.
     const expected = [...(documented().get(kind) ?? [])].map(([name, metric]) => [
       name,
-      /^skep_(volume|state)_backup_/.test(name) ? { ...metric, labels: [] } : metric,
+      /^skep_((volume|state)_backup|route_certificate)_/.test(name) ? { ...metric, labels: [] } : metric,
     ]);
     expect(Object.fromEntries(own)).toEqual(Object.fromEntries(expected));
   });

@@ -104,6 +104,7 @@ export class SimulatedWorkers {
       case 'node-directives':
       case 'node-files':
       case 'node-question':
+      case 'proxy-credentials-change':
       case 'redirect':
         return;
     }

@@ -15,7 +15,7 @@ function receiver() {
     messages,
     history: () => history,
     changeLeader: () => (sightings = NO_SIGHTINGS),
-    during(seconds, problems, unknown = []) {
+    during: (seconds, problems, unknown = []) => {
       for (const end = second + seconds; second < end; second += 1) {
         const facts = { problems, unknownNodeIds: new Set(unknown), nowMs: second * 1_000 };
         sightings = computeSightings(sightings, history, facts);

@@ -25,7 +25,7 @@ interface PackedFrame {
   readonly machines: Float32Array;
 }
 
-/** The past frames of one grouping, at 20 bytes a service and 44 a node. Frames share their lists of IDs if they can. */
+/** The past frames of one grouping: 20 bytes a service, 44 a node. Frames share their lists of IDs if they can. */
 export class UsageHistory {
   private readonly grouping: 'service' | 'node';
   private frames: readonly PackedFrame[] = [];
