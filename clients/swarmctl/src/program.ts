@@ -27,6 +27,7 @@ const COMMANDS: CommandTable = [
   ['leave', async () => (await import('./commands/cluster/leave.ts')).addLeave],
   ['rejoin', async () => (await import('./commands/cluster/rejoin.ts')).addRejoin],
   ['set-address', async () => (await import('./commands/cluster/set-address.ts')).addSetAddress],
+  ['import', async () => (await import('./commands/import.ts')).addImport],
   ['swarm', async () => (await import('./commands/cluster/swarm.ts')).addSwarm],
   ['service', async () => (await import('./commands/service/service.ts')).addService],
   ['stack', async () => (await import('./commands/stack/stack.ts')).addStack],

@@ -12026,6 +12026,10 @@ export const descriptor = {
         "RequestTunnel": {
          "requestType": "RequestTunnelRequest",
          "responseType": "RequestTunnelResponse"
+        },
+        "ImportSwarmSecret": {
+         "requestType": "ImportSwarmSecretRequest",
+         "responseType": "ImportSwarmSecretResponse"
         }
        }
       },
@@ -12115,6 +12119,26 @@ export const descriptor = {
        }
       },
       "RequestTunnelResponse": {
+       "fields": {}
+      },
+      "ImportSwarmSecretRequest": {
+       "fields": {
+        "spec": {
+         "type": "SecretSpec",
+         "id": 1,
+         "options": {}
+        },
+        "managerNodeId": {
+         "type": "string",
+         "id": 2
+        },
+        "readerNodeId": {
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "ImportSwarmSecretResponse": {
        "fields": {}
       },
       "OpenTunnel": {

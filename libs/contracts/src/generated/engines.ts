@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
+import type { SecretSpec } from './specs.ts';
 
 /**
  * Callers: operators, for containers that they may exec into. Access to an engine amounts to root on its node, and
@@ -15,6 +16,8 @@ export interface EnginesMethods {
   readonly dialNode: Rpc<'stream-stream', DialNodeRequest, DialNodeResponse>;
   /** Makes a node attach a tunnel to the manager that sends this request. Managers call it on the leader for DialNode. */
   readonly requestTunnel: Rpc<'one-one', RequestTunnelRequest, RequestTunnelResponse>;
+  /** Creates a secret with the value of the Docker Swarm secret of the same name, which a short-lived Swarm service reads. */
+  readonly importSwarmSecret: Rpc<'one-one', ImportSwarmSecretRequest, ImportSwarmSecretResponse>;
 }
 
 /** Callers: a node certificate of either role. */
@@ -56,6 +59,17 @@ export interface RequestTunnelRequest {
 }
 
 export type RequestTunnelResponse = Readonly<Record<never, never>>;
+
+export interface ImportSwarmSecretRequest {
+  /** Without data. */
+  readonly spec: SecretSpec;
+  /** A node whose engine is a manager of the Swarm. */
+  readonly managerNodeId: string;
+  /** A node on which the Swarm can run a task. */
+  readonly readerNodeId: string;
+}
+
+export type ImportSwarmSecretResponse = Readonly<Record<never, never>>;
 
 /** The leader's request to a node. It is answered once the tunnel is attached. */
 export interface OpenTunnel {

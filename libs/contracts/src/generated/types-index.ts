@@ -391,6 +391,8 @@ export type {
   DialNodeRequest,
   DialNodeResponse,
   EnginesMethods,
+  ImportSwarmSecretRequest,
+  ImportSwarmSecretResponse,
   OpenTunnel,
   RequestTunnelRequest,
   RequestTunnelResponse,

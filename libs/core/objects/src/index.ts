@@ -257,3 +257,4 @@ export {
   tlsOf,
 } from './routes.ts';
 export { validateProxySettings } from './validation/route-check.ts';
+export { SAVED_VOLUME_LABEL, withKeptSavedMounts, withSavedMounts } from './saved-mounts.ts';

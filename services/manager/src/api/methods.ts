@@ -236,6 +236,7 @@ export const OPERATOR_METHODS: MethodTable = {
   Engines: {
     // The target comes in the stream. The handler needs an admin for an engine, checks a container, and records it.
     dialNode: { ...CREATE, runs: 'here', object: 'node', scope: inHandler, filter: nothingHidden, isAudited: false },
+    importSwarmSecret: { ...WRITE, ...ADMIN, object: 'secret' },
     requestTunnel: { ...LEADER_READ, ...ADMIN, object: 'node' },
   },
   DockerApi: {

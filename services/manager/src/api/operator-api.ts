@@ -11,6 +11,7 @@ import { type ArchiveSettingsDependencies, archiveSettingsHandlers } from './clu
 import { tunnelRequester } from './cluster/tunnels.ts';
 import { type ContainerDependencies, createContainerHandlers } from './containers/container-handlers.ts';
 import { createControlHandlers } from './control-handlers.ts';
+import { swarmSecretImporter } from './files/swarm-secrets.ts';
 import type { AnyHandler } from './forwarding.ts';
 import { createImageHandlers } from './images/image-handlers.ts';
 import { OPERATOR_METHODS, type OperatorMethod, type OperatorServices } from './methods.ts';
@@ -73,7 +74,11 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Logs: { subscribeLogs: dependencies.subscribeLogs },
     DockerApi: { dialDockerApi: dependencies.dialDockerApi },
     Images: createImageHandlers(dependencies),
-    Engines: { dialNode: dependencies.dialNode, requestTunnel: tunnelRequester(dependencies) },
+    Engines: {
+      dialNode: dependencies.dialNode,
+      requestTunnel: tunnelRequester(dependencies),
+      importSwarmSecret: swarmSecretImporter(dependencies, control.createSecret),
+    },
   };
   const pipeline = new Pipeline(dependencies);
   const wrapService = <S extends keyof OperatorServices>(service: S): OperatorApi[S] => {

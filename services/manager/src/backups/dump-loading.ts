@@ -5,7 +5,7 @@ import { TrailedCommand, writeChunk } from './command-streams.ts';
 import { toRestoreParameters } from './operation-parameters.ts';
 import type { Restic } from './restic/restic.ts';
 import { DUMP_FILE } from './restic/snapshot-series.ts';
-import { execInTask, type TaskExec } from './task-exec.ts';
+import { execInContainer, type TaskExec } from './task-exec.ts';
 
 const LOAD_DEADLINE_MS = 48 * 3_600_000;
 const EXIT_WAIT_MS_MAX = 30_000;
@@ -20,7 +20,7 @@ export async function loadDump(
   const over = new AbortController();
   const signal = AbortSignal.any([run.signal, over.signal, AbortSignal.timeout(LOAD_DEADLINE_MS)]);
   try {
-    const exec = await execInTask(restic.engine, task, command, signal);
+    const exec = await execInContainer(restic.engine, task.status.container?.containerId ?? '', command, signal);
     exec.stdout.resume();
     const isComplete = await sendDump(run, restic, exec, signal);
     exec.stdin.end();

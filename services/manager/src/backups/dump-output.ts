@@ -4,7 +4,7 @@ import { tasksMounting } from '@skep/scheduling';
 import { Interruption, OperationFailure } from '../volume-data/operation-errors.ts';
 import type { OperationRun } from '../volume-data/operations/operation-run.ts';
 import { TrailedCommand } from './command-streams.ts';
-import { execInTask } from './task-exec.ts';
+import { execInContainer } from './task-exec.ts';
 import type { ServicePolicy } from './volume-policies.ts';
 
 /** Covers a restart or an update of the service. */
@@ -36,7 +36,12 @@ export async function* dumpOutput(
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   const trailed = new TrailedCommand(command);
-  const exec = await execInTask(run.context.pool.engine(task.nodeId), task, trailed.command, signal);
+  const exec = await execInContainer(
+    run.context.pool.engine(task.nodeId),
+    task.status.container?.containerId ?? '',
+    trailed.command,
+    signal,
+  );
   const subject = `The dump command in task ${fullTaskName(task)}`;
   let sizeBytes = 0;
   try {

@@ -1,6 +1,5 @@
 import { type Duplex, PassThrough, type Readable } from 'node:stream';
 import { messageOf } from '@skep/base';
-import type { Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import type { NodeEngine } from '../pool/node-engine.ts';
 import { demultiplex, ErrorLines } from '../volume-data/helper-containers/helper-output.ts';
@@ -22,16 +21,16 @@ export interface TaskExec {
   exitCode(): Promise<number | undefined>;
 }
 
-export async function execInTask(
+export async function execInContainer(
   engine: NodeEngine,
-  task: Task,
+  containerId: string,
   command: readonly string[],
   signal: AbortSignal,
 ): Promise<TaskExec> {
   const soon = (): AbortSignal => AbortSignal.any([signal, AbortSignal.timeout(ANSWER_DEADLINE_MS)]);
   const { Id: id } = await engine.json<{ Id: string }>({
     method: 'POST',
-    path: `/containers/${task.status.container?.containerId ?? ''}/exec`,
+    path: `/containers/${containerId}/exec`,
     json: { Cmd: command, AttachStdin: true, AttachStdout: true, AttachStderr: true },
     signal: soon(),
   });

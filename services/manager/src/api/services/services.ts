@@ -14,6 +14,7 @@ import {
   EMPTY_META,
   NO_BACKUP_REPOSITORY,
   withSortedCredentials,
+  withKeptSavedMounts,
 } from '@skep/objects';
 import {
   isRolledOut,
@@ -159,7 +160,9 @@ export function planUpdate(
     throw versionMismatch({ objectKind: 'service', id: serviceId, wanted: versionIndex, found });
   }
   refuseIdentityChange(before.spec, request.spec);
-  const prepared = prepareSpec(view, request.spec, { serviceId, isRestored: restore !== undefined, nowMs: now });
+  const isDeploy = restore === undefined && (retry === 'always' || request.spec.task.container.imageId === '');
+  const requested = isDeploy ? withKeptSavedMounts(request.spec, before.spec) : request.spec;
+  const prepared = prepareSpec(view, requested, { serviceId, isRestored: restore !== undefined, nowMs: now });
   // Shares with the former spec what is equal, so that whoever compares the two need not look at that again.
   const wanted = applyChanges(before.spec, changesOf(before.spec, prepared));
   const retries =

@@ -1,0 +1,55 @@
+import type { EngineClient } from '../client/node-engine.ts';
+import type { SwarmClient } from './swarm-client.ts';
+import type { SavedVolume } from './swarm-state.ts';
+
+const COPY_DEADLINE_MS = 6 * 3_600_000;
+const MOUNT_POINT = '/skep-import';
+
+/** Swarm deletes a task's anonymous volumes with its container, unless another container refers to them. */
+export async function holdVolume(client: SwarmClient, saved: SavedVolume): Promise<void> {
+  await createHolder(client.engine(saved.nodeId), saved.source, saved.imageId, {});
+}
+
+/** Copies the held volume, with owners and modes. It can be repeated until a task has written to the copy. */
+export async function copyVolume(
+  client: SwarmClient,
+  { source, name, nodeId, imageId }: SavedVolume,
+  labels: Readonly<Record<string, string>>,
+): Promise<void> {
+  const engine = client.engine(nodeId, COPY_DEADLINE_MS);
+  await createHolder(engine, name, imageId, labels);
+  const archive = await engine.open({ method: 'GET', path: `${holderPath(source)}/archive?path=${MOUNT_POINT}` });
+  await engine.json({ method: 'PUT', path: `${holderPath(name)}/archive?path=/`, archive });
+  await removeHolder(engine, name);
+}
+
+/** The original then becomes an unused volume, which "docker volume prune" deletes. */
+export async function releaseVolume(client: SwarmClient, { source, nodeId }: SavedVolume): Promise<void> {
+  if (client.members.some(({ node }) => node.id === nodeId)) await removeHolder(client.engine(nodeId), source);
+}
+
+/** The container is never started. */
+async function createHolder(engine: EngineClient, volume: string, image: string, labels: object): Promise<void> {
+  if (await hasHolder(engine, volume)) return;
+  const mount = {
+    Type: 'volume',
+    Source: volume,
+    Target: MOUNT_POINT,
+    VolumeOptions: { NoCopy: true, Labels: labels },
+  };
+  const json = { Image: image, Entrypoint: ['/never-started'], HostConfig: { NetworkMode: 'none', Mounts: [mount] } };
+  await engine.json({ method: 'POST', path: `/containers/create?name=skep-import-${volume}`, json });
+}
+
+/** `v=1` removes only the volumes that the image declared for the holder, not one that is mounted by name. */
+async function removeHolder(engine: EngineClient, volume: string): Promise<void> {
+  if (await hasHolder(engine, volume)) await engine.json({ method: 'DELETE', path: `${holderPath(volume)}?v=1` });
+}
+
+async function hasHolder(engine: EngineClient, volume: string): Promise<boolean> {
+  return (await engine.send({ method: 'GET', path: `${holderPath(volume)}/json` })).resume().statusCode !== 404;
+}
+
+function holderPath(volume: string): string {
+  return `/containers/skep-import-${volume}`;
+}
