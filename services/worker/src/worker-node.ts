@@ -180,7 +180,7 @@ export class WorkerNode implements Runnable {
     const logs = this.createLogAgent(credentials, outputs);
     const gate = new AttachGate(clock);
     const tunnels = new TunnelAgent({ credentials, engine, gate, dockerSocketPath: settings.dockerSocketPath });
-    const dockerSocket = this.createDockerSocket(credentials);
+    const dockerSocket = this.createDockerSocket(credentials, address.advertised, network);
     const files = createTaskFiles(this.parts, nodeId);
     const apiSockets = this.createApiSockets(credentials, files, dialled);
     const renewal = new CertificateRenewal({ credentials, state, managers: dialled, signer, clock, random, logger });
@@ -206,7 +206,7 @@ export class WorkerNode implements Runnable {
       volumes,
       outputs,
       hooks: {
-        beforeCreate: async (creation) => apiSockets.beforeCreate(await dockerSocket.redirect(creation)),
+        beforeCreate: async (creation, task) => apiSockets.beforeCreate(await dockerSocket.redirect(creation, task)),
         beforeStart: async (task, containerId, within) => {
           await dockerSocket.beforeStart(task);
           await apiSockets.beforeStart(task, containerId, within);
@@ -346,7 +346,7 @@ export class WorkerNode implements Runnable {
     return new RoleController({ state, certificates, control, manager, clock, logger });
   }
 
-  private createDockerSocket(credentials: NodeCredentials): DockerSocket {
+  private createDockerSocket(credentials: NodeCredentials, address: string, network: KernelNetworkAgent): DockerSocket {
     const { settings, engine, clock, random, logger } = this.parts;
     return new DockerSocket({
       // The one directory of the worker's that the engine sees in every kind of installation.
@@ -354,6 +354,8 @@ export class WorkerNode implements Runnable {
       engineSocketPath: settings.dockerSocketPath,
       managerSocketPath: taskSocketBeside(settings.managerSocketPath),
       isManager: () => credentials.subject.role === 'manager',
+      node: { id: this.member.settings.nodeId, hostname: settings.hostname, address },
+      networkName: (networkId) => network.engineNetwork(networkId),
       ownerId: random.objectId(),
       engine,
       clock,

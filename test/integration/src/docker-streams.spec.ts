@@ -119,6 +119,25 @@ describe.skipIf(DOCKER === undefined)('the Docker API', () => {
     expect(past.split('\n').map(describeEvent)).toEqual(seen.filter((event) => / (top|create) /.test(event)));
   });
 
+  it("tells a global service's tasks their node and their cluster network, as Portainer's agent asks", async () => {
+    const mount = '--mount type=bind,source=/var/run/docker.sock,target=/docker.sock';
+    await pool.cluster.mustSwarmctl(`service create --name each --mode global ${mount} skep/web:1`.split(' '));
+    for (const { nodeId, status, networks } of await pool.running('each', 3)) {
+      const socketPath = `/proc/${status.container?.pid}/root/docker.sock`;
+      const ask = async (path: string) => JSON.parse(await text(await open('GET', path, socketPath)));
+      const { Name, Swarm } = await ask('/info');
+      expect(Swarm).toMatchObject({ NodeID: nodeId, ControlAvailable: Name === 'w1' });
+      expect(Array.isArray(await ask('/services'))).toBe(Name === 'w1');
+      const { NetworkSettings } = await ask(`/containers/${status.container?.containerId}/json`);
+      const addresses = {};
+      for (const { NetworkID, IPAddress } of Object.values(NetworkSettings.Networks))
+        addresses[(await ask(`/networks/${NetworkID}`)).Scope] = IPAddress;
+      expect(addresses).toEqual({ swarm: networks[0].address, local: expect.any(String) });
+    }
+    await pool.cluster.mustSwarmctl(['service', 'rm', 'each']);
+    await vi.waitFor(async () => expect(await pool.mustDocker('ps', '-aqf', 'name=each')).toBe(''), SETTLE_TIMEOUT_MS);
+  });
+
   it('lets a task on a manager reach the cluster and its own engine through the Docker socket', async () => {
     const mount = (source: string) => ['--mount', `type=bind,source=${source},target=/docker.sock`];
     const create = (name: string, node: string, source: string) =>

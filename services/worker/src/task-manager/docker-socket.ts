@@ -5,16 +5,16 @@ import { dirname, normalize } from 'node:path';
 import { splice } from '@skep/adapter-grpc';
 import type { Mount, Task } from '@skep/contracts';
 import type { Clock, ContainerCreation, ContainerEngine, Logger, Runnable } from '@skep/ports';
+import { serveWorkerView, type WorkerEngineViewOptions } from './worker-engine-view.ts';
 
 /** On containers with the redirected socket. Its value names the worker process that serves it. */
 const SOCKET_OWNER_LABEL = 'com.skep.docker-socket';
 const USUAL_PATHS = ['/var/run/docker.sock', '/run/docker.sock'];
 const RETRY_MS = 2_000;
 
-export interface DockerSocketDependencies {
+export interface DockerSocketDependencies extends WorkerEngineViewOptions {
   /** Where to listen. The engine must see it at the same path. */
   readonly path: string;
-  readonly engineSocketPath: string;
   /** The manager's Docker API for tasks. */
   readonly managerSocketPath: string;
   readonly isManager: () => boolean;
@@ -26,8 +26,8 @@ export interface DockerSocketDependencies {
 }
 
 /**
- * Gives a task on a manager that mounts the Docker socket what it would get under Swarm. The task gets a socket of the
- * worker's instead, which leads to the manager, or to the engine while no manager process serves it.
+ * Gives a task that mounts the Docker socket what it would get under Swarm. The task gets a socket of the worker's
+ * instead, which leads to the node's manager if it has one that answers, and otherwise to the engine alone.
  */
 export class DockerSocket implements Runnable {
   readonly name = 'docker-socket';
@@ -50,11 +50,11 @@ export class DockerSocket implements Runnable {
     for (const connection of this.connections) connection.destroy();
   }
 
-  /** The creation with its mounts of the Docker socket redirected; unchanged on a worker, or without such a mount. */
-  async redirect(creation: ContainerCreation): Promise<ContainerCreation> {
+  /** The creation with its mounts of the Docker socket redirected, if that applies to its task. */
+  async redirect(creation: ContainerCreation, task: Task): Promise<ContainerCreation> {
     const { path, ownerId } = this.dependencies;
     const { spec, labels } = creation;
-    if (!this.applies(spec.mounts)) return creation;
+    if (!this.applies(task, spec.mounts)) return creation;
     await this.listen();
     const mounts = spec.mounts.map((mount) => (this.isDockerSocket(mount) ? { ...mount, source: path } : mount));
     return { ...creation, spec: { ...spec, mounts }, labels: { ...labels, [SOCKET_OWNER_LABEL]: ownerId } };
@@ -62,11 +62,12 @@ export class DockerSocket implements Runnable {
 
   /** The container may have been created before this process started. */
   async beforeStart(task: Task): Promise<void> {
-    if (this.applies(task.spec.container.mounts)) await this.listen();
+    if (this.applies(task, task.spec.container.mounts)) await this.listen();
   }
 
-  private applies(mounts: readonly Mount[]): boolean {
-    return this.dependencies.isManager() && mounts.some((mount) => this.isDockerSocket(mount));
+  /** These tasks die with this process. On a worker that is only worth it for per-node agents, which have no slot. */
+  private applies({ slot }: Task, mounts: readonly Mount[]): boolean {
+    return (this.dependencies.isManager() || slot === 0) && mounts.some((mount) => this.isDockerSocket(mount));
   }
 
   private isDockerSocket({ type, source }: Mount): boolean {
@@ -117,12 +118,13 @@ export class DockerSocket implements Runnable {
   }
 
   private async relay(client: Socket): Promise<void> {
-    const { managerSocketPath, engineSocketPath } = this.dependencies;
-    this.connections.add(client.on('error', () => undefined));
-    const server = (await tryConnect(managerSocketPath)) ?? (await tryConnect(engineSocketPath));
-    if (server === undefined) client.destroy();
-    else await splice(client, server);
-    this.connections.delete(client);
+    const { managerSocketPath, engineSocketPath, isManager } = this.dependencies;
+    this.connections.add(client.on('error', () => undefined).once('close', () => this.connections.delete(client)));
+    const manager = isManager() ? await tryConnect(managerSocketPath) : undefined;
+    if (manager !== undefined) return void (await splice(client, manager));
+    const engine = await tryConnect(engineSocketPath);
+    if (engine === undefined) client.destroy();
+    else await serveWorkerView(client, engine, this.dependencies);
   }
 }
 

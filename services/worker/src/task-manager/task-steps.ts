@@ -28,7 +28,7 @@ import { type ContainerNode, fillInTemplates, templateContextOf } from './task-t
 /** Features of a real node that take part in creating and starting a container. */
 interface TaskHooks {
   /** Returns what is to be created instead. */
-  beforeCreate(creation: ContainerCreation): Promise<ContainerCreation>;
+  beforeCreate(creation: ContainerCreation, task: Task): Promise<ContainerCreation>;
   beforeStart(task: Task, containerId: string, signal: AbortSignal): Promise<void>;
 }
 
@@ -93,7 +93,7 @@ export async function createContainer(parts: TaskStepDependencies, task: Task, s
     defaultLogDriver: parts.defaultLogDriver(),
   });
   const planned = await withKnownVolumes(parts, asked, signals.step);
-  const creation = parts.hooks === undefined ? planned : await parts.hooks.beforeCreate(planned);
+  const creation = parts.hooks === undefined ? planned : await parts.hooks.beforeCreate(planned, task);
   return await parts.changes.hold(signals.step, async () => {
     // Not cut short by a new order: the engine would go on by itself, and we would not know what it made.
     return await parts.engine.createContainer(creation, signals.process);

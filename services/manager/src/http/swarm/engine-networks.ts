@@ -1,9 +1,11 @@
 import type { GetNetworkResponse, Network } from '@skep/contracts';
 import { findPredefinedNetwork, NETWORK_ID_LABEL } from '@skep/docker-api';
-import type { PredefinedNetwork } from '@skep/objects';
+import { isObjectId, type PredefinedNetwork } from '@skep/objects';
 import type { EnginePool } from '../../pool/engine-pool.ts';
 import type { DockerCall } from '../docker-call.ts';
 import { about } from './errors.ts';
+
+const ENGINE_ID = /^[0-9a-f]{64}$/;
 
 /** An engine's reply to GET /networks/{id}. */
 interface EngineNetwork {
@@ -52,9 +54,21 @@ export async function findNetwork(call: DockerCall, given: string): Promise<GetN
   );
 }
 
+/** A network that only the engine of this node has, such as the gateway network in the details of its containers. */
+export async function findLocalNetwork(
+  { cluster, apiMinor, signal }: DockerCall,
+  id: string,
+): Promise<object | undefined> {
+  if (!ENGINE_ID.test(id)) return undefined;
+  const found = await cluster.pool
+    .engine(cluster.nodeId)
+    .find<EngineNetwork>({ path: `/networks/${id}`, apiMinor, signal });
+  return isObjectId(found?.Labels?.[NETWORK_ID_LABEL] ?? '') ? undefined : found;
+}
+
 /** The cluster's reference for an engine's own network id, which the details of a container can show. */
 async function referenceOfEngineId(pool: EnginePool, id: string, signal: AbortSignal): Promise<string> {
-  if (!/^[0-9a-f]{64}$/.test(id)) return id;
+  if (!ENGINE_ID.test(id)) return id;
   const path = `/networks/${id}`;
   const { answers } = await pool.askAll(
     (engine, within) => engine.find<EngineNetwork>({ path, signal: within }),

@@ -14,7 +14,7 @@ import {
 import { isTerminal, PREDEFINED_NETWORKS, resolveStopGracePeriodMs } from '@skep/objects';
 import { listNetworks, listNodes, listServices, listTasks } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
-import { findNetwork, inspectOnEngines } from './engine-networks.ts';
+import { findLocalNetwork, findNetwork, inspectOnEngines } from './engine-networks.ts';
 import { about, hasCode } from './errors.ts';
 
 /** For the allocator to give a new network its subnet, and for nodes to report containers and tasks that are gone. */
@@ -41,6 +41,8 @@ export class NetworksController {
   @Get(':reference')
   async inspect(@Call() call: DockerCall, @Param('reference') given: string): Promise<void> {
     const scope = call.query.get('scope') ?? '';
+    const own = call.scope === 'node' && scope !== 'swarm' ? await findLocalNetwork(call, given) : undefined;
+    if (own !== undefined) return call.reply(200, own);
     const found = await findNetwork(call, given);
     const network = typeof found === 'string' ? found : found.network;
     const isPredefined = typeof network === 'string';
