@@ -84,6 +84,20 @@ describe.skipIf(DOCKER === undefined || COMPOSE === undefined)('clients that exp
     expect(await pool.mustDocker('volume', 'ls', '-q')).toBe('');
   });
 
+  it('runs a sidecar with a bind mount, and replaces a container that has most of its node', async () => {
+    const { MemTotal } = JSON.parse((await pool.entry.host.engine.request('GET', '/info')).body);
+    const most = Math.floor(MemTotal * 0.6);
+    const vpn = { image: 'skep/web:${VERSION}', mem_reservation: most, mem_limit: most };
+    const app = { image: 'skep/web:1', command: 'sleep 600', network_mode: 'service:vpn', mem_limit: most };
+    const services = { vpn, app: { ...app, volumes: ['./:/project:ro'] } };
+    writeFileSync(`${directory}/compose.yaml`, JSON.stringify({ name: 'side', services }));
+    const busy = await pool.mustDocker('create', '-e', 'constraint:node==w1', 'skep/web:1');
+    for (const version of ['1', '2']) await compose('up -d -t 0', version);
+    expect(await pool.mustDocker('ps', '--format', '{{.Image}}')).toBe('skep/web:1\nskep/web:2');
+    await compose('down -t 0');
+    await pool.mustDocker('rm', busy);
+  });
+
   it('serves Testcontainers, with mapped ports on the node that it talks to', async () => {
     // Testcontainers would try other sockets if this one did not answer.
     await pool.mustDocker('info');

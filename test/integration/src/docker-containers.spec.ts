@@ -49,7 +49,9 @@ describe.skipIf(DOCKER === undefined)('standalone containers on the pool', () =>
     const ids = await Promise.all(WORKERS.map(() => docker(`create ${IMAGE}`)));
     expect((await Promise.all(ids.map(nodeOf))).sort()).toEqual(WORKERS);
     expect((await attempt(`create ${on('w9')} ${IMAGE}`)).stderr).toContain('must satisfy node==w9');
-    expect((await attempt(`create -m 4000g ${IMAGE}`)).stderr).toContain('insufficient memory on 3 nodes');
+    expect((await attempt(`create --memory-reservation 4000g ${IMAGE}`)).stderr).toContain(
+      'insufficient memory on 3 nodes',
+    );
     expect((await attempt('create --pull never skep/absent')).stderr).toContain('No such image: skep/absent:latest');
     await pool.cluster.node('w2').host.importImage(await buildTestImage({ version: 'solo' }));
     expect(await docker(`run --rm ${on('w3')} skep/web:solo env`)).toContain('WEB_VERSION=solo');
@@ -127,11 +129,12 @@ describe.skipIf(DOCKER === undefined)('standalone containers on the pool', () =>
     });
 
     it('has released its reservation', async () => {
-      const { NCPU } = JSON.parse((await engineOf('w3').request('GET', '/info')).body);
-      for (let run = 0; run < 3; run += 1) await runOnce(`--cpus ${NCPU}`);
-      await docker(`run -d --name busy --cpus ${NCPU} ${on('w3')} ${IMAGE}`);
+      const { MemTotal } = JSON.parse((await engineOf('w3').request('GET', '/info')).body);
+      const most = `--memory-reservation ${Math.floor(MemTotal * 0.6)}`;
+      for (let run = 0; run < 3; run += 1) await runOnce(most);
+      await docker(`run -d --name busy ${most} ${on('w3')} ${IMAGE}`);
       await docker('kill busy');
-      await runOnce(`--cpus ${NCPU}`);
+      await runOnce(most);
     });
 
     it('has released its network and its port', async () => {
@@ -146,6 +149,8 @@ describe.skipIf(DOCKER === undefined)('standalone containers on the pool', () =>
 
   it('places a container with the one it depends on, and a bind mount on the node that took the call', async () => {
     await docker(`run -d --name base -h base -v /scratch ${on('w3')} ${IMAGE}`);
+    expect((await inspect('base')).Config.Env).toContain('constraint:node==w3');
+    expect((await attempt(`create --pid container:base ${on('w2')} ${IMAGE}`)).stderr).toContain('Create "base" again');
     await docker('exec base touch /scratch/mark');
     expect(await docker(`run --rm --network container:base ${IMAGE} wget -qO- 127.0.0.1`)).toContain('"base"');
     expect(await docker(`run --rm --link base:peer ${IMAGE} wget -qO- peer`)).toContain('"base"');

@@ -65,9 +65,17 @@ export interface StandaloneSpec {
   readonly ports: readonly StandalonePort[];
   /** Names of the named volumes that it mounts. */
   readonly volumes: readonly string[];
-  /** Reservations. */
+  /** Reservations. Only containers from earlier releases reserve CPU. */
   readonly nanoCpus: number;
   readonly memoryBytes: number;
+  /** Unset if it has no constraint or affinity, or was created before feature level 9. */
+  readonly placement?: StandalonePlacement;
+}
+
+/** The entries of a container's environment that chose its node. The engine does not get them. */
+export interface StandalonePlacement {
+  /** As the client wrote them: "constraint:node==web-*", "affinity:container==db". */
+  readonly variables: readonly string[];
 }
 
 /** A port that the container's engine publishes, and that the other nodes forward to it. */

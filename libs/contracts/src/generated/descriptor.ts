@@ -9358,6 +9358,19 @@ export const descriptor = {
         "memoryBytes": {
          "type": "int64",
          "id": 6
+        },
+        "placement": {
+         "type": "StandalonePlacement",
+         "id": 660
+        }
+       }
+      },
+      "StandalonePlacement": {
+       "fields": {
+        "variables": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },

@@ -90,6 +90,7 @@ export type {
   SettleContainerRequest,
   SettleContainerResponse,
   StandaloneContainer,
+  StandalonePlacement,
   StandalonePort,
   StandaloneSpec,
   StandaloneState,

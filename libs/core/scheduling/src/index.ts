@@ -5,7 +5,7 @@ export {
 export { computeRebalance } from './compute-rebalance.ts';
 export { explainTask } from './explain-task.ts';
 export { hasAnyPlatform } from './filters.ts';
-export { placeContainer } from './place-container.ts';
+export { type ContainerDemands, placeContainer } from './place-container.ts';
 export { placeAllocated } from './place-allocated.ts';
 export { nodeFullnessPermille } from './node-usage.ts';
 export { PlacementIndex } from './placement-index.ts';

@@ -21,6 +21,8 @@ export interface ContainerDemands {
   readonly volumeDrivers: readonly string[];
   /** The first of these that is suitable wins over the placement strategy. */
   readonly preferredNodeIds: readonly string[];
+  /** What a container that this one replaces has reserved. The two never run together. */
+  readonly replaced?: Pick<ContainerDemands, 'nanoCpus' | 'memoryBytes'> & { readonly nodeId: string };
 }
 
 export type ContainerPlacement =
@@ -41,7 +43,7 @@ export function placeContainer(view: StoreView, demands: ContainerDemands, index
   }
   const task = asTask(demands);
   const { ofNode, ofRoom } = filtersFor(task, filterContextOf(index, task, view));
-  const filters = [...ofNode, ...own, ...ofRoom];
+  const filters = [...ofNode, ...own, ...withReplaced(ofRoom, view, demands, index)];
   const fitting = index.candidates().filter((candidate) => passesAll(filters, candidate));
   const preferred = demands.preferredNodeIds.map((id) => ({ accepts: ({ node }: Candidate) => node.id === id }));
   const best = [...soft, ...preferred].reduce(
@@ -54,6 +56,25 @@ export function placeContainer(view: StoreView, demands: ContainerDemands, index
   const [first] = ranks.sort((a, b) => compareRanks(strategy, a, b));
   if (first !== undefined) return { kind: 'placed', nodeId: first.candidate.node.id };
   return { kind: 'refused', problem: explainRefusal(filters, index.candidates()).summary };
+}
+
+/** On the node of the container that is replaced, only the difference must fit. */
+function withReplaced(
+  ofRoom: readonly Filter[],
+  view: StoreView,
+  demands: ContainerDemands,
+  index: PlacementIndex,
+): readonly Filter[] {
+  const { replaced } = demands;
+  if (replaced === undefined) return ofRoom;
+  const task = asTask({
+    ...demands,
+    nanoCpus: Math.max(demands.nanoCpus - replaced.nanoCpus, 0),
+    memoryBytes: Math.max(demands.memoryBytes - replaced.memoryBytes, 0),
+  });
+  const ofDifference = filtersFor(task, filterContextOf(index, task, view)).ofRoom;
+  const fitsInstead = (one: Candidate): boolean => one.node.id === replaced.nodeId && passesAll(ofDifference, one);
+  return ofRoom.map((filter) => ({ ...filter, accepts: (one) => filter.accepts(one) || fitsInstead(one) }));
 }
 
 function filterOf(demand: string, accepts: Filter['accepts']): Filter {

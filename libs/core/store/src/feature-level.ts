@@ -95,6 +95,9 @@ export const LEVEL_OF_SHARED_ENGINES = 9;
 /** From this level on a network's name may have dots, which an older leader would send to workers that refuse them. */
 export const LEVEL_OF_DOTTED_NETWORKS = 9;
 
+/** From this level on the record of a standalone container keeps its constraints and affinities. */
+export const LEVEL_OF_CONTAINER_PLACEMENT = 9;
+
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
 

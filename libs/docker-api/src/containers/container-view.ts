@@ -19,15 +19,20 @@ export function presentSummary(summary: ContainerSummary, names: NetworkNames): 
   };
 }
 
-/** An engine's inspection as clients see it: without what the cluster added, and with `Node` as in classic Swarm. */
+/**
+ * An engine's inspection as clients see it: without what the cluster added, with what it took out, and with `Node` as
+ * in classic Swarm. A create from this answer therefore gives the same container.
+ */
 export function presentInspection(
   inspection: ContainerInspection,
   context: { readonly node: Node; readonly record: StandaloneContainer | undefined; readonly names: NetworkNames },
 ): JsonObject {
   const { HostConfig: config, NetworkSettings: settings } = inspection;
   const ports = context.record?.spec.ports ?? [];
+  const variables = context.record?.spec.placement?.variables;
   return {
     ...inspection,
+    ...(variables && { Config: { ...inspection.Config, Env: [...variables, ...(inspection.Config.Env ?? [])] } }),
     Node: nodeJson(context.node),
     HostConfig: {
       ...context.names.presentMode(config),

@@ -66,6 +66,13 @@ describe('a create request', () => {
     });
   });
 
+  it.each([
+    [{ Memory: 600, NanoCpus: 2e9 }, 0],
+    [{ Memory: 600, MemoryReservation: 200 }, 200],
+  ])('with %j reserves %i bytes and no CPU', (config, memoryBytes) => {
+    expect(read(config).spec([])).toMatchObject({ nanoCpus: 0, memoryBytes });
+  });
+
   it('publishes each exposed port once, and none on the host network', () => {
     const config = { PublishAllPorts: true, PortBindings: { '80/tcp': [{ HostIp: '0.0.0.0', HostPort: '0' }] } };
     const request = read(config, { ExposedPorts: { '53/udp': {}, 443: {} } });
@@ -85,7 +92,7 @@ describe('a create request', () => {
 
   it.each([
     [{ Binds: 'data:/d' }, {}, 'HostConfig.Binds must be a list'],
-    [{ Memory: '1g' }, {}, 'HostConfig.Memory must be an integer'],
+    [{ MemoryReservation: '1g' }, {}, 'HostConfig.MemoryReservation must be an integer'],
     [{ PortBindings: { '80/icmp': [{}] } }, {}, 'invalid port specification: "80/icmp"'],
     [{ NetworkMode: 'skep' }, {}, 'network skep not manually attachable'],
     [{}, { Env: ['affinity:image==web'] }, 'only affinity:container==NAME is supported'],

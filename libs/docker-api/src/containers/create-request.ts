@@ -23,10 +23,9 @@ export function parseContainerName(text: string): string {
   throw new DockerError(400, `Invalid container name (${text}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed`);
 }
 
-/** As in classic Swarm, limits count as reservations. A memory reservation takes precedence. */
+/** Limits reserve nothing, as on one host. A container has no setting that reserves CPU. */
 export function reservationsOf(config: HostConfigJson): Pick<StandaloneSpec, 'nanoCpus' | 'memoryBytes'> {
-  const { NanoCpus = 0, Memory = 0, MemoryReservation = 0 } = config;
-  return { nanoCpus: Math.max(NanoCpus, 0), memoryBytes: Math.max(MemoryReservation || Memory, 0) };
+  return { nanoCpus: 0, memoryBytes: Math.max(config.MemoryReservation ?? 0, 0) };
 }
 
 /** The body of a container create: what placement needs from it, and what the engine gets. Throws DockerError. */
@@ -43,6 +42,8 @@ export class CreateRequest {
   /** The images that are mounted. */
   readonly mountedImages: readonly string[];
   readonly logDriver: string;
+  /** 0 for no limit. */
+  readonly nanoCpusLimit: number;
   readonly hasBindMount: boolean;
   readonly publishesAll: boolean;
   /** Containers that must be on the same node. */
@@ -69,6 +70,7 @@ export class CreateRequest {
       ...new Set(mounts.flatMap(({ type, source }) => (type === 'volume' && source !== '' ? [source] : []))),
     ];
     this.volumeDrivers = [...new Set(mounts.flatMap(({ driver }) => (driver === '' ? [] : [driver])))];
+    this.nanoCpusLimit = this.hostConfig.integer('NanoCpus');
     this.hasBindMount = mounts.some(({ type }) => type === 'bind');
     this.mountedImages = [...new Set(mounts.flatMap(({ type, source }) => (type === 'image' ? [source] : [])))];
     this.publishesAll = this.hostConfig.flag('PublishAllPorts');
@@ -85,7 +87,7 @@ export class CreateRequest {
   }
 
   spec(exposedByImage: readonly string[]): StandaloneSpec {
-    const amounts = ['NanoCpus', 'Memory', 'MemoryReservation'].map((key) => [key, this.hostConfig.integer(key)]);
+    const variables = this.body.texts('Env').filter((entry) => PLACEMENT_VARIABLE.test(entry));
     const ports = requestedPorts(this.body, exposedByImage);
     const ranges = ports.flatMap(({ protocol, hostPort }) =>
       hostPort?.includes('-') ? `${protocol} ${hostPort}` : [],
@@ -96,7 +98,8 @@ export class CreateRequest {
       labels: this.labels,
       ports,
       volumes: this.volumes,
-      ...reservationsOf(Object.fromEntries(amounts) as HostConfigJson),
+      ...reservationsOf({ MemoryReservation: this.hostConfig.integer('MemoryReservation') }),
+      ...(variables.length > 0 && { placement: { variables: [...new Set(variables)] } }),
     };
   }
 

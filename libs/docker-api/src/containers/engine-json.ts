@@ -16,8 +16,6 @@ export interface PortBindingJson {
 
 export interface HostConfigJson {
   readonly NetworkMode?: string;
-  readonly NanoCpus?: number;
-  readonly Memory?: number;
   readonly MemoryReservation?: number;
   readonly PortBindings?: Readonly<Record<string, readonly PortBindingJson[] | null>> | null;
   readonly Dns?: readonly string[] | null;
@@ -45,7 +43,10 @@ export interface ContainerInspection {
   /** RFC 3339. */
   readonly Created: string;
   readonly State: { readonly Status: string; readonly Running: boolean };
-  readonly Config: { readonly Labels: Readonly<Record<string, string>> | null };
+  readonly Config: {
+    readonly Labels: Readonly<Record<string, string>> | null;
+    readonly Env?: readonly string[] | null;
+  };
   readonly HostConfig: HostConfigJson;
   readonly NetworkSettings?: NetworkSettingsJson | null;
 }

@@ -120,6 +120,69 @@ describe('the records of standalone containers', () => {
   });
 });
 
+describe('a Compose project', () => {
+  const project = { 'com.docker.compose.project': 'shop' };
+  const definition = { labels: project, driver: 'local', driverOptions: {}, noCopy: false, subpath: '' };
+  const [SELF, OTHER] = [anId('self'), anId('node')];
+
+  function shop(level = LEVEL_OF_TASK_PINS) {
+    const made = fixture(level);
+    const create = async (service: string, { number = 1, oneOff = 'False', ...own } = {}, request = {}) => {
+      const labels = {
+        ...project,
+        'com.docker.compose.service': service,
+        'com.docker.compose.container-number': String(number),
+        'com.docker.compose.oneoff': oneOff,
+      };
+      return (await made.place({ spec: { ...spec, labels, ...own }, entryNodeId: SELF, ...request })).container;
+    };
+    return { ...made, create };
+  }
+
+  it('keeps to the node that took the call, and spreads only further replicas', async () => {
+    const { create } = shop();
+    const placed = [await create('vpn'), await create('db'), await create('web'), await create('web', { number: 2 })];
+    expect(placed.map(({ nodeId }) => nodeId)).toEqual([SELF, SELF, SELF, OTHER]);
+  });
+
+  it('stays together when the node that took the call runs no containers', async () => {
+    const { create } = shop();
+    const request = { entryNodeId: anId('manager') };
+    expect((await create('vpn', {}, request)).nodeId).toBe((await create('db', {}, request)).nodeId);
+  });
+
+  it('returns to its volumes, and puts new ones beside them', async () => {
+    const { create, handlers } = shop();
+    await handlers.pinVolume({ name: 'data', nodeIds: [OTHER], definition }, call);
+    expect((await create('vpn')).nodeId).toBe(OTHER);
+    const { volume } = await handlers.pinVolume({ name: 'logs', nodeIds: [SELF, OTHER], definition }, call);
+    expect(volume.nodeId).toBe(OTHER);
+  });
+
+  it.each([
+    [LEVEL_OF_TASK_PINS, { variables: ['constraint:node==second'] }, SELF],
+    [LEVEL_OF_TASK_PINS - 1, undefined, OTHER],
+  ])('at level %i remembers %j, and then does not follow that container', async (level, placement, next) => {
+    const { create } = shop(level);
+    const own = { volumes: ['data'], placement: { variables: ['constraint:node==second'] } };
+    expect((await create('db', own, { constraints: ['node==second'] })).spec.placement).toEqual(placement);
+    expect((await create('vpn')).nodeId).toBe(next);
+  });
+
+  it.each([
+    ['db', {}, 'ok'],
+    ['db', { memoryBytes: 9 * 1024 ** 3 }, 'failed-precondition'],
+    ['db', { number: 2 }, 'failed-precondition'],
+    ['db', { oneOff: 'True' }, 'failed-precondition'],
+    ['cache', {}, 'failed-precondition'],
+  ])("lends a reservation only to the container's successor: %s %j is %s", async (service, change, code) => {
+    const { create } = shop();
+    const [big, there] = [{ memoryBytes: 5 * 1024 ** 3 }, { constraints: ['node==second'] }];
+    await create('db', big, there);
+    expect((await failureOf(create(service, { ...big, ...change }, there))).code).toBe(code);
+  });
+});
+
 describe('a standalone container with a pinned volume', () => {
   const withData = { spec: { ...spec, volumes: ['data'] } };
   const copiesOn = (...nodes: string[]) => [{ name: 'data', nodeIds: nodes.map(anId), empty: false }];

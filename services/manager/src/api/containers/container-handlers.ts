@@ -10,6 +10,7 @@ import { joinChanges } from '../../reconcile/propose-changes.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { CurrentIndex } from '../base/current-index.ts';
 import { objectIn, StoreAccess, type WritePlan } from '../base/store-access.ts';
+import { nodesOfVolumes } from './compose-projects.ts';
 import { HeldByContainer, planLease, planPlacement, recordOf, refuseOldCluster } from './container-plans.ts';
 import { unusedPin } from './container-volumes.ts';
 
@@ -74,7 +75,9 @@ export function createContainerHandlers(dependencies: Dependencies): RpcHandlers
         refuseOldCluster(view);
         const volume = view.get('pin', name);
         if (volume !== undefined && volume.nodeId !== '') return { kind: 'unchanged', result: { volume } };
-        const nodeId = nodeIds.find((id) => view.get('node', id)?.spec.availability === 'active') ?? nodeIds[0];
+        const beside = nodesOfVolumes(view, given.definition?.labels ?? {}).filter((id) => nodeIds.includes(id));
+        const nodeId =
+          [...beside, ...nodeIds].find((id) => view.get('node', id)?.spec.availability === 'active') ?? nodeIds[0];
         if (nodeId === undefined) throw new RpcError('unavailable', `No node is available for volume "${name}".`);
         const change = pinWrite(unusedPin(view, { ...given, id: name, nodeId }));
         return { kind: 'change', change, result: (commit) => ({ volume: objectIn(commit, 'pin', name) }) };

@@ -6,22 +6,29 @@ import type {
   PlaceContainerRequest,
   PlaceContainerResponse,
   StandaloneContainer,
+  StandaloneSpec,
 } from '@skep/contracts';
 import { EMPTY_META, hostnameIn } from '@skep/objects';
 import { containerUpdateOf, holderOfName } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import { placeContainer, type PlacementIndex } from '@skep/scheduling';
-import { type Change, LEVEL_OF_CONTAINERS, type StoreView } from '@skep/store';
+import {
+  type Change,
+  featureLevelOf,
+  LEVEL_OF_CONTAINER_PLACEMENT,
+  LEVEL_OF_CONTAINERS,
+  type StoreView,
+} from '@skep/store';
 import { joinChanges } from '../../reconcile/propose-changes.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
 import { objectIn, type WritePlan } from '../base/store-access.ts';
+import { preferredNodes, replacedBy } from './compose-projects.ts';
 import { pinForContainer, planVolumeUse, volumeRequirement } from './container-volumes.ts';
 import { clashesWithProxy } from '../routes/proxy-plan.ts';
 
 /** Callers renew a lease well within this time. After a manager's crash, a name stays taken for at most this long. */
 const LEASE_MS = 30_000;
-const COMPOSE_PROJECT_LABEL = 'com.docker.compose.project';
 
 /** A name or port belongs to another container's record, which may be out of date. */
 export class HeldByContainer extends RpcError {
@@ -58,7 +65,8 @@ export function planPlacement(
     ...addresses.flatMap((address) => addressRequirement(view, address) ?? []),
   ];
   const preferredNodeIds = preferredNodes(view, request);
-  const placement = placeContainer(view, { ...request, ...spec, requirements, preferredNodeIds }, index);
+  const demands = { ...request, ...spec, ...replacedBy(view, spec), requirements, preferredNodeIds };
+  const placement = placeContainer(view, demands, index);
   if (placement.kind !== 'placed') throw refusal(placement.kind === 'invalid', placement.problem);
   const { nodeId } = placement;
   const object: StandaloneContainer = {
@@ -68,7 +76,7 @@ export function planPlacement(
     containerId: '',
     name,
     state: 'created',
-    spec: { ...spec, ports: ports.ports },
+    spec: { ...storable(view, spec), ports: ports.ports },
     createdAtMs: 0,
     leasedUntilMs: nowMs + LEASE_MS,
     formerName: '',
@@ -167,19 +175,10 @@ function addressChange(view: StoreView, { networkId, address }: FixedAddress, no
   };
 }
 
-/**
- * Placement cannot look ahead. A later container may combine this one's volume with another volume or a bind mount, so
- * new volumes go where the Compose project has its others, or else to the node that took the call.
- */
-function preferredNodes(view: StoreView, { spec, entryNodeId }: PlaceContainerRequest): string[] {
-  if (spec.volumes.length === 0) return [];
-  const project = spec.labels[COMPOSE_PROJECT_LABEL];
-  const siblings = view
-    .list('container')
-    .filter((one) => project !== undefined && one.spec.labels[COMPOSE_PROJECT_LABEL] === project)
-    .filter((one) => one.spec.volumes.length > 0);
-  const pins = spec.volumes.flatMap((name) => view.get('pin', name) ?? []);
-  return [...new Set([...[...pins, ...siblings].map(({ nodeId }) => nodeId), entryNodeId])];
+/** Without what an older manager would drop. */
+function storable(view: StoreView, spec: StandaloneSpec): StandaloneSpec {
+  const { placement, ...older } = spec;
+  return placement === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_CONTAINER_PLACEMENT ? older : spec;
 }
 
 function refusal(isInvalid: boolean, problem: string): RpcError {

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { fakePool } from '../../../testing/fake-pool.ts';
 import { inspectVolume, scanVolume } from '../volumes/volume-scan.ts';
 import { findContainer } from './container-locator.ts';
+import { inspectContainer } from './listing.ts';
 import { abandonContainer, changeContainer, renameContainer, settleAfterWait, startContainer } from './lifecycle.ts';
 
 const CREATE = /^POST \/containers\/create/;
@@ -39,6 +40,25 @@ describe('creating a container', () => {
     const { id } = await create('', { on: 'two' });
     expect(records().map(({ name }) => name)).toEqual(['generated1', `generated1_${id.slice(0, 6)}`]);
     expect(two.containerNames).toEqual([records()[1].name]);
+  });
+
+  it('gives the same container on the same node from its inspection', async () => {
+    const { create, callOf, records, two } = fakePool();
+    const Env = ['constraint:node==two', 'constraint:disk==~ssd', 'A=1'];
+    const inspect = (found) => inspectContainer(callOf(), found, new URLSearchParams());
+    const { Config, HostConfig } = await inspect(await create('old', { ...PORT_80, on: 'two', Env }));
+    expect(Config.Env).toEqual(Env);
+    const again = await create('new', { ...Config, HostConfig, on: 'two' });
+    expect(await inspect(again)).toMatchObject({ Config, HostConfig });
+    expect(records()[1].spec).toEqual(records()[0].spec);
+    expect(two.containers.get(again.id).Config.Env).toEqual(['A=1']);
+  });
+
+  it('needs a node with as many CPUs as its limit, and reserves none of them', async () => {
+    const { create, store } = fakePool();
+    const NanoCpus = store.view.get('node', anId('one')).description.resources.nanoCpus;
+    for (const name of ['a1', 'a2']) await create(name, { HostConfig: { NanoCpus } });
+    await expect(create('a3', { HostConfig: { NanoCpus: 64e9 } })).rejects.toThrow('must have 64 CPUs');
   });
 
   it('frees the name at once when the engine refuses', async () => {

@@ -55,7 +55,9 @@ export async function draftContainer(call: OperationCall, givenName: string, bod
 /** Places a standalone container, prepares its node, and creates it there. A failure frees its name and ports. */
 export async function createContainer(call: OperationCall, wanted: NewContainer): Promise<Created> {
   const { name, request, findings } = wanted;
-  const placed = await place(call, wanted);
+  const placed = await place(call, wanted).catch((error: unknown) => {
+    throw withNeighbourRemedy(error, request);
+  });
   const record = placed.container;
   const brought = new Set<string>();
   const created = await withRenewals(call, record, async () => {
@@ -115,6 +117,14 @@ async function place(call: OperationCall, wanted: NewContainer): Promise<PlaceCo
     const unused = volumes.filter(({ id, unused }) => unused && spec.volumes.includes(id)).map(({ id }) => id);
     return attempt(await findings.emptyVolumes(unused, call.signal));
   }
+}
+
+function withNeighbourRemedy(error: unknown, { neighbours }: CreateRequest): unknown {
+  if (!(error instanceof RpcError) || error.code !== 'failed-precondition') return error;
+  const neighbour = neighbours.find((name) => error.message.includes(`have container "${name}"`));
+  if (neighbour === undefined) return error;
+  const remedy = `Containers do not move. Create "${neighbour}" again with the variable constraint:node==NODE.`;
+  return new RpcError(error.code, `${error.message.replace(/\.$/, '')}. ${remedy}`);
 }
 
 async function exposedPorts({ cluster, signal }: OperationCall, { id, copies }: InventoryImage): Promise<string[]> {

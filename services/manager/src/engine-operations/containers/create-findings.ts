@@ -108,9 +108,14 @@ export class CreateFindings {
         .map(({ engine }) => engine.nodeId);
       return nodeIds.length === 0 ? [] : [{ nodeIds, reason: `have the local network "${name}"` }];
     });
+    // An engine refuses a limit of more CPUs than its node has.
+    const { nanoCpusLimit } = this.request;
+    const large = pool.engines().filter(({ node }) => (node.description?.resources.nanoCpus ?? 0) >= nanoCpusLimit);
+    const forCpus = { nodeIds: large.map((engine) => engine.nodeId), reason: `have ${nanoCpusLimit / 1e9} CPUs` };
     return [
       { nodeIds: this.answers.map(({ engine }) => engine.nodeId), reason: 'have an engine that answers' },
       ...(this.request.hasBindMount ? [here('for a bind mount')] : []),
+      ...(nanoCpusLimit > 0 ? [forCpus] : []),
       ...onAddress,
       ...onNetwork,
     ];
