@@ -10,6 +10,7 @@ import {
 import { type Control, PLAN_DEADLINE_MS } from './control/control.ts';
 import { failedWith, isFailedCall } from './control/failed-call.ts';
 import type { DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
+import { withDottedNetworks } from './dotted-networks.ts';
 import { chooseVersions, type VersionedState } from './file-versions.ts';
 import { type Inventory, readInventory } from './inventory.ts';
 import { asUpdateOf } from './as-update.ts';
@@ -40,16 +41,17 @@ export async function checkStack(
 ): Promise<CheckedStack> {
   const { stack } = request;
   const inventory = await readInventory(control);
-  const missing = findMissingObjects(request.desired, inventory);
+  const desired = withDottedNetworks(stack, request.desired, inventory);
+  const missing = findMissingObjects(desired, inventory);
   const problems = [
     ...(request.problems ?? []),
-    ...findModeChanges(request.desired.services, inventory.services),
-    ...findForeignObjects(stack, request.desired, inventory),
+    ...findModeChanges(desired.services, inventory.services),
+    ...findForeignObjects(stack, desired, inventory),
     ...missing.map(({ problem }) => problem),
-    ...findTemplateProblems(request.desired.files),
+    ...findTemplateProblems(desired.files),
   ];
   const services: DesiredService[] = [];
-  for (const service of request.desired.services) {
+  for (const service of desired.services) {
     const resolved = await request
       .resolveImage?.(service, inventory.services.get(keyOf(service))?.spec)
       .catch((error: unknown) => {
@@ -58,7 +60,7 @@ export async function checkStack(
       });
     services.push(resolved ?? service);
   }
-  const versioned = await chooseVersions(control, stack, { ...request.desired, services }, inventory);
+  const versioned = await chooseVersions(control, stack, { ...desired, services }, inventory);
   const kept = new Set(services.map(keyOf));
   const pruned = [...inventory.services.values()].filter(
     (service) => request.prune === true && stackOf(service) === stack && !kept.has(keyOf(service)),

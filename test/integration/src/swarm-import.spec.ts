@@ -176,7 +176,7 @@ describe.skipIf(POSTGRES === undefined || DOCKER === undefined)('importing a Swa
     expect(await containers()).toEqual(before);
     const query = [`${PREFIX}/bin/psql`, '-h', fixture.cluster.node(home).host.address, '-U', 'postgres', '-XAtc'];
     expect((await fixture.cluster.client.exec([...query, 'select name from rows'])).stdout).toBe('swarm\nskep\n');
-    expect(await exec('shop_cache', 'nc', '-z', 'db', '5432')).toBe('');
+    expect(await exec('shop_cache', 'nc', 'db', '5432', '-e', 'true')).toBe('');
     expect(await scratch()).toBe('7 750\n7 750\none\ntwo\n');
   });
 });

@@ -9,6 +9,7 @@ import {
   type SwarmState,
   withConstraints,
   withoutRecord,
+  withUndoConstraints,
 } from './swarm-state.ts';
 
 const ANONYMOUS_NAME = /^[0-9a-f]{64}$/;
@@ -30,7 +31,7 @@ export function convertNetwork(network: SwarmNetwork): Converted<NetworkSpec> {
 
 /** The service as it was before the import, with names in place of Swarm's IDs. Throws DockerError. */
 export function convertService(service: SwarmService, footprint: Footprint, swarm: SwarmState): Converted<ServiceSpec> {
-  const original = withoutRecord(service.Spec, footprint);
+  const original = withUndoConstraints(withoutRecord(service.Spec, footprint), []);
   const given = constraintsOf(original);
   const constraints = given.map((constraint) => convertConstraint(constraint, swarm));
   const changed = given.flatMap((constraint, index) =>

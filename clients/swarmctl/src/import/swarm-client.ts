@@ -1,6 +1,7 @@
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Node } from '@skep/contracts';
+import { parseExactJson } from '@skep/docker-api';
 import { hostnameOf } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
@@ -99,7 +100,7 @@ export class SwarmClient {
   async update(serviceId: string, change: (spec: SwarmServiceSpec) => SwarmServiceSpec): Promise<void> {
     for (let attempt = 1; ; attempt += 1) {
       const body = await text(await this.manager.open({ method: 'GET', path: `/services/${serviceId}` }));
-      const { Version, Spec } = JSON.parse(body, keepLargeIntegers) as SwarmService;
+      const { Version, Spec } = parseExactJson(body) as SwarmService;
       const path = `/services/${serviceId}/update?version=${Version.Index}`;
       try {
         return void (await this.manager.json({ method: 'POST', path, json: change(Spec) }));
@@ -146,9 +147,4 @@ function engineOf(connection: Connection, nodeId: string, deadlineMs = CALL_DEAD
     const timer = setTimeout(() => socket.destroy(new Error('it did not answer in time')), deadlineMs).unref();
     return socket.once('close', () => clearTimeout(timer));
   });
-}
-
-function keepLargeIntegers(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
-  if (!Number.isInteger(value) || Number.isSafeInteger(value)) return value;
-  return (JSON as unknown as { rawJSON(text?: string): unknown }).rawJSON(context?.source);
 }

@@ -2,6 +2,8 @@ import type { Node } from '@skep/contracts';
 
 /** On a Swarm service: how far its import has come, as JSON. Any manager can therefore continue or undo the import. */
 export const RECORD_LABEL = 'com.skep.import';
+/** On a Swarm service: the constraints that an undo added, separated by spaces. */
+const UNDO_LABEL = 'com.skep.import.constraints';
 export const SERVICE_ID_LABEL = 'com.docker.swarm.service.id';
 
 type Labels = Readonly<Record<string, string>>;
@@ -178,6 +180,16 @@ export function constraintsOf({ TaskTemplate }: SwarmServiceSpec): readonly stri
 export function withConstraints(spec: SwarmServiceSpec, constraints: readonly string[]): SwarmServiceSpec {
   const placement = { ...spec.TaskTemplate.Placement, Constraints: constraints };
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement: placement } };
+}
+
+/** The spec with `added` in the place of the constraints that an earlier undo added. */
+export function withUndoConstraints(given: SwarmServiceSpec, added: readonly string[]): SwarmServiceSpec {
+  const { [UNDO_LABEL]: earlier, ...labels } = given.Labels ?? {};
+  if (earlier === undefined && added.length === 0) return given;
+  const own = constraintsOf(given).filter((constraint) => !earlier?.split(' ').includes(constraint));
+  const missing = added.filter((constraint) => !own.includes(constraint));
+  const Labels = { ...labels, ...(missing.length > 0 && { [UNDO_LABEL]: missing.join(' ') }) };
+  return withConstraints({ ...given, Labels }, [...own, ...missing]);
 }
 
 /** Whether the task runs, or is yet to. */

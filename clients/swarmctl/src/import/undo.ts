@@ -9,15 +9,14 @@ import { clientsFirst, stopInSwarm } from './stop-in-swarm.ts';
 import type { ImportContext, Survey } from './survey.ts';
 import { get, waitUntil } from './swarm-client.ts';
 import {
-  constraintsOf,
   isRunning,
   type Machine,
   SERVICE_ID_LABEL,
   type SwarmServiceSpec,
   type SwarmTask,
-  withConstraints,
   withoutRecord,
   withRecord,
+  withUndoConstraints,
 } from './swarm-state.ts';
 
 /** Skep's containers have Swarm's labels too, and this one besides. */
@@ -140,7 +139,7 @@ function toRestoredSpec(
     footprint.nodeIds.length > 1
       ? machines.filter((machine) => !isHome(machine)).map(({ swarmNodeId }) => `node.id!=${swarmNodeId}`)
       : machines.filter(isHome).map(({ swarmNodeId }) => `node.id==${swarmNodeId}`);
-  const spec = withConstraints(original, [...new Set([...constraintsOf(original), ...added])]);
+  const spec = withUndoConstraints(original, added);
   const saved = savedMountsOf(source, footprint).map(({ source: Source, target: Target, volume }) => ({
     Type: 'volume',
     Source,

@@ -13,7 +13,7 @@ export type StackNames = { readonly stack: string } & Readonly<Record<Section, R
 export function withoutDots(name: string, report: Report): string {
   const label = name.replaceAll('.', '-');
   if (label !== name)
-    report.warn([], `is named ${label} in the cluster, because a stack's services and networks have no dots.`);
+    report.warn([], `is created as ${label}, because a stack's new services and networks have no dots.`);
   return label;
 }
 
