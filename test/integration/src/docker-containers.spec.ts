@@ -148,9 +148,11 @@ describe.skipIf(DOCKER === undefined)('standalone containers on the pool', () =>
   });
 
   it('places a container with the one it depends on, and a bind mount on the node that took the call', async () => {
-    await docker(`run -d --name base -h base -v /scratch ${on('w3')} ${IMAGE}`);
+    const id = await docker(`run -d --name base -h base -v /scratch ${on('w3')} ${IMAGE}`);
     expect((await inspect('base')).Config.Env).toContain('constraint:node==w3');
-    expect((await attempt(`create --pid container:base ${on('w2')} ${IMAGE}`)).stderr).toContain('Create "base" again');
+    expect((await attempt(`create --pid container:${id} ${on('w2')} ${IMAGE}`)).stderr).toContain(
+      'Create "base" again',
+    );
     await docker('exec base touch /scratch/mark');
     expect(await docker(`run --rm --network container:base ${IMAGE} wget -qO- 127.0.0.1`)).toContain('"base"');
     expect(await docker(`run --rm --link base:peer ${IMAGE} wget -qO- peer`)).toContain('"base"');

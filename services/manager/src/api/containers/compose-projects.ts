@@ -59,7 +59,7 @@ function containersOf(view: StoreView, { [PROJECT_LABEL]: project }: Labels): St
     .filter(({ spec, state }) => state !== 'abandoned' && spec.labels[PROJECT_LABEL] === project);
 }
 
-/** A reference to a service means its first container, so the others are free to spread. */
+/** Further replicas spread, although Compose may choose any of them for a reference to their service. */
 function isFirstReplica({ labels }: StandaloneSpec): boolean {
   return (labels[NUMBER_LABEL] ?? '1') === '1';
 }

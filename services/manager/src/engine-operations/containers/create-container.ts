@@ -55,8 +55,9 @@ export async function draftContainer(call: OperationCall, givenName: string, bod
 /** Places a standalone container, prepares its node, and creates it there. A failure frees its name and ports. */
 export async function createContainer(call: OperationCall, wanted: NewContainer): Promise<Created> {
   const { name, request, findings } = wanted;
-  const placed = await place(call, wanted).catch((error: unknown) => {
-    throw withNeighbourRemedy(error, request);
+  const neighbours = await neighbourNames(call, wanted);
+  const placed = await place(call, wanted, neighbours).catch((error: unknown) => {
+    throw withNeighbourRemedy(error, neighbours);
   });
   const record = placed.container;
   const brought = new Set<string>();
@@ -86,13 +87,26 @@ async function findImage({ cluster, signal }: OperationCall, reference: string):
   throw noSuchImage(reference);
 }
 
-async function place(call: OperationCall, wanted: NewContainer): Promise<PlaceContainerResponse> {
+/** For errors. Compose refers to containers by ID, which tells its user nothing. */
+async function neighbourNames(call: OperationCall, { request, neighbours }: NewContainer): Promise<string[]> {
+  if (neighbours.length === 0) return [];
+  const { containers } = await listRecords(call);
+  return request.neighbours.map(
+    (given, index) => containers.find(({ containerId }) => containerId === neighbours[index]?.id)?.name || given,
+  );
+}
+
+async function place(
+  call: OperationCall,
+  wanted: NewContainer,
+  neighbours: readonly string[],
+): Promise<PlaceContainerResponse> {
   const { name, request, image, findings } = wanted;
   const { cluster } = call;
   const spec = request.spec(request.publishesAll ? await exposedPorts(call, image) : []);
   const withNeighbours = wanted.neighbours.map(({ engine }, index) => ({
     nodeIds: [engine.nodeId],
-    reason: `have container "${request.neighbours[index]}", which is on ${engine.name}`,
+    reason: `have container "${neighbours[index]}", which is on ${engine.name}`,
   }));
   const demands = {
     name,
@@ -119,7 +133,7 @@ async function place(call: OperationCall, wanted: NewContainer): Promise<PlaceCo
   }
 }
 
-function withNeighbourRemedy(error: unknown, { neighbours }: CreateRequest): unknown {
+function withNeighbourRemedy(error: unknown, neighbours: readonly string[]): unknown {
   if (!(error instanceof RpcError) || error.code !== 'failed-precondition') return error;
   const neighbour = neighbours.find((name) => error.message.includes(`have container "${name}"`));
   if (neighbour === undefined) return error;
