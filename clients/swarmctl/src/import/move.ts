@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '@skep/compose/values';
 import type { ServiceSpec } from '@skep/contracts';
 import { PLAN_DEADLINE_MS, withFreshRead } from '@skep/deploy/control';
@@ -9,11 +8,9 @@ import { readImageCredentials } from '../registry/image-flags.ts';
 import { waitForAll } from '../wait/wait.ts';
 import { holdVolume } from './anonymous-volumes.ts';
 import type { Group, PlannedService } from './plan.ts';
-import { clientsFirst, setPhase, stopInSwarm } from './stop-in-swarm.ts';
+import { awaitHandover, clientsFirst, setPhase, stopInSwarm } from './stop-in-swarm.ts';
 import { type ImportContext, type Survey, survey } from './survey.ts';
 
-/** Nodes get as long to take the ports as the leader gives them for any network change. Swarm's requests end meanwhile. */
-const HANDOVER_MS = 5_000;
 /** Longer than a manager waits for Swarm's task that has the secret. */
 const SECRET_DEADLINE_MS = 120_000;
 
@@ -86,8 +83,7 @@ async function moveGroup(context: ImportContext, group: Group, existing: Readonl
   await waitForServices(context, live);
   if (group.overlaps) {
     for (const { name } of live) await change(context, name, (spec) => withTakenPorts(spec, true));
-    context.report('Handing over the published ports');
-    await sleep(HANDOVER_MS);
+    await awaitHandover(context);
     await clientsFirst(live, (service) => stopInSwarm(context, service));
   }
   for (const service of live) {

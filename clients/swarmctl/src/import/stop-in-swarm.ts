@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { STACK_LABEL } from '@skep/objects';
 import { copyVolume } from './anonymous-volumes.ts';
 import type { PlannedService } from './plan.ts';
@@ -7,6 +8,8 @@ import { type ImportRecord, type SwarmTask, withRecord } from './swarm-state.ts'
 
 /** The states in which a task may have a container that runs, or be about to start one. */
 const ACTIVE_STATES = ['starting', 'running'];
+/** Nodes get as long to change their ports as the leader gives them for any network change. */
+const HANDOVER_MS = 5_000;
 
 export function setPhase(
   { client }: ImportContext,
@@ -44,4 +47,10 @@ export async function clientsFirst(
   stop: (service: PlannedService) => Promise<void>,
 ): Promise<void> {
   for (const hasData of [false, true]) await Promise.all(services.filter((one) => one.hasData === hasData).map(stop));
+}
+
+/** Gives every node time to send new connections to the other cluster, and the open requests time to end. */
+export async function awaitHandover({ report }: ImportContext): Promise<void> {
+  report('Handing over the published ports');
+  await sleep(HANDOVER_MS);
 }

@@ -5,7 +5,7 @@ import { listServices, listTasks, READ } from '../client/listing.ts';
 import { releaseVolume } from './anonymous-volumes.ts';
 import { savedMountsOf } from './convert.ts';
 import type { PlannedService } from './plan.ts';
-import { clientsFirst, stopInSwarm } from './stop-in-swarm.ts';
+import { awaitHandover, clientsFirst, setPhase, stopInSwarm } from './stop-in-swarm.ts';
 import type { ImportContext, Survey } from './survey.ts';
 import { get, waitUntil } from './swarm-client.ts';
 import {
@@ -36,7 +36,8 @@ export async function undoImport(context: ImportContext, { swarm, plan }: Survey
   if (obstacles.length > 0) throw new CliError('failed', `${obstacles.join('\n')}\nNothing was changed.`);
 
   for (const group of plan.groups) {
-    const services = located.filter(({ name }) => group.services.some((member) => member.name === name));
+    const members = located.filter(({ name }) => group.services.some((member) => member.name === name));
+    const services = group.overlaps ? await startBesideSkep(context, members) : members;
     await clientsFirst(services, async (service) => {
       const { name, source, footprint, record } = service;
       if (record?.phase === 'stopped') await stopInSwarm(context, service);
@@ -51,7 +52,7 @@ export async function undoImport(context: ImportContext, { swarm, plan }: Survey
       for (const id of ids) await client.waitForExit(id, name, graceMs);
     });
     for (const service of services.toSorted((a, b) => Number(b.hasData) - Number(a.hasData))) {
-      report(`Starting ${service.name} in Swarm`);
+      if (!group.overlaps) report(`Starting ${service.name} in Swarm`);
       for (const saved of service.footprint.saved) await releaseVolume(client, saved);
       await client.update(service.source.ID, (spec) => toRestoredSpec(spec, service, swarm.machines));
     }
@@ -60,6 +61,20 @@ export async function undoImport(context: ImportContext, { swarm, plan }: Survey
     }
   }
   for (const service of located) if (service.footprint.isServing) await waitForSwarm(context, service);
+}
+
+/** Goes back to the phase in which both clusters run the services, so that Swarm answers as soon as Skep stops. */
+async function startBesideSkep(
+  context: ImportContext,
+  services: readonly PlannedService[],
+): Promise<readonly PlannedService[]> {
+  for (const service of services) {
+    context.report(`Starting ${service.name} in Swarm`);
+    await setPhase(context, service, 'begun');
+  }
+  for (const service of services) if (service.footprint.isServing) await waitForSwarm(context, service);
+  if (services.length > 0) await awaitHandover(context);
+  return services.map((service) => ({ ...service, record: { ...service.footprint, phase: 'begun' } }));
 }
 
 function nameOf({ spec }: Service): string {
