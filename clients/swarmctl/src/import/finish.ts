@@ -36,9 +36,8 @@ export async function finishImport({ client, report }: ImportContext, { swarm }:
       await client.manager.json({ method: 'POST', path: `${path}/update?version=${Version.Index}`, json });
       return false;
     };
-    // Calls fail while a demoted leader hands over.
     const what = `Swarm to demote ${hostnameOf(node)}; try "docker node demote ${swarmNodeId}"`;
-    if (node.id !== client.managerId) await waitUntil(what, () => isWorker().catch(() => false));
+    if (node.id !== client.managerId) await waitUntil(what, isWorker);
     await client.engine(node.id).json({ method: 'POST', path: '/swarm/leave?force=1' });
     report(`${hostnameOf(node)} has left the Swarm`);
   }

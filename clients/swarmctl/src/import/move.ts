@@ -111,8 +111,8 @@ async function refuseUnplaceable({ connection }: ImportContext, services: readon
   if (waitingTasks === 0) return;
   throw new CliError(
     'failed',
-    `Skep has no node for ${waitingTasks} of the tasks of ${serving.map(({ name }) => name).join(', ')}, so they stay ` +
-      'in Swarm. Compare the roles, labels and availability of the nodes in the two clusters.',
+    `Skep has no node for ${waitingTasks} of the tasks of ${serving.map(({ name }) => name).join(', ')}, ` +
+      'so they stay in Swarm. Compare the roles, labels and availability of the nodes in the two clusters.',
   );
 }
 

@@ -17,7 +17,9 @@ import {
   type SwarmState,
 } from './swarm-state.ts';
 
-const POLL_MS = 200;
+/** Every call opens a tunnel through a manager, so a long wait asks less and less often. */
+const POLL_FIRST_MS = 200;
+const POLL_MAX_MS = 1_000;
 /** Added to a service's stop grace period. */
 const WAIT_MS = 120_000;
 const CALL_DEADLINE_MS = 120_000;
@@ -133,11 +135,15 @@ export function get<T>(engine: EngineClient, path: string): Promise<T> {
   return engine.json<T>({ method: 'GET', path });
 }
 
+/** A check that fails is repeated too, because a node may be out of reach for a moment. */
 export async function waitUntil(what: string, check: () => Promise<boolean>, extraMs = 0): Promise<void> {
   const timeout = AbortSignal.timeout(WAIT_MS + extraMs);
-  while (!(await check())) {
-    if (timeout.aborted) throw new CliError('not-converged', `Timed out waiting for ${what}.`);
-    await sleep(POLL_MS);
+  for (let pauseMs = POLL_FIRST_MS; ; pauseMs = Math.min(2 * pauseMs, POLL_MAX_MS)) {
+    const outcome = await check().catch((error: unknown) => (error as Error).message);
+    if (outcome === true) return;
+    const reason = outcome === false ? '' : ` The last attempt failed: ${outcome}`;
+    if (timeout.aborted) throw new CliError('not-converged', `Timed out waiting for ${what}.${reason}`);
+    await sleep(pauseMs);
   }
 }
 

@@ -1,14 +1,14 @@
 import type { Node } from '@skep/contracts';
 
 /** On a Swarm service: how far its import has come, as JSON. Any manager can therefore continue or undo the import. */
-export const RECORD_LABEL = 'com.skep.import';
+const RECORD_LABEL = 'com.skep.import';
 /** On a Swarm service: the constraints that an undo added, separated by spaces. */
 const UNDO_LABEL = 'com.skep.import.constraints';
 export const SERVICE_ID_LABEL = 'com.docker.swarm.service.id';
 
 type Labels = Readonly<Record<string, string>>;
 
-export interface SwarmMount {
+interface SwarmMount {
   readonly Type?: string;
   readonly Source?: string;
   readonly Target: string;
@@ -81,7 +81,7 @@ export interface SwarmNetwork {
 }
 
 /** A secret or a config. */
-export interface SwarmFile {
+interface SwarmFile {
   readonly ID: string;
   readonly Spec: { readonly Name: string };
 }
