@@ -12,12 +12,14 @@ import { benchFailover } from './failover.ts';
 import { benchIdle } from './idle.ts';
 import { benchIngress } from './ingress.ts';
 import { benchLogWrites } from './log-writes.ts';
+import { benchLostNode } from './lost-node.ts';
 import { benchNetwork } from './network.ts';
 import { benchLongOutage, benchOutages } from './outages.ts';
 import { benchPlacements } from './placements.ts';
 import { benchProgramming } from './programming.ts';
 import { benchReads } from './reads.ts';
 import { benchReplicas } from './replicas.ts';
+import { benchRollingUpdate } from './rolling-update.ts';
 import { benchRollouts } from './rollouts.ts';
 import { benchScale } from './scale.ts';
 import { benchSnapshot } from './snapshot.ts';
@@ -31,6 +33,8 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   swarm: benchSwarm,
   'docker-lists': benchDockerLists,
   replicas: benchReplicas,
+  'rolling-update': benchRollingUpdate,
+  'lost-node': benchLostNode,
   attachments: benchAttachments,
   cli: benchCli,
   idle: benchIdle,

@@ -10,7 +10,7 @@ const SETTLE_TIMEOUT_MS = 120_000;
 const NANOSECONDS_A_MS = 1_000_000;
 
 interface SwarmInspection {
-  readonly JoinTokens: { readonly Manager: string };
+  readonly JoinTokens: { readonly Manager: string; readonly Worker: string };
 }
 
 export interface SwarmServiceOptions {
@@ -35,7 +35,7 @@ interface SwarmNode {
 }
 
 /**
- * Three managers of a stock Docker Swarm, made of the engines of lab hosts, and a client of the first one's Engine API
+ * A stock Docker Swarm, made of the engines of lab hosts, and a client of the first one's Engine API
  * (https://docs.docker.com/reference/api/engine/version/v1.41/#tag/Config).
  */
 export class SwarmPeer {
@@ -46,7 +46,8 @@ export class SwarmPeer {
     this.#leader = leader;
   }
 
-  static async start(hosts: readonly LabHost[], clients: number): Promise<SwarmPeer> {
+  /** The first `managerCount` hosts become managers, and the rest workers. */
+  static async start(hosts: readonly LabHost[], clients: number, managerCount = hosts.length): Promise<SwarmPeer> {
     const [first, ...others] = hosts;
     if (first === undefined) throw new Error('a swarm needs a host');
     const leader = new EngineCalls(first.engine.socketPath, clients);
@@ -54,7 +55,8 @@ export class SwarmPeer {
     const { JoinTokens } = JSON.parse(await leader.get('/swarm')) as SwarmInspection;
     for (const host of others) {
       const engine = new EngineCalls(host.engine.socketPath, 1);
-      const request = { RemoteAddrs: [`${first.address}:${SWARM_PORT}`], JoinToken: JoinTokens.Manager };
+      const JoinToken = hosts.indexOf(host) < managerCount ? JoinTokens.Manager : JoinTokens.Worker;
+      const request = { RemoteAddrs: [`${first.address}:${SWARM_PORT}`], JoinToken };
       await engine.post('/swarm/join', { ...swarmAddresses(host), ...request });
       engine.close();
     }
