@@ -13,7 +13,10 @@ export function finishObstacles({ swarm, plan, existing }: Survey): readonly str
     swarm.tasks.some(({ ServiceID, Status }) => ServiceID === ID && Status.State === 'running');
   const services = swarm.services.filter((one) => runsAgain(one) || !moved.some(({ source }) => source.ID === one.ID));
   // One that has moved may have been replaced or removed in Skep since.
-  const used = moved.flatMap(({ spec }) => Object.values(spec.task.container.files ?? {}).flat());
+  const used = moved.flatMap(({ spec }) => {
+    const { secrets = [], configs = [] } = spec.task.container.files ?? {};
+    return [...secrets, ...configs];
+  });
   const files = (['secret', 'config'] as const).flatMap((kind) =>
     swarm[`${kind}s`]
       .map(({ Spec }) => Spec.Name)
