@@ -29,6 +29,9 @@ export function imageIdentityOf(container: { readonly image: string; readonly im
 /** The identities of the images that a rollback took away and that the service has not had since, oldest first. */
 export function rolledBackImagesOf(service: Service): readonly string[] {
   const images = new Set(service.rolledBackImages?.items);
+  const versions = service.history === undefined ? [] : [service.history, ...service.history.former];
+  // Most services were never rolled back, and every update asks.
+  if (images.size === 0 && versions.every(({ rolledBackTo }) => rolledBackTo === undefined)) return [];
   const current = { spec: service.spec, rolledBackTo: service.history?.rolledBackTo };
   let previous: string | undefined;
   for (const { spec, rolledBackTo } of [current, ...formerVersions(service)].reverse()) {

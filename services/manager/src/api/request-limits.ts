@@ -66,7 +66,14 @@ interface PlannedSpec {
 
 /** An object that was stored before these limits can still be updated, as long as it does not grow. */
 function refuseEntries(place: string, value: unknown, stored: unknown, entriesMax: number): void {
+  if (findExcess(value, new Map(), entriesMax) === undefined) return;
   const before = countEntries((stored as Fields | undefined)?.['spec'], Number.POSITIVE_INFINITY);
+  const excess = findExcess(value, before, entriesMax);
+  if (excess !== undefined) throw new RpcError('invalid-argument', `${place}${excess}. Use fewer.`);
+}
+
+/** Describes the first count that is over both its limit and what it was before. */
+function findExcess(value: unknown, before: ReadonlyMap<string, number>, entriesMax: number): string | undefined {
   const counts = countEntries(value, Math.max(entriesMax, before.get('') ?? 0));
   for (const [path, count] of counts) {
     const [limit, what] =
@@ -76,8 +83,9 @@ function refuseEntries(place: string, value: unknown, stored: unknown, entriesMa
           ? [TEMPLATE_LENGTH_MAX, 'characters']
           : [LIST_LENGTHS_MAX.find(([end]) => path.endsWith(end))?.[1], 'entries'];
     if (limit === undefined || count <= Math.max(limit, before.get(path) ?? 0)) continue;
-    throw new RpcError('invalid-argument', `${place}${path}: there are over ${limit} ${what}. Use fewer.`);
+    return `${path}: there are over ${limit} ${what}`;
   }
+  return undefined;
 }
 
 /** The lengths of lists and long templates by path, and the total by the empty path. Stops above `totalMax`. */
