@@ -45,6 +45,8 @@ export interface ArchiveRange {
   readonly newestFirst?: boolean;
   /** At least 1. */
   readonly limit: number;
+  /** The read ends with the entry that brings its data to this size. Default: no limit. */
+  readonly bytesMax?: number;
 }
 
 export type ArchivedTaskQuery =
@@ -65,7 +67,7 @@ export interface Archive {
    * After a rejection, any part of the batches may have been stored.
    */
   append(batches: readonly ArchiveBatch[], signal: AbortSignal): Promise<void>;
-  /** Returns fewer than `limit` entries only at the end of the range. An unknown stream is empty. */
+  /** Stops short of the range's limits only at its end. An unknown stream is empty. */
   read(stream: ArchiveStream, range: ArchiveRange, signal: AbortSignal): Promise<readonly ArchiveEntry[]>;
   /** The tasks with archived output, each once, in any order. One whose output has just expired may be included. */
   findTasks(query: ArchivedTaskQuery, signal: AbortSignal): Promise<readonly ArchivedTask[]>;
@@ -76,4 +78,12 @@ export interface Archive {
 /** Negative when `one` comes first. */
 export function comparePositions(one: ArchivePosition, other: ArchivePosition): number {
   return one[0] - other[0] || one[1] - other[1];
+}
+
+/** Whether a read has reached one of its limits, so that more entries may follow. */
+export function isFullRead(
+  entries: readonly ArchiveEntry[],
+  { limit, bytesMax = Infinity }: Pick<ArchiveRange, 'limit' | 'bytesMax'>,
+): boolean {
+  return entries.length >= limit || entries.reduce((sum, { data }) => sum + data.length, 0) >= bytesMax;
 }

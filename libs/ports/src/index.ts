@@ -17,7 +17,7 @@ export type {
   ArchiveRange,
   ArchiveStream,
 } from './archive.ts';
-export { comparePositions } from './archive.ts';
+export { comparePositions, isFullRead } from './archive.ts';
 export type { BootClock } from './boot-clock.ts';
 export type { Clock } from './clock.ts';
 export type { CommandOptions, CommandResult, CommandRunner } from './command-runner.ts';

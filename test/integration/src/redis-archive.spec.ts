@@ -142,6 +142,14 @@ describe.skipIf(REDIS_SERVER === '')('the Redis archive', () => {
     expect(newest.map(({ position }) => position[0])).toEqual(numbers.toReversed().slice(0, 700));
   });
 
+  it('reads up to a size, over more bytes than one command returns', async () => {
+    const archive = open(`redis://127.0.0.1:${(await startRedis([])).port}`, { sizeBytesMax: 100_000_000 });
+    const entries = [1, 2, 3, 4, 5, 6, 7, 8].map((number) => entry(number, 600_000));
+    await archive.append([{ stream: EVENTS, entries }], signal);
+    expect(await majors(archive)).toHaveLength(8);
+    expect(await archive.read(EVENTS, { limit: 500, bytesMax: 2_500_000 }, signal)).toHaveLength(5);
+  });
+
   it('leaves no key behind once nothing is written any more', async () => {
     const { port } = await startRedis([]);
     const archive = open(`redis://127.0.0.1:${port}`, { ageMsMax: 1_000 });

@@ -1,16 +1,17 @@
-import type {
-  Archive,
-  ArchiveBatch,
-  ArchivedTask,
-  ArchivedTaskQuery,
-  ArchiveEntry,
-  ArchivePosition,
-  ArchiveRange,
-  ArchiveStream,
+import {
+  type Archive,
+  type ArchiveBatch,
+  type ArchivedTask,
+  type ArchivedTaskQuery,
+  type ArchiveEntry,
+  type ArchivePosition,
+  type ArchiveRange,
+  type ArchiveStream,
+  isFullRead,
 } from '@skep/ports';
 import type { RedisTarget } from './client.ts';
 import { RedisConnection } from './connection.ts';
-import { APPEND, CHECK } from './scripts.ts';
+import { APPEND, CHECK, READ } from './scripts.ts';
 
 export interface RedisArchiveOptions extends RedisTarget {
   readonly clusterId: string;
@@ -27,6 +28,7 @@ const COMMAND_BYTES_MAX = 1024 * 1024;
 const EXTRA_TRIMS_MAX = 8;
 
 type Argument = string | number | Buffer;
+type StreamEntry = readonly [id: Buffer, fields: readonly Buffer[]];
 
 /** The archive in Redis Streams. It connects on first use, and has no timer while no call is in progress. */
 export class RedisArchive implements Archive {
@@ -52,22 +54,22 @@ export class RedisArchive implements Archive {
   async read(stream: ArchiveStream, range: ArchiveRange, signal: AbortSignal): Promise<readonly ArchiveEntry[]> {
     const key = this.prefix + nameOf(stream);
     const found: ArchiveEntry[] = [];
-    let { after, before } = range;
+    let { after, before, bytesMax: bytesLeft = Infinity } = range;
     // Redis refuses a range that ends before its first possible ID.
-    while (found.length < range.limit && before?.join('-') !== '0-0') {
+    while (!isFullRead(found, range) && before?.join('-') !== '0-0') {
       const [low, high] = [boundOf(after, '-'), boundOf(before, '+')];
-      const count = Math.min(range.limit, COMMAND_ENTRIES_MAX);
-      const page = await this.connection.run(
-        (client) =>
-          range.newestFirst === true
-            ? client.xrevrangeBuffer(key, high, low, 'COUNT', count)
-            : client.xrangeBuffer(key, low, high, 'COUNT', count),
-        signal,
-      );
-      const entries = page.map(toEntry);
+      const command = range.newestFirst === true ? ['XREVRANGE', high, low] : ['XRANGE', low, high];
+      const limit = Math.min(range.limit, COMMAND_ENTRIES_MAX);
+      const bytesMax = Math.min(bytesLeft, COMMAND_BYTES_MAX);
+      const args = [READ, 1, key, ...command, limit, bytesMax];
+      const page = await this.connection.run((client) => client.callBuffer('eval', args), signal);
+      const entries = (page as readonly StreamEntry[]).map(toEntry);
       // Only an append trims, so an idle archive still holds entries that have expired.
-      found.push(...entries.filter(({ atMs }) => atMs >= Date.now() - this.options.ageMsMax));
-      if (page.length < count) break;
+      for (const entry of entries.filter(({ atMs }) => atMs >= Date.now() - this.options.ageMsMax)) {
+        found.push(entry);
+        bytesLeft -= entry.data.length;
+      }
+      if (!isFullRead(entries, { limit, bytesMax })) break;
       if (range.newestFirst === true) before = entries.at(-1)?.position;
       else after = entries.at(-1)?.position;
     }
@@ -139,7 +141,7 @@ function boundOf(position: ArchivePosition | undefined, open: '-' | '+'): string
   return position === undefined ? open : `(${position.join('-')}`;
 }
 
-function toEntry([id, [, at, , data = Buffer.alloc(0)]]: readonly [Buffer, readonly Buffer[]]): ArchiveEntry {
+function toEntry([id, [, at, , data = Buffer.alloc(0)]]: StreamEntry): ArchiveEntry {
   const [major = 0, minor = 0] = id.toString().split('-').map(Number);
   return { position: [major, minor], atMs: Number(at?.toString()), data };
 }

@@ -121,6 +121,22 @@ for _, key in ipairs({ sizes, tasks, index }) do redis.call('PEXPIRE', key, ARGV
 return isOver
 `;
 
+/**
+ * Reads a range of the stream KEYS[1], up to a number of entries or of bytes. XRANGE limits only the entries.
+ *
+ * ARGV: XRANGE or XREVRANGE, its two bounds, and the two limits.
+ */
+export const READ = `
+local from, found, bytes = ARGV[2], {}, 0
+while #found < tonumber(ARGV[4]) and bytes < tonumber(ARGV[5]) do
+  local entry = redis.call(ARGV[1], KEYS[1], from, ARGV[3], 'COUNT', 1)[1]
+  if not entry then break end
+  found[#found + 1] = entry
+  from, bytes = '(' .. entry[1], bytes + #(entry[2][4] or '')
+end
+return found
+`;
+
 /** Fails unless the server is a writable primary of version 6.2 or later, which has MINID. Leaves nothing behind. */
 export const CHECK = `
 redis.call('XADD', KEYS[1], 'MINID', '0', '*', 'at', '0')

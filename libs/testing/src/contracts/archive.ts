@@ -104,6 +104,9 @@ async function readsRanges(archive: Archive): Promise<void> {
   const cases: readonly (readonly [Partial<ArchiveRange>, readonly string[]])[] = [
     [{ limit: 2 }, ['1-0', '2-0']],
     [{ limit: 3, newestFirst: true }, ['11-0', '2-10', '2-9']],
+    [{ bytesMax: 1 }, ['1-0']],
+    [{ bytesMax: 6 }, ['1-0', '2-0']],
+    [{ bytesMax: 9, newestFirst: true }, ['11-0', '2-10', '2-9']],
     [{ after: [0, 0], before: [2, 0] }, ['1-0']],
     [{ after: [2, 0], before: [11, 0] }, ['2-9', '2-10']],
     [{ after: [1, 5], before: [2, 10], newestFirst: true }, ['2-9', '2-0']],

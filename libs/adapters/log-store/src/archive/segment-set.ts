@@ -83,7 +83,8 @@ export class SegmentSet {
     }
   }
 
-  async read(stream: ArchiveStream, { after, before, newestFirst, limit }: ArchiveRange): Promise<ArchiveEntry[]> {
+  async read(stream: ArchiveStream, range: ArchiveRange): Promise<ArchiveEntry[]> {
+    const { after, before, newestFirst, limit, bytesMax = Infinity } = range;
     const { oldestAtMs } = this;
     const overlaps = ({ first, last }: Pick<Chunk, 'first' | 'last'>): boolean =>
       (after === undefined || comparePositions(last, after) > 0) &&
@@ -92,11 +93,13 @@ export class SegmentSet {
       (one) => one.newestAtMs >= oldestAtMs && overlaps(one),
     );
     const found: ArchiveEntry[] = [];
+    let bytes = 0;
     for (const chunk of newestFirst === true ? chunks.reverse() : chunks) {
       const entries = await chunk.segment.read(chunk);
       for (const entry of newestFirst === true ? entries.toReversed() : entries) {
         if (entry.atMs < oldestAtMs || !overlaps({ first: entry.position, last: entry.position })) continue;
-        if (found.push(entry) === limit) return found;
+        bytes += entry.data.length;
+        if (found.push(entry) === limit || bytes >= bytesMax) return found;
       }
     }
     return found;
