@@ -19,8 +19,7 @@ import type { Cluster } from '@skep/contracts';
  *    service keep their registry credentials. Stored times that lie in the future are moved back. Stacks have
  *    revisions. Services have routes, and hosts have certificates. There are receivers of notifications.
  *    Networks can have private engine names, and services can take ports from other programs.
-
- *    Names of networks may have dots.
+ *    Names of networks may have dots. Events are archived in blocks, as differences.
  */
 export const FEATURE_LEVEL_SUPPORTED = 9;
 
@@ -97,6 +96,9 @@ export const LEVEL_OF_DOTTED_NETWORKS = 9;
 
 /** From this level on the record of a standalone container keeps its constraints and affinities. */
 export const LEVEL_OF_CONTAINER_PLACEMENT = 9;
+
+/** From this level on events are archived in blocks, which an older manager would skip. */
+export const LEVEL_OF_EVENT_BLOCKS = 9;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;

@@ -1,4 +1,3 @@
-import { nextTurn } from '@skep/adapter-system';
 import { mustExist } from '@skep/base';
 import { deepEqual } from '@skep/objects';
 import {
@@ -10,22 +9,48 @@ import {
   comparePositions,
   type Logger,
 } from '@skep/ports';
-import { type ChangeEvent, type CommitEvent, labelsOf, nameOf, type StoredObject } from '@skep/store';
+import {
+  type ChangeEvent,
+  type CommitEvent,
+  featureLevelOf,
+  labelsOf,
+  LEVEL_OF_EVENT_BLOCKS,
+  nameOf,
+  type StoredObject,
+} from '@skep/store';
 import { presentObject } from '../presentation.ts';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { inPieces } from '../reconcile/time-slice.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { ArchiveHolder } from './archive-holder.ts';
-import { AUDIT, encodeJson, estimateTime, EVENTS, gapMarker, isGapMarker, PIECE_BYTES } from './entry-codecs.ts';
-import type { TimedCommit } from './past-events.ts';
+import {
+  AUDIT,
+  encodeJson,
+  estimateTime,
+  EVENTS,
+  gapMarker,
+  isGapMarker,
+  PAGE_LIMITS,
+  PIECE_BYTES,
+} from './entry-codecs.ts';
+import {
+  type ArchivedChange,
+  type ArchivedEvent,
+  encodeEventBlocks,
+  encodeWholeEvents,
+  parseEvents,
+} from './event-entries.ts';
 
 /** Commits are collected for this long, so that they share a write. Until then, readers get them from the store. */
 const COLLECT_MS = 1_000;
 const RETRY_MS = 2_000;
 /** An idle archive is checked for expired entries this often. */
 const EXPIRY_PERIOD_MS = 60 * 60_000;
-const BATCH_EVENTS = 500;
 export const APPEND_DEADLINE_MS = 5_000;
+
+interface TimedCommit extends CommitEvent {
+  readonly atMs: number;
+}
 
 export interface ArchiveObserver {
   observeArchiveDrop(kind: ArchiveStream['kind'], count: number): void;
@@ -56,6 +81,10 @@ export class ArchiveFeeds {
 
   constructor(parts: ArchiveFeedsDependencies) {
     this.parts = parts;
+  }
+
+  get recordedVersion(): number | undefined {
+    return this.version;
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -99,16 +128,10 @@ export class ArchiveFeeds {
     const { store, embedded } = this.parts;
     this.version ??= await this.findVersion(signal);
     await embedded.append([], signal);
-    // Later commits wait for the next round, so that they share a write.
-    for (const goal = store.view.versionIndex; this.version < goal; ) {
-      const { changes } = store.view;
-      const commits = changes.after(this.version, BATCH_EVENTS);
-      if (commits === undefined) this.version = await this.recordGap(this.version, signal);
-      else if (commits.length === 0) return;
-      else this.version = await this.recordSome(commits, signal);
-      this.toCopy.mark('');
-      await nextTurn();
-    }
+    while (this.version < store.view.changes.floor) this.version = await this.recordGap(this.version, signal);
+    // All are taken at once, so that the store cannot drop them while they are written.
+    const commits = store.view.changes.after(this.version, Number.MAX_SAFE_INTEGER) ?? [];
+    if (commits.length > 0) this.version = await this.recordAll(commits, signal);
   }
 
   /** A crash may have cut the newest commit short, so it is recorded again. */
@@ -118,31 +141,28 @@ export class ArchiveFeeds {
     if (newest === undefined) return 0;
     const [version] = newest.position;
     this.lastAtMs = newest.atMs;
-    return version > store.view.changes.floor ? version - 1 : version;
+    return version > store.view.changes.floor && !isGapMarker(newest) ? version - 1 : version;
   }
 
-  /** Returns the version of the last commit that it recorded. */
-  private async recordSome(commits: readonly CommitEvent[], signal: AbortSignal): Promise<number> {
+  /** Returns the version of the last commit. */
+  private async recordAll(commits: readonly CommitEvent[], signal: AbortSignal): Promise<number> {
     const { store, embedded } = this.parts;
-    const batch: TimedCommit[] = [];
-    let eventCount = 0;
     let atMs = this.lastAtMs;
-    for (const commit of commits) {
-      if (eventCount >= BATCH_EVENTS) break;
-      eventCount += commit.events.length;
-      atMs = estimateTime(commit, atMs);
-      batch.push({ ...commit, atMs });
-    }
-    for await (const piece of inPieces(encodeCommits(batch, store), PIECE_BYTES, ({ entry }) => entry.data.length)) {
-      // Events come last, because the newest one says where to resume.
-      const batches = [AUDIT, EVENTS].map((stream) => ({
-        stream,
-        entries: piece.filter((one) => one.stream === stream).map(({ entry }) => entry),
-      }));
-      await embedded.append(batches, signal);
+    const timed = commits.map((commit) => ({ ...commit, atMs: (atMs = estimateTime(commit, atMs)) }));
+    const encodeEvents =
+      featureLevelOf(store.view.cluster()) < LEVEL_OF_EVENT_BLOCKS ? encodeWholeEvents : encodeEventBlocks;
+    // Events come last, because the newest one says where to resume.
+    for (const [stream, all] of [
+      [AUDIT, encodeAuditRecords(timed)],
+      [EVENTS, encodeEvents(toArchivedEvents(timed, store))],
+    ] as const) {
+      for await (const entries of inPieces(all, PIECE_BYTES, ({ data }) => data.length)) {
+        await embedded.append([{ stream, entries }], signal);
+        this.toCopy.mark('');
+      }
     }
     this.lastAtMs = atMs;
-    return mustExist(batch.at(-1), 'a commit').versionIndex;
+    return mustExist(commits.at(-1), 'a commit').versionIndex;
   }
 
   /** The store no longer has the commits after `version`. Returns the version to continue from. */
@@ -152,6 +172,7 @@ export class ArchiveFeeds {
     const [next] = store.view.changes.after(floor, 1) ?? [];
     const atMs = next === undefined ? clock.wallTimeMs() : estimateTime(next, this.lastAtMs);
     await embedded.append([{ stream: EVENTS, entries: [gapMarker(floor, atMs)] }], signal);
+    this.toCopy.mark('');
     // A new manager has dropped nothing. What the lost commits contained is unknown, so each counts as one event.
     if (version > 0) observer.observeArchiveDrop('events', floor - version);
     return floor;
@@ -167,50 +188,65 @@ export class ArchiveFeeds {
       const [newest] = await external.read(stream, { newestFirst: true, limit: 1 }, inTime());
       let after = newest?.position;
       for (let isFirst = true; isDue(); isFirst = false) {
-        const entries = await embedded.read(stream, { after, limit: BATCH_EVENTS }, signal);
-        const [first] = entries;
+        const page = await embedded.read(stream, { after, ...PAGE_LIMITS }, signal);
+        const [first, ...rest] = page;
         if (first === undefined) break;
-        const hasGap = isFirst && newest !== undefined && (await this.hasExpired(stream, newest.position, signal));
-        const marker = gapMarker(first.position[0] - 1, first.atMs);
-        const isMarked = hasGap && stream === EVENTS && !isGapMarker(first);
-        await external.append([{ stream, entries: isMarked ? [marker, ...entries] : entries }], inTime());
+        const hasGap = isFirst && after !== undefined && (await this.hasExpired(stream, after, signal));
+        const start = isFirst && after !== undefined && stream === EVENTS ? joinEvents(after, first, hasGap) : [first];
+        await external.append([{ stream, entries: [...start, ...rest] }], inTime());
         if (hasGap) this.parts.observer.observeArchiveDrop(stream.kind, 1);
-        after = entries.at(-1)?.position;
+        after = page.at(-1)?.position;
       }
     }
   }
 
   /** Whether the embedded archive starts after a position, although it once had older entries. */
   private async hasExpired(stream: ArchiveStream, position: ArchivePosition, signal: AbortSignal): Promise<boolean> {
-    const [oldest] = await this.parts.embedded.read(stream, { limit: 1 }, signal);
-    return oldest !== undefined && comparePositions(oldest.position, position) > 0;
-  }
-}
-
-function* encodeCommits(
-  commits: readonly TimedCommit[],
-  store: ReplicatedStore,
-): Generator<{ readonly stream: ArchiveStream; readonly entry: ArchiveEntry }> {
-  for (const { versionIndex, atMs, events } of commits) {
-    for (const [at, event] of events.entries()) {
-      const place = { position: [versionIndex, at] as const, atMs };
-      const archived = toArchivedEvent(event, store);
-      if (archived !== undefined) yield { stream: EVENTS, entry: { ...place, data: encodeJson(archived) } };
-      if (event.kind === 'audit' && event.action === 'created') {
-        yield { stream: AUDIT, entry: { ...place, data: encodeJson(event.object) } };
-      }
-    }
+    const [entry] = await this.parts.embedded.read(stream, { limit: 1 }, signal);
+    if (entry === undefined || comparePositions(entry.position, position) <= 0) return false;
+    // A block starts before its position.
+    return parseEvents(entry).every((event) => comparePositions(event.position, position) > 0);
   }
 }
 
 /**
- * An event as watchers see it, without keys, tokens and the content of secrets. An update has the previous object only
- * if a watch could select that one and not the new one.
+ * What to append for the first entry of a copy, where the external archive ends at `after`. A former leader divided
+ * the events into other blocks, so this one may start with events that the archive has.
  */
-function toArchivedEvent(event: ChangeEvent, store: ReplicatedStore): object | undefined {
+function joinEvents(after: ArchivePosition, entry: ArchiveEntry, hasGap: boolean): readonly ArchiveEntry[] {
+  const events = parseEvents(entry);
+  const { position, atMs } = events[0] ?? entry;
+  if (hasGap && !isGapMarker(entry)) return [gapMarker(position[0] - 1, atMs), entry];
+  if (comparePositions(position, after) > 0) return [entry];
+  const fresh = events
+    .filter((event) => event.change !== undefined)
+    .filter((one) => comparePositions(one.position, after) > 0);
+  return [...encodeEventBlocks(fresh)];
+}
+
+function* encodeAuditRecords(commits: readonly TimedCommit[]): Generator<ArchiveEntry> {
+  for (const { versionIndex, atMs, events } of commits) {
+    for (const [at, { kind, action, object }] of events.entries()) {
+      if (kind === 'audit' && action === 'created')
+        yield { position: [versionIndex, at], atMs, data: encodeJson(object) };
+    }
+  }
+}
+
+function* toArchivedEvents(commits: readonly TimedCommit[], store: ReplicatedStore): Generator<ArchivedEvent> {
+  for (const { versionIndex, atMs, events } of commits) {
+    for (const [at, event] of events.entries()) {
+      const change = toArchivedChange(event, store);
+      if (change !== undefined) yield { position: [versionIndex, at], atMs, change };
+    }
+  }
+}
+
+/** An event as watchers see it, without keys, tokens and the content of secrets. */
+function toArchivedChange(event: ChangeEvent, store: ReplicatedStore): ArchivedChange | undefined {
   const presented = presentObject(event, store);
   if (presented === undefined) return undefined;
-  const archived = { action: event.action, kind: event.kind, object: presented.object };
+  const archived = { action: event.action, kind: event.kind, object: presented.object } as ArchivedChange;
   if (event.action !== 'updated') return archived;
   const before = { kind: event.kind, object: event.previous } as StoredObject;
   const isAlike = nameOf(before) === nameOf(event) && deepEqual(labelsOf(before), labelsOf(event));

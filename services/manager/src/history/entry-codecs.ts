@@ -7,9 +7,13 @@ export const AUDIT: ArchiveStream = { kind: 'audit' };
 
 /** Encoding or parsing so much takes a few milliseconds. One entry can be as large as a service. */
 export const PIECE_BYTES = 1024 * 1024;
+/** Of one read, and so of the memory that a replay or a copy needs for each archive. */
+export const PAGE_LIMITS = { limit: 500, bytesMax: PIECE_BYTES };
 
-/** The first byte of every entry's data. Readers skip entries of any other format. */
+/** The first byte of every entry's data. Readers skip entries of a format that they do not know. */
 const FORMAT = 1;
+/** Of a block of events. */
+export const BLOCK_FORMAT = 2;
 const LINE_HEAD_BYTES = 6;
 
 /** An event or an audit record. */
@@ -18,8 +22,12 @@ export function encodeJson(value: unknown): Uint8Array {
 }
 
 /** Undefined for a gap marker, and for data that this program cannot read. */
-export function parseJson({ data }: ArchiveEntry): object | undefined {
-  if (data[0] !== FORMAT) return undefined;
+export function parseJson(entry: ArchiveEntry): object | undefined {
+  return parseJsonIn(FORMAT, entry);
+}
+
+export function parseJsonIn(format: number, { data }: ArchiveEntry): object | undefined {
+  if (data[0] !== format) return undefined;
   try {
     const value: unknown = JSON.parse(bufferOf(data).toString('utf8', 1));
     return typeof value === 'object' && value !== null ? value : undefined;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { EmbeddedArchive, KeyRing, NodeFileSystem } from '@skep/adapter-log-store';
 import { watchOf } from '@skep/objects';
 import { anId, aService, aTask } from '@skep/objects/testing';
-import { HISTORY_EVENTS_MAX } from '@skep/store';
+import { HISTORY_EVENTS_MAX, LEVEL_OF_EVENT_BLOCKS } from '@skep/store';
 import { checkParser, malformedBytes } from '@skep/testing/malformed';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { aCall, controlFixture, RecordedOutput } from '../../testing/control-fixture.ts';
@@ -15,7 +15,8 @@ import { createControlHandlers } from '../api/control-handlers.ts';
 import { logLines } from '../api/pipeline/response-filters.ts';
 import { ArchiveFeeds } from './archive-feeds.ts';
 import { ArchiveHolder } from './archive-holder.ts';
-import { encodeJson, encodeLine, EVENTS, parseJson, parseLine } from './entry-codecs.ts';
+import { encodeJson, encodeLine, EVENTS, gapMarker, parseJson, parseLine } from './entry-codecs.ts';
+import { encodeEventBlocks, parseEvents } from './event-entries.ts';
 import { HistoryReader } from './history-reader.ts';
 import { OutputIntake } from './output-intake.ts';
 import { TaskDirectory } from './task-directory.ts';
@@ -34,8 +35,9 @@ afterEach(async () => {
   for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
 });
 
-function setUp() {
+function setUp(featureLevel = LEVEL_OF_EVENT_BLOCKS) {
   const { store, clock, dependencies } = controlFixture();
+  store.seed({ action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } });
   const stop = new AbortController();
   const { signal } = stop;
   const openArchive = () => {
@@ -63,7 +65,9 @@ function setUp() {
     logger: silentLogger(),
     observer,
   };
-  const running = new ArchiveFeeds(parts).run(signal);
+  const feeds = new ArchiveFeeds(parts);
+  Object.defineProperty(history, 'recordedVersion', { get: () => feeds.recordedVersion });
+  const running = feeds.run(signal);
   cleanUps.push(() => {
     stop.abort();
     return running;
@@ -71,6 +75,7 @@ function setUp() {
   const recorded = (archive = history.embedded) =>
     vi.waitFor(async () => {
       clock.pass(1_000);
+      expect(feeds.recordedVersion).toBe(store.view.versionIndex);
       const [newest] = await archive.read(EVENTS, { newestFirst: true, limit: 1 }, signal);
       expect(newest?.position[0]).toBe(store.view.versionIndex);
     }, WAIT);
@@ -97,9 +102,12 @@ function setUp() {
   return { store, clock, signal, history, parts, observer, openArchive, recorded, addService, flood, watch };
 }
 
-describe('past events', { timeout: 60_000 }, () => {
+const LEVELS = [LEVEL_OF_EVENT_BLOCKS - 1, LEVEL_OF_EVENT_BLOCKS];
+const entriesOf = (archive) => archive.read(EVENTS, { limit: 100 }, new AbortController().signal);
+
+describe.each(LEVELS)('past events at feature level %i', { timeout: 60_000 }, (level) => {
   it('continue from the archive into the store and then live, by time or by tail', async () => {
-    const { store, clock, history, recorded, addService, flood, watch } = setUp();
+    const { store, clock, history, recorded, addService, flood, watch } = setUp(level);
     addService('old');
     await recorded();
     const sinceAtMs = clock.wallTimeMs();
@@ -127,13 +135,13 @@ describe('past events', { timeout: 60_000 }, () => {
   });
 
   it("include an update that removed the selected label, without a second copy of the service's versions", async () => {
-    const { store, signal, history, recorded, flood, watch } = setUp();
+    const { store, history, recorded, flood, watch } = setUp(level);
     const versions = { version: 2, sinceAtMs: 1, former: [{ version: 1, changes: [], sinceAtMs: 0, specVersion: 1 }] };
     const labelled = (labels) => ({ ...aService({ spec: { annotations: { name: 'a', labels } } }), history: versions });
     store.seed({ action: 'create', kind: 'service', object: labelled({ tier: 'web' }) });
     store.seed({ action: 'update', kind: 'service', object: labelled({}) });
     await recorded();
-    const [update] = (await history.embedded.read(EVENTS, { newestFirst: true, limit: 1 }, signal)).map(parseJson);
+    const update = (await entriesOf(history.embedded)).flatMap(parseEvents).at(-1).change;
     expect([update.object.history, update.previous.history]).toEqual([versions, undefined]);
     flood();
     await recorded();
@@ -141,7 +149,7 @@ describe('past events', { timeout: 60_000 }, () => {
   });
 
   it('count and report a gap when the store forgot changes before they were archived', async () => {
-    const { clock, observer, recorded, addService, flood, watch } = setUp();
+    const { clock, observer, recorded, addService, flood, watch } = setUp(level);
     addService('a');
     await recorded();
     addService('lost');
@@ -156,62 +164,130 @@ describe('past events', { timeout: 60_000 }, () => {
   });
 
   it('reach an external archive that is chosen later', async () => {
-    const { parts, signal, history, openArchive, recorded, addService } = setUp();
+    const { parts, history, openArchive, recorded, addService } = setUp(level);
     addService('before');
     await recorded();
     const external = openArchive();
     await parts.archives.use(external);
     addService('after');
     await recorded(external);
-    const all = (archive) => archive.read(EVENTS, { limit: 100 }, signal);
-    expect(await all(external)).toEqual(await all(history.embedded));
+    expect(await entriesOf(external)).toEqual(await entriesOf(history.embedded));
+    const formats = new Set((await entriesOf(external)).flatMap(({ data }) => [...data.subarray(0, 1)]));
+    expect([...formats]).toEqual([level < LEVEL_OF_EVENT_BLOCKS ? 1 : 2]);
+  });
+
+  it('report what the store has dropped while the archive is still writing it, and then have it', async () => {
+    const { clock, history, observer, recorded, addService, flood, watch } = setUp(level);
+    await recorded();
+    const append = history.embedded.append.bind(history.embedded);
+    const disk = Promise.withResolvers();
+    let isWriting = false;
+    history.embedded.append = async (batches, stop) => {
+      isWriting ||= batches.length > 0;
+      if (isWriting) await disk.promise;
+      return append(batches, stop);
+    };
+    addService('slow');
+    await vi.waitFor(() => {
+      clock.pass(1_000);
+      expect(isWriting).toBe(true);
+    }, WAIT);
+    flood();
+    const { out } = watch({ sinceAtMs: 0 });
+    await out.received(1);
+    disk.resolve();
+    expect(out.messages[0].completeSinceAtMs).toBe(clock.wallTimeMs());
+    await recorded();
+    await watch({ sinceAtMs: 0 }).sees('slow');
+    expect(observer.observeArchiveDrop).not.toHaveBeenCalled();
   });
 });
 
-describe('a commit of many large tasks', { timeout: 60_000 }, () => {
+describe('a copy to an archive that a former leader fed', { timeout: 60_000 }, () => {
+  /** `formerOf` makes that archive's entries from the events of three new services, which share a block here. */
+  async function copyAfter(formerOf) {
+    const { parts, history, observer, openArchive, recorded, addService } = setUp();
+    await recorded();
+    for (const name of ['a', 'b', 'c']) addService(name);
+    await recorded();
+    const events = parseEvents((await entriesOf(history.embedded)).at(-1));
+    expect(events).toHaveLength(3);
+    const external = openArchive();
+    const former = formerOf(events);
+    await external.append([{ stream: EVENTS, entries: former }], new AbortController().signal);
+    await parts.archives.use(external);
+    await recorded(external);
+    expect(observer.observeArchiveDrop).not.toHaveBeenCalled();
+    return { events, copied: (await entriesOf(external)).slice(former.length).flatMap(parseEvents) };
+  }
+
+  it('starts inside a block', async () => {
+    const { events, copied } = await copyAfter(([first]) => [...encodeEventBlocks([first])]);
+    expect(copied).toEqual(events.slice(1));
+  });
+
+  it('does not reach back over a gap marker', async () => {
+    const { events, copied } = await copyAfter(([, { position, atMs }]) => [gapMarker(position[0], atMs)]);
+    expect(copied).toEqual(events.slice(2));
+  });
+});
+
+describe.each(LEVELS)('a commit of many large tasks at feature level %i', { timeout: 60_000 }, (level) => {
   const TASK_BYTES = 400_000;
-  const spec = aTask({ spec: { container: { env: [`A=${'0'.repeat(TASK_BYTES)}`] } } }).spec;
-  const ids = Array.from({ length: 40 }, (_, at) => anId(`t${at}x`));
-  const seedTasks = (store) =>
-    store.seed(...ids.map((id) => ({ action: 'create', kind: 'task', object: { ...aTask({ id }), spec } })));
+  const ids = Array.from({ length: 40 }, (_, at) => anId(`large${at}x`));
+  const tasks = ids.map((id) =>
+    aTask({ id, serviceId: id, spec: { container: { env: [`A=${'0'.repeat(TASK_BYTES)}`] } } }),
+  );
+  const seedTasks = (store) => store.seed(...tasks.map((object) => ({ action: 'create', kind: 'task', object })));
   const bytesOf = (entries) => entries.reduce((sum, { data }) => sum + data.length, 0);
 
-  it('is archived and read back in small pieces', async () => {
-    const { store, signal, history, recorded, addService } = setUp();
-    const append = vi.spyOn(history.embedded, 'append');
-    const { versionIndex } = seedTasks(store);
-    addService('last');
+  it('is archived, copied and replayed in small pieces', async () => {
+    const { store, parts, history, openArchive, recorded, addService, flood, watch } = setUp(level);
+    const external = openArchive();
+    const spies = [history.embedded, external].map((archive) => vi.spyOn(archive, 'append'));
     await recorded();
-    const appended = append.mock.calls.map(([batches]) => bytesOf(batches.flatMap(({ entries }) => entries)));
-    expect(Math.max(...appended)).toBeLessThan(4 * TASK_BYTES);
+    seedTasks(store);
+    await recorded();
+    await parts.archives.use(external);
+    addService('last');
+    await recorded(external);
+    const appended = spies.flatMap(({ mock }) =>
+      mock.calls.map(([batches]) => batches.flatMap(({ entries }) => entries)),
+    );
+    expect(Math.max(...appended.map(bytesOf))).toBeLessThan(4 * TASK_BYTES);
 
-    const range = { after: [versionIndex - 1, Number.MAX_SAFE_INTEGER], before: [versionIndex + 1, 0] };
-    const pages = await Array.fromAsync(new HistoryReader(history, signal).pages(EVENTS, range));
-    expect(pages.flat().map((entry) => parseJson(entry).object.id)).toEqual(ids);
-    expect(Math.max(...pages.map(bytesOf))).toBeLessThan(4 * TASK_BYTES);
+    flood();
+    await recorded();
+    const { out } = watch({ kinds: ['task'], ids, sinceAtMs: 0 });
+    await vi.waitFor(() => expect(out.messages.at(-1)?.replayEnded).toBe(true), WAIT);
+    const responses = out.messages.slice(1, -1);
+    expect(responses.flatMap(({ events }) => events.map(({ object }) => object.object.id))).toEqual(ids);
+    expect(Math.max(...responses.map(({ events }) => events.length))).toBeLessThanOrEqual(3);
+    expect(responses.findIndex(({ continues }) => continues !== true)).toBe(responses.length - 1);
   });
 
   it('is archived whole after a write fails halfway', async () => {
-    const { store, signal, history, recorded, addService } = setUp();
+    const { store, signal, history, recorded } = setUp(level);
+    await recorded();
     const append = history.embedded.append.bind(history.embedded);
     let hasFailed = false;
     history.embedded.append = async (batches, stop) => {
-      if (hasFailed || !batches.some(({ entries }) => entries.some(({ position }) => position[1] === 20))) {
+      if (hasFailed || !batches.some(({ entries }) => entries.some(({ position }) => position[1] >= 20))) {
         return append(batches, stop);
       }
       hasFailed = true;
       throw new Error('disk full');
     };
-    seedTasks(store);
-    addService('last');
+    const { versionIndex } = seedTasks(store);
     await recorded();
-    const events = (await history.embedded.read(EVENTS, { limit: 100 }, signal)).map(parseJson);
-    expect(events.filter(({ kind }) => kind === 'task').map(({ object }) => object.id)).toEqual(ids);
+    const pages = await Array.fromAsync(new HistoryReader(history, signal).events({ before: [versionIndex + 1, 0] }));
+    const events = pages.flat().filter(({ change }) => change?.kind === 'task');
+    expect(events.map(({ change }) => change.object.id)).toEqual(ids);
     expect(hasFailed).toBe(true);
   });
 
   it('is split for a watcher before it is encoded', async () => {
-    const { store, watch } = setUp();
+    const { store, watch } = setUp(level);
     const { out } = watch(watchOf({ kinds: ['task'] }));
     await out.received(1);
     seedTasks(store);

@@ -29,6 +29,7 @@ export class History implements Runnable, HistorySources {
   readonly intake: OutputIntake;
   readonly copies: OutputCopies;
   private readonly options: HistoryOptions;
+  private readonly feeds: ArchiveFeeds;
   private readonly tasks: TaskDirectory;
 
   constructor(options: HistoryOptions) {
@@ -46,6 +47,7 @@ export class History implements Runnable, HistorySources {
     });
     this.tasks = new TaskDirectory(options.store);
     const parts = { ...options, embedded: this.embedded };
+    this.feeds = new ArchiveFeeds(parts);
     this.copies = new OutputCopies(parts);
     this.intake = new OutputIntake({ ...parts, tasks: this.tasks, onStored: () => this.copies.announce() });
   }
@@ -54,13 +56,17 @@ export class History implements Runnable, HistorySources {
     return this.options.archives.external;
   }
 
+  get recordedVersion(): number | undefined {
+    return this.feeds.recordedVersion;
+  }
+
   async run(signal: AbortSignal): Promise<void> {
     const { embedded, options } = this;
     const unfollow = this.tasks.follow();
     options.store.onDataKeyRotated = () =>
       embedded.rotateKey().catch((error: unknown) => options.logger.warn('archive-key-not-rotated', { error }));
     try {
-      await Promise.all([new ArchiveFeeds({ ...options, embedded }).run(signal), this.copies.run(signal)]);
+      await Promise.all([this.feeds.run(signal), this.copies.run(signal)]);
     } finally {
       unfollow();
       await embedded.close();

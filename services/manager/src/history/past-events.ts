@@ -1,11 +1,15 @@
 import type { WatchRequest } from '@skep/contracts';
-import { type ArchiveEntry, type ArchivePosition, comparePositions } from '@skep/ports';
+import { type ArchivePosition, comparePositions } from '@skep/ports';
 import { type ChangeEvent, type CommitEvent, type StoreView, watchFilterOf } from '@skep/store';
-import { estimateTime, EVENTS, isGapMarker, parseJson } from './entry-codecs.ts';
+import { estimateTime, gapMarker } from './entry-codecs.ts';
+import { type ArchivedChange, isArchivedKind, parseEvents, type PastEvent } from './event-entries.ts';
 import type { HistoryReader } from './history-reader.ts';
 
-export interface TimedCommit extends CommitEvent {
+/** A commit's selected events, or the next part of them. */
+interface PastCommit extends CommitEvent {
   readonly atMs: number;
+  /** More of its events follow. */
+  readonly continues?: true;
 }
 
 /** Where a replay starts. */
@@ -15,16 +19,6 @@ export interface ReplayStart {
   /** No change from this time on is missing. */
   readonly completeSinceAtMs: number;
 }
-
-interface PastEvent {
-  readonly position: ArchivePosition;
-  readonly atMs: number;
-  readonly isGap: boolean;
-  /** Undefined for a gap, or an entry that cannot be read. */
-  readonly load: () => ChangeEvent | undefined;
-}
-
-const KINDS: readonly unknown[] = ['cluster', 'node', 'service', 'task', 'network', 'volume', 'secret', 'config'];
 
 /**
  * The events up to the store's current version: those that the store still has, and older ones from the archive. A
@@ -46,9 +40,13 @@ export class PastEvents {
     for (const commit of view.changes.after(this.floor, Number.MAX_SAFE_INTEGER) ?? []) {
       atMs = estimateTime(commit, atMs);
       for (const [at, event] of commit.events.entries()) {
-        if (!KINDS.includes(event.kind)) continue;
-        this.recent.push({ position: [commit.versionIndex, at], atMs, isGap: false, load: () => event });
+        if (!isArchivedKind(event.kind)) continue;
+        this.recent.push({ position: [commit.versionIndex, at], atMs, change: event as ArchivedChange });
       }
+    }
+    // An archive that is slow or failing lacks commits that the store has dropped, and has not marked that yet.
+    if ((reader.recordedVersion ?? this.floor) < this.floor) {
+      this.recent.unshift(...parseEvents(gapMarker(this.floor, this.recent[0]?.atMs ?? atMs)));
     }
   }
 
@@ -56,34 +54,38 @@ export class PastEvents {
   async findStart(sinceAtMs: number, nowMs: number): Promise<ReplayStart> {
     let left = this.request.tail;
     let gapAtMs: number | undefined;
-    /** The events of the oldest commit so far. */
-    let oldest: PastEvent[] = [];
+    let oldest: PastEvent | undefined;
+    /** Of the commit that created the cluster, before which nothing can have happened. */
+    let originVersion: number | undefined;
     for await (const page of this.newestFirst()) {
       for (const event of page) {
         const isBeyondTail = left !== undefined && this.select(event) !== undefined && (left -= 1) < 0;
         if (event.atMs < sinceAtMs || isBeyondTail) {
           return { after: event.position, completeSinceAtMs: gapAtMs ?? sinceAtMs };
         }
-        if (event.isGap) gapAtMs ??= event.atMs;
-        if (event.position[0] !== oldest[0]?.position[0]) oldest = [];
-        oldest.push(event);
+        if (event.change === undefined && event.isGap) gapAtMs ??= event.atMs;
+        if (event.change?.kind === 'cluster' && event.change.action === 'created') [originVersion] = event.position;
+        oldest = event;
       }
     }
-    const isComplete = this.floor === 0 || oldest.some(isOrigin);
-    const oldestAtMs = isComplete ? sinceAtMs : Math.max(sinceAtMs, oldest[0]?.atMs ?? nowMs);
+    const isComplete = this.floor === 0 || (oldest !== undefined && oldest.position[0] === originVersion);
+    const oldestAtMs = isComplete ? sinceAtMs : Math.max(sinceAtMs, oldest?.atMs ?? nowMs);
     return { after: [0, 0], completeSinceAtMs: gapAtMs ?? oldestAtMs };
   }
 
-  /** The selected events after a position, by commit. */
-  async *commitsAfter(after: ArchivePosition): AsyncGenerator<TimedCommit> {
+  /** The selected events after a position, by commit. A commit that spans pages of the archive comes in parts. */
+  async *commitsAfter(after: ArchivePosition): AsyncGenerator<PastCommit> {
     let commit: { versionIndex: number; atMs: number; events: ChangeEvent[] } | undefined;
     for await (const page of this.oldestFirst(after)) {
+      const ofEarlierPage = commit;
       for (const past of page) {
         const event = this.select(past);
         if (event === undefined) continue;
-        if (commit?.versionIndex !== past.position[0]) {
-          if (commit !== undefined) yield commit;
-          commit = { versionIndex: past.position[0], atMs: past.atMs, events: [] };
+        const [versionIndex] = past.position;
+        if (commit?.versionIndex !== versionIndex || commit === ofEarlierPage) {
+          if (commit !== undefined)
+            yield commit.versionIndex === versionIndex ? { ...commit, continues: true } : commit;
+          commit = { versionIndex, atMs: past.atMs, events: [] };
         }
         commit.events.push(event);
       }
@@ -91,38 +93,18 @@ export class PastEvents {
     if (commit !== undefined) yield commit;
   }
 
-  private select({ load }: PastEvent): ChangeEvent | undefined {
-    const event = load();
+  private select({ change }: PastEvent): ChangeEvent | undefined {
+    const event = change && ({ ...change, previous: change.previous ?? change.object } as ChangeEvent);
     return event !== undefined && this.isWanted(event) ? event : undefined;
   }
 
   private async *newestFirst(): AsyncGenerator<readonly PastEvent[]> {
     yield this.recent.toReversed();
-    if (this.floor === 0) return;
-    const range = { before: [this.floor + 1, 0], newestFirst: true } as const;
-    for await (const page of this.reader.pages(EVENTS, range)) yield page.map(toPastEvent);
+    if (this.floor > 0) yield* this.reader.events({ before: [this.floor + 1, 0], newestFirst: true });
   }
 
   private async *oldestFirst(after: ArchivePosition): AsyncGenerator<readonly PastEvent[]> {
-    if (this.floor > 0 && after[0] <= this.floor) {
-      const range = { after, before: [this.floor + 1, 0] } as const;
-      for await (const page of this.reader.pages(EVENTS, range)) yield page.map(toPastEvent);
-    }
+    if (this.floor > 0 && after[0] <= this.floor) yield* this.reader.events({ after, before: [this.floor + 1, 0] });
     yield this.recent.filter(({ position }) => comparePositions(position, after) > 0);
   }
-}
-
-/** Whether nothing can have happened before the event's commit. */
-function isOrigin({ load }: PastEvent): boolean {
-  const event = load();
-  return event?.kind === 'cluster' && event.action === 'created';
-}
-
-function toPastEvent(entry: ArchiveEntry): PastEvent {
-  const load = (): ChangeEvent | undefined => {
-    const event = parseJson(entry) as Partial<Record<'kind' | 'object' | 'previous', unknown>> | undefined;
-    if (event === undefined || !KINDS.includes(event.kind)) return undefined;
-    return { previous: event.object, ...event } as ChangeEvent;
-  };
-  return { position: entry.position, atMs: entry.atMs, isGap: isGapMarker(entry), load };
 }

@@ -96,9 +96,9 @@ class Watcher {
       return warning === '' ? {} : { warning };
     };
     await this.tell(out, [], { versionIndex: after[0], completeSinceAtMs, ...warn() });
-    for await (const { versionIndex, atMs, events } of past.commitsAfter(after)) {
+    for await (const { events, ...marks } of past.commitsAfter(after)) {
       if (signal.aborted) return;
-      await this.tellAll(out, this.present(events), { versionIndex, atMs, ...warn() });
+      await this.tellAll(out, this.present(events), { ...marks, ...warn() });
     }
     await this.tell(out, [], { replayEnded: true, ...warn() });
   }
