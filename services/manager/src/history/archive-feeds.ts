@@ -227,8 +227,8 @@ function joinEvents(after: ArchivePosition, entry: ArchiveEntry, hasGap: boolean
 function* encodeAuditRecords(commits: readonly TimedCommit[]): Generator<ArchiveEntry> {
   for (const { versionIndex, atMs, events } of commits) {
     for (const [at, { kind, action, object }] of events.entries()) {
-      if (kind === 'audit' && action === 'created')
-        yield { position: [versionIndex, at], atMs, data: encodeJson(object) };
+      if (kind !== 'audit' || action !== 'created') continue;
+      yield { position: [versionIndex, at], atMs, data: encodeJson(object) };
     }
   }
 }
