@@ -11,8 +11,8 @@ const TIMEOUT_MS = 120_000;
 /** How long Skep and Docker Swarm take to replace the replicas of a worker that is cut off, with default settings. */
 export async function benchLostNode(): Promise<void> {
   console.log(`
-Lost node: ${REPLICAS_PER_NODE} replicas on an overlay on each of three ${chosenEngine()} engines, median of ${ROUNDS} rounds
-  Default settings. The node is a worker in both systems, and every engine has the image.
+Lost node: ${REPLICAS_PER_NODE} replicas on each of three ${chosenEngine()} engines, median of ${ROUNDS} rounds
+  Default settings, on an overlay. The node is a worker in both systems, and every engine has the image.
   From cutting the node's link until its replicas have started on the others, and until they are reported as running.`);
   const image = await buildTestImage();
   // Losing a Swarm manager could add an election, which Skep would not have.
