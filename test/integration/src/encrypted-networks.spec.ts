@@ -90,6 +90,16 @@ async function capture(worker: ClusterNode, file: string): Promise<LabProcess> {
   return tcpdump;
 }
 
+async function tunnelsOf(worker) {
+  return (await run(worker, 'ip', 'link')).match(/(?<=^\d+: )(?:skv-|skw)[\w-]+/gm) ?? [];
+}
+
+/** Every node has it, even without a task on the default network. */
+async function defaultTunnel() {
+  const [network] = await fixture.cluster.swarmctlJson(['network', 'inspect', 'default']);
+  return `skv-${network.id}`.slice(0, 15);
+}
+
 describe('an encrypted network', () => {
   it('carries connections between nodes, by address, virtual address and name', async () => {
     const [w1, w2] = workers();
@@ -213,7 +223,7 @@ describe('an encrypted network', () => {
       },
       { timeoutMs: SETTLE_TIMEOUT_MS, what: 'the reason' },
     );
-    expect(await run(w3, 'ip', 'link')).not.toMatch(/skv-|skw/);
+    expect(await tunnelsOf(w3)).toEqual([await defaultTunnel()]);
   });
 
   it('leaves nothing of itself but the keys when it is removed', async () => {
@@ -225,7 +235,7 @@ describe('an encrypted network', () => {
     });
     await eventually(
       async () => {
-        expect(await run(w1, 'ip', 'link')).not.toMatch(/skv-|skw/);
+        expect(await tunnelsOf(w1)).toEqual([await defaultTunnel()]);
         expect(await run(w1, 'nft', 'list', 'tables')).not.toContain('skep_encryption');
         expect(await wireguardProcesses(w1)).toEqual([]);
       },

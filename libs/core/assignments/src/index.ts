@@ -30,6 +30,7 @@ export {
   selectForNode,
   toNetworkState,
 } from './network-state.ts';
+export { affectedByStandby, standbyNetworkOf } from './standby-network.ts';
 export { omitKnownSpecs, restoreSpecs, type SentTasks } from './spec-sources.ts';
 export { volumeSecrets } from './volume-secrets.ts';
 export { isProxyNode } from './proxy-nodes.ts';

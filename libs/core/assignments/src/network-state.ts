@@ -25,16 +25,19 @@ export interface NetworkSelection {
 
 /**
  * The part of the model that affects one node: the networks it has a task in, with all their endpoints and services,
- * every published port and every other node. Linear in the node's number of networks.
+ * every published port and every other node. It also gets `standby`, unless it has that network in full. Linear in the
+ * node's number of networks.
  */
-export function selectForNode(model: NetworkModel, nodeId: string): NetworkSelection {
-  const joined = [...(model.networksOfNode.get(nodeId) ?? [])].sort(compareText);
+export function selectForNode(model: NetworkModel, nodeId: string, standby?: NodeNetwork): NetworkSelection {
+  const joined = model.networksOfNode.get(nodeId) ?? new Set<string>();
+  const networks = [...joined].flatMap((networkId) => model.networks.get(networkId) ?? []);
+  if (standby !== undefined && !joined.has(standby.networkId)) networks.push(standby);
   return {
     nodeId,
     vxlanPort: model.vxlanPort,
     meshIndex: model.meshIndexes.get(nodeId) ?? 0,
     peers: model.peers,
-    networks: joined.map((networkId) => model.networks.get(networkId)).filter((network) => network !== undefined),
+    networks: networks.sort((a, b) => compareText(a.networkId, b.networkId)),
     ports: model.portsOfNode.get(nodeId) ?? model.ports,
   };
 }

@@ -19,6 +19,7 @@ import type { Cluster } from '@skep/contracts';
  *    service keep their registry credentials. Stored times that lie in the future are moved back. Stacks have
  *    revisions. Services have routes, and hosts have certificates. There are receivers of notifications.
  *    Networks can have private engine names, and services can take ports from other programs.
+ *    Nodes set up the default network in advance.
  *    Names of networks may have dots. Events are archived in blocks, as differences.
  */
 export const FEATURE_LEVEL_SUPPORTED = 9;
@@ -137,3 +138,6 @@ export function mustSupportLevel(cluster: Cluster | undefined, supported: number
   const inUse = featureLevelOf(cluster);
   if (inUse > supported) throw new FeatureLevelError(inUse, supported);
 }
+
+/** From this level on nodes set up the default network before they have a task on it. */
+export const LEVEL_OF_STANDBY_NETWORK = 9;

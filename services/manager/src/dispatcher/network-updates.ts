@@ -1,6 +1,7 @@
 import { digestOf } from '@skep/adapter-grpc';
 import { nextTurn } from '@skep/adapter-system';
 import {
+  affectedByStandby,
   type Carriers,
   type Exposures,
   type ExposureStep,
@@ -10,6 +11,7 @@ import {
   type ProxyProgress,
   RoutingModel,
   selectForNode,
+  standbyNetworkOf,
 } from '@skep/assignments';
 import { atOnce, type Steps } from '@skep/base';
 import type { Node } from '@skep/contracts';
@@ -87,8 +89,11 @@ export class NetworkUpdates implements Runnable {
 
   /** Call this for every store event, in order, and then call `refreshSoon`. */
   follow(event: ChangeEvent): void {
-    this.cache.follow(event, this.options.store.view);
-    this.routing.follow(event, this.options.store.view);
+    const { store, connectedNodeIds } = this.options;
+    this.cache.follow(event, store.view);
+    this.routing.follow(event, store.view);
+    const affected = affectedByStandby(event, store.view);
+    for (const nodeId of affected === 'everyone' ? connectedNodeIds() : affected) this.notifySoon(nodeId, 'network');
   }
 
   followExposures(steps: readonly ExposureStep[]): void {
@@ -112,7 +117,8 @@ export class NetworkUpdates implements Runnable {
   /** A node's part of the current model. For a node that has received nothing yet, the model is updated first. */
   selectionOf(nodeId: string, isFirst: boolean): VersionedSelection {
     if (isFirst) atOnce(this.refresh());
-    const selection = { ...selectForNode(this.cache.model, nodeId), ...this.routing.select(nodeId) };
+    const standby = standbyNetworkOf(this.options.store.view, nodeId);
+    const selection = { ...selectForNode(this.cache.model, nodeId, standby), ...this.routing.select(nodeId) };
     return { selection, generation: this.generation, asOfIndex: this.asOfIndex };
   }
 
