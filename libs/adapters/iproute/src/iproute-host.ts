@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs';
-import { readFile, readlink, writeFile } from 'node:fs/promises';
+import { existsSync, readFileSync, readlinkSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
 import { messageOf } from '@skep/base';
 import { CommandError, type CommandResult, type CommandRunner } from '@skep/ports';
 import { type ChainRule, commentsIn, deletionsFor } from './chain-rules.ts';
@@ -202,12 +202,8 @@ export class IprouteHost {
   }
 
   /** Reads a kernel parameter, given as a path below /proc/sys. Undefined if it does not exist. */
-  async sysctl(path: string): Promise<string | undefined> {
-    try {
-      return (await readFile(`/proc/sys/${path}`, 'utf8')).trim();
-    } catch {
-      return undefined;
-    }
+  sysctl(path: string): Promise<string | undefined> {
+    return fromKernel(() => readFileSync(`/proc/sys/${path}`, 'utf8').trim());
   }
 
   /** Inserts the missing rules at the head of a chain of the filter table. */
@@ -326,21 +322,17 @@ export class IprouteHost {
 
   /** Whether br_netfilter is loaded, so that bridged frames can pass through the packet filter. */
   async filtersBridges(): Promise<boolean> {
-    return (await readOrEmpty('/proc/sys/net/bridge/bridge-nf-call-iptables')) !== '';
+    return (await this.sysctl('net/bridge/bridge-nf-call-iptables')) !== undefined;
   }
 
   /** Whether this kernel can translate the addresses of SCTP. */
   async tracksSctp(): Promise<boolean> {
-    return (await readOrEmpty('/proc/sys/net/netfilter/nf_conntrack_sctp_timeout_established')) !== '';
+    return (await this.sysctl('net/netfilter/nf_conntrack_sctp_timeout_established')) !== undefined;
   }
 
   /** The unique identity of a process's network namespace. Undefined if there is no such process. */
-  async networkNamespace(pid: number): Promise<string | undefined> {
-    try {
-      return await readlink(`/proc/${pid}/ns/net`);
-    } catch {
-      return undefined;
-    }
+  networkNamespace(pid: number): Promise<string | undefined> {
+    return fromKernel(() => readlinkSync(`/proc/${pid}/ns/net`));
   }
 
   private async hasEnded(pid: number): Promise<boolean> {
@@ -374,6 +366,18 @@ export class IprouteHost {
 export function failureOf(what: string, result: CommandResult): HostNetworkError {
   const output = result.stderr.trim().slice(0, 1000) || 'no output';
   return new HostNetworkError('refused', `"${what}" exited with code ${result.code}: ${output}`);
+}
+
+/**
+ * Reads one value from /proc, or undefined if it is missing. No disk is involved, so a synchronous read is much cheaper
+ * than a trip through the thread pool. Every pass does this for every container.
+ */
+function fromKernel(read: () => string): Promise<string | undefined> {
+  try {
+    return Promise.resolve(read());
+  } catch {
+    return Promise.resolve(undefined);
+  }
 }
 
 /** A kernel without IPv6 has no tcp6. */

@@ -10,7 +10,7 @@ import {
   PacketFilterError,
 } from '@skep/ports';
 import { hasEnded, ResidentNfts } from './resident-nfts.ts';
-import { renderChange, renderRemoval, renderReplacement, revisionChain } from './transaction-text.ts';
+import { asOneLine, renderChange, renderRemoval, renderReplacement, revisionChain } from './transaction-text.ts';
 
 /**
  * Loading a table of 1,000 services takes 0.2 s of CPU. A starting worker loads 16 at a time, which has taken more than
@@ -27,7 +27,7 @@ const HOST = { kind: 'host' } as const;
  * The packet filter that runs `nft`, with rules on its standard input. It enters other network namespaces with
  * `nsenter`, so this process never leaves its own. It needs CAP_NET_ADMIN and CAP_SYS_ADMIN.
  *
- * With `residents`, a long-running `nft` is kept in each process's namespace for small changes and listings.
+ * With `residents`, a long-running `nft` is kept in each process's namespace for small tables, changes and listings.
  */
 export class NftPacketFilter implements PacketFilter {
   private readonly commands: CommandRunner;
@@ -44,7 +44,10 @@ export class NftPacketFilter implements PacketFilter {
 
   async replaceTables(where: FilterNamespace, tables: readonly FilterTable[], signal: AbortSignal): Promise<void> {
     if (tables.length === 0) return;
-    await this.mustRun(where, renderReplacement(tables), signal);
+    const text = renderReplacement(tables);
+    // The resident is needed for later changes anyway. If it refuses the line, a separate nft tries and reports why.
+    const answer = await this.askResident(where, asOneLine(text), false, signal);
+    if (answer?.code !== 0) await this.mustRun(where, text, signal);
     // Host tables get a baseline, because firewalls and operators may modify them.
     if (where.kind === 'host') for (const table of tables) this.justLoaded.set(keyOf(table), table);
   }

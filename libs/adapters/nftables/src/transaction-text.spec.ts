@@ -1,6 +1,6 @@
 import type { FilterTable } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
-import { renderRemoval, renderReplacement, revisionChain } from './transaction-text.ts';
+import { asOneLine, renderRemoval, renderReplacement, revisionChain } from './transaction-text.ts';
 
 const table: FilterTable = { family: 'ip', name: 'skep', body: '  chain a {\n  }\n' };
 
@@ -47,5 +47,12 @@ describe('revisionChain', () => {
 describe('renderRemoval', () => {
   it('succeeds without the table too, since it adds it first', () => {
     expect(renderRemoval('ip', 'skep')).toBe('table ip skep {}\ndelete table ip skep\n');
+  });
+});
+
+describe('asOneLine', () => {
+  it('ends statements with semicolons, and keeps a list that spans lines whole', () => {
+    const text = 'table ip a {}\ntable ip a {\n  set s {\n    type mark;\n    elements = { 1,\n      2 }\n  }\n}\n';
+    expect(asOneLine(text)).toBe('table ip a {}; table ip a { set s { type mark; elements = { 1, 2 }; }; }');
   });
 });

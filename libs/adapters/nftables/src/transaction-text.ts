@@ -45,3 +45,11 @@ export function renderChange(changes: readonly FilterTableChange[]): string {
 export function renderRemoval(family: FilterTable['family'], name: string): string {
   return `table ${family} ${name} {}\ndelete table ${family} ${name}\n`;
 }
+
+/** A transaction for interactive nft, which commits each line by itself. Lists that span lines end them with commas. */
+export function asOneLine(text: string): string {
+  return text
+    .trim()
+    .replace(/([,{])\n\s*/g, '$1 ')
+    .replace(/;?\n\s*/g, '; ');
+}
