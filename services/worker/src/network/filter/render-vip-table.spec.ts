@@ -29,6 +29,7 @@ describe('renderVipTable', () => {
     expect(body.split('\n').slice(0, -1)).toEqual([
       '  chain service_10_0_9_2 {',
       '    dnat to numgen inc mod 2 map { 0 : 10.0.9.12, 1 : 10.0.9.11 }',
+      '    dnat to 10.0.9.12',
       '  }',
       '  chain service_10_0_9_5 {',
       '  }',
@@ -91,6 +92,7 @@ describe('renderVipChange', () => {
     expect(renderVipChange(bookOf([web, api]), bookOf([smaller, api]), 'task1')).toEqual([
       'flush chain ip skep service_10_0_9_2',
       'add rule ip skep service_10_0_9_2 dnat to numgen inc mod 1 map { 0 : 10.0.9.11 }',
+      'add rule ip skep service_10_0_9_2 dnat to 10.0.9.11',
     ]);
   });
 
@@ -141,5 +143,5 @@ function apply(command: string, table: Map<string, string>): void {
     for (const [, chain] of rest.matchAll(/goto (\w+)/g)) expect(table.has(`chain ${chain}`), command).toBe(true);
     table.set(block, `${type} elements = { ${elements.toSorted().join(', ')} }`);
   } else if (verb === 'flush') table.set(block, what === 'chain' ? '' : type);
-  else table.set(block, rest);
+  else table.set(block, `${table.get(block) ?? ''} ${rest}`.trim());
 }

@@ -35,8 +35,8 @@ export function renderVipTable(
   const { name } = family;
   const lines = [
     ...virtualAddresses.flatMap((virtual) => {
-      const rule = renderRule(virtual, asker, family);
-      return [`  chain ${serviceChain(virtual.address)} {`, ...(rule === undefined ? [] : [`    ${rule}`]), '  }'];
+      const rules = renderRules(virtual, asker, family).map((rule) => `    ${rule}`);
+      return [`  chain ${serviceChain(virtual.address)} {`, ...rules, '  }'];
     }),
     ...Object.entries(membersOf(virtualAddresses)).flatMap(([block, members]) => [
       `  ${block} {`,
@@ -77,9 +77,8 @@ export function renderVipChange(
   const gone = [...before.keys()].filter((address) => !after.has(address));
   const chains = changed.flatMap((virtual) => {
     const chain = `${table} ${serviceChain(virtual.address)}`;
-    const rule = renderRule(virtual, asker, family);
     const emptied = `${before.has(virtual.address) ? 'flush' : 'add'} chain ${chain}`;
-    return [emptied, ...(rule === undefined ? [] : [`add rule ${chain} ${rule}`])];
+    return [emptied, ...renderRules(virtual, asker, family).map((rule) => `add rule ${chain} ${rule}`)];
   });
   const isDead = (virtual: VirtualAddress | undefined): boolean | undefined => virtual && virtual.backends.length === 0;
   const haveSameMembers =
@@ -110,7 +109,7 @@ export function expectContents(
 ): Map<string, string> {
   const expected = new Map<string, string>();
   for (const virtual of virtualAddresses) {
-    expected.set(`chain ${serviceChain(virtual.address)}`, renderRule(virtual, asker, family) ?? '');
+    expected.set(`chain ${serviceChain(virtual.address)}`, renderRules(virtual, asker, family).join(' '));
   }
   for (const [block, members] of Object.entries(membersOf(virtualAddresses))) {
     const listed = members.length === 0 ? [] : [`elements = { ${members.toSorted(compareText).join(', ')} }`];
@@ -119,16 +118,21 @@ export function expectContents(
   return expected;
 }
 
-/** The DNAT rule of a virtual IP. Undefined if it has no backends. */
-function renderRule(virtual: VirtualAddress, asker: string, { name }: AddressFamily): string | undefined {
+/**
+ * The DNAT rules of a virtual IP; none if it has no backends. A packet that is in the first rule while a change is
+ * committed finds that rule's map empty. The second rule keeps it from leaving untranslated.
+ */
+function renderRules(virtual: VirtualAddress, asker: string, { name }: AddressFamily): string[] {
   const { address, backends, balancing } = virtual;
-  if (backends.length === 0) return undefined;
+  if (backends.length === 0) return [];
   const listed = backends.map((to, index) => ({ key: to, weight: weightAt(balancing, index), to }));
   // The backends are hashed too, so that a table that changes often does not always restart at the same one.
   const first = firstTurn(`${asker}#${address}#${backends.join()}`, listed.length);
   const targets = [...listed.slice(first), ...listed.slice(0, first)];
   const staysWithClient = balancing?.sessionAffinity === 'client-address';
-  return `dnat to ${renderSpread(targets, { order: 'inc', staysWithClient, clientAddress: `${name} saddr` })}`;
+  const spread = renderSpread(targets, { order: 'inc', staysWithClient, clientAddress: `${name} saddr` });
+  const heaviest = targets.reduce((best, target) => (target.weight > best.weight ? target : best));
+  return [`dnat to ${spread}`, `dnat to ${heaviest.to}`];
 }
 
 function membersOf(virtualAddresses: readonly VirtualAddress[]): Members {
