@@ -134,6 +134,15 @@ describe('an engine that misbehaves', () => {
     ]);
   });
 
+  it('does not blame a container for a start that fails while it shuts down', async () => {
+    const { engine, server } = await engineThat((request, response) => {
+      server.close();
+      reply(500, { message: 'grpc: the client connection is closing' })(request, response);
+    });
+    const error = await failureOf(engine.startContainer('c1', signal));
+    expect([error.code, error.retry]).toEqual(['unavailable', 'temporary']);
+  });
+
   it('says nothing of a container that it can not look at: worth another try', async () => {
     const { engine } = await engineThat(reply(500, { message: 'layer not found' }));
     const error = await failureOf(engine.inspectContainer('c1', signal));

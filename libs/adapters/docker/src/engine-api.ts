@@ -9,6 +9,7 @@ const API_MINOR_MIN = 41;
 const API_MINOR_MAX = 55;
 const VERSION_DEADLINE_MS = 10_000;
 const INFO_DEADLINE_MS = 30_000;
+const PING_DEADLINE_MS = 5_000;
 
 /** The API to speak, and what the engine itself has. */
 export interface ApiVersion {
@@ -70,6 +71,7 @@ export class EngineApi {
       const versioned = await this.versioned(request);
       const { announced } = this;
       const reply = await this.http.call(versioned);
+      if (reply.status === 500 && request.method === 'POST') await this.mustAcceptConnections(request.signal);
       if (reply.apiVersion === undefined || announced === undefined || reply.apiVersion === announced) return reply;
       // With socket activation, no request fails while the engine is replaced. The request was built for the old one.
       const message = `the container engine changed from API ${announced} to ${reply.apiVersion}`;
@@ -79,6 +81,14 @@ export class EngineApi {
 
   async stream(request: EngineRequest): Promise<EngineStream> {
     return await this.forgetWhenAway(async () => await this.http.stream(await this.versioned(request)));
+  }
+
+  /**
+   * An engine that is shutting down has closed its socket, but still answers on open connections, with errors that say
+   * nothing about the request. This lane always opens a new connection, and rejects with `unavailable` if it cannot.
+   */
+  private async mustAcceptConnections(signal: AbortSignal): Promise<void> {
+    await this.http.call({ method: 'GET', path: '/_ping', lane: 'stream', deadlineMs: PING_DEADLINE_MS, signal });
   }
 
   private async versioned(request: EngineRequest): Promise<EngineRequest> {
