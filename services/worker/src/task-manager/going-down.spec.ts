@@ -1,3 +1,4 @@
+import { EngineError } from '@skep/ports';
 import { afterEach, describe, expect, it } from 'vitest';
 import { endWorlds, task, World } from '../../testing/executor-world.ts';
 
@@ -108,6 +109,18 @@ describe("a task's end", () => {
     await world.begin();
     await world.clock.settle();
     expect([world.state('t1'), [...world.causedByNode]]).toEqual(['failed: task: non-zero exit (255)', ['t1']]);
+  });
+
+  it("is the node's doing if the engine refuses a start that its own restart interrupted", async () => {
+    const world = await World.create();
+    const errors = [new EngineError('unavailable', 'it is gone', 'temporary')];
+    const refusal = new EngineError('conflict', 'already exists', 'terminal');
+    world.engine.startContainer = () => Promise.reject(errors.shift() ?? refusal);
+    await world.assign(task('t1'));
+    await world.clock.advance(5_000);
+    await world.assign(task('t1'), task('t2', { slot: 2 }));
+    expect([world.state('t1'), world.state('t2')]).toEqual(['failed: already exists', 'failed: already exists']);
+    expect([...world.causedByNode]).toEqual(['t1']);
   });
 
   it('is a success with exit code 0, also when a child was killed for memory', async () => {

@@ -80,6 +80,8 @@ export class TaskRunner {
   private pullFailures = 0;
   /** Since when the preparation fails, other than by a pull. */
   private failingSinceMs: number | undefined;
+  /** The engine went away during a start, which can leave a container that it will not start again. */
+  private wasStartInterrupted = false;
   private lastStep: TaskStep | undefined;
   private repeats = 0;
   private retryAtMs = 0;
@@ -359,7 +361,9 @@ export class TaskRunner {
     const isLastPull = isPull && this.pullFailures >= PULL_ATTEMPTS_MAX;
     const isFinal = isLastPull || error instanceof TemplateError;
     const asked = isFinal ? 'terminal' : error instanceof EngineError ? error.retry : 'temporary';
-    const retry = asked === 'temporary' && this.isStuck(step === 'prepare' && !isPull) ? 'elsewhere' : asked;
+    this.wasStartInterrupted ||= step === 'start' && error instanceof EngineError && error.code === 'unavailable';
+    const isNodeFault = asked === 'temporary' ? this.isStuck(step === 'prepare' && !isPull) : this.wasStartInterrupted;
+    const retry = isNodeFault ? 'elsewhere' : asked;
     const message = messageOf(error) + (isLastPull ? ` (gave up after ${PULL_ATTEMPTS_MAX} attempts)` : '');
     const outcome: StepOutcome = { kind: 'failed', step, error: message, retry };
     this.setStatus(advance(this.progress, outcome, this.nowMs()));
@@ -445,7 +449,8 @@ export class TaskRunner {
     const endedAfter = (atMs: number): boolean =>
       container.finishedAtMs <= atMs + resolveStopGracePeriodMs(spec) + STOP_MARGIN_MS;
     // After a power cut the engine dates the end to its own start, so the time alone does not tell.
-    const endedUnwatched = this.isAdopted && this.seen === undefined && !container.oomKilled;
+    const endedUnwatched =
+      (this.isAdopted || this.wasStartInterrupted) && this.seen === undefined && !container.oomKilled;
     return {
       ...container,
       attached: this.attachedRun === runOf(container),
