@@ -101,6 +101,9 @@ export const LEVEL_OF_CONTAINER_PLACEMENT = 9;
 /** From this level on events are archived in blocks, which an older manager would skip. */
 export const LEVEL_OF_EVENT_BLOCKS = 9;
 
+/** From this level on nodes set up the default network before they have a task on it. */
+export const LEVEL_OF_STANDBY_NETWORK = 9;
+
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
 
@@ -138,6 +141,3 @@ export function mustSupportLevel(cluster: Cluster | undefined, supported: number
   const inUse = featureLevelOf(cluster);
   if (inUse > supported) throw new FeatureLevelError(inUse, supported);
 }
-
-/** From this level on nodes set up the default network before they have a task on it. */
-export const LEVEL_OF_STANDBY_NETWORK = 9;
