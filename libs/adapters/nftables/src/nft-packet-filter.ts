@@ -46,7 +46,7 @@ export class NftPacketFilter implements PacketFilter {
     if (tables.length === 0) return;
     const text = renderReplacement(tables);
     // The resident is needed for later changes anyway. If it refuses the line, a separate nft tries and reports why.
-    const answer = await this.askResident(where, asOneLine(text), false, signal);
+    const answer = where.kind === 'host' ? undefined : await this.askResident(where, asOneLine(text), false, signal);
     if (answer?.code !== 0) await this.mustRun(where, text, signal);
     // Host tables get a baseline, because firewalls and operators may modify them.
     if (where.kind === 'host') for (const table of tables) this.justLoaded.set(keyOf(table), table);
