@@ -3893,6 +3893,11 @@ export const descriptor = {
          "oneof": [
           "skippedSpecVersion"
          ]
+        },
+        "_retiring": {
+         "oneof": [
+          "retiring"
+         ]
         }
        },
        "fields": {
@@ -3953,6 +3958,13 @@ export const descriptor = {
         "rolledBackImages": {
          "type": "RolledBackImages",
          "id": 520
+        },
+        "retiring": {
+         "type": "bool",
+         "id": 720,
+         "options": {
+          "proto3_optional": true
+         }
         }
        },
        "reserved": [
@@ -5859,6 +5871,29 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "routePorts": {
+         "type": "RoutePorts",
+         "id": 14
+        }
+       }
+      },
+      "RoutePorts": {
+       "fields": {
+        "open": {
+         "rule": "repeated",
+         "type": "uint32",
+         "id": 1
+        },
+        "closed": {
+         "rule": "repeated",
+         "type": "uint32",
+         "id": 2
+        },
+        "listeners": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
         }
        }
       },

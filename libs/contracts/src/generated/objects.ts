@@ -197,6 +197,11 @@ export interface Service {
   readonly skippedSpecVersion?: number;
   /** As of the last update. Later rollbacks are in `history`. Unset if there are none, and below feature level 9. */
   readonly rolledBackImages?: RolledBackImages;
+  /**
+   * A deploy has pruned it. It runs until a release of its stack succeeds, and another service of the stack may take
+   * over its routes. An update clears the mark. Needs feature level 10.
+   */
+  readonly retiring?: boolean;
 }
 
 export interface FormerCredentials {

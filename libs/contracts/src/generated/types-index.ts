@@ -723,6 +723,7 @@ export type {
   Resources,
   RestartCondition,
   RestartPolicy,
+  RoutePorts,
   SecurityConfig,
   SessionAffinity,
   SystemSummary,

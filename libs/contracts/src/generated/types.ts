@@ -115,6 +115,16 @@ export interface TaskStatus {
    * was stopped outside Skep, or the node could not prepare it. Such an end does not count towards `max_attempts`.
    */
   readonly causedByNode?: boolean;
+  /** Unset if the service has no route, or the node does not probe ports. */
+  readonly routePorts?: RoutePorts;
+}
+
+/** Which ports of its service's routes a task has opened, as seen from outside its container. */
+export interface RoutePorts {
+  readonly open: readonly number[];
+  readonly closed: readonly number[];
+  /** While a port is closed: where the task does listen, such as "127.0.0.1:8000". */
+  readonly listeners: readonly string[];
 }
 
 /** A node's report on a PrepullOrder. */

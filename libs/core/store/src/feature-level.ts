@@ -21,8 +21,10 @@ import type { Cluster } from '@skep/contracts';
  *    Networks can have private engine names, and services can take ports from other programs.
  *    Nodes set up the default network in advance.
  *    Names of networks may have dots. Events are archived in blocks, as differences.
+ * 10. The leader alone judges releases, and removes pruned services once their release has succeeded. A task serves a
+ *    route once the route's port is open. A service's name can reach its starting tasks.
  */
-export const FEATURE_LEVEL_SUPPORTED = 9;
+export const FEATURE_LEVEL_SUPPORTED = 10;
 
 /** From this level on snapshots are written in format 2. */
 export const LEVEL_OF_HISTORY_IN_SNAPSHOTS = 2;
@@ -103,6 +105,15 @@ export const LEVEL_OF_EVENT_BLOCKS = 9;
 
 /** From this level on nodes set up the default network before they have a task on it. */
 export const LEVEL_OF_STANDBY_NETWORK = 9;
+
+/** From this level on the leader alone judges a release, and a service can be retiring. */
+export const LEVEL_OF_VERDICTS = 10;
+
+/** From this level on routes and updates wait for a task's ports to open. */
+export const LEVEL_OF_PORT_PROBES = 10;
+
+/** From this level on a service's name can reach its starting tasks. */
+export const LEVEL_OF_STARTING_PEERS = 10;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;

@@ -30,6 +30,9 @@ export {
   LEVEL_OF_TASK_PINS,
   LEVEL_OF_TIME_REPAIR,
   LEVEL_OF_VOLUMES,
+  LEVEL_OF_VERDICTS,
+  LEVEL_OF_PORT_PROBES,
+  LEVEL_OF_STARTING_PEERS,
   mustSupportLevel,
 } from './feature-level.ts';
 export { parseJsonObject, StoreFormatError } from './format-error.ts';
