@@ -51,7 +51,7 @@ describe('service create', () => {
     expect(code).toBe(3);
     expect(err).toContain('1/1: pending (no suitable node (insufficient resources on 1 node))');
     expect(err).toContain(
-      'Service web was accepted but has not converged: no progress for 300ms; 0 of 1 tasks running; ' +
+      'Service web has not converged: no progress for 300ms; 0 of 1 tasks running; ' +
         'no suitable node (insufficient resources on 1 node). The cluster keeps trying. See "swarmctl service ps web".',
     );
   });

@@ -313,6 +313,8 @@ export class FakeManager {
       promoteNode: (request, context) => this.operations.promoteNode?.(request, context) ?? unused(),
       demoteNode: (request, context) => this.operations.demoteNode?.(request, context) ?? unused(),
       removeNode: (request, context) => this.operations.removeNode?.(request, context) ?? unused(),
+      // As an older manager, so that the client applies the judge to these objects.
+      judgeServices: unused,
       updateAutolock: unused,
       getUnlockKey: unused,
       confirmUnlockKey: unused,

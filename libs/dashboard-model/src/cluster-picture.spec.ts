@@ -48,20 +48,6 @@ it('removes objects of every kind, and ignores an unknown ID', () => {
   expect(ids(picture.tasksOnNode('n1'))).toEqual(['b']);
 });
 
-it('counts only tasks that should run, and follows their changes', () => {
-  const picture = pictureOf(
-    row('a'),
-    row('b', { status: { state: 'starting' } }),
-    row('c', { desiredState: 'shutdown' }),
-  );
-  expect(picture.countsOf(web)).toEqual({ running: 1, desired: 3 });
-  expect(picture.countsOf({ ...web, mode: 'global', replicas: undefined })).toEqual({ running: 1, desired: 2 });
-  picture.apply({ tasks: [row('b')] });
-  expect(picture.countsOf(web).running).toBe(2);
-  picture.apply({ removedIds: ['a', 'b'] });
-  expect(picture.countsOf(web).running).toBe(0);
-});
-
 it.each([
   ['web.2', { slot: 2 }],
   ['web.alpha', { slot: 0 }],

@@ -1,4 +1,3 @@
-import { isTerminal } from '@skep/objects';
 import type { LiveFrame } from './protocol.ts';
 import { fromTaskRow, type NodeSummary, type ServiceSummary, type TaskSummary } from './summaries.ts';
 
@@ -36,34 +35,6 @@ export class ClusterPicture {
     return [...(this.byNode.get(id)?.values() ?? [])];
   }
 
-  /** A global service wants as many tasks as the orchestrator has found nodes for. Completed replicas want none. */
-  countsOf(service: ServiceSummary): { readonly running: number; readonly desired: number } {
-    const desired = this.tasksOfService(service.id).filter(({ desiredState }) => desiredState === 'running');
-    return {
-      running: desired.filter(({ state }) => state === 'running').length,
-      desired: service.replicas === undefined ? desired.length : service.replicas - this.completedOf(service),
-    };
-  }
-
-  /** Whether a one-shot service has nothing left to run. For a job, see its last run. */
-  hasCompleted(service: ServiceSummary): boolean {
-    if (service.isSkipped) return true;
-    const completed = this.completedOf(service);
-    if (service.replicas !== undefined) return completed > 0 && completed === service.replicas;
-    return (
-      completed > 0 && this.newestTasks(service).every(({ state }) => state === 'complete' || state === 'shutdown')
-    );
-  }
-
-  /** The replicas of a one-shot service that have exited with 0. */
-  completedOf(service: ServiceSummary): number {
-    const { mayComplete, isSkipped, replicas, mode } = service;
-    if (isSkipped) return replicas ?? 0;
-    if (!mayComplete || mode.endsWith('job')) return 0;
-    const completed = this.newestTasks(service).filter(({ state }) => state === 'complete').length;
-    return Math.min(completed, replicas ?? completed);
-  }
-
   /** As in listings: web.1, or web.HOSTNAME for a task of a global service. */
   nameOfTask({ serviceId, slot, nodeId }: TaskSummary): string {
     return `${this.services.get(serviceId)?.name ?? '(removed)'}.${slot || this.nameOfNode(nodeId)}`;
@@ -71,18 +42,6 @@ export class ClusterPicture {
 
   nameOfNode(id: string): string {
     return this.nodes.get(id)?.name ?? id.slice(0, 12);
-  }
-
-  /** For each slot, the task that has not ended, or else the one that ended last. */
-  private newestTasks({ id }: ServiceSummary): readonly TaskSummary[] {
-    const rank = ({ state, atMs }: TaskSummary): number => (isTerminal(state) ? atMs : Number.POSITIVE_INFINITY);
-    const newest = new Map<number | string, TaskSummary>();
-    for (const task of this.tasksOfService(id)) {
-      const slot = task.slot || task.nodeId;
-      const rival = newest.get(slot);
-      if (task.desiredState !== 'remove' && (rival === undefined || rank(task) > rank(rival))) newest.set(slot, task);
-    }
-    return [...newest.values()];
   }
 
   private removeTask(id: string): void {

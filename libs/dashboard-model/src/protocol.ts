@@ -8,6 +8,7 @@ import type {
   ObjectKind,
   PlanChangesResponse,
   Problem,
+  ServiceState,
   ProxyMethods,
   StacksMethods,
   SubscribeLogsRequest,
@@ -71,6 +72,8 @@ export interface LiveFrame {
   readonly status?: GetManagerStatusResponse;
   /** All of them, whenever they have changed. Only in a frame with `status`. */
   readonly problems?: readonly Problem[];
+  /** Those that have changed. Only in a frame with `status`. */
+  readonly states?: readonly ServiceState[];
   readonly nodes?: readonly NodeSummary[];
   readonly services?: readonly ServiceSummary[];
   readonly tasks?: readonly TaskRow[];

@@ -12,7 +12,7 @@ import type {
   TaskState,
   UpdateStatus,
 } from '@skep/contracts';
-import { resolveReplicas, resolveRestartPolicy, serviceFilesOf, STACK_LABEL } from '@skep/objects';
+import { resolveReplicas, serviceFilesOf, STACK_LABEL } from '@skep/objects';
 
 /** Enough for the reason of a task that waits for a volume, which repeats the volume's name in each remedy. */
 const NOTE_LENGTH_MAX = 1_500;
@@ -42,10 +42,6 @@ export interface ServiceSummary {
   readonly image: string;
   readonly mode: ServiceMode['kind'];
   readonly replicas: number | undefined;
-  /** Whether a task that exits with 0 is not restarted. */
-  readonly mayComplete: boolean;
-  /** Whether a rollback restored it as completed, without a task. */
-  readonly isSkipped: boolean;
   readonly versionIndex: number;
   readonly update: UpdateStatus | undefined;
   readonly lastRun: JobRun | undefined;
@@ -98,8 +94,6 @@ export function toServiceSummary(service: Service): ServiceSummary {
     image: spec.task.container.image.replace(/@sha256:\w+$/, ''),
     mode: spec.mode.kind,
     replicas: resolveReplicas(spec.mode),
-    mayComplete: resolveRestartPolicy(spec.task).condition !== 'any',
-    isSkipped: service.skippedSpecVersion === service.specVersion,
     versionIndex: meta.versionIndex,
     update: updateStatus,
     lastRun: jobStatus?.runs.find(({ iteration }) => iteration === jobStatus.iteration),

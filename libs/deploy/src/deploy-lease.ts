@@ -1,4 +1,4 @@
-import type { DeployStep, StackRevision, StacksMethods } from '@skep/contracts';
+import type { DeployStep, ReleasedService, StackRevision, StacksMethods } from '@skep/contracts';
 import type { RpcClient } from '@skep/ports';
 import { READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
@@ -20,7 +20,7 @@ export interface RevisionOptions {
   /** The resolved Compose file. The content of secrets is removed from it here. */
   readonly file: object;
   readonly rollbackOnFailure: boolean;
-  /** How long the leader lets the deploy make no progress, once no client waits for it. 0: for ever. */
+  /** How long the leader lets the deploy make no progress. 0: for ever. */
   readonly timeoutMs: number;
   /** Resolves early when the signal aborts. */
   readonly sleep: (durationMs: number, signal: AbortSignal) => Promise<void>;
@@ -68,8 +68,10 @@ export class DeployLease {
     if (this.loss !== undefined) throw this.loss;
   }
 
-  async markApplied(): Promise<void> {
-    await repeating(['unknown', 'unavailable'], () => this.advance('applied'));
+  /** Returns the revision if the leader judges it from here on. An older leader expects the client's verdict. */
+  async markApplied(items: readonly ReleasedService[]): Promise<StackRevision | undefined> {
+    const newest = await repeating(['unknown', 'unavailable'], () => this.advance('applied', '', items));
+    return newest?.watch?.release?.awaitsClient === false ? newest : undefined;
   }
 
   /** If the leader cannot be told, it judges the deploy itself when the lease has run out. */
@@ -81,11 +83,19 @@ export class DeployLease {
     });
   }
 
-  private async advance(step: DeployStep, error = ''): Promise<void> {
+  private async advance(
+    step: DeployStep,
+    error = '',
+    items?: readonly ReleasedService[],
+  ): Promise<StackRevision | undefined> {
     const { stacks, token, onRevision } = this.options;
     const file = step === 'applied' || step === 'failed' ? recordedFile(this.options.file) : '';
-    const { newest } = await stacks.advanceDeploy({ stack: this.stack, token, step, file, error }, READ);
+    const { newest } = await stacks.advanceDeploy(
+      { stack: this.stack, token, step, file, error, ...(items && { written: { items } }) },
+      READ,
+    );
     if (newest !== undefined && step !== 'renew' && step !== 'unchanged') onRevision?.(newest, this.fallbackNumber);
+    return newest;
   }
 
   private async keepRenewed(): Promise<void> {
@@ -102,10 +112,15 @@ export class DeployLease {
 
 /** The IDs of the secrets and configs that a rollback of the stack may need. */
 export async function listRetainedFiles(stacks: Stacks | undefined, stack: string): Promise<ReadonlySet<string>> {
+  return new Set((await listRevisions(stacks, stack)).flatMap(({ fileIds }) => fileIds));
+}
+
+/** Newest first. Empty while a manager is too old to keep a history. */
+export async function listRevisions(stacks: Stacks | undefined, stack: string): Promise<readonly StackRevision[]> {
   const listed = await stacks?.listRevisions({ stack }, READ).catch((error: unknown) => {
     if (!isUnsupported(error)) throw error;
   });
-  return new Set(listed?.revisions.flatMap(({ fileIds }) => fileIds));
+  return listed?.revisions ?? [];
 }
 
 /** The file must fit in one request. */

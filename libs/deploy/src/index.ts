@@ -7,3 +7,4 @@ export { type DeployOptions, deployStack, planStack, type StackRequest } from '.
 export { removeStack } from './stack-removal.ts';
 export type { Step } from './steps.ts';
 export type { Stacks } from './deploy-lease.ts';
+export { findMissingVolumes } from './external-volumes.ts';

@@ -1,5 +1,6 @@
-import type { PlanChangesResponse, PlannedObject } from '@skep/contracts';
-import type { FileKind } from '@skep/objects';
+import type { PlanChangesResponse, PlannedObject, StackRevision } from '@skep/contracts';
+import { type FileKind, routesOf } from '@skep/objects';
+import { toReleasedService, whyRemovedFirst } from '@skep/orchestration';
 import { type AppliedService, applyDesiredState } from './apply.ts';
 import { type Control, READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
@@ -7,17 +8,20 @@ import { fileMethods } from './control/file-objects.ts';
 import { DeployLease, listRetainedFiles, type RevisionOptions, type Stacks } from './deploy-lease.ts';
 import { findUnused, type StoredVersion, versionOf } from './file-versions.ts';
 import { readInventory } from './inventory.ts';
-import { nameOf } from './members.ts';
-import { checkStack, type StackRequest } from './stack-check.ts';
+import { keyOf, nameOf } from './members.ts';
+import { type CheckedStack, checkStack, type StackRequest } from './stack-check.ts';
 import type { OnStep } from './steps.ts';
 
 export type { StackRequest };
 
 export interface DeployOptions {
   readonly onStep: OnStep;
-  /** Waits for the services to converge. Unused versions are removed afterwards, if it succeeds. */
-  readonly wait?: (applied: readonly AppliedService[]) => Promise<void>;
-  /** Whether an error of `wait` only says that the client stops waiting. The leader then judges the deploy. */
+  /**
+   * Waits for the verdict on `release`, and throws unless it has succeeded. There is none if nothing was changed or a
+   * manager is too old: it then waits for each service.
+   */
+  readonly wait?: (applied: readonly AppliedService[], release: StackRevision | undefined) => Promise<void>;
+  /** Whether an error of `wait` is no failure of the services, as when the user stops waiting. */
   readonly isInterruption?: (error: unknown) => boolean;
   /** Without it, the deploy is no revision and does not wait for others. */
   readonly revision?: RevisionOptions;
@@ -51,15 +55,15 @@ export async function deployStack(control: Control, request: StackRequest, optio
   const { revision } = options;
   const lease = revision && (await DeployLease.take(request.stack, revision));
   let hasChanged = false;
-  let isApplied = false;
-  let hasPassed = false;
+  let endOf = (error: unknown): 'failed' | 'superseded' | 'detached' =>
+    failedWith(error, 'not-found') ? 'superseded' : 'failed';
   const onStep: OnStep = (step) => {
     hasChanged ||= 'action' in step && step.action !== 'unchanged';
     options.onStep(step);
     lease?.mustHold();
   };
   try {
-    const { desired, superseded, pruned } = await checkStack(control, request, true).catch(async (error: unknown) => {
+    const checked = await checkStack(control, request, true).catch(async (error: unknown) => {
       await lease?.end('unchanged');
       throw error;
     });
@@ -67,25 +71,65 @@ export async function deployStack(control: Control, request: StackRequest, optio
     if (revision?.rollbackOnFailure === true && lease?.fallbackNumber === undefined) {
       onStep({ kind: 'warning', message: 'No revision of this stack has succeeded, so a failure is not rolled back.' });
     }
-    // First, to free their ports.
-    for (const service of pruned) {
-      await control.removeService({ reference: service.id }, READ);
-      onStep({ kind: 'service', name: nameOf(service), action: 'removed' });
+    const retiring = await prune(control, checked, onStep);
+    const applied = await applyDesiredState(control, checked.desired, { onStep });
+    const cleanUp = (): Promise<void> =>
+      withoutRetained(checked.superseded, revision?.stacks, request.stack)
+        .then((versions) => removeUnused(control, versions, options.onStep))
+        .catch((error: unknown) => {
+          options.onStep({
+            kind: 'warning',
+            message: `Unused secrets and configs were not removed: ${firstLineOf(error)}`,
+          });
+        });
+    // Under the lease, which the verdict ends, because the next deploy may choose one of these versions again.
+    if (lease !== undefined) await cleanUp();
+    endOf = () => 'detached';
+    if (!hasChanged) await lease?.end('unchanged');
+    const release = hasChanged
+      ? await lease?.markApplied(applied.map(({ service }) => toReleasedService(service)))
+      : undefined;
+    if (options.wait !== undefined) {
+      if (release === undefined) endOf = (error) => (options.isInterruption?.(error) === true ? 'detached' : 'failed');
+      await options.wait(applied, release);
+      if (release === undefined) await lease?.end('succeeded');
+      for (const name of retiring) options.onStep({ kind: 'service', name, action: 'removed' });
     }
-    const applied = await applyDesiredState(control, desired, { onStep });
-    isApplied = true;
-    await (hasChanged ? lease?.markApplied() : lease?.end('unchanged'));
-    await options.wait?.(applied);
-    hasPassed = true;
-    // Under the lease, because the next deploy may choose one of these versions again.
-    await removeUnused(control, await withoutRetained(superseded, revision?.stacks, request.stack), options.onStep);
-    await lease?.end(options.wait === undefined ? 'detached' : 'succeeded');
+    await (lease === undefined ? cleanUp() : lease.end('detached'));
   } catch (error) {
-    // A failure of the clean-up or of the connection says nothing about the release, so the leader judges it.
-    const isUndecided = hasPassed || (isApplied && options.isInterruption?.(error) === true);
-    await lease?.end(isUndecided ? 'detached' : 'failed', firstLineOf(error));
+    await lease?.end(endOf(error), firstLineOf(error));
     throw error;
   }
+}
+
+/** Removes the services that must go first. Returns the names of the others, which the leader removes on success. */
+async function prune(
+  control: Control,
+  { pruned, desired, inventory }: CheckedStack,
+  onStep: OnStep,
+): Promise<readonly string[]> {
+  const successors = desired.services.map((one) => ({
+    spec: one.spec,
+    current: inventory.services.get(keyOf(one))?.spec,
+  }));
+  const names: string[] = [];
+  for (const service of pruned) {
+    const name = nameOf(service);
+    const why = whyRemovedFirst(service, successors);
+    if (why !== undefined && routesOf(service.spec).length > 0) {
+      onStep({
+        kind: 'warning',
+        message: `service ${name} is removed before its successor serves its routes, because ${why}.`,
+      });
+    }
+    const { retiring = false } = await control.removeService(
+      { reference: service.id, retire: why === undefined },
+      READ,
+    );
+    onStep({ kind: 'service', name, action: retiring ? 'retiring' : 'removed' });
+    if (retiring) names.push(name);
+  }
+  return names;
 }
 
 /** What follows the first line can be the output of a task. */

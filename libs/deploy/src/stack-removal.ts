@@ -4,6 +4,7 @@ import { type Control, READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
 import { fileMethods } from './control/file-objects.ts';
 import { listNodes, listTasks } from './control/listing.ts';
+import { listRevisions, type Stacks } from './deploy-lease.ts';
 import { FILE_KINDS, type Inventory, readInventory } from './inventory.ts';
 import { type Named, nameOf, stackOf } from './members.ts';
 import { DeployError, type Problem, refused } from './problems.ts';
@@ -15,6 +16,7 @@ const POLL_PERIOD_MS = 200;
 
 export interface RemovalOptions {
   readonly onStep: OnStep;
+  readonly stacks?: Stacks;
   /** Does not wait for tasks, and leaves the networks that they still use. */
   readonly detach?: boolean;
   readonly clock: { monotonicMs(): number; sleep(durationMs: number): Promise<void> };
@@ -25,6 +27,13 @@ export interface RemovalOptions {
 /** Removes a stack's services, secrets, configs and networks. Throws DeployError with whatever remains. */
 export async function removeStack(control: Control, stack: string, options: RemovalOptions): Promise<void> {
   const { onStep, detach = false } = options;
+  // A deploy or rollback that is still writing would create services again.
+  const isStill = async (): Promise<boolean> => (await listRevisions(options.stacks, stack))[0]?.state !== 'applying';
+  if (!(await poll(isStill, options.clock.monotonicMs() + REMOVAL_TIMEOUT_MS, options))) {
+    throw new DeployError([
+      refused(`Stack "${stack}" is being deployed, so nothing was removed. Try again afterwards.`),
+    ]);
+  }
   const inventory = await readInventory(control);
   const own = <T extends Named>(objects: Iterable<T>): readonly T[] =>
     [...objects].filter((one) => stackOf(one) === stack);
@@ -42,7 +51,10 @@ export async function removeStack(control: Control, stack: string, options: Remo
   // Listed first, because a task that has already stopped is deleted at once, before its container is.
   const tasksBefore = detach ? [] : await listStackTasks(control, stack, inventory);
   for (const service of services) {
-    await control.removeService({ reference: service.id }, READ);
+    await control.removeService({ reference: service.id }, READ).catch((error: unknown) => {
+      // The leader has just removed a retiring service.
+      if (!failedWith(error, 'not-found')) throw error;
+    });
     onStep({ kind: 'service', name: nameOf(service), action: 'removed' });
   }
   const problems: Problem[] = [];

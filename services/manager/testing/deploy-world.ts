@@ -28,6 +28,10 @@ export function member(name: string, image: string, parts: Partial<ServiceSpec> 
 export class DeployWorld {
   readonly fixture = controlFixture();
   readonly store = this.fixture.store;
+  readonly dependencies = {
+    ...this.fixture.dependencies,
+    random: { ...this.fixture.dependencies.random, objectId: () => this.newId() },
+  };
   readonly control: Control;
   readonly random: SeededRandom;
   /** The tasks whose container was started, and those that were shut down, since the last deploy began. */
@@ -39,9 +43,7 @@ export class DeployWorld {
 
   constructor(seed = 1, featureLevel = FEATURE_LEVEL_SUPPORTED) {
     this.random = new SeededRandom(seed);
-    const { dependencies } = this.fixture;
-    const random = { ...dependencies.random, objectId: () => this.newId() };
-    const handlers = Object.entries(createControlHandlers({ ...dependencies, random }));
+    const handlers = Object.entries(createControlHandlers(this.dependencies));
     this.control = Object.fromEntries(
       handlers.map(([name, handler]) => [
         name,
@@ -121,7 +123,8 @@ export class DeployWorld {
       if (state === 'running') this.started.push(task);
       if (state === 'shutdown') this.stopped.push(task);
       const error = state === 'failed' ? 'exit 1' : '';
-      const status = { ...task.status, state, error, timestampMs: nowMs, appliedAtMs: nowMs };
+      const times = { timestampMs: nowMs, appliedAtMs: nowMs, ...(state === 'running' && { runningSinceMs: nowMs }) };
+      const status = { ...task.status, state, error, ...times };
       this.store.seed({ action: 'update', kind: 'task', object: { ...task, status } });
     }
     return isBusy;

@@ -2,7 +2,7 @@ import type { ServiceSummary, TaskSummary } from '@skep/dashboard-model';
 import { isTerminal } from '@skep/objects';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
-import { cluster } from '../session/cluster.ts';
+import { cluster, countsOf } from '../session/cluster.ts';
 import { byName, formatPorts, formatTime } from './format.ts';
 import { Empty } from './layout.tsx';
 import { NodeLink, ServiceBadge, TaskBadge } from './status.tsx';
@@ -35,11 +35,8 @@ export function describeCounts(service: ServiceSummary): string {
   const { lastRun, mode } = service;
   if (mode.endsWith('job'))
     return lastRun ? `${lastRun.completedTasks} of ${lastRun.desiredTasks} completed` : 'not run yet';
-  if (cluster().hasCompleted(service)) {
-    const completed = cluster().completedOf(service);
-    return completed === 0 ? 'completed' : `${completed} of ${completed} completed`;
-  }
-  const { running, desired } = cluster().countsOf(service);
+  const { running, desired, completed } = countsOf(service);
+  if (completed > 0 && desired === 0) return `${completed} of ${completed} completed`;
   return `${running} of ${desired}${mode === 'global' ? ' (global)' : ''}`;
 }
 

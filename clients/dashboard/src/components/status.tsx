@@ -1,8 +1,8 @@
-import type { Problem, TaskState } from '@skep/contracts';
+import type { Problem, TaskState, WaitCause } from '@skep/contracts';
 import type { NodeSummary, ServiceSummary, TaskSummary } from '@skep/dashboard-model';
 import type { ComponentChildren, VNode } from 'preact';
 import { Link } from 'wouter-preact';
-import { cluster, problemsAbout } from '../session/cluster.ts';
+import { cluster, problemsAbout, stateOf } from '../session/cluster.ts';
 import { useFirst } from './layout.tsx';
 
 const PROBLEMS_AT_ONCE = 8;
@@ -18,6 +18,13 @@ const TASK_TONES: Partial<Record<TaskState, Tone>> = {
   complete: 'idle',
   shutdown: 'idle',
   remove: 'idle',
+};
+
+const WAIT_LABELS: Partial<Record<WaitCause, string>> = {
+  starting: 'starting',
+  'closed-port': 'port closed',
+  working: 'running',
+  updating: 'updating',
 };
 
 export function toneOfTask({ state, desiredState }: TaskSummary): Tone {
@@ -42,7 +49,7 @@ export function NodeBadge({ node: { state, availability, hasWorker } }: { readon
 
 export function ServiceBadge({ service }: { readonly service: ServiceSummary }): VNode {
   const [problem] = problemsAbout('service', service.id);
-  const { update, lastRun, mode, replicas } = service;
+  const { update, lastRun, mode } = service;
   if (update?.state === 'updating') return <Badge tone="busy">updating</Badge>;
   if (update?.state === 'rollback-started') return <Badge tone="busy">rolling back</Badge>;
   if (update?.state === 'canary') return <Badge tone="busy">canary</Badge>;
@@ -51,10 +58,16 @@ export function ServiceBadge({ service }: { readonly service: ServiceSummary }):
   if (problem !== undefined) return <Badge tone="warn">{problem.kind === 'update' ? 'rolled back' : 'degraded'}</Badge>;
   if (mode.endsWith('job'))
     return <Badge tone={lastRun?.state === 'running' ? 'busy' : 'idle'}>{lastRun?.state ?? 'scheduled'}</Badge>;
-  if (cluster().hasCompleted(service)) return <Badge tone="idle">completed</Badge>;
-  const { running, desired } = cluster().countsOf(service);
-  if (running < desired) return <Badge tone="busy">starting</Badge>;
-  return replicas === 0 ? <Badge tone="idle">stopped</Badge> : <Badge tone="good">healthy</Badge>;
+  const state = stateOf(service);
+  if (state === undefined || (state.wait !== undefined && state.wait.cause !== 'monitoring')) {
+    return <Badge tone="busy">{WAIT_LABELS[state?.wait?.cause ?? 'starting'] ?? 'waiting'}</Badge>;
+  }
+  if (state.desiredCount === 0) return <Badge tone="idle">stopped</Badge>;
+  return state.completedCount === state.desiredCount ? (
+    <Badge tone="idle">completed</Badge>
+  ) : (
+    <Badge tone="good">healthy</Badge>
+  );
 }
 
 export function NodeLink({ id }: { readonly id: string }): VNode {

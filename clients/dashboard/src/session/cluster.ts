@@ -1,12 +1,20 @@
 import { batch, computed, effect, signal } from '@preact/signals';
-import type { GetCallerResponse, GetManagerStatusResponse, Problem, ProblemSubject, UserRole } from '@skep/contracts';
-import { ClusterPicture, type LiveFrame } from '@skep/dashboard-model';
+import type {
+  GetCallerResponse,
+  GetManagerStatusResponse,
+  Problem,
+  ProblemSubject,
+  ServiceState,
+  UserRole,
+} from '@skep/contracts';
+import { ClusterPicture, type LiveFrame, type ServiceSummary } from '@skep/dashboard-model';
 import { call, type CallError, openCall, socket } from './socket.ts';
 
 const ROLES: readonly UserRole[] = ['viewer', 'operator', 'admin'];
 
 /** The picture changes in place, so each change gets a new wrapper. */
 const shown = signal<{ readonly picture: ClusterPicture } | undefined>(undefined);
+const states = signal<ReadonlyMap<string, ServiceState>>(new Map());
 const isSynced = signal(false);
 const lastCurrentAtMs = signal(0);
 
@@ -33,6 +41,18 @@ export function cluster(): ClusterPicture {
   return shown.value?.picture ?? new ClusterPicture();
 }
 
+/** The managers' verdict. A new service has none for a moment. */
+export function stateOf({ id }: ServiceSummary): ServiceState | undefined {
+  return states.value.get(id);
+}
+
+/** Replicas that have completed want no task. */
+export function countsOf(service: ServiceSummary): Readonly<Record<'running' | 'desired' | 'completed', number>> {
+  const { servingCount = 0, desiredCount = service.replicas ?? 0, completedCount = 0 } = stateOf(service) ?? {};
+  const desired = service.mode.endsWith('job') ? servingCount : desiredCount - completedCount;
+  return { running: servingCount, desired, completed: completedCount };
+}
+
 /** A stack's problems include those of its services, volumes and routes. */
 export function problemsAbout(subject: ProblemSubject, id: string): readonly Problem[] {
   return (subject === 'stack' ? problemsByStack.value.get(id) : problemsBySubject.value.get(`${subject}/${id}`)) ?? [];
@@ -45,6 +65,7 @@ export function hasRole(role: UserRole): boolean {
 export function forgetCluster(): void {
   shown.value = user.value = managerStatus.value = undefined;
   problems.value = [];
+  states.value = new Map();
 }
 
 effect(() => {
@@ -58,6 +79,8 @@ effect(() => {
       if (frame.status.leaderRaftId !== '') lastCurrentAtMs.value = Date.now();
       managerStatus.value = frame.status;
       if (frame.problems !== undefined) problems.value = frame.problems;
+      const changed = frame.states?.map((state) => [state.serviceId, state] as const);
+      if (changed !== undefined) states.value = new Map([...states.peek(), ...changed]);
       return;
     }
     if (frame.reset) picture = new ClusterPicture();

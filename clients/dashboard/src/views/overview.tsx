@@ -6,7 +6,7 @@ import { useFilter } from '../components/filter.tsx';
 import { byName, countOf } from '../components/format.ts';
 import { Empty, Notice, Page, Section, useFirst } from '../components/layout.tsx';
 import { NodeBadge, Problems, toneOfTask } from '../components/status.tsx';
-import { cluster, managerStatus, problems, problemsAbout } from '../session/cluster.ts';
+import { cluster, countsOf, managerStatus, problems, problemsAbout } from '../session/cluster.ts';
 
 const NODES_AT_ONCE = 48;
 /** Up to this many tasks of a node are shown by name, and more as squares. */
@@ -71,7 +71,7 @@ function Totals(): VNode {
   const picture = cluster();
   const workers = [...picture.nodes.values()].filter(({ hasWorker }) => hasWorker);
   const services = [...picture.services.values()];
-  const counts = services.map((service) => picture.countsOf(service));
+  const counts = services.map(countsOf);
   const sum = (key: 'running' | 'desired'): string =>
     counts.reduce((total, one) => total + one[key], 0).toLocaleString();
   const ready = workers.filter(({ state }) => state === 'ready').length;

@@ -29,6 +29,8 @@ export function warnOfCollisions(command: Command, terminal: Terminal): void {
     const isList = Array.isArray(command.getOptionValue(name));
     warnings.push(...(isList ? repeatedKeys(flags) : repeatedValues(flags)));
   }
+  // The leader applies the timeout of a stack's deploy or rollback, whether or not the command waits.
+  if (command.parent?.name() === 'stack') settings.delete('timeout');
   const inEffect = [...settings.values()].flatMap((flags) => flags.slice(-1));
   warn(terminal, ...warnings, ...overridden(inEffect.filter(({ option, value }) => value !== false || option.negate)));
 }

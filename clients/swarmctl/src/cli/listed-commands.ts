@@ -40,7 +40,7 @@ const LISTED_COMMANDS = {
   'Cluster commands:': [
     ['node', 'Manage nodes'],
     ['cluster', 'Manage, back up and recover the cluster'],
-    ['status [options]', "Show the cluster's problems and a summary"],
+    ['status [options]', "Show the cluster's problems, work in progress and a summary"],
     ['notify', 'Manage notifications about problems'],
     ['info [options]', 'Show information about this node and its cluster'],
     ['events [options]', 'Stream cluster events'],

@@ -1,4 +1,4 @@
-import type { GetManagerStatusResponse, Node, Problem, ServiceStatus } from '@skep/contracts';
+import type { Activity, GetManagerStatusResponse, Node, Problem, ServiceStatus } from '@skep/contracts';
 import { hostnameOf } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError } from '../cli/cli-error.ts';
@@ -6,6 +6,7 @@ import { printLine, type Terminal } from '../cli/terminal.ts';
 import { withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
 import { listNodes, listServices, READ } from '../client/listing.ts';
+import { describeAge } from '../output/age.ts';
 import { checkFormat, printJson } from '../output/format.ts';
 import { renderPairs } from '../output/table.ts';
 
@@ -22,7 +23,7 @@ interface StatusFlags {
 export function addStatus(program: Command, terminal: Terminal): void {
   const command = program
     .command('status')
-    .description("Show the cluster's problems and a summary")
+    .description("Show the cluster's problems, work in progress and a summary")
     .option('-a, --all', 'Show every problem in full')
     .option('--format <format>', 'Output format: table or json')
     .addHelpText('after', '\nExits with 3 if there is a problem. Also works while the cluster has no leader.');
@@ -30,22 +31,26 @@ export function addStatus(program: Command, terminal: Terminal): void {
   command.action(async (flags: StatusFlags) => {
     checkFormat(flags);
     const endpoint = { ...addressFor(command, terminal), onStaleRead: () => undefined };
-    const [{ problems }, managers, { nodes }, services] = await withConnection(endpoint, ({ control, problems }) =>
-      Promise.all([
-        problems.listProblems({}, READ),
-        control.getManagerStatus({}, READ),
-        listNodes(control),
-        listServices(control),
-      ]),
+    const [{ problems, activities }, managers, { nodes }, services] = await withConnection(
+      endpoint,
+      ({ control, problems }) =>
+        Promise.all([
+          problems.listProblems({}, READ),
+          control.getManagerStatus({}, READ),
+          listNodes(control),
+          listServices(control),
+        ]),
     );
     const summary = summarise(
       managers,
       nodes,
       services.map(({ status }) => status),
     );
-    if (flags.format === 'json') printJson(terminal.out, { problems, ...summary });
+    const inProgress = activities?.items ?? [];
+    if (flags.format === 'json') printJson(terminal.out, { problems, inProgress, ...summary });
     else {
       for (const line of problemLines(problems, flags.all === true)) printLine(terminal.out, line);
+      for (const line of activityLines(inProgress, flags.all === true, terminal.now())) printLine(terminal.out, line);
       terminal.out.write(describeSummary(summary));
     }
     if (problems.length > 0) throw new CliError('not-converged', '');
@@ -57,8 +62,6 @@ function problemLines(problems: readonly Problem[], showsAll: boolean): readonly
   const effects = Map.groupBy(problems, ({ causeId }) => (showsAll ? '' : causeId));
   const causes = effects.get('') ?? [];
   const shown = showsAll ? causes : causes.slice(0, PROBLEMS_SHOWN_MAX);
-  const more = (count: number, indent: string): readonly string[] =>
-    count > 0 ? [`${indent}and ${count} more; see "swarmctl status --all"`] : [];
   const lines = shown.flatMap(({ id, severity, title, reason, command }) => {
     const own = effects.get(id) ?? [];
     return [
@@ -71,6 +74,19 @@ function problemLines(problems: readonly Problem[], showsAll: boolean): readonly
     ];
   });
   return [...lines, ...more(causes.length - shown.length, '').flatMap((line) => [line, ''])];
+}
+
+function activityLines(activities: readonly Activity[], showsAll: boolean, nowMs: number): readonly string[] {
+  if (activities.length === 0) return [];
+  const shown = showsAll ? activities : activities.slice(0, PROBLEMS_SHOWN_MAX);
+  const lines = shown.map(
+    ({ title, reason, sinceAtMs }) => `  ${title}: ${reason} (began ${describeAge(sinceAtMs, nowMs)})`,
+  );
+  return ['In progress:', ...lines, ...more(activities.length - shown.length, '  '), ''];
+}
+
+function more(count: number, indent: string): readonly string[] {
+  return count > 0 ? [`${indent}and ${count} more; see "swarmctl status --all"`] : [];
 }
 
 interface Summary {

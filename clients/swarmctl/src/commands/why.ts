@@ -91,7 +91,7 @@ async function explainService(
   nowMs: number,
 ): Promise<ServiceExplanation> {
   const { control } = connection;
-  const listing = { references: [service.id], labels: {}, pageSize: 0, pageToken: '' };
+  const listing = { references: [service.id], labels: {}, pageSize: 0, pageToken: '', withStates: true };
   const { statuses } = await control.listServices(listing, READ);
   const status = statuses.find(({ serviceId }) => serviceId === service.id);
   const tasks = sortTasks(await listTasks(control, { services: [service.id] }));

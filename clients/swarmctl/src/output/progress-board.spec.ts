@@ -7,7 +7,7 @@ const UP = /\u001b\[\d+A\r\u001b\[J/;
 function progress(state, error = '') {
   const isSettled = state === 'running';
   const counts = { settledCount: Number(isSettled), desiredCount: 1, surplusCount: 0 };
-  return { kind: 'service', slots: [{ state, error, isSettled }], ...counts, isConverged: isSettled, remark: '' };
+  return { kind: 'service', slots: [{ state, error, isSettled }], ...counts };
 }
 
 function board(names, terminal) {
@@ -25,7 +25,10 @@ function board(names, terminal) {
 describe('the progress of several services', () => {
   it('is a line for each change of state in a pipe', () => {
     const { displays, frames } = board(['web']);
-    displays[0].show(progress('ready', 'dependency: waiting for service db to be healthy'));
+    displays[0].show({
+      ...progress('ready'),
+      wait: { cause: 'dependency', text: 'waiting for service db to be healthy' },
+    });
     for (const state of ['new', 'pending', 'assigned', 'starting', 'starting']) displays[0].show(progress(state));
     expect(frames()).toEqual([
       'web: waiting for service db to be healthy\n' +

@@ -1,9 +1,9 @@
+import type { SlotProgress } from '@skep/contracts';
 import { TASK_STATE_RANK } from '@skep/objects';
 import { escapeLine } from '../cli/escape.ts';
 import { printLine, type TextSink } from '../cli/terminal.ts';
-import { dependencyHoldOf, type ServiceProgress, type SlotProgress } from './convergence.ts';
 import { truncate } from './format.ts';
-import type { ProgressDisplay } from './progress.ts';
+import { type ProgressDisplay, remarkOf, type ServiceProgress } from './progress.ts';
 
 /** Assumed when the terminal does not tell its height. */
 const DEFAULT_ROWS = 24;
@@ -26,12 +26,15 @@ export class ProgressBoard {
       show: (progress) => {
         const before = summary;
         summary = summarise(progress);
-        if (progress.isConverged) this.finished.add(name);
+        if (progress.settledCount === progress.desiredCount) this.finished.add(name);
         else this.finished.delete(name);
         // An unchanged summary must not replace the status that followed it.
         if (summary !== before) this.set(name, `${name}: ${summary}`);
       },
-      status: (line) => this.set(name, line),
+      status: (line) => {
+        this.finished.add(name);
+        this.set(name, line);
+      },
       note: (line) => this.note(line),
     };
   }
@@ -70,25 +73,26 @@ export class ProgressBoard {
 }
 
 function summarise(progress: ServiceProgress): string {
-  const hold = dependencyHoldOf(progress);
-  if (hold !== undefined) return hold.text;
-  const { kind, slots, settledCount, desiredCount, surplusCount, remark } = progress;
+  const { kind, slots, settledCount, desiredCount, surplusCount, completedCount, wait } = progress;
+  if (wait?.cause === 'dependency') return wait.text;
   const lacking = slots.filter(({ isSettled }) => !isSettled);
-  const isCompleting = kind === 'job' || (settledCount > 0 && slots.every(({ state }) => state === 'complete'));
+  const isCompleting =
+    kind === 'job' || wait?.cause === 'working' || (settledCount > 0 && completedCount === desiredCount);
   const stages = [...Map.groupBy(lacking, stageOf)].map(([stage, { length }]) => `${length} ${stage}`);
   const replaced = lacking.filter(({ previousState }) => previousState !== undefined).length;
   const parts = [
     `${settledCount} of ${desiredCount} tasks ${isCompleting ? 'completed' : 'running'}`,
-    ...stages.sort(),
+    ...(lacking.length === desiredCount - settledCount ? stages.sort() : []),
     ...(surplusCount > replaced ? [`${surplusCount - replaced} to stop`] : []),
   ];
-  const reason = lacking.find(({ error }) => error !== '')?.error ?? remark;
+  const reason = lacking.find(({ error }) => error !== '')?.error ?? remarkOf(progress);
   return `${parts.join(', ')}${reason === '' ? '' : ` (${reason})`}`;
 }
 
 /** A task passes through its first states within milliseconds, so they count as one. */
-function stageOf({ state, previousState }: SlotProgress): string {
+function stageOf({ state, previousState, error }: SlotProgress): string {
   if (previousState !== undefined) return 'to update';
   if (TASK_STATE_RANK[state] < TASK_STATE_RANK.preparing) return 'pending';
+  if (state === 'running' && error !== '') return 'not ready';
   return state === 'ready' ? 'preparing' : state;
 }

@@ -8,7 +8,7 @@ describe('progress on a terminal', () => {
     const slots = Array.from({ length: count }, (_, at) => ({ key: `${at}`, label: `${at}`, state: 'pending', error }));
     let text = '';
     const sink = { isTty: true, columns: 80, writeRaw: (data) => (text += data) };
-    const progress = { kind: 'service', slots, settledCount: 0, desiredCount: count, surplusCount: 0, remark: '' };
+    const progress = { kind: 'service', slots, settledCount: 0, desiredCount: count, surplusCount: 0 };
     progressDisplay(sink).show(progress);
     expect(text.replaceAll('\n', ' ').split(error)).toHaveLength(2);
     expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThan(80);
@@ -18,7 +18,14 @@ describe('progress on a terminal', () => {
     const remark = `volume: volume "shop_db" is on node w1, which is paused. ${volumeRemedy('shop_db', 'reachable')}`;
     let text = '';
     const sink = { isTty: true, columns: 80, writeRaw: (data) => (text += data) };
-    const progress = { kind: 'service', slots: [], settledCount: 0, desiredCount: 1, surplusCount: 0, remark };
+    const progress = {
+      kind: 'service',
+      slots: [],
+      settledCount: 0,
+      desiredCount: 1,
+      surplusCount: 0,
+      wait: { cause: 'volume', text: remark },
+    };
     progressDisplay(sink).show(progress);
     expect(text.replaceAll('\n', ' ')).toContain(remark);
   });

@@ -1,5 +1,5 @@
+import type { ServiceState, SlotProgress, WaitCause } from '@skep/contracts';
 import { TASK_STATE_RANK } from '@skep/objects';
-import type { SlotProgress, ServiceProgress } from './convergence.ts';
 import { printLine, type TextSink } from '../cli/terminal.ts';
 import { escapeLine } from '../cli/escape.ts';
 import { truncate } from './format.ts';
@@ -10,6 +10,21 @@ const REASONS_SHOWN_MAX = 2;
 const REASON_LINES_MAX = 10;
 const BAR_WIDTH = 30;
 const STATE_WIDTH = 10;
+
+/** These can hold an update without a task that would say so. */
+const REMARKED: readonly WaitCause[] = ['dependency', 'volume', 'volume-operation', 'updating'];
+
+export interface ServiceProgress extends ServiceState {
+  /** Tasks of a job are to complete, those of a service to run. */
+  readonly kind: 'service' | 'job';
+}
+
+/** What the service waits for, unless its slots tell. */
+export function remarkOf({ wait, slots }: ServiceProgress): string {
+  return wait !== undefined && REMARKED.includes(wait.cause) && slots.every(({ error }) => error === '')
+    ? wait.text
+    : '';
+}
 
 /** Shows the progress of a service. */
 export interface ProgressDisplay {
@@ -48,7 +63,7 @@ class TtyDisplay implements ProgressDisplay {
     const reasons = new Set(
       progress.slots.filter((slot) => slot.error !== '' && isCut(slot)).map(({ error }) => error),
     );
-    if (progress.remark !== '' && escapeLine(overallLine(progress)).length > width) reasons.add(progress.remark);
+    if (remarkOf(progress) !== '' && escapeLine(overallLine(progress)).length > width) reasons.add(remarkOf(progress));
     this.#replace([
       ...lines.map((line) => truncate(escapeLine(line), width)),
       ...[...reasons].slice(0, REASONS_SHOWN_MAX).flatMap((reason) => wrap(escapeLine(reason), width)),
@@ -103,7 +118,7 @@ class PlainDisplay implements ProgressDisplay {
 }
 
 /** The state of a slot's task, marked if that task has an earlier spec. */
-export function describeState({ state, previousState }: SlotProgress): string {
+function describeState({ state, previousState }: SlotProgress): string {
   return previousState === undefined ? state : `${previousState} (previous version)`;
 }
 
@@ -115,7 +130,7 @@ function wrap(text: string, width: number): readonly string[] {
 function overallLine(progress: ServiceProgress): string {
   if (progress.kind === 'job') return `job progress: ${progress.settledCount} out of ${progress.desiredCount} complete`;
   const leaving = progress.surplusCount === 0 ? '' : `, ${progress.surplusCount} to stop`;
-  const remark = progress.remark === '' ? '' : ` (${progress.remark})`;
+  const remark = remarkOf(progress) === '' ? '' : ` (${remarkOf(progress)})`;
   return `overall progress: ${progress.settledCount} out of ${progress.desiredCount} tasks${leaving}${remark}`;
 }
 

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { escapingSink } from '../cli/terminal.ts';
-import type { ServiceProgress } from './convergence.ts';
 import { describeAge, describeSpan } from './age.ts';
 import { progressDisplay } from './progress.ts';
 import { renderPairs, renderTable } from './table.ts';
@@ -54,14 +53,12 @@ describe('spans of time', () => {
 });
 
 describe('progress', () => {
-  const progress = (state: 'preparing' | 'running', error = ''): ServiceProgress => ({
+  const progress = (state: 'preparing' | 'running', error = '') => ({
     slots: [{ key: '1', label: '1/1', state, error, isSettled: state === 'running' }],
     settledCount: state === 'running' ? 1 : 0,
     desiredCount: 1,
     surplusCount: 0,
     kind: 'service' as const,
-    isConverged: state === 'running',
-    remark: '',
   });
 
   function shown(options: { isTty: boolean }): string {

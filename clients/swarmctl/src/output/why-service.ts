@@ -1,7 +1,8 @@
 import type { ExplainTaskResponse, Node, NodeFault, ServiceStatus, Task } from '@skep/contracts';
 import { hostnameOf } from '@skep/objects';
+import { hasHoldCode } from '@skep/orchestration';
 import { describeLogLines } from '../client/last-log-lines.ts';
-import { describeAge } from './age.ts';
+import { describeAge, describeSpan } from './age.ts';
 import { asSentence } from './format.ts';
 import { faultsOf } from './node-faults.ts';
 import { taskName } from './task-rows.ts';
@@ -54,7 +55,7 @@ export function exhaustedSlots(tasks: readonly Task[]): readonly Task[] {
   const replaced = new Set(tasks.map(({ replacesTaskId }) => replacesTaskId));
   return tasks.filter(
     ({ id, desiredState, holdReason }) =>
-      holdReason?.startsWith('max-attempts: ') === true && desiredState !== 'remove' && !replaced.has(id),
+      hasHoldCode('max-attempts', holdReason) && desiredState !== 'remove' && !replaced.has(id),
   );
 }
 
@@ -75,20 +76,32 @@ type NodeNamer = (nodeId: string) => string;
 
 /** Names the nodes that a summary only counts: those that fit, or those that refuse the task. */
 function countedNodeLines(
-  { summary, reasons, nodes, nodeCount }: Omit<ExplainTaskResponse, 'task'>,
+  { task, reasons, nodes, nodeCount }: ExplainTaskResponse,
   nameOf: NodeNamer,
 ): readonly string[] {
   const named = (ids: readonly string[], count: number): string => {
     const names = ids.slice(0, NODES_NAMED_MAX).map(nameOf);
     return `${names.join(', ')}${count > names.length ? ` and ${count - names.length} more` : ''}`;
   };
-  if (summary.includes('no suitable node')) {
+  const fitting = nodes.filter(({ fits }) => fits).map(({ nodeId }) => nodeId);
+  const waitsForVolume = task.status.explanation?.reasons[0]?.code === 'local-volume';
+  if (task.status.state === 'pending' && fitting.length === 0 && !waitsForVolume) {
     return reasons.map((reason) => `${named(reason.nodeIds, reason.nodeCount)}: ${reason.text}`);
   }
-  if (!summary.includes('nodes that fit')) return [];
-  const fitting = nodes.filter(({ fits }) => fits).map(({ nodeId }) => nodeId);
+  if (task.slot === 0 || !fitting.includes(task.nodeId)) return [];
   const refusedCount = reasons.reduce((sum, reason) => sum + reason.nodeCount, 0);
   return [`Nodes that fit: ${named(fitting, nodeCount - refusedCount)}`];
+}
+
+function stateLines({ state }: ServiceStatus, nowMs: number): readonly string[] {
+  if (state === undefined || state.verdict === 'succeeded') return [];
+  const { verdict, message, outageSinceAtMs } = state;
+  return [
+    `${verdict === 'progressing' ? 'Not converged' : 'Failed'}: ${message.replace(/\.$/, '')}.`,
+    ...(outageSinceAtMs === undefined
+      ? []
+      : [`It has served nobody for ${describeSpan(nowMs - outageSinceAtMs).toLowerCase()}.`]),
+  ];
 }
 
 /** The lines below the one that counts a service's tasks; none when all is well. */
@@ -97,10 +110,11 @@ export function serviceLines(answer: ServiceExplanation, nodeNameOf: NodeNamer, 
   const nameOf = (task: Task): string => taskName(task, { noResolve: false });
   const more = waitingCount - waiting.length;
   return [
+    ...stateLines(answer, nowMs),
     ...(update === '' ? [] : [`Update: ${update}`]),
     ...waiting.flatMap(({ task, ...placement }) => [
       `${nameOf(task)} (${task.status.state}): ${asSentence(placement.summary)}`,
-      ...countedNodeLines(placement, nodeNameOf).map((line) => `  ${line}`),
+      ...countedNodeLines({ task, ...placement }, nodeNameOf).map((line) => `  ${line}`),
       ...(task.status.state === 'pending' || task.status.message === '' ? [] : [`  Status: ${task.status.message}`]),
       ...taskLines(task).map((line) => `  ${line}`),
     ]),

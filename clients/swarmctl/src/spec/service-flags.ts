@@ -274,7 +274,7 @@ export function addJobFlags(command: Command, mode: FlagMode): void {
 export function addProgressFlags(command: Command): void {
   command.option('-d, --detach', 'Exit immediately instead of waiting for the tasks');
   command.option('-q, --quiet', 'Suppress progress output');
-  command.option('--timeout <duration>', 'Stop waiting after this long without progress; 0 to wait forever', '2m');
+  command.option('--timeout <duration>', 'Fail after this long without progress; 0 to wait forever', '2m');
 }
 
 function isSwitch(names: string): boolean {

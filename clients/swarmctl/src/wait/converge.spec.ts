@@ -3,7 +3,6 @@ import { aTask } from '@skep/objects/testing';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runCommandLine } from '../../testing/captured-terminal.ts';
 import { FakeManager } from '../../testing/fake-manager.ts';
-import { EARLY_EXITS_MAX, TaskMonitor } from './task-monitor.ts';
 
 let manager: FakeManager;
 const run = (line: string, input = '') =>
@@ -113,21 +112,5 @@ describe('an update', () => {
     setUpdate('completed');
     expect((await run('service ls')).out).not.toContain('UPDATE');
     expect((await run('service ls --format {{.Replicas}}:{{.Update}}')).out).toBe('1/1:\n');
-  });
-});
-
-describe('TaskMonitor', () => {
-  it.each([
-    { runMs: 2_000, want: EARLY_EXITS_MAX },
-    { runMs: 200, want: 0 },
-  ])('counts $want exits of tasks that each ran for $runMs ms', ({ runMs, want }) => {
-    const monitor = new TaskMonitor(() => 0);
-    for (let round = 0; round < EARLY_EXITS_MAX; round += 1) {
-      const task = aTask({ id: `task${round}`, slot: 1, status: { state: 'running' } });
-      monitor.observe([{ ...task, status: { ...task.status, state: 'starting' } }], round * 10_000);
-      monitor.observe([task], round * 10_000 + runMs - 100);
-      expect(monitor.observe([failed(task)], round * 10_000 + runMs)).toHaveLength(1);
-    }
-    expect(monitor.exitCountOf(aTask({ slot: 1 }))).toBe(want);
   });
 });

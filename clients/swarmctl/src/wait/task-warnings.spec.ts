@@ -1,12 +1,9 @@
-import { aTask } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
 import { TaskWarnings } from './task-warnings.ts';
 
 it("reports each of the tasks' warnings once, without what the manager has said of this service", () => {
   const warnings = new TaskWarnings('db', ['service db: data ends; mount it', 'service web: options differ']);
-  const tasks = [undefined, 'data ends; mount it', 'options differ; data ends; mount it', 'options differ'].map(
-    (warning) => aTask({ status: { warning } }),
-  );
-  expect(warnings.newIn(tasks)).toEqual(['options differ']);
-  expect(warnings.newIn(tasks)).toEqual([]);
+  const given = ['data ends; mount it', 'options differ; data ends; mount it', 'options differ'];
+  expect(warnings.newIn(given)).toEqual(['options differ']);
+  expect(warnings.newIn(given)).toEqual([]);
 });

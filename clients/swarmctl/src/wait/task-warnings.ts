@@ -1,5 +1,3 @@
-import type { Task } from '@skep/contracts';
-
 /** Picks out what a service's tasks warn of, once, and leaves out what the command has already said. */
 export class TaskWarnings {
   private readonly said: readonly string[];
@@ -11,13 +9,11 @@ export class TaskWarnings {
     this.said = printed.filter((one) => one.startsWith(prefix)).map((one) => one.slice(prefix.length));
   }
 
-  newIn(tasks: readonly Task[]): readonly string[] {
+  newIn(warnings: readonly string[]): readonly string[] {
     // A node joins several warnings with semicolons.
     const unsaid = (warning: string): string =>
       this.said.reduce((rest, one) => rest.replace(one, ''), warning).replace(/^; |; $/g, '');
-    const fresh = [...new Set(tasks.map(({ status }) => unsaid(status.warning ?? '')))].filter(
-      (warning) => !this.seen.has(warning),
-    );
+    const fresh = [...new Set(warnings.map(unsaid))].filter((warning) => !this.seen.has(warning));
     for (const warning of fresh) this.seen.add(warning);
     return fresh;
   }

@@ -4,9 +4,8 @@ import { CliError, failedWith } from '../cli/cli-error.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
 import { OperationDisplay } from '../output/operation-progress.ts';
+import { PASSING_FAILURES } from './poll.ts';
 
-/** Failures that pass by themselves: an election, a manager that restarts. */
-const PASSING_FAILURES = ['unavailable', 'deadline-exceeded', 'cancelled', 'resource-exhausted'] as const;
 const RETRY_MS = 500;
 /** Attempts in a row without an answer, which take a minute or more. */
 const RETRIES_MAX = 120;

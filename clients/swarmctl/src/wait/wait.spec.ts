@@ -81,13 +81,17 @@ describe('a failed deploy', () => {
   });
 });
 
-it('takes a one-shot service for completed on the word of the managers, although it has no task', async () => {
+it('takes a one-shot service that a rollback restored for completed, although it has no task', async () => {
   const run = (line) => runCommandLine(line.split(' '), { environment: { SKEP_HOST: manager.address } });
   manager.extraStatus = { completed: true };
-  manager.onListTasks = () => void (manager.tasks = []);
+  manager.onListTasks = () => {
+    manager.tasks = [];
+    const once = manager.service('once');
+    manager.services.set(once.id, { ...once, skippedSpecVersion: 1 });
+  };
   expect(await run('service create --name once --restart-condition none app')).toMatchObject({
     code: 0,
-    err: 'once: completed\n',
+    err: expect.stringMatching(/once: completed\n$/),
   });
   expect((await run('why once')).out).toBe('once: completed.\n');
 });

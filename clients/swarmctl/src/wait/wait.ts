@@ -1,20 +1,14 @@
-import { parseDuration, present } from '@skep/compose/values';
+import { parseDuration } from '@skep/compose/values';
 import type { Service } from '@skep/contracts';
-import type { Connection } from '../client/connection.ts';
-import { describeLogLines, readLastLogLines } from '../client/last-log-lines.ts';
-import { NotConverged, type Outcome } from './not-converged.ts';
-import { Peers } from './peers.ts';
-import { converge, STABLE_MS } from './converge.ts';
 import { isFailedCall } from '../cli/cli-error.ts';
-import { escapeLine } from '../cli/escape.ts';
-import { ProgressBoard } from '../output/progress-board.ts';
-import { type ProgressDisplay, progressDisplay, QUIET_DISPLAY } from '../output/progress.ts';
-import { accept } from '../spec/flag-reader.ts';
 import type { Terminal } from '../cli/terminal.ts';
-import { printedWarnings } from '../cli/warning.ts';
+import type { Connection } from '../client/connection.ts';
+import { accept } from '../spec/flag-reader.ts';
+import { explainAll, type Judged, NotConverged } from './not-converged.ts';
+import { poll } from './poll.ts';
+import { type Awaited, type DisplayOptions, ServiceWatch } from './service-watch.ts';
 
-/** Failures beyond these are reported without their logs. */
-const LOGS_SHOWN_MAX = 3;
+export type { Awaited };
 
 /** The flags of `addProgressFlags`. */
 export interface ProgressFlags {
@@ -24,23 +18,10 @@ export interface ProgressFlags {
 }
 
 /** How a command waits for its changes to converge. */
-export interface WaitOptions {
+export interface WaitOptions extends DisplayOptions {
   readonly detach: boolean;
-  readonly quiet: boolean;
-  /** Without any movement for so long, waiting ends; 0: never. */
+  /** A change fails after this long without progress; 0: never. */
   readonly stallMs: number;
-  /** Show one line for a service, not one for each task. That is always so for several services. */
-  readonly summarises?: boolean;
-}
-
-/** A service to wait for. */
-export interface Awaited {
-  readonly service: Service;
-  /** This and the next as in ConvergeOptions. */
-  readonly stableMs?: number;
-  readonly needsRollout?: boolean;
-  /** The run of a job to wait for; absent: that of the spec given. */
-  readonly iteration?: number;
 }
 
 export function readProgressFlags(flags: ProgressFlags): WaitOptions {
@@ -68,62 +49,23 @@ export async function waitForAll(
   options: WaitOptions,
   terminal: Terminal,
 ): Promise<void> {
-  if (options.detach) return;
-  const services = awaited.map(({ service }) => service);
-  const displayOf = displaysOf(services, options, terminal);
-  const peers = new Peers(services);
-  const results = await terminal.interruptible((interrupted) =>
-    Promise.allSettled(
-      awaited.map(({ service, stableMs = STABLE_MS, needsRollout = false, iteration }) => {
-        const display = displayOf(service.spec.annotations.name);
-        const { stallMs } = options;
-        const wanted = { stallMs, stableMs, needsRollout, display, interrupted, ...present('iteration', iteration) };
-        return converge(connection, service, {
-          ...wanted,
-          peers,
-          printedWarnings: printedWarnings(terminal),
-          wallTimeMs: () => terminal.now(),
-        });
-      }),
-    ),
-  );
-  const failures = results.filter((result) => result.status === 'rejected').map((result): unknown => result.reason);
-  if (failures.length === 0) return;
-  const foreign = failures.find((failure) => !(failure instanceof NotConverged));
-  if (foreign instanceof Error) throw foreign;
-  throw await explainAll(
-    connection,
-    failures.filter((failure) => failure instanceof NotConverged),
-  );
+  if (options.detach || awaited.length === 0) return;
+  // Of several changes to one service, the last counts.
+  const open = new Map(awaited.map((one) => [one.service.id, one]));
+  const watch = new ServiceWatch(connection, [...open.values()], options, terminal);
+  const unsuccessful: Judged[] = [];
+  await poll(terminal, options.stallMs, async () => {
+    for (const { service, state } of await watch.look([...open.values()], options.stallMs)) {
+      if (state.verdict === 'progressing') continue;
+      open.delete(service.id);
+      if (state.verdict !== 'succeeded') unsuccessful.push({ service, state });
+    }
+    return open.size === 0 || undefined;
+  });
+  if (unsuccessful.length > 0) throw await explainAll(connection, unsuccessful);
 }
 
-/** Whether a wait ended without a result, because the user pressed Ctrl-C or a call failed. */
+/** Whether a wait ended although no service had failed. */
 export function isInterruption(error: unknown): boolean {
-  return error instanceof NotConverged ? error.outcome === 'interrupted' : isFailedCall(error);
-}
-
-function displaysOf(
-  services: readonly Service[],
-  { quiet, summarises = false }: WaitOptions,
-  { err }: Terminal,
-): (name: string) => ProgressDisplay {
-  if (quiet) return () => QUIET_DISPLAY;
-  if (services.length === 1 && !summarises) return () => progressDisplay(err);
-  const names = services.map(({ spec }) => spec.annotations.name);
-  const board = new ProgressBoard(err, names);
-  return (name) => board.displayOf(name);
-}
-
-/** One error for all failures. Causes come first, each with the end of its log. */
-async function explainAll(connection: Connection, failures: readonly NotConverged[]): Promise<NotConverged> {
-  const lateOutcomes: readonly Outcome[] = ['trying', 'blocked', 'interrupted'];
-  const ordered = failures.toSorted((a, b) => lateOutcomes.indexOf(a.outcome) - lateOutcomes.indexOf(b.outcome));
-  const logged = ordered.filter(({ suspect }) => suspect !== undefined).slice(0, LOGS_SHOWN_MAX);
-  const parts = await Promise.all(
-    ordered.map(async (failure) => {
-      const lines = logged.includes(failure) ? await readLastLogLines(connection, failure.suspect) : [];
-      return [escapeLine(failure.message), ...describeLogLines(failure.suspect, lines)];
-    }),
-  );
-  return new NotConverged(parts.flat().join('\n'), ordered[0]?.outcome ?? 'trying');
+  return error instanceof NotConverged ? error.verdict !== 'failed' : isFailedCall(error);
 }

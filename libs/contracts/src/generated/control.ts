@@ -4,6 +4,7 @@ import type { Rpc } from '../rpc.ts';
 import type { ConfirmUnlockKeyRequest, ConfirmUnlockKeyResponse, GetUnlockKeyRequest, GetUnlockKeyResponse, UpdateAutolockRequest, UpdateAutolockResponse } from './autolock.ts';
 import type { Cluster, Config, JoinTokens, Network, Node, Secret, Service, Task } from './objects.ts';
 import type { OptionalPrograms } from './programs.ts';
+import type { JudgeServicesRequest, JudgeServicesResponse, ServiceState } from './service_state.ts';
 import type { ClusterSpec, ConfigSpec, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec } from './specs.ts';
 import type { ContainerAttachment, NetworkFinding, NodeAvailability, NodeRole, PlacementReason, PlacementStrategy, Reachability, RegistryCredentials, SystemSummary, TaskState } from './types.ts';
 import type { Volume, VolumeSpec } from './volumes.ts';
@@ -27,6 +28,8 @@ export interface ControlMethods {
   readonly steerUpdate: Rpc<'one-one', SteerUpdateRequest, SteerUpdateResponse>;
   /** Removes a service and its tasks. */
   readonly removeService: Rpc<'one-one', RemoveServiceRequest, RemoveServiceResponse>;
+  /** The leader's verdict on changes of services. Call it until none is progressing. Callers: viewers. */
+  readonly judgeServices: Rpc<'one-one', JudgeServicesRequest, JudgeServicesResponse>;
   /**
    * Starts a run of a job now, even if it is suspended. The schedule's concurrency policy applies to an active run, or
    * forbid if there is no schedule. FAILED_PRECONDITION if the policy forbids another run.
@@ -271,6 +274,8 @@ export interface ServiceStatus {
   readonly updatedTasks?: number;
   /** Set if a one-shot service or a job without a schedule has run to completion with its current spec. */
   readonly completed?: boolean;
+  /** Set if ListServices was asked for it. */
+  readonly state?: ServiceState;
 }
 
 export interface ListServicesRequest {
@@ -285,6 +290,8 @@ export interface ListServicesRequest {
   readonly stale?: boolean;
   /** Leave `statuses` empty, which makes a long list faster. */
   readonly withoutStatuses?: boolean;
+  /** Add `state` to each status. */
+  readonly withStates?: boolean;
 }
 
 export interface ListServicesResponse {
@@ -359,10 +366,17 @@ export interface SteerUpdateResponse {
 
 export interface RemoveServiceRequest {
   readonly reference: string;
+  /**
+   * Keep it until its stack's release has succeeded. It is removed at once if it has never started, if no release is
+   * being applied, or below feature level 10.
+   */
+  readonly retire?: boolean;
 }
 
 export interface RemoveServiceResponse {
   readonly serviceId: string;
+  /** It is kept for now. */
+  readonly retiring?: boolean;
 }
 
 export interface RunJobRequest {

@@ -332,6 +332,10 @@ export const descriptor = {
          "requestType": "RemoveServiceRequest",
          "responseType": "RemoveServiceResponse"
         },
+        "JudgeServices": {
+         "requestType": "JudgeServicesRequest",
+         "responseType": "JudgeServicesResponse"
+        },
         "RunJob": {
          "requestType": "RunJobRequest",
          "responseType": "RunJobResponse"
@@ -751,6 +755,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "state": {
+         "type": "ServiceState",
+         "id": 720
         }
        }
       },
@@ -764,6 +772,11 @@ export const descriptor = {
         "_withoutStatuses": {
          "oneof": [
           "withoutStatuses"
+         ]
+        },
+        "_withStates": {
+         "oneof": [
+          "withStates"
          ]
         }
        },
@@ -796,6 +809,13 @@ export const descriptor = {
         "withoutStatuses": {
          "type": "bool",
          "id": 100,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "withStates": {
+         "type": "bool",
+         "id": 720,
          "options": {
           "proto3_optional": true
          }
@@ -969,18 +989,46 @@ export const descriptor = {
        }
       },
       "RemoveServiceRequest": {
+       "oneofs": {
+        "_retire": {
+         "oneof": [
+          "retire"
+         ]
+        }
+       },
        "fields": {
         "reference": {
          "type": "string",
          "id": 1
+        },
+        "retire": {
+         "type": "bool",
+         "id": 720,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
       "RemoveServiceResponse": {
+       "oneofs": {
+        "_retiring": {
+         "oneof": [
+          "retiring"
+         ]
+        }
+       },
        "fields": {
         "serviceId": {
          "type": "string",
          "id": 1
+        },
+        "retiring": {
+         "type": "bool",
+         "id": 720,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -8730,6 +8778,321 @@ export const descriptor = {
         }
        }
       },
+      "Verdict": {
+       "values": {
+        "VERDICT_UNSPECIFIED": 0,
+        "VERDICT_PROGRESSING": 1,
+        "VERDICT_SUCCEEDED": 2,
+        "VERDICT_FAILED": 3,
+        "VERDICT_SUPERSEDED": 4
+       }
+      },
+      "WaitCause": {
+       "values": {
+        "WAIT_CAUSE_UNSPECIFIED": 0,
+        "WAIT_CAUSE_VOLUME_OPERATION": 1,
+        "WAIT_CAUSE_VOLUME": 2,
+        "WAIT_CAUSE_PLACEMENT": 3,
+        "WAIT_CAUSE_DEPENDENCY": 4,
+        "WAIT_CAUSE_ENDED": 5,
+        "WAIT_CAUSE_CLOSED_PORT": 6,
+        "WAIT_CAUSE_RESTARTING": 7,
+        "WAIT_CAUSE_NODE_DOWN": 8,
+        "WAIT_CAUSE_WORKING": 9,
+        "WAIT_CAUSE_STARTING": 10,
+        "WAIT_CAUSE_UPDATING": 11,
+        "WAIT_CAUSE_MONITORING": 12
+       }
+      },
+      "ServiceFailure": {
+       "values": {
+        "SERVICE_FAILURE_UNSPECIFIED": 0,
+        "SERVICE_FAILURE_TIMEOUT": 1,
+        "SERVICE_FAILURE_CRASH_LOOP": 2,
+        "SERVICE_FAILURE_GIVEN_UP": 3,
+        "SERVICE_FAILURE_PAUSED": 4,
+        "SERVICE_FAILURE_ROLLED_BACK": 5,
+        "SERVICE_FAILURE_BLOCKED": 6
+       }
+      },
+      "ServiceState": {
+       "oneofs": {
+        "_failure": {
+         "oneof": [
+          "failure"
+         ]
+        },
+        "_outageSinceAtMs": {
+         "oneof": [
+          "outageSinceAtMs"
+         ]
+        },
+        "_suspectTaskId": {
+         "oneof": [
+          "suspectTaskId"
+         ]
+        }
+       },
+       "fields": {
+        "serviceId": {
+         "type": "string",
+         "id": 1
+        },
+        "verdict": {
+         "type": "Verdict",
+         "id": 2
+        },
+        "failure": {
+         "type": "ServiceFailure",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "wait": {
+         "type": "ServiceWait",
+         "id": 4
+        },
+        "message": {
+         "type": "string",
+         "id": 5
+        },
+        "desiredCount": {
+         "type": "uint32",
+         "id": 6
+        },
+        "settledCount": {
+         "type": "uint32",
+         "id": 7
+        },
+        "servingCount": {
+         "type": "uint32",
+         "id": 8
+        },
+        "completedCount": {
+         "type": "uint32",
+         "id": 9
+        },
+        "surplusCount": {
+         "type": "uint32",
+         "id": 10
+        },
+        "outageSinceAtMs": {
+         "type": "int64",
+         "id": 11,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "unstable": {
+         "type": "bool",
+         "id": 12
+        },
+        "lastError": {
+         "type": "string",
+         "id": 13
+        },
+        "suspectTaskId": {
+         "type": "string",
+         "id": 14,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "warnings": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 15
+        },
+        "slots": {
+         "rule": "repeated",
+         "type": "SlotProgress",
+         "id": 16
+        }
+       }
+      },
+      "ServiceWait": {
+       "oneofs": {
+        "_nodeId": {
+         "oneof": [
+          "nodeId"
+         ]
+        },
+        "_service": {
+         "oneof": [
+          "service"
+         ]
+        }
+       },
+       "fields": {
+        "cause": {
+         "type": "WaitCause",
+         "id": 1
+        },
+        "text": {
+         "type": "string",
+         "id": 2
+        },
+        "sinceAtMs": {
+         "type": "int64",
+         "id": 3
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "service": {
+         "type": "string",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "SlotProgress": {
+       "oneofs": {
+        "_previousState": {
+         "oneof": [
+          "previousState"
+         ]
+        }
+       },
+       "fields": {
+        "key": {
+         "type": "string",
+         "id": 1
+        },
+        "label": {
+         "type": "string",
+         "id": 2
+        },
+        "state": {
+         "type": "TaskState",
+         "id": 3
+        },
+        "error": {
+         "type": "string",
+         "id": 4
+        },
+        "isSettled": {
+         "type": "bool",
+         "id": 5
+        },
+        "previousState": {
+         "type": "TaskState",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "WatchedChange": {
+       "oneofs": {
+        "_image": {
+         "oneof": [
+          "image"
+         ]
+        },
+        "_iteration": {
+         "oneof": [
+          "iteration"
+         ]
+        },
+        "_toleratesPause": {
+         "oneof": [
+          "toleratesPause"
+         ]
+        },
+        "_unchanged": {
+         "oneof": [
+          "unchanged"
+         ]
+        }
+       },
+       "fields": {
+        "serviceId": {
+         "type": "string",
+         "id": 1
+        },
+        "specVersion": {
+         "type": "uint64",
+         "id": 2
+        },
+        "image": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "iteration": {
+         "type": "uint64",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "toleratesPause": {
+         "type": "bool",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "unchanged": {
+         "type": "bool",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "JudgeServicesRequest": {
+       "oneofs": {
+        "_sinceAtMs": {
+         "oneof": [
+          "sinceAtMs"
+         ]
+        }
+       },
+       "fields": {
+        "changes": {
+         "rule": "repeated",
+         "type": "WatchedChange",
+         "id": 1
+        },
+        "sinceAtMs": {
+         "type": "int64",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "timeoutMs": {
+         "type": "int64",
+         "id": 3
+        }
+       }
+      },
+      "JudgeServicesResponse": {
+       "fields": {
+        "states": {
+         "rule": "repeated",
+         "type": "ServiceState",
+         "id": 1
+        },
+        "sinceAtMs": {
+         "type": "int64",
+         "id": 2
+        }
+       }
+      },
       "VolumeScope": {
        "values": {
         "VOLUME_SCOPE_UNSPECIFIED": 0,
@@ -14190,6 +14553,47 @@ export const descriptor = {
          "rule": "repeated",
          "type": "Problem",
          "id": 1
+        },
+        "activities": {
+         "type": "Activities",
+         "id": 2
+        }
+       }
+      },
+      "Activities": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "Activity",
+         "id": 1
+        }
+       }
+      },
+      "Activity": {
+       "fields": {
+        "subject": {
+         "type": "ProblemSubject",
+         "id": 1
+        },
+        "subjectId": {
+         "type": "string",
+         "id": 2
+        },
+        "stack": {
+         "type": "string",
+         "id": 3
+        },
+        "title": {
+         "type": "string",
+         "id": 4
+        },
+        "reason": {
+         "type": "string",
+         "id": 5
+        },
+        "sinceAtMs": {
+         "type": "int64",
+         "id": 6
         }
        }
       },
@@ -14202,6 +14606,7 @@ export const descriptor = {
         "PROBLEM_KIND_NODE_FAULT": 4,
         "PROBLEM_KIND_DISK": 5,
         "PROBLEM_KIND_PROXY": 6,
+        "PROBLEM_KIND_ROUTE": 14,
         "PROBLEM_KIND_REPLICAS": 7,
         "PROBLEM_KIND_VOLUME_WAIT": 8,
         "PROBLEM_KIND_UPDATE": 9,
@@ -14993,6 +15398,11 @@ export const descriptor = {
          "oneof": [
           "restoredNumber"
          ]
+        },
+        "_suspectTaskId": {
+         "oneof": [
+          "suspectTaskId"
+         ]
         }
        },
        "fields": {
@@ -15062,6 +15472,13 @@ export const descriptor = {
         "watch": {
          "type": "DeployWatch",
          "id": 15
+        },
+        "suspectTaskId": {
+         "type": "string",
+         "id": 16,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -15082,6 +15499,82 @@ export const descriptor = {
         "timeoutMs": {
          "type": "int64",
          "id": 4
+        },
+        "release": {
+         "type": "Release",
+         "id": 5
+        }
+       }
+      },
+      "Release": {
+       "fields": {
+        "services": {
+         "rule": "repeated",
+         "type": "ReleasedService",
+         "id": 1
+        },
+        "appliedAtMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "awaitsClient": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "ReleasedService": {
+       "oneofs": {
+        "_replicas": {
+         "oneof": [
+          "replicas"
+         ]
+        },
+        "_unlisted": {
+         "oneof": [
+          "unlisted"
+         ]
+        }
+       },
+       "fields": {
+        "serviceId": {
+         "type": "string",
+         "id": 1
+        },
+        "name": {
+         "type": "string",
+         "id": 2
+        },
+        "version": {
+         "type": "uint64",
+         "id": 3
+        },
+        "specVersion": {
+         "type": "uint64",
+         "id": 4
+        },
+        "replicas": {
+         "type": "uint32",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "unlisted": {
+         "type": "bool",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "WrittenServices": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "ReleasedService",
+         "id": 1
         }
        }
       },
@@ -15135,7 +15628,8 @@ export const descriptor = {
         "DEPLOY_STEP_UNCHANGED": 3,
         "DEPLOY_STEP_SUCCEEDED": 4,
         "DEPLOY_STEP_FAILED": 5,
-        "DEPLOY_STEP_DETACHED": 6
+        "DEPLOY_STEP_DETACHED": 6,
+        "DEPLOY_STEP_SUPERSEDED": 7
        }
       },
       "AdvanceDeployRequest": {
@@ -15159,6 +15653,10 @@ export const descriptor = {
         "error": {
          "type": "string",
          "id": 5
+        },
+        "written": {
+         "type": "WrittenServices",
+         "id": 6
         }
        }
       },
@@ -15176,6 +15674,11 @@ export const descriptor = {
          "oneof": [
           "toNumber"
          ]
+        },
+        "_timeoutMs": {
+         "oneof": [
+          "timeoutMs"
+         ]
         }
        },
        "fields": {
@@ -15186,6 +15689,13 @@ export const descriptor = {
         "toNumber": {
          "type": "uint64",
          "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "timeoutMs": {
+         "type": "int64",
+         "id": 3,
          "options": {
           "proto3_optional": true
          }

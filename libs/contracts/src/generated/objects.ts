@@ -199,7 +199,7 @@ export interface Service {
   readonly rolledBackImages?: RolledBackImages;
   /**
    * A deploy has pruned it. It runs until a release of its stack succeeds, and another service of the stack may take
-   * over its routes. An update clears the mark. Needs feature level 10.
+   * over its routes. Any update but scaling clears the mark. Needs feature level 10.
    */
   readonly retiring?: boolean;
 }

@@ -11,6 +11,22 @@ export type ListProblemsRequest = Readonly<Record<never, never>>;
 
 export interface ListProblemsResponse {
   readonly problems: readonly Problem[];
+  /** Unset if nothing is in progress. */
+  readonly activities?: Activities;
+}
+
+export interface Activities {
+  readonly items: readonly Activity[];
+}
+
+/** Work in progress. Its fields are as in Problem. */
+export interface Activity {
+  readonly subject: ProblemSubject;
+  readonly subjectId: string;
+  readonly stack: string;
+  readonly title: string;
+  readonly reason: string;
+  readonly sinceAtMs: number;
 }
 
 export type ProblemKind =
@@ -22,6 +38,8 @@ export type ProblemKind =
   /** A disk is filling or full. */
   | 'disk'
   | 'proxy'
+  /** A route has no task or no proxy, or its port is closed. */
+  | 'route'
   /** A service is below its replicas, or its tasks keep failing. */
   | 'replicas'
   | 'volume-wait'

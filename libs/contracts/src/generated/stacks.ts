@@ -32,7 +32,7 @@ export type RevisionState =
   | 'converging'
   | 'succeeded'
   | 'failed'
-  /** Another revision followed before it had converged. */
+  /** Another revision, or somebody's change of a service, followed before it had converged. */
   | 'superseded';
 
 export type RevisionCause =
@@ -52,7 +52,7 @@ export interface StackRevision {
   /** Empty for an automatic rollback, and for what a deploy found. */
   readonly user: string;
   readonly state: RevisionState;
-  /** Why it failed. Empty for viewers. */
+  /** Why it failed or was superseded. Empty for viewers. */
   readonly error: string;
   /** For a rollback, the revision that it restores. */
   readonly restoredNumber?: number;
@@ -68,16 +68,44 @@ export interface StackRevision {
   readonly content: string;
   /** Present until the revision has succeeded or failed. */
   readonly watch?: DeployWatch;
+  /** The task whose log best explains its failure. */
+  readonly suspectTaskId?: string;
 }
 
 export interface DeployWatch {
   /** Names the client that has the lease. Empty in every response. */
   readonly token: string;
-  /** Until then the client judges the deploy, and other deploys wait. Afterwards the leader judges it. */
+  /** Until then other deploys wait. */
   readonly leasedUntilMs: number;
   readonly rollbackOnFailure: boolean;
   /** The deploy fails after this long without progress. 0: never. */
   readonly timeoutMs: number;
+  /** The services as the revision left them, or as a rollback that is being applied found them. Needs feature level 10. */
+  readonly release?: Release;
+}
+
+export interface Release {
+  readonly services: readonly ReleasedService[];
+  readonly appliedAtMs: number;
+  /** The client is an older one, which expects the revision to stay open until it reports or its lease ends. */
+  readonly awaitsClient: boolean;
+}
+
+/** Any other version or scale is somebody else's change. */
+export interface ReleasedService {
+  readonly serviceId: string;
+  readonly name: string;
+  /** As in ServiceHistory. */
+  readonly version: number;
+  readonly specVersion: number;
+  /** Unset for a service that has no replica count, or is autoscaled. */
+  readonly replicas?: number;
+  /** It is in the stack but not in the deployed file, so its state does not count. */
+  readonly unlisted?: boolean;
+}
+
+export interface WrittenServices {
+  readonly items: readonly ReleasedService[];
 }
 
 export interface BeginDeployRequest {
@@ -102,10 +130,13 @@ export type DeployStep =
   | 'applied'
   /** Nothing had to be changed, or the deploy was refused before its first change. No revision remains. */
   | 'unchanged'
+  /** From feature level 10, this only asks the leader for its verdict. */
   | 'succeeded'
   | 'failed'
   /** The client does not wait any longer, and leaves the verdict to the leader. */
-  | 'detached';
+  | 'detached'
+  /** Somebody removed a service while the client was writing. */
+  | 'superseded';
 
 export interface AdvanceDeployRequest {
   readonly stack: string;
@@ -115,6 +146,8 @@ export interface AdvanceDeployRequest {
   readonly file: string;
   /** With FAILED. */
   readonly error: string;
+  /** With APPLIED: the file's services as the client's writes returned them. The client then only watches. */
+  readonly written?: WrittenServices;
 }
 
 export interface AdvanceDeployResponse {
@@ -126,6 +159,8 @@ export interface RollBackStackRequest {
   readonly stack: string;
   /** Default: the newest earlier revision that succeeded, was not rolled back, and differs from the newest. */
   readonly toNumber?: number;
+  /** The rollback fails after this long without progress. 0: never. Default: 2 minutes. */
+  readonly timeoutMs?: number;
 }
 
 export interface RollBackStackResponse {

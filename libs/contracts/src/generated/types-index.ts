@@ -521,6 +521,8 @@ export type {
   Task,
 } from './objects.ts';
 export type {
+  Activities,
+  Activity,
   ListProblemsRequest,
   ListProblemsResponse,
   Problem,
@@ -607,6 +609,17 @@ export type {
   ServiceRoutes,
 } from './routing.ts';
 export type {
+  JudgeServicesRequest,
+  JudgeServicesResponse,
+  ServiceFailure,
+  ServiceState,
+  ServiceWait,
+  SlotProgress,
+  Verdict,
+  WaitCause,
+  WatchedChange,
+} from './service_state.ts';
+export type {
   AutoscaleConfig,
   AutoscaleQuery,
   ClusterSpec,
@@ -648,6 +661,8 @@ export type {
   GetRevisionFileResponse,
   ListRevisionsRequest,
   ListRevisionsResponse,
+  Release,
+  ReleasedService,
   RevisionCause,
   RevisionState,
   RollBackStackRequest,
@@ -655,6 +670,7 @@ export type {
   ServiceDifference,
   StackRevision,
   StacksMethods,
+  WrittenServices,
 } from './stacks.ts';
 export type {
   AddressBlock,

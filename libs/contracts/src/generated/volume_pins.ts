@@ -79,7 +79,7 @@ export interface ListLocalVolumesRequest {
 }
 
 export interface ListLocalVolumesResponse {
-  /** Ordered by name. Anonymous volumes are left out. */
+  /** Ordered by name. Anonymous volumes are left out, unless the request names them. */
   readonly volumes: readonly LocalVolume[];
   /** Why the list may be incomplete. */
   readonly warnings: readonly string[];

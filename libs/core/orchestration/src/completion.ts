@@ -80,6 +80,6 @@ function slotHistories(context: ServiceContext): readonly (readonly Task[])[] {
 }
 
 /** For reading only. Its time is after every deadline, so the answers depend on the store alone. */
-function contextOf(view: StoreView, service: Service): ServiceContext {
+export function contextOf(view: StoreView, service: Service): ServiceContext {
   return new ServiceContext(view, service, Number.MAX_SAFE_INTEGER, () => '');
 }

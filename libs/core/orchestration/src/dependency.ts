@@ -20,9 +20,17 @@ const HALTED_UPDATE_TEXTS: Readonly<Partial<Record<UpdateState, string>>> = {
 
 /** The hold reason for the service's first unmet dependency. Undefined if all are met. */
 export function computeDependencyHold(view: StoreView, service: Service): string | undefined {
+  const unmet = findUnmetDependency(view, service);
+  return unmet && holdReason('dependency', unmet.text);
+}
+
+export function findUnmetDependency(
+  view: StoreView,
+  service: Service,
+): { readonly service: string; readonly text: string } | undefined {
   for (const dependency of resolveDependencies(service.spec)) {
-    const reason = unmetReason(view, dependency);
-    if (reason !== undefined) return holdReason('dependency', reason);
+    const text = unmetReason(view, dependency);
+    if (text !== undefined) return { service: dependency.service, text };
   }
   return undefined;
 }

@@ -4,8 +4,9 @@ const UNITS: readonly (readonly [name: string, ms: number])[] = [
   ['s', 1_000],
 ];
 
-/** A human-readable duration, rounded to seconds: "1h30m", "40s", "0s". */
+/** A human-readable duration, rounded to seconds if it has any: "1h30m", "40s", "300ms", "0s". */
 export function durationText(durationMs: number): string {
+  if (durationMs >= 1 && durationMs < 1_000) return `${Math.floor(durationMs)}ms`;
   let restMs = Math.round(durationMs / 1_000) * 1_000;
   let text = '';
   for (const [name, ms] of UNITS) {

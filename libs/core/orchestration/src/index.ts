@@ -37,7 +37,15 @@ export {
   observedOf,
   reconcileContainer,
 } from './standalone-containers.ts';
-export { judgeRelease } from './judge-release.ts';
+export {
+  describeFailure,
+  isChangedByOthers,
+  judgeRelease,
+  type ReleaseVerdict,
+  toReleasedService,
+} from './verdicts/judge-release.ts';
+export { judgeChanges, judgeService } from './verdicts/judge-service.ts';
+export { retiringInTheWay, whyRemovedFirst } from './retirement.ts';
 export { completedReplicas, hasCompleted, hasFailed, isOneShot } from './completion.ts';
 export { withResumedWait, withRetry } from './retry.ts';
 export { withSkippedRun } from './skip-run.ts';

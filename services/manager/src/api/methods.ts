@@ -112,6 +112,7 @@ export const OPERATOR_METHODS: MethodTable = {
     rollBackService: { ...CHANGE, object: 'service' },
     steerUpdate: { ...CHANGE, object: 'service' },
     removeService: { ...CHANGE, object: 'service' },
+    judgeServices: { ...VIEW, ...LEADER_READ, object: 'service', filter: filters.stateList },
     runJob: { ...CHANGE, object: 'service' },
     getNode: { ...VIEW, object: 'node', filter: filters.one('node') },
     listNodes: { ...VIEW, object: 'node', filter: filters.list('node') },

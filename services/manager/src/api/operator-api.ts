@@ -2,6 +2,7 @@ import { mustExist } from '@skep/base';
 import type { RpcHandlers } from '@skep/ports';
 import { auditHandlers } from './audit/audit-handlers.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
+import { computeActivities } from '../problems/activities.ts';
 import { problemsOf } from '../problems/problems.ts';
 import { backupHandlers } from './backups/backup-handlers.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
@@ -64,7 +65,12 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Proxy: proxyHandlers(access, dependencies),
     Notifications: notificationHandlers(access, dependencies),
     Problems: {
-      listProblems: async () => ({ problems: problemsOf(dependencies.store, dependencies.clock.wallTimeMs()) }),
+      listProblems: async () => {
+        const { store, clock } = dependencies;
+        const problems = problemsOf(store, clock.wallTimeMs());
+        const items = computeActivities(store.view, problems, clock.wallTimeMs());
+        return { problems, ...(items.length > 0 && { activities: { items } }) };
+      },
     },
     Usage: { watchUsage: dependencies.watchUsage },
     ArchiveSettings: archiveSettingsHandlers(access, dependencies),

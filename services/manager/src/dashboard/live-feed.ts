@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Problem, WatchEvent } from '@skep/contracts';
+import type { Problem, ServiceState, WatchEvent } from '@skep/contracts';
 import { HEARTBEAT_PERIOD_MS, type LiveFrame, toNodeSummary, toServiceSummary, toTaskRow } from '@skep/dashboard-model';
 import { deepEqual, watchOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
@@ -16,15 +16,32 @@ export const live: PageHandler<'live'> = async (_request, call) => {
   await Promise.race([sendHeartbeats(call), sendObjects(call)]);
 };
 
-async function sendHeartbeats({ api, context, clock, send }: LiveCall): Promise<void> {
+async function sendHeartbeats(call: LiveCall): Promise<void> {
+  const { api, context, clock, send } = call;
+  let sentStates = new Map<string, ServiceState>();
   let sent: readonly Problem[] | undefined;
   while (!context.signal.aborted) {
     const status = await api.Control.getManagerStatus({}, context);
     const { problems } = await api.Problems.listProblems({}, context);
-    await send(deepEqual(problems, sent) ? { status } : { status, problems });
+    const all = await listStates(call);
+    const states = all.filter((state) => !deepEqual(state, sentStates.get(state.serviceId)));
+    await send({ status, ...(!deepEqual(problems, sent) && { problems }), ...(states.length > 0 && { states }) });
+    sentStates = new Map(all.map((state) => [state.serviceId, state]));
     sent = problems;
     await clock.sleep(HEARTBEAT_PERIOD_MS, context.signal);
   }
+}
+
+async function listStates({ api, context }: LiveCall): Promise<readonly ServiceState[]> {
+  const request = { references: [], labels: {}, pageSize: 0, stale: true, withStates: true };
+  const states: ServiceState[] = [];
+  let pageToken = '';
+  do {
+    const page = await api.Control.listServices({ ...request, pageToken }, context);
+    states.push(...page.statuses.flatMap(({ state }) => state ?? []));
+    pageToken = page.nextPageToken;
+  } while (pageToken !== '');
+  return states;
 }
 
 /** A watch needs a leader to start. Without one, the page gets this manager's own state meanwhile. */

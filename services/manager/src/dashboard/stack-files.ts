@@ -1,6 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import type { StackFileRequest, StackOutcome } from '@skep/dashboard-model';
-import { DeployError, deployStack, type ImageResolver, planStack, type StackRequest, type Stacks } from '@skep/deploy';
+import {
+  DeployError,
+  deployStack,
+  findMissingVolumes,
+  type ImageResolver,
+  planStack,
+  type StackRequest,
+  type Stacks,
+} from '@skep/deploy';
 import { type Control, pinImage } from '@skep/deploy/control';
 import { isBuildName, parseImageReference, withDefaultTag } from '@skep/objects';
 import { RpcError } from '@skep/ports';
@@ -51,7 +59,11 @@ async function withStack(
   const warnings = [...read.warnings];
   try {
     const resolveImage = request.pinImages ? { resolveImage: imageResolver(call, warnings) } : {};
-    const outcome = await use(clientOf(call, 'Control'), { ...stack, ...resolveImage }, warnings, file);
+    const missing = await findMissingVolumes(clientOf(call, 'VolumePins'), stack.desired.services, (one) =>
+      warnings.push(one),
+    );
+    const problems = [...(stack.problems ?? []), ...missing];
+    const outcome = await use(clientOf(call, 'Control'), { ...stack, ...resolveImage, problems }, warnings, file);
     await call.send({ problems: [], warnings, ...outcome });
   } catch (error) {
     if (!(error instanceof DeployError)) throw error;
@@ -86,7 +98,7 @@ function imageResolver({ api, context }: StackCall, warnings: string[]): ImageRe
 }
 
 /** The handlers of a service as a client that calls with the page's rights. */
-function clientOf<Client>({ api, context }: StackCall, service: 'Control' | 'Stacks'): Client {
+function clientOf<Client>({ api, context }: StackCall, service: 'Control' | 'Stacks' | 'VolumePins'): Client {
   const handlers = Object.entries(api[service] as unknown as Readonly<Record<string, AnyHandler>>);
   const methods = handlers.map(([name, run]) => [name, (request: unknown) => run(request, context)]);
   return Object.fromEntries(methods) as Client;

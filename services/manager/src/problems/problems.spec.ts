@@ -2,6 +2,7 @@ import { STACK_LABEL, volumeRemedy } from '@skep/objects';
 import { aNode, aService, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, operatorApiOf } from '../../testing/control-fixture.ts';
+import { computeActivities } from './activities.ts';
 import { computeProblems } from './problems.ts';
 
 const MINUTE = 60_000;
@@ -33,6 +34,16 @@ const task = (slot, state, { error = '', ageMs = 0, ...parts } = {}) => [
   ageMs,
 ];
 const failed = (slot, error, ageMs = 0) => task(slot, 'failed', { error, ageMs, desiredState: 'shutdown' });
+const awaitingVolume = (error, parts = {}) =>
+  task(1, 'pending', {
+    ...{ nodeId: '', spec: { container: { mounts: [{ type: 'volume', source: 'rows', target: '/rows' }] } } },
+    status: { state: 'pending', error, explanation: { reasons: [{ code: 'local-volume' }] } },
+    ...parts,
+  });
+const backingUp = [
+  'pin',
+  { id: 'rows', nodeId: 'n1', operation: { kind: 'backup', phase: 'saving', stopsUsers: true, startedAtMs: 0 } },
+];
 const running = () => [task(1, 'running'), task(2, 'running')];
 
 function world(objects, cluster = {}) {
@@ -79,7 +90,7 @@ describe('a node', () => {
     const db = web({ id: 's2', spec: { annotations: { name: 'db' }, mode: { kind: 'replicated', replicas: 1 } } });
     const objects = [
       ...[down(), web(), task(1, 'running', { nodeId: 'n1' }), task(2, 'running', { nodeId: 'n2' })],
-      ...[db, task(1, 'pending', { serviceId: 's2', nodeId: '', error })],
+      ...[db, awaitingVolume(error, { serviceId: 's2' })],
       ['pin', { id: 'rows', nodeId: 'n1', backup: { error: 'The node is away.' } }],
     ];
     const members = [{ nodeId: 'n1', address: 'a:1', voter: true, reachable: false }];
@@ -107,7 +118,7 @@ describe('a service', () => {
     ['has failed long ago', [...running(), failed(1, 'exit 1', DAY)]],
     ['has just been created', []],
     ['is starting', [task(1, 'running'), task(2, 'starting')]],
-    ['is stopped for a backup', [task(1, 'pending', { error: 'volume "rows" on node alpha is being backed up' })]],
+    ['is stopped for a backup', [awaitingVolume('busy'), backingUp]],
   ])('that %s is no problem', (_, tasks) => {
     expect(linesOf([web(), ...tasks])).toEqual([]);
   });
@@ -127,7 +138,46 @@ describe('a service', () => {
 
   it('is a problem if it takes too long to start', () => {
     const objects = [web(), task(1, 'running'), task(2, 'starting')];
-    expect(linesOf(objects, { laterMs: 6 * MINUTE })).toEqual(['warning: web runs 1 of 2 tasks: A task is starting.']);
+    expect(linesOf(objects, { laterMs: 6 * MINUTE })).toEqual(['warning: web runs 1 of 2 tasks: a task is starting']);
+  });
+
+  it.each([
+    ['a task is starting', [task(1, 'starting'), task(2, 'preparing')]],
+    ['waiting for the backup of volume "rows"', [awaitingVolume('busy'), backingUp]],
+  ])('that serves nobody is in progress, and after a minute a problem: %s', (reason, tasks) => {
+    const { store, nowMs } = world([web(), ...tasks]);
+    expect(computeActivities(store.view, [], nowMs).at(-1)).toMatchObject({ title: 'web', reason });
+    expect(linesOf([web(), ...tasks], { laterMs: MINUTE - 1 })).toEqual([]);
+    expect(linesOf([web(), ...tasks], { laterMs: MINUTE })).toEqual([`error: web runs 0 of 2 tasks: ${reason}`]);
+  });
+
+  it('whose update cannot run where its volume is, is a problem', () => {
+    const updateStatus = { state: 'updating', startedAtMs: 0, message: 'volume: volume "rows" is elsewhere' };
+    const updated = web({ updateStatus, specVersion: 2, spec: { task: { container: { image: 'new' } } } });
+    expect(titlesOf([updated, ...running()])).toEqual(['The update of web waits for a volume']);
+  });
+
+  it.each([
+    ['is served', {}, 80, []],
+    ['has the wrong port', {}, 8000, [expect.stringMatching(/^error: web has not opened .*port 80 .*0\.0\.0\.0:8000/)]],
+    ['has no replica', {}, undefined, [expect.stringMatching(/Nothing serves a\.test: Service web is to run no task/)]],
+    ['has no proxy', { enabled: false }, 80, ['warning: Nothing serves a.test: The proxy is not enabled.']],
+    [
+      'has no proxy node',
+      { constraints: ['node.hostname==x'] },
+      80,
+      ['warning: Nothing serves a.test: No node runs the proxy.'],
+    ],
+  ])('whose route %s', (_, proxy, port, expected) => {
+    const routes = { items: [{ host: 'a.test', path: '', tls: 'off', allowedAddresses: [] }] };
+    const routePorts =
+      port === 80
+        ? { open: [80], closed: [], listeners: [] }
+        : { open: [], closed: [80], listeners: [`0.0.0.0:${port}`] };
+    const tasks = port === undefined ? [] : [task(1, 'running', { status: { state: 'running', routePorts } })];
+    const service = web({ spec: { routes, mode: { kind: 'replicated', replicas: tasks.length } } });
+    const cluster = { featureLevel: 10, proxy: { enabled: true, constraints: [], ...proxy } };
+    expect(linesOf([service, ...tasks], { cluster, laterMs: MINUTE })).toEqual(expected);
   });
 
   it('that runs once is a problem only if it fails', () => {
@@ -150,7 +200,6 @@ describe('a service', () => {
       'rollback completed; the update failed due to x',
       ['The update of web failed, and was rolled back'],
     ],
-    ['updating', 'volume: volume "rows" is elsewhere', ['The update of web waits for a volume']],
   ])('whose update is %s with "%s"', (state, message, expected) => {
     expect(titlesOf([web({ updateStatus: { state, message } }), ...running()])).toEqual(expected);
   });
@@ -237,4 +286,13 @@ it("shows a viewer only its stacks' problems, without hidden values", async () =
     'shop_web runs 0 of 2 tasks',
   ]);
   expect(problems[1].reason).toMatch(/^bad value (?!hunter2)/);
+
+  const { Control } = operatorApiOf(dependencies);
+  const judge = (serviceId) =>
+    Control.judgeServices({ changes: [{ serviceId, specVersion: 1 }], timeoutMs: 0 }, aCall({ caller }));
+  const listing = { references: [], labels: {}, pageSize: 0, pageToken: '', withStates: true };
+  for (const answer of [await judge('s1'), await Control.listServices(listing, aCall({ caller }))]) {
+    expect(JSON.stringify(answer)).toMatch(/^(?!.*hunter2).*bad value/);
+  }
+  await expect(judge('s2')).rejects.toMatchObject({ code: 'permission-denied' });
 });

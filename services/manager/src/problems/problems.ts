@@ -1,11 +1,13 @@
 import { compareText } from '@skep/base';
 import type { Problem } from '@skep/contracts';
+import { judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { backupProblems, certificateProblems } from './data-problems.ts';
 import { nodeProblems, type Quorum, quorumProblems } from './node-problems.ts';
-import { toProblem } from './problem.ts';
-import { ROLLBACK_SHOWN_MS, serviceProblems } from './service-problems.ts';
+import { routeProblems } from './route-problems.ts';
+import { serviceProblems } from './service-problems.ts';
+import { stackProblems } from './stack-problems.ts';
 
 /**
  * What is wrong with the cluster: errors first, and causes before what they explain. What is normal, such as an update
@@ -13,12 +15,15 @@ import { ROLLBACK_SHOWN_MS, serviceProblems } from './service-problems.ts';
  */
 export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number): readonly Problem[] {
   const nodes = view.list('node');
-  const downNodeIds = new Set(nodes.filter(({ status }) => status.state === 'down').map(({ id }) => id));
+  const ofServices = view.list('service').flatMap((service) => {
+    const state = judgeService(view, service, nowMs);
+    return [...serviceProblems(view, service, state, nowMs), ...routeProblems(view, service, state, nowMs)];
+  });
   const problems = [
     ...quorumProblems(view, quorum),
     ...nodes.flatMap((node) => nodeProblems(view, node)),
-    ...view.list('service').flatMap((service) => serviceProblems(view, service, downNodeIds, nowMs)),
-    ...stackProblems(view, nowMs),
+    ...ofServices,
+    ...stackProblems(view, ofServices, nowMs),
     ...backupProblems(view, nowMs),
     ...certificateProblems(view, nowMs),
   ];
@@ -39,22 +44,4 @@ export function problemsOf(
 ): readonly Problem[] {
   const quorum = { hasLeader: store.leadership().leaderRaftId !== '', members: store.members() };
   return computeProblems(store.view, quorum, nowMs);
-}
-
-/** A deploy that the leader rolled back may have had nobody watching it. */
-function stackProblems(view: StoreView, nowMs: number): readonly Problem[] {
-  return view.list('revision').flatMap(({ stack, number, cause, user, meta }) => {
-    const isAutomatic = cause === 'rollback' && user === '' && nowMs - meta.createdAtMs <= ROLLBACK_SHOWN_MS;
-    if (!isAutomatic || view.get('revision', `${stack}/${number + 1}`) !== undefined) return [];
-    return toProblem({
-      kind: 'update',
-      severity: 'warning',
-      subject: 'stack',
-      subjectId: stack,
-      stack,
-      title: `The deploy of ${stack} failed, and was rolled back`,
-      reason: `Revision ${number - 1} failed.`,
-      command: `swarmctl stack history ${stack}`,
-    });
-  });
 }

@@ -1,56 +1,58 @@
-import type { Problem, Service, Task } from '@skep/contracts';
-import { isJob, isTerminal, resolveReplicas, STACK_LABEL } from '@skep/objects';
-import { completedReplicas, hasCompleted, hasFailed, updateFailureOf } from '@skep/orchestration';
+// Which states of a service are problems, and after how long.
+import type { Problem, Service, ServiceState, ServiceWait, WaitCause } from '@skep/contracts';
+import { isJob, isTerminal, STACK_LABEL } from '@skep/objects';
+import { isOneShot, updateFailureOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { nodeDownId, toProblem } from './problem.ts';
 
-/** How long a task may pull, wait for others or start before its absence is a problem. */
+/** How long a service or a route may serve nobody, whatever the reason. */
+export const OUTAGE_MS = 60_000;
+/** How long a task may pull, wait for others or start, while another one serves. */
 const START_MS = 5 * 60_000;
-/** A slot keeps failing if it has failed this often within START_MS, until a task has run for STABLE_MS. */
-const FAILURES_IN_A_LOOP = 3;
-const STABLE_MS = 60_000;
 /** How long an automatic rollback is reported after it has ended. */
 export const ROLLBACK_SHOWN_MS = 60 * 60_000;
 
-/** How the scheduler's reason begins if a task waits for a volume, and an update's message if its new task would. */
-const VOLUME_WAIT = /^volume "([^"]+)"/;
-const VOLUME_HOLD = 'volume: ';
+const EXCUSED_FOR_MS: Readonly<Record<WaitCause, number>> = {
+  ...{ volume: 0, placement: 0, ended: 0, restarting: 0, 'node-down': 0, 'closed-port': OUTAGE_MS },
+  ...{ 'volume-operation': START_MS, dependency: START_MS, starting: START_MS, updating: START_MS },
+  ...{ working: Infinity, monitoring: Infinity },
+};
 
 type Finding = Pick<Problem, 'kind' | 'severity' | 'title' | 'reason'> & { readonly key?: string };
 
-/** `downNodeIds` are the nodes whose tasks do not count, whatever they last reported. */
 export function serviceProblems(
   view: StoreView,
   service: Service,
-  downNodeIds: ReadonlySet<string>,
+  state: ServiceState,
   nowMs: number,
 ): readonly Problem[] {
   const { name, labels } = service.spec.annotations;
-  const tasks = view.tasksOfService(service.id);
-  const update = findUpdateProblem(service, nowMs);
-  const own = isJob(service.spec.mode)
-    ? findJobProblem(service, tasks)
-    : findShortfall(view, service, tasks, downNodeIds, nowMs);
+  const update = findUpdateProblem(service, state, nowMs);
+  const own = isJob(service.spec.mode) ? findJobProblem(service, state, nowMs) : findShortfall(service, state, nowMs);
   const findings = [update, own].filter((finding) => finding !== undefined);
   if (findings.length === 0) return [];
-  const nodeId = downNodeIds.size === 0 ? undefined : findDownNode(view, tasks, downNodeIds);
+  const nodeId = findDownNode(view, state);
   const about = { subject: 'service', subjectId: service.id, stack: labels[STACK_LABEL] ?? '' } as const;
   // A failed update explains the tasks that it left missing.
-  const updateId = update && service.updateStatus?.state !== 'rollback-completed' ? `service/${service.id}/update` : '';
+  const isUpdateCause = update && service.updateStatus?.state !== 'rollback-completed';
+  const otherId = isUpdateCause ? `service/${service.id}/update` : '';
   return findings.map((finding) => {
-    const causeId = finding === update ? '' : nodeId === undefined ? updateId : nodeDownId(nodeId);
+    const causeId = finding === update ? '' : nodeId === undefined ? otherId : nodeDownId(nodeId);
     return toProblem({ ...about, ...finding, command: `swarmctl why ${name}`, causeId });
   });
 }
 
-function findUpdateProblem({ spec, updateStatus: status }: Service, nowMs: number): Finding | undefined {
+function findUpdateProblem(
+  { spec, updateStatus: status }: Service,
+  { wait, servingCount, desiredCount }: ServiceState,
+  nowMs: number,
+): Finding | undefined {
   if (status === undefined) return undefined;
   const { name } = spec.annotations;
   const { state, message, completedAtMs = nowMs } = status;
   const finding = { kind: 'update', severity: 'warning', key: 'update' } as const;
-  if (message.startsWith(VOLUME_HOLD)) {
-    const title = `The update of ${name} waits for a volume`;
-    return { ...finding, kind: 'volume-wait', title, reason: message.slice(VOLUME_HOLD.length) };
+  if (wait?.cause === 'volume' && servingCount >= desiredCount) {
+    return { ...finding, kind: 'volume-wait', title: `The update of ${name} waits for a volume`, reason: wait.text };
   }
   if (updateFailureOf(status) === undefined || nowMs - completedAtMs > ROLLBACK_SHOWN_MS) return undefined;
   const title = {
@@ -61,127 +63,54 @@ function findUpdateProblem({ spec, updateStatus: status }: Service, nowMs: numbe
   return { ...finding, title: title ?? `The update of ${name} failed, and was rolled back`, reason: message };
 }
 
-function findJobProblem({ spec, jobStatus }: Service, tasks: readonly Task[]): Finding | undefined {
+function findJobProblem(
+  { spec, jobStatus }: Service,
+  { wait, lastError }: ServiceState,
+  nowMs: number,
+): Finding | undefined {
   const { name } = spec.annotations;
   const finding = { kind: 'job', severity: 'error', key: 'tasks' } as const;
-  const stuck = tasks.find(isStuck);
-  if (stuck !== undefined) return { ...finding, ...waitOf(stuck), title: `${name} is waiting` };
+  // A run that retries a task has not failed yet.
+  if (wait !== undefined && wait.cause !== 'restarting' && isOverdue(wait, nowMs)) {
+    return { ...finding, ...explain(wait), title: `${name} is waiting` };
+  }
   // A failure stands until a run succeeds, so that a schedule does not end and begin it with every run.
   const ended = (jobStatus?.runs ?? []).filter(({ state }) => state === 'succeeded' || state === 'failed');
   const [last] = ended.toSorted((a, b) => b.iteration - a.iteration);
   if (last?.state !== 'failed') return undefined;
-  const reason = [last.message, lastFailureOf(tasks)].filter(Boolean).join('. ');
+  const reason = [last.message, lastError && `Last failure: ${lastError}`].filter(Boolean).join('. ');
   return { ...finding, title: `The last run of ${name} failed`, reason };
 }
 
-function findShortfall(
-  view: StoreView,
-  service: Service,
-  tasks: readonly Task[],
-  downNodeIds: ReadonlySet<string>,
-  nowMs: number,
-): Finding | undefined {
+function findShortfall(service: Service, state: ServiceState, nowMs: number): Finding | undefined {
   const { name } = service.spec.annotations;
-  const { wanted, running, failed } = sortOut(tasks);
-  const serving = downNodeIds.size === 0 ? running : running.filter(({ nodeId }) => !downNodeIds.has(nodeId));
-  const replicas = resolveReplicas(service.spec.mode);
-  if (failed.length === 0 && serving.length >= (replicas ?? wanted.length)) return undefined;
-  if (replicas === 0 || hasCompleted(view, service)) return undefined;
-  const finding = { kind: 'replicas', key: 'tasks' } as const;
-  if (hasFailed(view, service)) {
-    return { ...finding, kind: 'job', severity: 'error', title: `${name} failed`, reason: lastFailureOf(tasks) };
+  const { wait, servingCount, unstable, lastError, outageSinceAtMs = nowMs } = state;
+  const wantedCount = state.desiredCount - state.completedCount;
+  const finding = { kind: 'replicas', key: 'tasks', severity: servingCount === 0 ? 'error' : 'warning' } as const;
+  if (wait !== undefined && (isOverdue(wait, nowMs) || nowMs - outageSinceAtMs >= OUTAGE_MS)) {
+    const explained = { ...finding, ...explain(wait) };
+    if (wait.cause === 'closed-port')
+      return { ...explained, kind: 'route', title: `${name} has not opened the port of its route` };
+    if (wait.cause === 'ended' && servingCount === 0 && isOneShot(service))
+      return { ...explained, kind: 'job', title: `${name} failed` };
+    if (servingCount < wantedCount)
+      return { ...explained, title: `${name} runs ${servingCount} of ${wantedCount} tasks` };
   }
-  const desired = replicas === undefined ? wanted.length : replicas - completedReplicas(view, service);
-  if (serving.length >= desired) {
-    const reason = lastFailureOf(tasks);
-    const isLooping = keepsFailing(failed, running, nowMs);
-    return isLooping ? { ...finding, severity: 'warning', title: `${name} keeps restarting`, reason } : undefined;
-  }
-  const cause = explainShortfall(service, tasks, serving, nowMs);
-  const severity = serving.length === 0 ? 'error' : 'warning';
-  return cause && { ...finding, severity, title: `${name} runs ${serving.length} of ${desired} tasks`, ...cause };
+  return unstable ? { ...finding, title: `${name} keeps restarting`, reason: `Last failure: ${lastError}` } : undefined;
 }
 
-/** Why tasks are missing. Undefined while they are only on their way, as after a deploy or in an update. */
-function explainShortfall(
-  service: Service,
-  tasks: readonly Task[],
-  serving: readonly Task[],
-  nowMs: number,
-): (Pick<Finding, 'reason'> & Partial<Finding>) | undefined {
-  const { wanted, running, failed } = sortOut(tasks);
-  const waiting = wanted.filter(({ status }) => status.state !== 'running' && !isTerminal(status.state));
-  const stuck = waiting.find(isStuck);
-  if (stuck !== undefined) return waitOf(stuck);
-  const served = new Set(serving.map(slotOf));
-  const current = failed.filter((task) => !served.has(slotOf(task)) && task.specVersion === service.specVersion);
-  const isRecent = ({ status }: Task): boolean => nowMs - status.timestampMs < START_MS;
-  if (current.some(isRecent) || (current.length > 0 && waiting.length === 0)) return { reason: lastFailureOf(current) };
-  if (serving.length < running.length) return { reason: 'Its tasks are on a node that is down.' };
-  const late = waiting.find(({ meta }) => nowMs - meta.createdAtMs > START_MS);
-  if (late !== undefined)
-    return { reason: late.holdReason || late.status.warning || `A task is ${late.status.state}.` };
-  const isChanging = waiting.length > 0 || nowMs - service.meta.updatedAtMs < START_MS;
-  return isChanging ? undefined : { reason: lastFailureOf(tasks) || 'Its tasks have ended, and are not restarted.' };
+function isOverdue({ cause, sinceAtMs }: ServiceWait, nowMs: number): boolean {
+  return Math.max(0, nowMs - sinceAtMs) >= EXCUSED_FOR_MS[cause];
 }
 
-function keepsFailing(failed: readonly Task[], running: readonly Task[], nowMs: number): boolean {
-  const recent = Map.groupBy(
-    failed.filter(({ status }) => nowMs - status.timestampMs < START_MS),
-    slotOf,
-  );
-  const young = running.filter(({ status }) => nowMs - (status.runningSinceMs ?? status.timestampMs) < STABLE_MS);
-  return young.some((task) => {
-    const own = recent.get(slotOf(task))?.filter(({ specVersion }) => specVersion === task.specVersion);
-    return (own?.length ?? 0) >= FAILURES_IN_A_LOOP;
-  });
+function explain({ cause, text }: ServiceWait): Pick<Finding, 'reason'> & Partial<Finding> {
+  if (cause === 'volume' || cause === 'volume-operation') return { kind: 'volume-wait', reason: text };
+  return { reason: cause === 'ended' || cause === 'restarting' ? `Last failure: ${text}` : text };
 }
 
 /** The node whose loss explains the service's problem: it has one of its tasks, or the volume that one waits for. */
-function findDownNode(view: StoreView, tasks: readonly Task[], downNodeIds: ReadonlySet<string>): string | undefined {
-  return tasks
-    .filter(({ status }) => !isTerminal(status.state))
-    .map(({ nodeId, status }) => view.get('pin', VOLUME_WAIT.exec(status.error)?.[1] ?? '')?.nodeId ?? nodeId)
-    .find((nodeId) => downNodeIds.has(nodeId));
-}
-
-type Sorted = Readonly<Record<'wanted' | 'running' | 'failed', readonly Task[]>>;
-
-/** The store gives the same list of a service's tasks until one of them changes. */
-const SORTED = new WeakMap<readonly Task[], Sorted>();
-
-function sortOut(tasks: readonly Task[]): Sorted {
-  const known = SORTED.get(tasks);
-  if (known !== undefined) return known;
-  // A task that waits out its restart delay is only to be ready, and shares its slot with the one that it replaces.
-  const live = tasks.filter(({ desiredState }) => desiredState === 'running' || desiredState === 'ready');
-  const running = live.filter(({ status }) => status.state === 'running');
-  const wanted = [...new Map([...live, ...running].map((task) => [slotOf(task), task])).values()];
-  const sorted = {
-    wanted,
-    running: wanted.filter(({ status }) => status.state === 'running'),
-    failed: tasks.filter(({ status }) => status.state === 'failed' || status.state === 'rejected'),
-  };
-  SORTED.set(tasks, sorted);
-  return sorted;
-}
-
-function slotOf({ slot, nodeId }: Task): number | string {
-  return slot || nodeId;
-}
-
-/** The scheduler has found no node for it. A move, a backup or a restore that holds a volume is not a problem. */
-function isStuck({ status, desiredState }: Task): boolean {
-  const isWanted = desiredState !== 'shutdown' && desiredState !== 'remove';
-  const isHeld = VOLUME_WAIT.test(status.error) && / is being (moved|backed up|restored)/.test(status.error);
-  return isWanted && status.state === 'pending' && status.error !== '' && !isHeld;
-}
-
-function waitOf({ status }: Task): Pick<Finding, 'reason'> & Partial<Finding> {
-  return { reason: status.error, ...(VOLUME_WAIT.test(status.error) && { kind: 'volume-wait' }) };
-}
-
-function lastFailureOf(tasks: readonly Task[]): string {
-  const [last] = sortOut(tasks).failed.toSorted((a, b) => b.status.timestampMs - a.status.timestampMs);
-  return last === undefined ? '' : `Last failure: ${last.status.error || last.status.state}`;
+function findDownNode(view: StoreView, { serviceId, wait }: ServiceState): string | undefined {
+  const unended = view.tasksOfService(serviceId).filter(({ status }) => !isTerminal(status.state));
+  const nodeIds = new Set([wait?.nodeId ?? '', ...unended.map(({ nodeId }) => nodeId)]);
+  return [...nodeIds].find((nodeId) => view.get('node', nodeId)?.status.state === 'down');
 }

@@ -10,7 +10,7 @@ interface RestoredService extends RecordedService {
 }
 
 export interface RestoreSteps {
-  /** These come first, to free their ports. */
+  /** These come first, to free their ports and hosts. */
   readonly removed: readonly Service[];
   /** Only those that differ, each after the dependencies that must be created. */
   readonly restored: readonly RestoredService[];
@@ -39,7 +39,8 @@ export function computeRestoreSteps(
     const current = kept.get(name);
     const spec = current ? withScaleOf(one.spec, current.spec, replacedSpecs.get(name)?.spec) : one.spec;
     const skipRun = spec.schedule === undefined && (isJob(spec.mode) || oneShots.has(name));
-    const isDone = current && deepEqual(spec, current.spec) && (!skipRun || hasCompleted(view, current));
+    const isDone =
+      current && !current.retiring && deepEqual(spec, current.spec) && (!skipRun || hasCompleted(view, current));
     return isDone ? [] : [{ ...one, spec, skipRun }];
   });
   // A migration that counts as completed releases the updates that wait for it, so those are rolled back first.

@@ -30,9 +30,14 @@ export function servicesOfStack(view: StoreView, stack: string): readonly Servic
   return view.list('service').filter(({ spec }) => spec.annotations.labels[STACK_LABEL] === stack);
 }
 
+/** The services that make up the stack's present version. */
+export function stayingServices(view: StoreView, stack: string): readonly Service[] {
+  return servicesOfStack(view, stack).filter(({ retiring }) => retiring !== true);
+}
+
 /** Records the stack's services as they are now. A stack that is too large loses its file first, and then all. */
 export function recordStack(view: StoreView, stack: string, file: string): Recording {
-  const services = servicesOfStack(view, stack);
+  const services = stayingServices(view, stack);
   const parts: string[] = [];
   let length = 0;
   for (const { spec, registryCredentials } of services) {

@@ -1,7 +1,7 @@
 import { messageOf } from '@skep/base';
-import type { ControlMethods, StackRevision } from '@skep/contracts';
+import type { ControlMethods, ServiceSpec, StackRevision } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
-import { judgeRelease } from '@skep/orchestration';
+import { isChangedByOthers, retiringInTheWay, whyRemovedFirst } from '@skep/orchestration';
 import { type Clock, type Logger, ownCall, RpcError, type RpcHandlers, type Runnable } from '@skep/ports';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { proposeChanges } from '../reconcile/propose-changes.ts';
@@ -10,7 +10,7 @@ import { computeRestoreSteps } from './restore-steps.ts';
 import { contentOf } from './revision-content.ts';
 import { isLeased, RevisionHistory } from './revision-history.ts';
 
-const CHECK_PERIOD_MS = 500;
+const CHECK_PERIOD_MS = 250;
 /** A later attempt, perhaps by the next leader, can succeed. */
 const PASSING_FAILURES = ['unavailable', 'unknown', 'aborted', 'deadline-exceeded', 'resource-exhausted', 'cancelled'];
 
@@ -21,7 +21,7 @@ export interface RevisionControllerDependencies {
   readonly control: Pick<RpcHandlers<ControlMethods>, 'createService' | 'updateService' | 'removeService'>;
 }
 
-/** Applies rollbacks, judges the deploys that no client waits for, and forgets the revisions of removed stacks. */
+/** Applies rollbacks, judges releases, and forgets the revisions of removed stacks. */
 export class RevisionController implements Runnable {
   readonly name = 'revision-controller';
   private readonly dependencies: RevisionControllerDependencies;
@@ -68,26 +68,24 @@ export class RevisionController implements Runnable {
     const draft = (): RevisionHistory => new RevisionHistory(store.view, stack, clock.wallTimeMs());
     let history = draft();
     const { newest } = history;
-    if (newest === undefined || isLeased(newest, clock.wallTimeMs())) return;
+    if (newest === undefined) return;
+    const { watch } = newest;
+    if (isLeased(newest, clock.wallTimeMs()) && watch?.release?.awaitsClient !== false) return;
     if (newest.state === 'applying' && newest.cause === 'rollback') {
       const target = history.revisions.find(({ number }) => number === newest.restoredNumber);
-      const failure = target && (await this.restore(target, history.revisions[1], signal).catch(asRpcError));
-      if (failure !== undefined && PASSING_FAILURES.includes(failure.code)) return;
+      const obstacle = target && (await this.restore(target, history, signal).catch(asRpcError));
+      if (obstacle instanceof RpcError && PASSING_FAILURES.includes(obstacle.code)) return;
       history = draft();
       if (history.newest !== newest) return;
-      if (failure === undefined) history.markApplied((target && contentOf(target)?.file) ?? '');
-      else history.fail(messageOf(failure));
-    } else if (newest.state === 'applying') history.fail('The client went away while it changed the stack.');
-    else if (history.services.length === 0) history.recordPresent();
-    else if (newest.watch !== undefined) {
-      const verdict = judgeRelease(store.view, history.services, {
-        sinceMs: newest.meta.createdAtMs,
-        nowMs: clock.wallTimeMs(),
-        timeoutMs: clock.wallTimeMs() - this.startedAtMs < newest.watch.timeoutMs ? 0 : newest.watch.timeoutMs,
-        isRollback: newest.cause === 'rollback',
-      });
-      if (verdict.error !== undefined) history.fail(verdict.error);
-      else if (verdict.isDone) history.succeed();
+      if (obstacle === undefined) history.markApplied((target && contentOf(target)?.file) ?? '');
+      else if (obstacle instanceof RpcError) history.fail(messageOf(obstacle));
+      else history.supersede(`Service ${obstacle} was changed or removed meanwhile.`);
+    } else if (newest.state === 'applying') history.abandon();
+    else if (history.isRemoved) history.recordPresent();
+    else if (watch !== undefined) {
+      const verdict = history.judge(clock.wallTimeMs() - this.startedAtMs < watch.timeoutMs ? 0 : watch.timeoutMs);
+      if (verdict.verdict === 'progressing') return this.makeRoom(history, signal);
+      history.conclude(verdict);
     }
     const change = history.toChange();
     if (change === undefined || !(await proposeChanges(store, [change], logger))) return;
@@ -95,17 +93,50 @@ export class RevisionController implements Runnable {
     logger.info('stack-revision-changed', { stack, number, cause, state });
   }
 
-  /** Whoever started the rollback was checked then. Each step can be repeated. */
+  private async makeRoom({ retiring, services }: RevisionHistory, signal: AbortSignal): Promise<void> {
+    const { store, clock, control } = this.dependencies;
+    for (const { id } of retiringInTheWay(store.view, retiring, services, clock.wallTimeMs())) {
+      // After a failure, the next check tries again.
+      await control.removeService({ reference: id }, ownCall(signal)).catch(asRpcError);
+    }
+  }
+
+  /**
+   * Whoever started the rollback was checked then. Each step can be repeated. It stops at a service that somebody has
+   * changed since, and returns its name.
+   */
   private async restore(
     target: StackRevision,
-    replaced: StackRevision | undefined,
+    { revisions: [rollback, replaced] }: RevisionHistory,
     signal: AbortSignal,
-  ): Promise<undefined> {
+  ): Promise<string | undefined> {
     const { store, control } = this.dependencies;
     const context = ownCall(signal);
     const { removed, restored } = computeRestoreSteps(store.view, target, replaced);
-    for (const { id } of removed) await control.removeService({ reference: id }, context);
+    const found = new Map(rollback?.watch?.release?.services.map((one) => [one.name, one]));
+    const modes = new Map(
+      (replaced && contentOf(replaced))?.services.map(({ spec }) => [spec.annotations.name, spec.mode.kind]),
+    );
+    const isOvertaken = ({ spec: { annotations, mode } }: { readonly spec: ServiceSpec }): boolean => {
+      const before = found.get(annotations.name);
+      // The rollback itself removes a service whose mode it changes.
+      const keepsMode = (modes.get(annotations.name) ?? mode.kind) === mode.kind;
+      const history = store.view.get('service', before?.serviceId ?? '')?.history;
+      const isOwnStep = history?.rolledBackTo !== undefined && history.version === (before?.version ?? 0) + 1;
+      return before !== undefined && keepsMode && !isOwnStep && isChangedByOthers(store.view, before);
+    };
+    const overtaken = [...removed, ...restored].find(isOvertaken);
+    if (overtaken !== undefined) return overtaken.spec.annotations.name;
+    const successors = restored.map(({ spec }) => {
+      const current = store.view.byName('service', spec.annotations.name);
+      return { spec, current: current && !removed.includes(current) ? current.spec : undefined };
+    });
+    for (const service of removed) {
+      const retire = whyRemovedFirst(service, successors) === undefined;
+      await control.removeService({ reference: service.id, retire }, context);
+    }
     for (const { skipRun, ...recorded } of restored) {
+      if (isOvertaken(recorded)) return recorded.spec.annotations.name;
       const request = { ...recorded, restore: { skipRun } };
       const current = store.view.byName('service', recorded.spec.annotations.name);
       if (current?.spec.annotations.labels[STACK_LABEL] !== target.stack) await control.createService(request, context);

@@ -1,8 +1,15 @@
 // The life of a revision: applying, converging, and then succeeded, failed or superseded.
-import type { DeployWatch, Service, StackRevision } from '@skep/contracts';
+import type { DeployWatch, Release, ReleasedService, Service, StackRevision } from '@skep/contracts';
 import { EMPTY_META } from '@skep/objects';
-import { hasCompleted, judgeRelease } from '@skep/orchestration';
-import type { Change, StoreAction, StoreView } from '@skep/store';
+import {
+  hasCompleted,
+  historyOf,
+  judgeChanges,
+  judgeRelease,
+  type ReleaseVerdict,
+  toReleasedService,
+} from '@skep/orchestration';
+import { type Change, featureLevelOf, LEVEL_OF_VERDICTS, type StoreAction, type StoreView } from '@skep/store';
 import {
   areSameServices,
   contentOf,
@@ -10,6 +17,7 @@ import {
   type RecordedService,
   recordStack,
   servicesOfStack,
+  stayingServices,
 } from './revision-content.ts';
 
 /** Clients renew a lease well within this time. A client that crashes holds up other deploys for at most this long. */
@@ -18,7 +26,11 @@ export const LEASE_MS = 30_000;
 export const REVISIONS_MAX = 10;
 /** How long a rollback may make no progress. The default of "stack deploy --timeout". */
 const ROLLBACK_TIMEOUT_MS = 2 * 60_000;
-const ERROR_LENGTH_MAX = 1_000;
+/** A client that is alive renews its lease twice within this time. */
+const SILENCE_MS = 10_000;
+/** More would not fit in a revision beside its content. */
+const RELEASED_SERVICES_MAX = 2_000;
+const ERROR_LENGTH_MAX = 2_000;
 
 /** A time far ahead comes from a wrong clock, and must not block the stack. */
 export function isLeased({ watch }: StackRevision, nowMs: number): boolean {
@@ -39,6 +51,7 @@ export class RevisionHistory {
   private readonly view: StoreView;
   private readonly stack: string;
   private readonly nowMs: number;
+  private retired: readonly Service[] = [];
 
   constructor(view: StoreView, stack: string, nowMs: number) {
     this.view = view;
@@ -52,7 +65,15 @@ export class RevisionHistory {
   }
 
   get services(): readonly Service[] {
-    return servicesOfStack(this.view, this.stack);
+    return stayingServices(this.view, this.stack);
+  }
+
+  get retiring(): readonly Service[] {
+    return servicesOfStack(this.view, this.stack).filter(({ retiring }) => retiring === true);
+  }
+
+  get isRemoved(): boolean {
+    return servicesOfStack(this.view, this.stack).length === 0;
   }
 
   /** Starts a deploy's revision. What the stack runs now is recorded first, unless the history has it. */
@@ -62,11 +83,12 @@ export class RevisionHistory {
   }
 
   /** Starts the revision that restores `target`. The leader's RevisionController applies it. */
-  beginRollback(user: string, target: StackRevision): void {
+  beginRollback(user: string, target: StackRevision, timeoutMs = ROLLBACK_TIMEOUT_MS): void {
     this.revisions = this.revisions.map((revision) =>
       revision.number > target.number ? { ...withoutWatch(revision), rolledBack: true } : revision,
     );
-    const watch = { token: '', leasedUntilMs: 0, rollbackOnFailure: false, timeoutMs: ROLLBACK_TIMEOUT_MS };
+    const found = this.releaseOf(servicesOfStack(this.view, this.stack).map(toReleasedService), false);
+    const watch = { token: '', leasedUntilMs: 0, rollbackOnFailure: false, timeoutMs, ...found };
     this.add({ cause: 'rollback', user, restoredNumber: target.number, watch });
   }
 
@@ -74,12 +96,18 @@ export class RevisionHistory {
   recordPresent(): void {
     const { services, newest, view, nowMs } = this;
     // The stack was removed, with the secrets and networks that its revisions need.
-    if (services.length === 0) return void (this.revisions = []);
-    const isRunning = judgeRelease(view, services, { sinceMs: nowMs, nowMs, timeoutMs: 0, monitors: false }).isDone;
+    if (this.isRemoved) return void (this.revisions = []);
+    const { states } = judgeChanges(view, { changes: services.map(toReleasedService), timeoutMs: 0 }, nowMs);
+    // The next change cuts a monitor period short.
+    const isRunning = states.every(
+      ({ verdict, wait, unstable }) =>
+        verdict === 'succeeded' || (verdict === 'progressing' && wait?.cause === 'monitoring' && !unstable),
+    );
     const recorded = newest && contentOf(newest)?.services;
     if (recorded !== undefined && areSameServices(recorded, services)) {
-      if (isRunning && newest?.state === 'converging') this.succeed();
-      if (!isRunning || this.newest?.state === 'succeeded') return;
+      // A deploy that turns out to change nothing must not take away a rollback on failure.
+      if (isRunning && newest?.state === 'converging' && newest.watch?.rollbackOnFailure !== true) this.succeed();
+      if (!isRunning || newest?.state === 'succeeded' || newest?.state === 'converging') return;
     }
     const recording = recordStack(view, this.stack, '');
     if (recording.content === '') return;
@@ -92,17 +120,62 @@ export class RevisionHistory {
     this.change(({ watch }) => (watch === undefined ? {} : { watch: { ...watch, leasedUntilMs } }));
   }
 
-  /** Records the services that the newest revision has written. */
-  markApplied(file: string): void {
-    this.change(() => ({ ...recordStack(this.view, this.stack, file), state: 'converging' }));
+  /** Records the services that the newest revision has written. Without `written`, that is all of the stack's. */
+  markApplied(file: string, written?: readonly ReleasedService[]): void {
+    const own = new Set(written?.map(({ serviceId }) => serviceId));
+    const others = this.services.filter(({ id }) => !own.has(id)).map(toReleasedService);
+    const services = written ? [...written, ...others.map((one) => ({ ...one, unlisted: true }))] : others;
+    this.change(({ watch }) => ({
+      ...recordStack(this.view, this.stack, file),
+      state: 'converging',
+      ...(watch && { watch: { ...watch, ...this.releaseOf(services, written === undefined) } }),
+    }));
     this.closeOlder();
+  }
+
+  /** The verdict on the newest revision, which has been applied. */
+  judge(timeoutMs: number): ReleaseVerdict {
+    const { view, newest, services, nowMs } = this;
+    const appliedAtMs = newest?.meta.createdAtMs ?? nowMs;
+    // Below feature level 10, what the revision wrote is not stored, except that a rollback has since replaced it.
+    const asWritten = (service: Service): ReleasedService => {
+      const { rolledBackTo, sinceAtMs } = historyOf(service);
+      const isUndone = newest?.cause === 'deploy' && rolledBackTo !== undefined && sinceAtMs > appliedAtMs;
+      return { ...toReleasedService(service), specVersion: service.specVersion - Number(isUndone) };
+    };
+    const release = newest?.watch?.release ?? { services: services.map(asWritten), appliedAtMs, awaitsClient: true };
+    return judgeRelease(view, release, services, { nowMs, timeoutMs });
+  }
+
+  conclude({ verdict, error, suspectTaskId }: ReleaseVerdict): void {
+    if (verdict === 'succeeded') this.succeed();
+    else if (verdict === 'superseded') this.supersede(error);
+    else if (verdict === 'failed') {
+      if (suspectTaskId !== undefined && this.newest?.watch?.release) this.change(() => ({ suspectTaskId }));
+      this.fail(error);
+    }
+  }
+
+  /** Ends a deploy whose client went silent while it was writing. What changed after that was somebody else's doing. */
+  abandon(): void {
+    const error = 'The client went away while it changed the stack.';
+    const silentFromMs = (this.newest?.watch?.leasedUntilMs ?? 0) - LEASE_MS + SILENCE_MS;
+    if (this.isRemoved || this.services.some((one) => historyOf(one).sinceAtMs > silentFromMs)) this.supersede(error);
+    else this.fail(error);
+  }
+
+  supersede(error: string): void {
+    if (this.newest?.state === 'applying') this.markApplied('');
+    this.end({ state: 'superseded', error: shortened(error) });
   }
 
   dropNewest(): void {
     this.revisions = this.revisions.slice(1);
   }
 
+  /** A release that has succeeded no longer needs the services that it pruned. */
   succeed(): void {
+    if (this.newest?.cause !== 'found') this.retired = this.retiring;
     const completed = this.services.filter((service) => hasCompleted(this.view, service));
     this.end({ state: 'succeeded', completedServices: completed.map(({ spec }) => spec.annotations.name) });
   }
@@ -115,9 +188,10 @@ export class RevisionHistory {
       if (newest.cause === 'deploy' && areSameServices(before?.services ?? [], this.services)) return this.dropNewest();
       this.markApplied(file);
     }
-    this.end({ state: 'failed', error: error.slice(0, ERROR_LENGTH_MAX).toWellFormed() });
+    this.end({ state: 'failed', error: shortened(error) });
     const target = newest?.watch?.rollbackOnFailure === true ? this.lastGood() : undefined;
-    if (target !== undefined) this.beginRollback('', target);
+    if (target !== undefined)
+      this.beginRollback('', target, Math.max(ROLLBACK_TIMEOUT_MS, newest?.watch?.timeoutMs ?? 0));
   }
 
   /** The newest revision that a rollback may return to by itself. */
@@ -146,7 +220,7 @@ export class RevisionHistory {
 
   /** Undefined if nothing has changed. A concurrent change of the stack's revisions makes it conflict. */
   toChange(): Change | undefined {
-    const actions: StoreAction[] = [];
+    const actions: StoreAction[] = this.retired.map(({ id }) => ({ action: 'remove', kind: 'service', id }));
     for (const { id } of this.stored) {
       if (!this.revisions.some((one) => one.id === id)) actions.push({ action: 'remove', kind: 'revision', id });
     }
@@ -154,10 +228,16 @@ export class RevisionHistory {
       const before = this.stored.find(({ id }) => id === object.id);
       if (object !== before) actions.push({ action: before ? 'update' : 'create', kind: 'revision', object });
     }
-    const preconditions = this.stored.map(
-      ({ id, meta }) => ({ kind: 'revision', id, versionIndex: meta.versionIndex }) as const,
-    );
+    const preconditions = [
+      ...this.stored.map(({ id, meta }) => ({ kind: 'revision', id, versionIndex: meta.versionIndex }) as const),
+      ...this.retired.map(({ id, meta }) => ({ kind: 'service', id, versionIndex: meta.versionIndex }) as const),
+    ];
     return actions.length === 0 ? undefined : { preconditions, actions };
+  }
+
+  private releaseOf(services: readonly ReleasedService[], awaitsClient: boolean): { readonly release?: Release } {
+    if (featureLevelOf(this.view.cluster()) < LEVEL_OF_VERDICTS || services.length > RELEASED_SERVICES_MAX) return {};
+    return { release: { services, appliedAtMs: this.nowMs, awaitsClient } };
   }
 
   private add(fields: Pick<StackRevision, 'cause' | 'user'> & Partial<StackRevision>): void {
@@ -186,6 +266,10 @@ export class RevisionHistory {
   private end(fields: Partial<StackRevision>): void {
     this.revisions = this.revisions.map((one, index) => (index === 0 ? { ...withoutWatch(one), ...fields } : one));
   }
+}
+
+function shortened(error: string): string {
+  return error.slice(0, ERROR_LENGTH_MAX).toWellFormed();
 }
 
 function nameOf({ spec }: RecordedService): string {

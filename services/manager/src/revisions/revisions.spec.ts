@@ -4,6 +4,7 @@ import { aTask } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf, operatorApiOf } from '../../testing/control-fixture.ts';
+import { ReleaseWorld } from '../../testing/release-world.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
 import { RevisionController } from './revision-controller.ts';
 import { LEASE_MS, REVISIONS_MAX } from './revision-history.ts';
@@ -47,7 +48,12 @@ function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
     for (const { updateStatus: _, ...object } of store.view.list('service')) {
       const { id: serviceId, spec, specVersion } = object;
       const state = stateOf(spec);
-      const status = { state, error: state === 'failed' ? 'exit code 1' : '', runningSinceMs: clock.nowMs };
+      const status = {
+        state,
+        error: state === 'failed' ? 'exit code 1' : '',
+        runningSinceMs: clock.nowMs,
+        timestampMs: clock.nowMs,
+      };
       const tasks = Array.from({ length: spec.mode.replicas ?? 1 }, (_, at) => ({
         ...aTask({ id: objectId(), serviceId, specVersion, slot: at + 1, desiredState: 'running', status }),
         spec: spec.task,
@@ -59,7 +65,16 @@ function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
     }
     clock.pass(6_000);
   };
-  const succeed = async () => settle();
+  const succeed = async () => {
+    settle();
+    await reconcile();
+  };
+  const fails = async () => {
+    settle(() => 'failed');
+    clock.pass(120_000);
+    await reconcile();
+    throw new Error('web exited\nits log');
+  };
   const deploy = (services, { files = [], user, wait = succeed, detach = false, ...revision } = {}) =>
     deployStack(
       client('Control', user),
@@ -89,26 +104,45 @@ function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
     const { id: serviceId, meta, spec } = store.view.byName('service', name);
     await client('Control').updateService({ serviceId, versionIndex: meta.versionIndex, spec: { ...spec, ...change } });
   };
-  return { store, clock, client, reconcile, settle, deploy, rollBack, revisions, history, images, update };
+  return {
+    store,
+    clock,
+    client,
+    reconcile,
+    settle,
+    deploy,
+    rollBack,
+    revisions,
+    history,
+    images,
+    update,
+    succeed,
+    fails,
+  };
 }
-
-const fails = async () => Promise.reject(new Error('web exited\nits log'));
 
 describe("a stack's history", () => {
   it('has a revision for each deploy that changes something, and none for one that is refused', async () => {
-    const { deploy, revisions } = cluster();
+    const { deploy, revisions, fails } = cluster();
     await deploy([web('web:1')], { user: 'ci' });
     await deploy([web('web:1')]);
     await expect(deploy([web('Not an image')])).rejects.toThrow('image');
     await expect(deploy([web('web:2')], { wait: fails })).rejects.toThrow('web exited');
     expect(await revisions()).toMatchObject([
-      { number: 2, user: 'local', state: 'failed', error: 'web exited', images: ['web:2'], content: '' },
+      {
+        number: 2,
+        user: 'local',
+        state: 'failed',
+        error: expect.stringContaining('exit code 1'),
+        images: ['web:2'],
+        content: '',
+      },
       { number: 1, user: 'ci', state: 'succeeded', images: ['web:1'] },
     ]);
   });
 
   it('keeps the resolved file without the content of secrets, for operators of the stack only', async () => {
-    const { deploy, client, revisions } = cluster();
+    const { deploy, client, revisions, fails } = cluster();
     const file = { services: { web: {} }, secrets: { key: { content: 'hunter2', name: 'k' } } };
     await deploy([web('web:1')], { file, wait: fails }).catch(() => undefined);
     const read = (user) => client('Stacks', user).getRevisionFile({ stack: 'shop', number: 1 });
@@ -145,7 +179,7 @@ describe("a stack's history", () => {
   });
 
   it('is bounded, but keeps the last revision that succeeded', async () => {
-    const { deploy, revisions } = cluster();
+    const { deploy, revisions, fails } = cluster();
     await deploy([web('web:good')]);
     for (let count = 0; count < 2 * REVISIONS_MAX; count += 1) {
       await deploy([web(`web:${count}`)], { wait: fails }).catch(() => undefined);
@@ -250,8 +284,8 @@ describe('a rollback of a stack', () => {
 describe('a deploy with a rollback on failure', () => {
   const rollbackOnFailure = true;
 
-  it('goes back when its client reports the failure', async () => {
-    const { deploy, reconcile, images, history } = cluster();
+  it('goes back while its client waits', async () => {
+    const { deploy, reconcile, images, history, fails } = cluster();
     await deploy([web('web:1')]);
     await expect(deploy([web('web:2')], { rollbackOnFailure, wait: fails })).rejects.toThrow();
     await reconcile();
@@ -260,20 +294,60 @@ describe('a deploy with a rollback on failure', () => {
   });
 
   it('stays when only the clean-up after it fails', async () => {
-    const { deploy, settle, reconcile, history, client } = cluster();
+    const { deploy, history, client } = cluster();
     const secret = (data) => [{ kind: 'secret', spec: { annotations: { name: 'shop_key', labels }, data } }];
     await deploy([web('web:1')], { files: secret('YQ==') });
-    let hasConverged = false;
-    const wait = async () => {
-      settle();
-      hasConverged = true;
-    };
-    const own = client('Stacks');
-    const listRevisions = (request) => (hasConverged ? Promise.reject(new Error('lost')) : own.listRevisions(request));
-    const options = { files: secret('Yg=='), rollbackOnFailure, wait, stacks: { ...own, listRevisions } };
-    await expect(deploy([web('web:2')], options)).rejects.toThrow('lost');
-    await reconcile();
+    const stacks = { ...client('Stacks'), listRevisions: () => Promise.reject(new Error('lost')) };
+    await deploy([web('web:2')], { files: secret('Yg=='), rollbackOnFailure, stacks });
     expect(await history()).toEqual(['2 deploy succeeded', '1 deploy succeeded']);
+  });
+
+  it("follows its client's verdict while a manager is at feature level 9", async () => {
+    const { deploy, history } = cluster(9);
+    await deploy([web('web:1')]);
+    await expect(
+      deploy([web('web:2')], { rollbackOnFailure, wait: () => Promise.reject(new Error('no')) }),
+    ).rejects.toThrow('no');
+    expect(await history()).toEqual(['3 rollback applying', '2 deploy failed undone', '1 deploy succeeded']);
+  });
+
+  it.each([
+    ['succeeded', 'running', false, '2 deploy succeeded'],
+    ['succeeded', 'starting', false, '2 deploy converging'],
+    ['failed', 'starting', false, '3 rollback applying'],
+    ['failed', 'running', true, '2 deploy superseded'],
+  ])('checks the "%s" of an older client, with a task that is %s', async (step, state, hasHotfix, expected) => {
+    const { client, deploy, update, settle, reconcile, history } = cluster();
+    await deploy([web('web:1')]);
+    const lease = { stack: 'shop', token: 't' };
+    await client('Stacks').beginDeploy({ ...lease, rollbackOnFailure, timeoutMs: 0 });
+    await update('shop_web', { task: web('web:2').spec.task });
+    await client('Stacks').advanceDeploy({ ...lease, step: 'applied', file: '', error: '' });
+    if (hasHotfix) await update('shop_web', { task: web('web:fix').spec.task });
+    settle(() => state);
+    await reconcile();
+    await client('Stacks').advanceDeploy({ ...lease, step, file: '', error: 'no' });
+    expect((await history())[0]).toBe(expected);
+  });
+
+  it('leaves a hotfix that comes between the failure and the rollback', async () => {
+    const { deploy, update, reconcile, images, history, fails } = cluster();
+    await deploy([web('web:1')]);
+    await expect(deploy([web('web:2')], { rollbackOnFailure, wait: fails })).rejects.toThrow();
+    await update('shop_web', { task: web('web:fix').spec.task });
+    await reconcile();
+    expect([images(), (await history())[0]]).toEqual([['web:fix'], '3 rollback superseded']);
+  });
+
+  it('leaves a hotfix that comes after its client has died', async () => {
+    const { clock, client, deploy, reconcile, update, history } = cluster();
+    await deploy([web('web:1')]);
+    await client('Stacks').beginDeploy({ stack: 'shop', token: 't', rollbackOnFailure, timeoutMs: 0 });
+    clock.pass(LEASE_MS / 2);
+    await update('shop_web', { task: web('web:fix').spec.task });
+    clock.pass(LEASE_MS / 2);
+    await reconcile();
+    expect(await history()).toEqual(['2 deploy superseded', '1 deploy succeeded']);
   });
 
   it('is judged by the leader once its client has detached', async () => {
@@ -284,7 +358,7 @@ describe('a deploy with a rollback on failure', () => {
     await reconcile();
     await reconcile();
     expect(images()).toEqual(['app:1']);
-    expect((await revisions())[1].error).toBe('Service shop_migrate failed: exit code 1');
+    expect((await revisions())[1].error).toMatch(/^Service shop_migrate has not converged: .* exit code 1\.$/);
   });
 
   it('fails without progress in time, and succeeds after the monitor period', async () => {
@@ -336,10 +410,51 @@ describe('two deploys of one stack', () => {
     expect([images(), await history()]).toEqual([['web:2'], ['2 deploy succeeded', '1 deploy succeeded']]);
   });
 
-  it('do not hold up a rollback, which makes the waiting deploy fail', async () => {
-    const { deploy, rollBack, images } = cluster();
+  it('do not hold up a rollback, which supersedes the waiting deploy', async () => {
+    const { deploy, rollBack, images, history } = cluster();
     await deploy([web('web:1')]);
-    await expect(deploy([web('web:2')], { wait: () => rollBack() })).rejects.toThrow('was rolled back');
-    expect(images()).toEqual(['web:1']);
+    await deploy([web('web:2')], { wait: () => rollBack() });
+    expect([images(), (await history())[1]]).toEqual([['web:1'], '2 deploy superseded undone']);
+  });
+});
+
+describe('a renamed service', () => {
+  const mounting = (readOnly) => ({
+    container: { mounts: [{ type: 'volume', source: 'rows', target: '/rows', readOnly, tmpfsSizeBytes: 0 }] },
+  });
+
+  it.each([
+    ['shares nothing', {}, ['new:1', 'old:1']],
+    ['reads the same volume', mounting(true), ['new:1', 'old:1']],
+    ['writes to the same volume', mounting(false), ['new:1']],
+    [
+      'publishes the same port',
+      { endpoint: { ports: [{ name: '', targetPort: 80, publishedPort: 8080 }] } },
+      ['new:1'],
+    ],
+  ])('that %s', async (_, parts, meanwhile) => {
+    const { deploy, images, succeed, rollBack } = cluster();
+    await deploy([service('old', 'old:1', parts)]);
+    await deploy([service('new', 'new:1', parts)], { detach: true });
+    expect(images().toSorted()).toEqual(meanwhile);
+    await succeed();
+    expect(images()).toEqual(['new:1']);
+    await rollBack();
+    expect(images()).toEqual(['old:1']);
+  });
+
+  it.each([
+    [0.6, 'shop_new', 'succeeded'],
+    [2, 'shop_old', 'failed'],
+  ])('that reserves %d of its node leaves %s running', async (share, running, state) => {
+    const world = new ReleaseWorld();
+    const { memoryBytes } = world.store.view.list('node')[0].description.resources;
+    const placement = { constraints: ['node.hostname==wa'] };
+    for (const [name, part] of Object.entries({ old: 0.6, new: share })) {
+      const deploy = { placement, resources: { reservations: { memory: String(Math.round(part * memoryBytes)) } } };
+      await world.deployFromDashboard(JSON.stringify({ services: { [name]: { image: 'app:1', deploy } } }));
+      await world.pass(130);
+    }
+    expect([world.status(running).runningTasks, world.revisions[0].state]).toEqual([1, state]);
   });
 });

@@ -2,7 +2,7 @@ import type { GetServiceResponse, UpdateState } from '@skep/contracts';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { LastLines } from '../../components/logs.tsx';
-import { cluster, hasRole } from '../../session/cluster.ts';
+import { cluster, countsOf, hasRole } from '../../session/cluster.ts';
 import { hasFailed, imageOf, rollbackTargetOf, RolloutActions, type ServiceDetails } from './actions.tsx';
 
 const TITLES: Partial<Record<UpdateState, string>> = {
@@ -19,7 +19,7 @@ export function Rollout({ service, details }: ServiceDetails): VNode | null {
   const { update } = service;
   const title = update && TITLES[update.state];
   if (update === undefined || title === undefined) return null;
-  const { updatedTasks = 0, desiredTasks = cluster().countsOf(service).desired } = details?.status ?? {};
+  const { updatedTasks = 0, desiredTasks = countsOf(service).desired } = details?.status ?? {};
   const isFailed = details !== undefined && hasFailed(details);
   return (
     <section class="card rollout" aria-label="Rollout">

@@ -1,4 +1,5 @@
 import { present } from '@skep/compose/values';
+import type { StackRevision } from '@skep/contracts';
 import { type AppliedService, DeployError, type ImageResolver, type Step } from '@skep/deploy';
 import { CliError } from '../../cli/cli-error.ts';
 import { escapeLine } from '../../cli/escape.ts';
@@ -6,7 +7,7 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
 import { type ImageFlags, readImageCredentials, resolveSpecImage } from '../../registry/image-flags.ts';
-import { STABLE_MS } from '../../wait/converge.ts';
+import { waitForRelease } from '../../wait/release.ts';
 import { waitForAll, type WaitOptions } from '../../wait/wait.ts';
 
 /** Names the action in error messages. */
@@ -15,6 +16,8 @@ export type Verb = 'apply' | 'deploy' | 'plan' | 'read';
 export function printStep(terminal: Terminal): (step: Step) => void {
   return (step) => {
     if (step.kind === 'warning') warn(terminal, step.message);
+    else if ('action' in step && step.action === 'retiring')
+      printLine(terminal.out, `${step.name}: kept until the deploy has succeeded`);
     else if (step.kind === 'summary') {
       const { created, updated, unchanged } = step.counts;
       printLine(terminal.out, `${created} created, ${updated} updated, ${unchanged} unchanged`);
@@ -35,10 +38,14 @@ export function waitForApplied(
   applied: readonly AppliedService[],
   waiting: WaitOptions,
   terminal: Terminal,
+  release?: StackRevision,
 ): Promise<void> {
-  const awaited = applied.map(({ service, action }) => {
-    return { service, stableMs: action === 'unchanged' ? 0 : STABLE_MS, needsRollout: true };
-  });
+  const awaited = applied.map(({ service, action }) => ({
+    service,
+    unchanged: action === 'unchanged',
+    needsRollout: true,
+  }));
+  if (release !== undefined) return waitForRelease(connection, release, waiting, terminal, awaited);
   return waitForAll(connection, awaited, { ...waiting, summarises: true }, terminal);
 }
 

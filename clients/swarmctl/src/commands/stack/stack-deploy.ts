@@ -7,13 +7,15 @@ import { CliError, isFailedCall } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { READ } from '../../client/listing.ts';
 import { addImageFlags } from '../../registry/image-flags.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
+import { waitForRelease } from '../../wait/release.ts';
 import { isInterruption, type ProgressFlags, readProgressFlags, type WaitOptions } from '../../wait/wait.ts';
 import { printStep, rethrowProblems, waitForApplied } from '../apply/deploy-shell.ts';
 import { addComposeFlags, type ComposeFlags, readStack, STACK_ARGUMENT } from './stack-input.ts';
 import { type RequestFlags, toStackRequest } from './stack-request.ts';
-import { busyNotice, DATA_NOTE, waitForRollback } from './stack-rollback.ts';
+import { busyNotice, DATA_NOTE } from './stack-rollback.ts';
 
 const EXAMPLES = `
 Services are named STACK_NAME and reach each other by NAME. Networks, volumes, secrets and configs get the same prefix
@@ -44,7 +46,7 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
     .argument('[stack]', STACK_ARGUMENT);
   addComposeFlags(command)
     .option('--build', 'Build the images of services that have "build" in the cluster')
-    .option('--prune', 'Remove services that are no longer in the file')
+    .option('--prune', 'Remove services that are no longer in the file, once the deploy has succeeded')
     .option('--rollback-on-failure', 'Roll the stack back if the deploy fails, also if this command has ended');
   addProgressFlags(command);
   addImageFlags(command);
@@ -56,7 +58,8 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
     await withConnection(addressFor(command, terminal), async (connection) => {
       const request = await toStackRequest(connection, input, flags, terminal);
       const outcome: Outcome = {};
-      const wait: DeployOptions['wait'] = (applied) => waitForApplied(connection, applied, waiting, terminal);
+      const wait: DeployOptions['wait'] = (applied, release) =>
+        waitForApplied(connection, applied, waiting, terminal, release);
       await deployStack(connection.control, request, {
         onStep: printStep(terminal),
         ...(waiting.detach ? {} : { wait, isInterruption }),
@@ -79,7 +82,9 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
           throw error;
         });
       if (outcome.newest === undefined || waiting.quiet) return;
-      printLine(terminal.err, `Deployed ${input.stack} as revision ${outcome.newest.number}.`);
+      const release = `${input.stack} as revision ${outcome.newest.number}.`;
+      const result = `For the result, see "swarmctl stack history ${input.stack}".`;
+      printLine(terminal.err, waiting.detach ? `Deploying ${release} ${result}` : `Deployed ${release}`);
     });
   });
 }
@@ -91,18 +96,23 @@ async function goBack(
   waiting: WaitOptions,
   terminal: Terminal,
 ): Promise<string | undefined> {
-  if (newest === undefined || fallbackNumber === undefined) return undefined;
-  const { stack, cause, state, watch } = newest;
-  if (cause === 'rollback') {
-    if (!waiting.quiet) printLine(terminal.err, `The deploy failed. Rolling back to revision ${fallbackNumber}.`);
-    return waitForRollback(connection, newest, waiting, terminal).then(
-      () => `Stack ${stack} was rolled back to revision ${fallbackNumber}. ${DATA_NOTE}`,
-      (error: Error) => `The rollback to revision ${fallbackNumber} has not converged either.\n${error.message}`,
+  if (newest === undefined) return undefined;
+  const { stack } = newest;
+  const number = newest.cause === 'rollback' ? newest.number - 1 : newest.number;
+  const { revisions } = await connection.stacks.listRevisions({ stack }, READ).catch(() => ({ revisions: [newest] }));
+  const [own, next] = [number, number + 1].map((wanted) => revisions.find((one) => one.number === wanted));
+  if (next?.cause === 'rollback' && next.user === '') {
+    const target = `revision ${next.restoredNumber ?? ''}`;
+    if (!waiting.quiet) printLine(terminal.err, `The deploy failed. Rolling back to ${target}.`);
+    return waitForRelease(connection, next, { ...waiting, detach: false }, terminal).then(
+      () => `Stack ${stack} was rolled back to ${target}. ${DATA_NOTE}`,
+      (error: Error) => `The rollback to ${target} has not converged either.\n${error.message}`,
     );
   }
-  if (state === 'converging' && watch?.rollbackOnFailure === true) {
-    return `If the deploy fails, the cluster rolls it back. See "swarmctl stack history ${stack}".`;
-  }
-  if (state !== 'failed' && state !== 'converging') return undefined;
+  const see = `See "swarmctl stack history ${stack}".`;
+  if (own === undefined) return undefined;
+  if (next !== undefined || (own.state !== 'failed' && own.state !== 'converging')) return see;
+  if (fallbackNumber === undefined) return `The stack stays as deployed. See "swarmctl stack ps ${stack}".`;
+  if (own.watch?.rollbackOnFailure === true) return `If the deploy fails, the cluster rolls it back. ${see}`;
   return `To go back to revision ${fallbackNumber}, run "swarmctl stack rollback ${stack}".`;
 }

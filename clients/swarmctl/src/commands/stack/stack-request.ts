@@ -1,11 +1,11 @@
-import type { StackRequest } from '@skep/deploy';
+import { findMissingVolumes, type StackRequest } from '@skep/deploy';
 import { withImageId } from '@skep/objects';
 import type { Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
 import type { ImageFlags } from '../../registry/image-flags.ts';
 import { readFiles } from '../apply/apply-files.ts';
 import { imageResolver } from '../apply/deploy-shell.ts';
-import { findMissingVolumes } from './external-volumes.ts';
 import { buildImages, findBuiltImages } from './stack-images.ts';
 import type { StackInput } from './stack-input.ts';
 
@@ -26,7 +26,9 @@ export async function toStackRequest(
 ): Promise<StackRequest> {
   const { stack, defined } = input;
   const { files, problems } = await readFiles(defined.files, terminal);
-  const missingVolumes = await findMissingVolumes(connection, defined.services, terminal);
+  const missingVolumes = await findMissingVolumes(connection.volumePins, defined.services, (one) =>
+    warn(terminal, one),
+  );
   const built =
     flags.build === true
       ? await buildImages(connection, input, terminal, { isQuiet: flags.quiet === true, isPlan: flags.isPlan === true })

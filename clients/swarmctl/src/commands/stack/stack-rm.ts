@@ -23,6 +23,7 @@ export function addStackRm(parent: Command, terminal: Terminal): void {
       for (const stack of stacks) {
         await removeStack(connection.control, stack, {
           detach,
+          stacks: connection.stacks,
           onStep: printStep(terminal),
           clock: { monotonicMs: () => performance.now(), sleep },
           hasContainer: (nodeId, containerId) => hasContainer(connection, nodeId, containerId),

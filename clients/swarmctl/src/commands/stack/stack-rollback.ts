@@ -1,16 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '@skep/compose/values';
-import type { Service, StackRevision } from '@skep/contracts';
-import { stackOf } from '@skep/deploy';
+import type { StackRevision } from '@skep/contracts';
 import type { Command } from 'commander';
-import { CliError, failedWith } from '../../cli/cli-error.ts';
-import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
-import { type Connection, withConnection } from '../../client/connection.ts';
+import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { listServices, READ } from '../../client/listing.ts';
+import { READ } from '../../client/listing.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
-import { type ProgressFlags, readProgressFlags, waitForAll, type WaitOptions } from '../../wait/wait.ts';
+import { waitForRelease } from '../../wait/release.ts';
+import { type ProgressFlags, readProgressFlags } from '../../wait/wait.ts';
 import { parseRevisionNumber } from './stack-history.ts';
 import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
 
@@ -43,13 +41,16 @@ export function addStackRollback(parent: Command, terminal: Terminal): void {
     await withConnection(addressFor(command, terminal), async (connection) => {
       const onBusy = busyNotice(terminal);
       for (;;) {
-        const { revision, busyWith } = await connection.stacks.rollBackStack({ stack, ...toNumber }, READ);
+        const { revision, busyWith } = await connection.stacks.rollBackStack(
+          { stack, timeoutMs: waiting.stallMs, ...toNumber },
+          READ,
+        );
         if (busyWith !== undefined) onBusy(busyWith);
         if (revision !== undefined) {
           const { number, restoredNumber = '' } = revision;
           printLine(terminal.out, `Rolling back ${stack} to revision ${restoredNumber}, as revision ${number}.`);
           printLine(terminal.out, DATA_NOTE);
-          return waitForRollback(connection, revision, waiting, terminal);
+          return waitForRelease(connection, revision, waiting, terminal);
         }
         await sleep(POLL_PERIOD_MS);
       }
@@ -65,32 +66,4 @@ export function busyNotice(terminal: Terminal): (other: StackRevision) => void {
     announced = id;
     printLine(terminal.err, `Waiting for the ${cause} of ${stack}${user === '' ? '' : ` by ${user}`} to end.`);
   };
-}
-
-/** Waits until the leader has restored the services and, unless detached, until they have converged. */
-export async function waitForRollback(
-  connection: Connection,
-  { stack, number }: StackRevision,
-  waiting: WaitOptions,
-  terminal: Terminal,
-): Promise<void> {
-  const startMs = performance.now();
-  for (;;) {
-    const listed = await connection.stacks.listRevisions({ stack }, READ).catch((error: unknown) => {
-      if (!failedWith(error, 'unavailable')) throw error;
-    });
-    const revision = listed?.revisions.find((one) => one.number === number);
-    if (revision?.state === 'failed') {
-      throw new CliError('not-converged', escapeLine(`The rollback of ${stack} failed: ${revision.error}`));
-    }
-    if (listed !== undefined && revision?.state !== 'applying') break;
-    if (waiting.stallMs > 0 && performance.now() - startMs > waiting.stallMs) {
-      const message = `The leader has not restored ${stack} yet, and goes on. See "swarmctl stack history ${stack}".`;
-      throw new CliError('not-converged', message);
-    }
-    await sleep(POLL_PERIOD_MS);
-  }
-  const services = (await listServices(connection.control)).map(({ service }): Service => service);
-  const awaited = services.filter((service) => stackOf(service) === stack).map((service) => ({ service }));
-  await waitForAll(connection, awaited, { ...waiting, summarises: true }, terminal);
 }

@@ -34,3 +34,7 @@ export function servicesOfPin(view: StoreView, { object: pin }: EventOf<'pin'>):
 function nodesOf({ nodeId, formerNodeId = '', operation }: VolumePin): readonly string[] {
   return [nodeId, formerNodeId, operation?.targetNodeId ?? ''].filter((id) => id !== '');
 }
+
+export function pinsOf(view: StoreView, task: Task): readonly VolumePin[] {
+  return localVolumesOf(task).flatMap(({ name }) => view.get('pin', name) ?? []);
+}

@@ -13,9 +13,11 @@ import {
   visibleVolumeTexts,
 } from '@skep/access';
 import type {
+  Activity,
   AnyObject,
   ExplainTaskResponse,
   GetNetworkResponse,
+  JudgeServicesResponse,
   ListContainersResponse,
   ListProblemsResponse,
   ListRevisionsResponse,
@@ -24,6 +26,7 @@ import type {
   ListVolumeBackupsResponse,
   PlanChangesResponse,
   Problem,
+  ServiceState,
   SubscribeLogsResponse,
   VolumeOperation,
   WatchResponse,
@@ -71,8 +74,26 @@ export function list<K extends Kind>(kind: K) {
 export const serviceList: Filter<ListServicesResponse> = (response, audience) => {
   const services = visibleOf('service', response.services, audience);
   const ids = new Set(services.map(({ id }) => id));
-  return { ...response, services, statuses: response.statuses.filter(({ serviceId }) => ids.has(serviceId)) };
+  const statuses = response.statuses
+    .filter(({ serviceId }) => ids.has(serviceId))
+    .map((status) =>
+      status.state === undefined ? status : { ...status, state: visibleState(status.state, audience) },
+    );
+  return { ...response, services, statuses };
 };
+
+/** Throws RpcError if the caller may not see one of the services. */
+export const stateList: Filter<JudgeServicesResponse> = (response, audience) => {
+  for (const { serviceId } of response.states) {
+    const service = audience.view.get('service', serviceId);
+    if (service !== undefined) one('service')({ service }, audience);
+  }
+  return { ...response, states: response.states.map((state) => visibleState(state, audience)) };
+};
+
+function visibleState(state: ServiceState, { view, principal }: Audience): ServiceState {
+  return visibleServiceTexts(view, principal, state.serviceId, state);
+}
 
 export const explanation: Filter<ExplainTaskResponse> = (response, audience) => {
   const { task, ...rest } = one('task')(response, audience);
@@ -141,19 +162,24 @@ export const routeList: Filter<ListRoutesResponse> = (response, audience) => ({
 });
 
 /** The problems of nodes and of the cluster are everybody's. */
-export const problemList: Filter<ListProblemsResponse> = ({ problems }, audience) => {
+export const problemList: Filter<ListProblemsResponse> = ({ problems, activities }, audience) => ({
+  problems: visibleFindings(problems, audience),
+  ...(activities && { activities: { items: visibleFindings(activities.items, audience) } }),
+});
+
+function visibleFindings<T extends Problem | Activity>(findings: readonly T[], audience: Audience): readonly T[] {
   const { view, principal } = audience;
-  const isShared = ({ subject }: Problem): boolean => subject === 'node' || subject === 'cluster';
-  const visible = problems.filter((problem) => isShared(problem) || isInScope(principal, problem.stack || undefined));
-  return {
-    problems: visible.map((problem) => {
-      const { subject, subjectId, reason } = problem;
-      if (subject === 'service') return { ...problem, ...visibleServiceTexts(view, principal, subjectId, { reason }) };
-      if (subject === 'volume') return { ...problem, ...visibleVolumeTexts(view, principal, subjectId, { reason }) };
-      return { ...problem, ...messages({ reason }, audience) };
-    }),
-  };
-};
+  return findings
+    .filter(
+      ({ subject, stack }) => subject === 'node' || subject === 'cluster' || isInScope(principal, stack || undefined),
+    )
+    .map((finding) => {
+      const { subject, subjectId, reason } = finding;
+      if (subject === 'service') return { ...finding, ...visibleServiceTexts(view, principal, subjectId, { reason }) };
+      if (subject === 'volume') return { ...finding, ...visibleVolumeTexts(view, principal, subjectId, { reason }) };
+      return { ...finding, ...messages({ reason }, audience) };
+    });
+}
 
 function visibleOperation(given: VolumeOperation, { view, principal }: Audience): VolumeOperation {
   return given.volumes.reduce((rest, name) => visibleVolumeTexts(view, principal, name, rest), given);

@@ -18,13 +18,16 @@ import {
 } from '@skep/objects';
 import {
   isRolledOut,
+  isSameVersion,
+  judgeChanges,
+  judgeService,
   withRestoredSpec,
   withResumedWait,
   withRetry,
   withSkippedRun,
   withSpec,
 } from '@skep/orchestration';
-import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import {
   featureLevelOf,
   labelFilterOf,
@@ -42,10 +45,19 @@ import { routeWarnings } from '../routes/route-draft.ts';
 import { rollbackOffer } from './rollback-offer.ts';
 import { prepareSpec } from './service-draft.ts';
 import { withRolledBackImages } from './service-image.ts';
+import { planRemoval, withoutRetirement } from './service-removal.ts';
 import { serviceStatus } from '../base/service-status.ts';
 import { objectIn, refuseNewerStore, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
-type ServiceMethod = 'createService' | 'getService' | 'listServices' | 'updateService' | 'removeService';
+type ServiceMethod =
+  | 'createService'
+  | 'getService'
+  | 'listServices'
+  | 'updateService'
+  | 'removeService'
+  | 'judgeServices';
+
+const JUDGED_CHANGES_MAX = 10_000;
 
 /** Services: what users ask for. Tasks follow from them, made by the orchestrator. */
 export function serviceHandlers(
@@ -77,8 +89,10 @@ export function serviceHandlers(
       const hasLabels = labelFilterOf(request.labels);
       const { items, nextPageToken } = page.cut(candidates, (object) => hasLabels({ kind: 'service', object }));
       const nowMs = clock.wallTimeMs();
-      const statuses =
-        request.withoutStatuses === true ? [] : items.map((service) => serviceStatus(view, service, nowMs));
+      const statuses = (request.withoutStatuses === true ? [] : items).map((service) => ({
+        ...serviceStatus(view, service, nowMs),
+        ...(request.withStates === true && { state: judgeService(view, service, nowMs) }),
+      }));
       return { services: items.map(redactService), statuses, nextPageToken, ...access.mark(request) };
     },
 
@@ -88,7 +102,17 @@ export function serviceHandlers(
         return planUpdate(view, request, clock.wallTimeMs());
       }),
 
-    removeService: ({ reference }, context) => removeService(access, reference, context),
+    removeService: (request, context) => access.write(context, (view) => planRemoval(view, request)),
+
+    judgeServices: async (request, context) => {
+      const { changes, timeoutMs } = request;
+      const ids = new Set(changes.map(({ serviceId }) => serviceId));
+      if (changes.length > Math.min(ids.size, JUDGED_CHANGES_MAX) || timeoutMs < 0) {
+        const wanted = `at most ${JUDGED_CHANGES_MAX} changes, one for each service, and a timeout that is not negative`;
+        throw new RpcError('invalid-argument', `A verdict needs ${wanted}.`);
+      }
+      return judgeChanges(await access.read(context), request, clock.wallTimeMs());
+    },
   };
 }
 
@@ -169,7 +193,9 @@ export function planUpdate(
     restore === undefined && (retry === 'always' || (retry === 'if-unchanged' && deepEqual(wanted, before.spec)));
   const spec = retries ? withRetry(view, before, wanted) : wanted;
   const given = request.registryCredentials;
-  const finished = (service: Service): Service => {
+  const onlyScales = !isDeploy && restore === undefined && before.retiring === true && isSameVersion(spec, before.spec);
+  const finished = (updated: Service): Service => {
+    const service = onlyScales ? updated : withoutRetirement(updated);
     if (restore?.skipRun === true) return withSkippedRun(view, service, now);
     const resumed = retries ? withResumedWait(service, now) : service;
     return request.clearFinishedUpdate ? withoutFinishedUpdate(resumed) : resumed;
@@ -251,20 +277,4 @@ function refuseIdentityChange(before: ServiceSpec, after: ServiceSpec): void {
       `mode: cannot be changed from "${before.mode.kind}" to "${after.mode.kind}". Create a new service instead.`,
     );
   }
-}
-
-/** Removes the service alone. Its tasks are then without one, and the orchestrator stops and removes them. */
-function removeService(
-  access: StoreAccess,
-  reference: string,
-  context: CallContext,
-): Promise<{ readonly serviceId: string }> {
-  return access.write(context, (view) => {
-    const { id } = resolveService(view, reference);
-    return {
-      kind: 'change',
-      change: { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] },
-      result: () => ({ serviceId: id }),
-    };
-  });
 }

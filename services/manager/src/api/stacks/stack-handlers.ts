@@ -7,7 +7,7 @@ import type {
   StackRevision,
   StacksMethods,
 } from '@skep/contracts';
-import { isStackName } from '@skep/objects';
+import { isStackName, STACK_LABEL } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_REVISIONS, type StoreView } from '@skep/store';
 import { computeRestoreSteps } from '../../revisions/restore-steps.ts';
@@ -89,11 +89,13 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
     advanceDeploy: (request, context) =>
       access.write(context, (view) => {
         const history = historyIn(view, request.stack);
+        refuseForeignServices(view, request);
         advance(history, request, clock.wallTimeMs());
         return planOf(history, history.newest === undefined ? {} : { newest: present(history.newest) });
       }),
 
-    rollBackStack: async ({ stack, toNumber }, context) => {
+    rollBackStack: async ({ stack, toNumber, timeoutMs }, context) => {
+      if ((timeoutMs ?? 0) < 0) throw new RpcError('invalid-argument', 'timeout_ms: must not be negative.');
       const before = await access.read(context);
       const checked = historyIn(before, stack);
       if (checked.newest?.state === 'applying') return { busyWith: present(checked.newest) };
@@ -105,7 +107,7 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
           throw new RpcError('aborted', `Stack "${stack}" was deployed meanwhile. Check its history, and try again.`);
         }
         history.recordPresent();
-        history.beginRollback(callerNameOf(view, context.caller), target);
+        history.beginRollback(callerNameOf(view, context.caller), target, timeoutMs);
         return planOf(history, history.newest === undefined ? {} : { revision: present(history.newest) });
       });
     },
@@ -134,9 +136,18 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
   };
 }
 
+/** The verdict would tell the caller how another stack's service stands. */
+function refuseForeignServices(view: StoreView, { stack, written }: AdvanceDeployRequest): void {
+  for (const { serviceId } of written?.items ?? []) {
+    const labels = view.get('service', serviceId)?.spec.annotations.labels;
+    if (labels === undefined || labels[STACK_LABEL] === stack) continue;
+    throw new RpcError('invalid-argument', `written: service ${serviceId} is not in stack "${stack}".`);
+  }
+}
+
 function advance(
   history: RevisionHistory,
-  { stack, token, step, file, error }: AdvanceDeployRequest,
+  { stack, token, step, file, error, written }: AdvanceDeployRequest,
   nowMs: number,
 ): void {
   const { newest } = history;
@@ -145,11 +156,16 @@ function advance(
     throw new RpcError('aborted', `The deploy ${cause}. See "swarmctl stack history ${stack}".`);
   }
   const isApplying = newest.state === 'applying';
-  if (step === 'failed') return history.fail(error, file);
+  if (step === 'superseded') return history.supersede(error);
   if (step === 'unchanged' && isApplying) return history.dropNewest();
-  if (step === 'succeeded' && !isApplying) return history.succeed();
-  if (step === 'applied' && isApplying) history.markApplied(file);
-  history.renew(step === 'detached' ? 0 : nowMs + LEASE_MS);
+  if (step === 'applied' && isApplying) history.markApplied(file, written?.items);
+  const isReport = step === 'failed' || (step === 'succeeded' && !isApplying);
+  history.renew(step === 'detached' || isReport ? 0 : nowMs + LEASE_MS);
+  if (!isReport) return;
+  if (newest.watch.release === undefined) return step === 'failed' ? history.fail(error, file) : history.succeed();
+  // An older client has judged by its own rules. Its timeout counts only where the leader has no verdict yet.
+  const verdict = history.judge(0);
+  history.conclude(step === 'failed' && verdict.verdict === 'progressing' ? { verdict: 'failed', error } : verdict);
 }
 
 function chooseTarget(history: RevisionHistory, stack: string, number: number | undefined): StackRevision {

@@ -26,7 +26,9 @@ export async function listLocalVolumes(
   );
   const engines = new Map(answers.map(({ engine, value }) => [engine.nodeId, value.Volumes ?? []]));
   const wanted = new Set(names);
-  const all = computeLocalVolumes(view, engines, caller).filter(({ name }) => wanted.size === 0 || wanted.has(name));
+  const all = computeLocalVolumes(view, engines, caller, wanted).filter(
+    ({ name }) => wanted.size === 0 || wanted.has(name),
+  );
   let count = 0;
   const volumes = all.filter(({ copies }, at) => (count += Math.max(1, copies.length)) <= COPIES_MAX || at === 0);
   const warnings = silent.map(({ warning }) => `${warning}, so its volumes are shown as it last reported them.`);

@@ -39,11 +39,14 @@ export function computeLocalVolumes(
   view: StoreView,
   engines: EngineVolumes,
   caller: Principal,
+  wanted: ReadonlySet<string> = new Set(),
 ): readonly LocalVolume[] {
   const copies = Map.groupBy(copiesIn(view, engines), ({ name, listed }) => originOf(name, listed));
   const mounts = view.list('container').flatMap((one) => one.spec.volumes.map((name) => ({ name, one })));
   const containers = Map.groupBy(mounts, ({ name }) => name);
-  const named = [...copies.keys()].filter((name) => !ANONYMOUS_NAME.test(name) && !STAGING_NAME.test(name));
+  const named = [...copies.keys()].filter(
+    (name) => (wanted.has(name) || !ANONYMOUS_NAME.test(name)) && !STAGING_NAME.test(name),
+  );
   return [...new Set([...view.list('pin').map(({ id }) => id), ...named])]
     .sort(compareText)
     .map((name) => ({

@@ -1,5 +1,7 @@
+import type { Service } from '@skep/contracts';
 import type { VolumeOperation } from '@skep/contracts';
 import { isJob, localVolumesOf } from '@skep/objects';
+import { judgeService } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import { INSTALLING, STARTING, WAITING } from '../operations/operation-records.ts';
@@ -147,13 +149,23 @@ function wantedServices({ view, operation: { volumes } }: OperationRun): readonl
 /** The data has moved whether or not they start, so a service that does not is only noted. */
 async function awaitServices(run: OperationRun): Promise<readonly string[]> {
   const { volumes, targetNodeId, parameters } = run.operation;
+  const isLate = (service: Service): boolean => {
+    const { wait, desiredCount, servingCount, completedCount } = judgeService(
+      run.view,
+      service,
+      run.context.clock.wallTimeMs(),
+    );
+    if (servingCount + completedCount >= desiredCount) return false;
+    const moved = liveTasks(run.view, volumes, targetNodeId).filter(({ serviceId }) => serviceId === service.id);
+    // Other replicas may be waiting for moves of their own.
+    return wait?.cause === 'closed-port' || !moved.some(({ status }) => status.state === 'running');
+  };
   const late = (): readonly string[] => {
-    const running = liveTasks(run.view, volumes, targetNodeId).filter(({ status }) => status.state === 'running');
-    const ids = (parameters['services'] ?? '').split(' ').filter((id) => !running.some((one) => one.serviceId === id));
-    return ids.flatMap((id) => run.view.get('service', id)?.spec.annotations.name ?? []);
+    const services = (parameters['services'] ?? '').split(' ').flatMap((id) => run.view.get('service', id) ?? []);
+    return services.filter(isLate).map(({ spec }) => spec.annotations.name);
   };
   await run.waitUntil(() => late().length === 0, START_WAIT_MS_MAX);
-  return late().map((name) => `The service ${name} is not running yet. Run "swarmctl why ${name}".`);
+  return late().map((name) => `The service ${name} is not serving yet. Run "swarmctl why ${name}".`);
 }
 
 function oldCopyNotes({ view, operation: { volumes, sourceNodeId } }: OperationRun): readonly string[] {

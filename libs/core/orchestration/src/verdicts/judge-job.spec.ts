@@ -1,7 +1,7 @@
 import type { JobRun, Task } from '@skep/contracts';
 import { aNode, anId, aService, aTask, type DeepPartial } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { awaitedRun, measureJobProgress } from './job-progress.ts';
+import { verdictOn } from '../../testing/verdict.ts';
 
 const run: JobRun = {
   iteration: 2,
@@ -26,12 +26,13 @@ function task(slot: number, state: Task['status']['state'], overrides: DeepParti
 
 describe('the run that a command waits for', () => {
   it.each([
-    ['of the spec it gave', { specVersion: 3 }, 2],
-    ['that it has started', { specVersion: 3, iteration: 1 }, 1],
-    ['is none before the orchestrator has seen the new spec', { specVersion: 4 }, undefined],
-    ['is none when it is no longer kept', { specVersion: 3, iteration: 7 }, undefined],
-  ])('%s', (_name, wanted, iteration) => {
-    expect(awaitedRun(job, wanted)?.iteration).toBe(iteration);
+    ['of the spec it gave', {}, 'run 2 failed: no'],
+    ['that it has started', { iteration: 1 }, 'run 1 failed: no'],
+    ['is none before the orchestrator has seen the new spec', { specVersion: 4 }, 'its tasks are being created'],
+    ['is none when it is no longer kept', { iteration: 0 }, 'run 0 is no longer retained'],
+  ])('%s', (_name, change, message) => {
+    const runs = job.jobStatus.runs.map((one) => ({ ...one, state: 'failed', message: 'no' }));
+    expect(verdictOn({ service: { ...job, jobStatus: { iteration: 2, runs } }, change }).message).toBe(message);
   });
 });
 
@@ -44,8 +45,8 @@ describe('the progress of a job', () => {
       task(3, 'failed', { desiredState: 'shutdown', status: { state: 'failed', error: 'task: non-zero exit (3)' } }),
       task(2, 'complete', { id: anId('former'), jobIteration: 1 }),
     ];
-    const progress = measureJobProgress({ service: job, tasks, nodes: [] }, run);
-    expect(progress).toMatchObject({ kind: 'job', settledCount: 1, desiredCount: 3, isConverged: false });
+    const progress = verdictOn({ service: job, tasks, nodes: [] });
+    expect(progress).toMatchObject({ settledCount: 1, desiredCount: 3, verdict: 'progressing' });
     expect(progress.slots.map(({ label, state, error }) => [label, state, error])).toEqual([
       ['1/3', 'complete', ''],
       ['2/3', 'running', ''],
@@ -57,13 +58,13 @@ describe('the progress of a job', () => {
     const service = aService({ ...job, spec: { ...job.spec, mode: { kind: 'global-job' } } });
     const nodes = [aNode({ id: anId('n1'), description: { hostname: 'n1' } })];
     const tasks = [task(0, 'complete', { nodeId: anId('n1'), desiredState: 'complete' })];
-    const progress = measureJobProgress({ service, tasks, nodes }, run);
+    const progress = verdictOn({ service, tasks, nodes });
     expect(progress.slots.map(({ label, isSettled }) => [label, isSettled])).toEqual([['n1', true]]);
   });
 
   it('is that of the record once the run is over', () => {
     const over: JobRun = { ...run, state: 'succeeded', completedTasks: 3, desiredTasks: 3 };
-    const progress = measureJobProgress({ service: job, tasks: [], nodes: [] }, over);
-    expect(progress).toMatchObject({ settledCount: 3, desiredCount: 3, isConverged: true });
+    const progress = verdictOn({ service: { ...job, jobStatus: { iteration: 2, runs: [over] } } });
+    expect(progress).toMatchObject({ settledCount: 3, desiredCount: 3, verdict: 'succeeded' });
   });
 });

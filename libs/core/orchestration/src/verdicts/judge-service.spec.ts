@@ -2,7 +2,7 @@ import type { Service, Task } from '@skep/contracts';
 import { emptyPlacement } from '@skep/objects';
 import { aNode, anId, aService, aTask, type DeepPartial } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { MovementMeter, measureProgress, type ServiceProgress } from './convergence.ts';
+import { verdictOn } from '../../testing/verdict.ts';
 
 const service = aService({ spec: { mode: { kind: 'replicated', replicas: 2 } }, specVersion: 2 });
 
@@ -10,7 +10,12 @@ function task(slot: number, overrides: DeepPartial<Task> = {}): Task {
   return aTask({ id: anId(`t${slot}${overrides.specVersion ?? 2}`), slot, specVersion: 2, ...overrides });
 }
 
-function measure(tasks: readonly Task[], of: Service = service): ServiceProgress {
+function measureProgress(given) {
+  const state = verdictOn({ change: { toleratesPause: true }, ...given });
+  return { ...state, isConverged: state.verdict === 'succeeded' };
+}
+
+function measure(tasks: readonly Task[], of: Service = service) {
   return measureProgress({ service: of, tasks, nodes: [aNode({ id: anId('n1') })] });
 }
 
@@ -149,23 +154,89 @@ describe('a global service', () => {
   });
 });
 
-describe('movement', () => {
-  it('is what gets further than ever, so a task that crashes again and again does not count', () => {
-    const meter = new MovementMeter();
-    const steps = (['new', 'starting', 'running', 'new', 'starting', 'running'] as const).map((state) =>
-      meter.moved(measure([task(1, { status: { state } })])),
-    );
-    expect(steps).toEqual([true, true, true, false, false, false]);
+const MINUTE = 60_000;
+const one = aService({ spec: { mode: { kind: 'replicated', replicas: 1 } }, specVersion: 2 });
+
+/** The slot's attempt with this number, which reached its state at `atMs`. */
+function attempt(number, state, atMs, { status, ...parts } = {}) {
+  return task(1, {
+    id: `t${number}`,
+    replacesTaskId: `t${number - 1}`,
+    meta: { createdAtMs: number, updatedAtMs: atMs },
+    desiredState: ['failed', 'complete', 'shutdown'].includes(state) ? 'shutdown' : 'running',
+    status: { state, timestampMs: atMs, appliedAtMs: atMs, ...status },
+    ...parts,
+  });
+}
+
+describe('ten minutes into a change with a timeout of two', () => {
+  const outcome = (given) => {
+    const { verdict, failure, wait } = verdictOn({ service: one, nowMs: 10 * MINUTE, timeoutMs: 2 * MINUTE, ...given });
+    return `${failure ?? verdict} ${wait?.cause ?? ''}`.trim();
+  };
+  const exits = (runMs, state = 'failed') =>
+    [1, 2, 3].map((number) => attempt(number, state, 9 * MINUTE, { status: { runningSinceMs: 9 * MINUTE - runMs } }));
+
+  it.each([
+    ['a task that has just moved', [attempt(1, 'starting', 9 * MINUTE)], 'progressing starting'],
+    ['a task that has not', [attempt(1, 'starting', 7 * MINUTE)], 'timeout starting'],
+    ['a restart', [attempt(1, 'failed', MINUTE), attempt(2, 'starting', 9 * MINUTE)], 'timeout restarting'],
+    [
+      'a restart that serves',
+      [attempt(1, 'failed', MINUTE), attempt(2, 'running', 10 * MINUTE)],
+      'progressing monitoring',
+    ],
+    [
+      'a start after a stop',
+      [attempt(1, 'shutdown', MINUTE), attempt(2, 'starting', 9 * MINUTE)],
+      'progressing starting',
+    ],
+    ['a new explanation', [attempt(1, 'pending', 9 * MINUTE, { status: { error: 'no node' } })], 'timeout placement'],
+    ['three exits', exits(2_000), 'crash-loop restarting'],
+    ['three exits with 0', exits(2_000, 'complete'), 'crash-loop restarting'],
+    ['three tasks that never came up', exits(200), 'progressing restarting'],
+  ])('%s', (_, tasks, expected) => {
+    expect(outcome({ tasks })).toBe(expected);
   });
 
-  it('includes the pulls that an update waits for', () => {
-    const meter = new MovementMeter();
-    const updating = { ...service, updateStatus: { state: 'updating', startedAtMs: 5, message: '', prepulling: true } };
-    const reports = [{ orderedAtMs: 1, pulledBytes: 900 }, { pulledBytes: 7 }, { pulledBytes: 7 }, { done: true }];
-    const steps = reports.map((report) => {
-      const prepull = { orderedAtMs: 5, pulledBytes: 7, done: false, error: '', ...report };
-      return meter.moved(measure([task(1, { ...older, status: { state: 'running', prepull } })], updating));
-    });
-    expect(steps).toEqual([true, true, false, true]);
+  it.each([
+    [5, 'progressing updating'],
+    [1, 'timeout updating'],
+  ])('a pull that was ordered at %i, for an update that began at 5', (orderedAtMs, expected) => {
+    const updateStatus = { state: 'updating', startedAtMs: 5, message: '', prepulling: true };
+    const tasks = [attempt(1, 'running', 9 * MINUTE, { ...older, status: { prepull: { orderedAtMs } } })];
+    expect(outcome({ service: { ...one, updateStatus }, tasks })).toBe(expected);
+  });
+
+  it("the update's own delay", () => {
+    const updateStatus = { state: 'updating', startedAtMs: 5, message: '' };
+    const slow = { ...service, spec: { ...service.spec, update: { delayMs: 15 * MINUTE } }, updateStatus };
+    const tasks = [attempt(1, 'running', MINUTE), task(2, { ...running, ...older })];
+    expect(outcome({ service: slow, tasks })).toBe('progressing updating');
+  });
+
+  it.each([
+    ['runs', { operation: { kind: 'backup', stopsUsers: true, startedAtMs: 0 } }, 'progressing volume-operation'],
+    ['has just ended', { history: { items: [{ endedAtMs: 9 * MINUTE }] } }, 'progressing volume'],
+    ['ended long ago', { history: { items: [{ endedAtMs: MINUTE }] } }, 'timeout volume'],
+  ])('a backup that %s', (_, pin, expected) => {
+    const spec = { container: { mounts: [{ type: 'volume', source: 'rows', target: '/rows' }] } };
+    const status = { error: 'busy', explanation: { reasons: [{ code: 'local-volume' }] } };
+    const pins = [{ id: 'rows', nodeId: 'n1', ...pin }];
+    expect(outcome({ tasks: [attempt(1, 'pending', 0, { spec, status })], pins })).toBe(expected);
+  });
+
+  it.each([
+    ['running', MINUTE, 'progressing dependency'],
+    ['complete', 10 * MINUTE, 'progressing starting'],
+    ['failed', 10 * MINUTE, 'blocked dependency'],
+    ['preparing', MINUTE, 'blocked dependency'],
+  ])('a migration that is %s', (state, atMs, expected) => {
+    const spec = { annotations: { name: 'migrate' }, mode: one.spec.mode, task: { restart: { condition: 'none' } } };
+    const dependsOn = { services: [{ service: 'migrate', condition: 'completed' }] };
+    const held = attempt(1, 'ready', 0, { desiredState: 'ready', holdReason: 'dependency: waiting' });
+    const tasks = [held, attempt(9, state, atMs, { serviceId: 'm' })];
+    const others = [aService({ id: 'm', spec, specVersion: 2 })];
+    expect(outcome({ service: { ...one, spec: { ...one.spec, dependsOn } }, others, tasks })).toBe(expected);
   });
 });

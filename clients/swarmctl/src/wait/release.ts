@@ -1,0 +1,60 @@
+import type { StackRevision } from '@skep/contracts';
+import { stackOf } from '@skep/deploy';
+import { escapeLine } from '../cli/escape.ts';
+import type { Terminal } from '../cli/terminal.ts';
+import type { Connection } from '../client/connection.ts';
+import { listServices, READ } from '../client/listing.ts';
+import { describeSuspect, NotConverged } from './not-converged.ts';
+import { poll } from './poll.ts';
+import { type Awaited, ServiceWatch } from './service-watch.ts';
+import type { WaitOptions } from './wait.ts';
+
+/** However short the release's timeout is, the client outlasts an election. */
+const SILENCE_MS_MIN = 30_000;
+
+/**
+ * Shows a revision's progress until the leader has decided it, or, if detached, has applied it. Throws NotConverged
+ * unless it has succeeded. `awaited` are the services to show, by default all of the stack.
+ */
+export async function waitForRelease(
+  connection: Connection,
+  { stack, number, cause, meta }: StackRevision,
+  waiting: WaitOptions,
+  terminal: Terminal,
+  awaited?: readonly Awaited[],
+): Promise<void> {
+  let watch: ServiceWatch | undefined;
+  let shown = awaited;
+  let { createdAtMs } = meta;
+  const { state, error, suspectTaskId } = await poll(
+    terminal,
+    waiting.stallMs && Math.max(waiting.stallMs, SILENCE_MS_MIN),
+    async () => {
+      const { revisions } = await connection.stacks.listRevisions({ stack }, READ);
+      const revision = revisions.find((one) => one.number === number);
+      // A stack that is removed and deployed again uses the same numbers.
+      createdAtMs ||= revision?.meta.createdAtMs ?? 0;
+      if (revision?.meta.createdAtMs !== createdAtMs) throw superseded(cause, stack, 'The stack was removed.');
+      if (revision.state === 'applying') return undefined;
+      if (waiting.detach || revision.state === 'failed' || revision.state === 'superseded') return revision;
+      if (!waiting.quiet) {
+        shown ??= (await listServices(connection.control)).filter(
+          ({ service }) => stackOf(service) === stack && !service.retiring,
+        );
+        watch ??= new ServiceWatch(connection, shown, { quiet: false, summarises: true }, terminal);
+        await watch.look(shown, 0, createdAtMs);
+      }
+      return revision.state === 'succeeded' ? revision : undefined;
+    },
+  );
+  if (state === 'superseded') throw superseded(cause, stack, error || 'Another deploy or rollback has followed it.');
+  if (state !== 'failed') return;
+  throw new NotConverged(
+    [escapeLine(error), ...(await describeSuspect(connection, suspectTaskId))].join('\n'),
+    'failed',
+  );
+}
+
+function superseded(cause: string, stack: string, why: string): NotConverged {
+  return new NotConverged(escapeLine(`The ${cause} of ${stack} was superseded. ${why}`), 'superseded');
+}

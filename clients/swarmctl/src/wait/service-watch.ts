@@ -1,0 +1,108 @@
+import type {
+  JudgeServicesRequest,
+  JudgeServicesResponse,
+  Service,
+  ServiceState,
+  WatchedChange,
+} from '@skep/contracts';
+import { isJob } from '@skep/objects';
+import { failedWith } from '../cli/cli-error.ts';
+import type { Terminal } from '../cli/terminal.ts';
+import { printedWarnings } from '../cli/warning.ts';
+import type { Connection } from '../client/connection.ts';
+import { READ } from '../client/listing.ts';
+import { ProgressBoard } from '../output/progress-board.ts';
+import { type ProgressDisplay, progressDisplay, QUIET_DISPLAY } from '../output/progress.ts';
+import type { Judged } from './not-converged.ts';
+import { TaskWarnings } from './task-warnings.ts';
+
+/** A service to wait for, as the manager's response to the write has it. */
+export interface Awaited extends Pick<WatchedChange, 'iteration' | 'unchanged'> {
+  readonly service: Service;
+  /** The command asked for the current spec, so an update to it that was already paused is a failure too. */
+  readonly needsRollout?: boolean;
+}
+
+export interface DisplayOptions {
+  readonly quiet: boolean;
+  /** Show one line for a service, not one for each task. That is always so for several services. */
+  readonly summarises?: boolean;
+}
+
+/** Asks the leader how some services stand, and shows the answers on stderr. */
+export class ServiceWatch {
+  private readonly connection: Connection;
+  private readonly terminal: Terminal;
+  private readonly printers: ReadonlyMap<string, (state: ServiceState) => void>;
+  private fallback: ((request: JudgeServicesRequest) => Promise<JudgeServicesResponse>) | undefined;
+  private sinceAtMs: number | undefined;
+
+  constructor(connection: Connection, awaited: readonly Awaited[], options: DisplayOptions, terminal: Terminal) {
+    const services = awaited.map(({ service }) => service);
+    const displayOf = displaysOf(services, options, terminal);
+    this.connection = connection;
+    this.terminal = terminal;
+    this.printers = new Map(
+      services.map((one) => [one.id, printerOf(one, displayOf(one.spec.annotations.name), terminal)]),
+    );
+  }
+
+  async look(awaited: readonly Awaited[], timeoutMs: number, sinceAtMs = this.sinceAtMs): Promise<readonly Judged[]> {
+    const response = await this.ask({
+      changes: awaited.map(toChange),
+      timeoutMs,
+      ...(sinceAtMs !== undefined && { sinceAtMs }),
+    });
+    this.sinceAtMs = response.sinceAtMs;
+    for (const state of response.states) this.printers.get(state.serviceId)?.(state);
+    return awaited.flatMap(({ service }, at) => response.states.slice(at, at + 1).map((state) => ({ service, state })));
+  }
+
+  private async ask(request: JudgeServicesRequest): Promise<JudgeServicesResponse> {
+    if (this.fallback !== undefined) return this.fallback(request);
+    try {
+      return await this.connection.control.judgeServices(request, READ);
+    } catch (error) {
+      if (!failedWith(error, 'unimplemented')) throw error;
+      this.fallback = (await import('./local-judge.ts')).localJudge(this.connection, this.terminal.now());
+      return this.fallback(request);
+    }
+  }
+}
+
+function toChange({ service, needsRollout = false, iteration, unchanged = false }: Awaited): WatchedChange {
+  const { id: serviceId, specVersion, spec, updateStatus } = service;
+  const toleratesPause = updateStatus?.state === 'paused' || updateStatus?.state === 'rollback-paused';
+  const demand = needsRollout ? { image: spec.task.container.image } : { toleratesPause };
+  return { serviceId, specVersion, unchanged, ...demand, ...(iteration !== undefined && { iteration }) };
+}
+
+function printerOf({ spec }: Service, display: ProgressDisplay, terminal: Terminal): (state: ServiceState) => void {
+  const { name } = spec.annotations;
+  const warnings = new TaskWarnings(name, printedWarnings(terminal));
+  let announced = '';
+  return (state) => {
+    const { verdict, wait, message, completedCount, desiredCount } = state;
+    if (verdict === 'superseded') return;
+    for (const warning of warnings.newIn(state.warnings)) display.note(`${name}: warning: ${warning}`);
+    const isSettled = verdict === 'succeeded' || (verdict === 'progressing' && wait?.cause === 'monitoring');
+    const runsNothing =
+      verdict === 'succeeded' && (isJob(spec.mode) ? completedCount === 0 : completedCount === desiredCount);
+    if (!runsNothing && !(isSettled && announced !== ''))
+      display.show({ ...state, kind: isJob(spec.mode) ? 'job' : 'service' });
+    if (isSettled && message !== announced) display.status(`${name}: ${message}`);
+    announced = isSettled ? message : '';
+  };
+}
+
+function displaysOf(
+  services: readonly Service[],
+  { quiet, summarises = false }: DisplayOptions,
+  { err }: Terminal,
+): (name: string) => ProgressDisplay {
+  if (quiet) return () => QUIET_DISPLAY;
+  if (services.length === 1 && !summarises) return () => progressDisplay(err);
+  const names = services.map(({ spec }) => spec.annotations.name);
+  const board = new ProgressBoard(err, names);
+  return (name) => board.displayOf(name);
+}

@@ -1,0 +1,199 @@
+// Everything that a verdict needs from a service's tasks. It does not depend on the time, so it can be cached.
+import type { JobRun, Service, Task } from '@skep/contracts';
+import {
+  attemptStartedAtMs,
+  isJob,
+  isTerminal,
+  resolveDependencies,
+  resolveReplicas,
+  resolveReplicatedJob,
+  resolveRestartPolicy,
+} from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { STABLE_RUN_MS } from '../back-off.ts';
+import { contextOf } from '../completion.ts';
+import { purposeOf } from '../global.ts';
+import { closedPortsOf } from '../serving.ts';
+import {
+  compareNewestFirst,
+  endedByItself,
+  isRunning,
+  isSkipped,
+  isUnassigned,
+  type ServiceContext,
+} from '../task-condition.ts';
+import { isOnDownNode, isWanted, type SlotRules, type SlotStanding, standingOf } from './slot-standing.ts';
+
+export const SLOTS_LISTED_MAX = 1_000;
+const WARNINGS_MAX = 20;
+
+export interface Census {
+  readonly rules: SlotRules;
+  readonly counts: Readonly<Record<`${'desired' | 'settled' | 'serving' | 'completed' | 'surplus'}Count`, number>>;
+  /** The first SLOTS_LISTED_MAX. In this list and the next, a replica without any task has no entry. */
+  readonly slots: readonly SlotStanding[];
+  readonly unsettled: readonly SlotStanding[];
+  readonly withExits: readonly SlotStanding[];
+  readonly warnings: readonly string[];
+  /** When the youngest settled task began to serve. */
+  readonly settledAtMs: number;
+  readonly progressAtMs: number;
+  /** When a task last served, or else when the first was created. Set while none serves. */
+  readonly servedUntilMs: number | undefined;
+}
+
+/** The store gives the same list of objects until one of them changes. */
+const CENSUSES = new WeakMap<Service, { readonly inputs: readonly unknown[]; readonly census: Census }>();
+const AWAITED_NAMES = new WeakMap<readonly Service[], ReadonlySet<string>>();
+
+/** For a job, only the tasks of `run` count. */
+export function censusOf(view: StoreView, service: Service, run: JobRun | undefined): Census {
+  const isAwaited = isAwaitedToComplete(view, service);
+  const inputs = [view, view.tasksOfService(service.id), view.list('node'), view.cluster(), run, isAwaited];
+  const known = CENSUSES.get(service);
+  if (known?.inputs.every((input, at) => input === inputs[at]) === true) return known.census;
+  const census = takeCensus(rulesOf(contextOf(view, service), isAwaited), run);
+  CENSUSES.set(service, { inputs, census });
+  return census;
+}
+
+function isAwaitedToComplete(view: StoreView, { spec }: Service): boolean {
+  if (resolveRestartPolicy(spec.task).condition === 'any') return false;
+  const services = view.list('service');
+  let names = AWAITED_NAMES.get(services);
+  if (names === undefined) {
+    const dependencies = services.flatMap((one) => resolveDependencies(one.spec));
+    names = new Set(dependencies.filter(({ condition }) => condition === 'completed').map(({ service }) => service));
+    AWAITED_NAMES.set(services, names);
+  }
+  return names.has(spec.annotations.name);
+}
+
+function rulesOf(context: ServiceContext, isAwaited: boolean): SlotRules {
+  const { spec, updateStatus } = context.service;
+  const { condition } = resolveRestartPolicy(spec.task);
+  // While an update waits for the user, the tasks of the former spec are to stay.
+  const takesAny = isJob(spec.mode) || context.isPaused || updateStatus?.state === 'canary';
+  return {
+    context,
+    isCurrent: (task) => takesAny || !context.isOutdated(task),
+    mayComplete: isJob(spec.mode) || condition !== 'any',
+    mustComplete: isJob(spec.mode) || isAwaited,
+    restartsFailures: condition !== 'none',
+  };
+}
+
+function takeCensus(rules: SlotRules, run: JobRun | undefined): Census {
+  const { context, isCurrent } = rules;
+  const { view, service } = context;
+  const { mode } = service.spec;
+  const tasks = context
+    .historyAmong(view.tasksOfService(service.id))
+    .filter((task) => task.jobIteration === run?.iteration);
+  const fixedCount = resolveReplicatedJob(mode)?.totalCompletions ?? resolveReplicas(mode);
+  const slots = fixedCount === undefined ? nodeSlots(rules, tasks) : numberedSlots(rules, tasks, fixedCount);
+  const count = (test: (slot: SlotStanding) => boolean): number =>
+    slots.reduce((sum, slot) => sum + Number(test(slot)), 0);
+  const live = tasks.filter((task) => isWanted(task) && !isOnDownNode(context, task));
+  const staying = slots.flatMap((slot) => slot.tasks.filter((task) => isWanted(task) && isCurrent(task)));
+  const ended = run?.state === 'running' ? undefined : run;
+  const desiredCount = ended?.desiredTasks ?? fixedCount ?? slots.length;
+  // The tasks of a run that is over may be gone, and a skipped one has none.
+  const recordedCount = ended?.completedTasks ?? (!isJob(mode) && isSkipped(service) ? desiredCount : undefined);
+  const servingCount = count(({ isServing }) => isServing);
+  return {
+    rules,
+    counts: {
+      desiredCount,
+      settledCount: recordedCount ?? count(({ isSettled }) => isSettled),
+      servingCount,
+      completedCount: recordedCount ?? count(({ isCompleted }) => isCompleted),
+      surplusCount: Math.max(0, live.length - staying.length),
+    },
+    slots: slots.slice(0, SLOTS_LISTED_MAX),
+    unsettled: recordedCount === desiredCount ? [] : slots.filter(({ isSettled }) => !isSettled),
+    withExits: slots.filter(({ exits, isCompleted }) => exits.length > 0 && !isCompleted),
+    warnings: [...new Set(slots.flatMap(({ current, ended }) => (current ?? ended)?.status.warning ?? []))].slice(
+      0,
+      WARNINGS_MAX,
+    ),
+    settledAtMs: latest(slots, ({ current, isSettled }) =>
+      isSettled && current ? servingSinceMs(current) : -Infinity,
+    ),
+    progressAtMs: latest(slots, (slot) => latest(slot.tasks, (task) => progressOf(rules, slot, task))),
+    servedUntilMs: servingCount > 0 ? undefined : servedUntilMs(context, tasks),
+  };
+}
+
+/** After scaling down, the slots that stay need not have the lowest numbers. */
+function numberedSlots(rules: SlotRules, tasks: readonly Task[], count: number): readonly SlotStanding[] {
+  const groups = [...Map.groupBy(tasks, ({ slot }) => slot)];
+  if (groups.length > count) groups.sort(([, a], [, b]) => Number(b.some(isWanted)) - Number(a.some(isWanted)));
+  return groups.slice(0, count).map(([number, own]) => standingOf(rules, number, own.sort(compareNewestFirst)));
+}
+
+/** The nodes that should run the service now, and those that keep a task of it. */
+function nodeSlots(rules: SlotRules, tasks: readonly Task[]): readonly SlotStanding[] {
+  const { context } = rules;
+  const byNode = Map.groupBy(tasks, ({ nodeId }) => nodeId);
+  return context.view.list('node').flatMap((node) => {
+    const slot = standingOf(rules, node.id, byNode.get(node.id)?.sort(compareNewestFirst) ?? []);
+    const { purpose } = purposeOf(context, node);
+    const isKept = slot.isCompleted || (purpose !== 'stop' && slot.tasks.some(isWanted));
+    return isKept || (purpose === 'fill' && node.status.state === 'ready') ? [slot] : [];
+  });
+}
+
+/** When the task last brought its slot closer to the goal. One that repeats a failed attempt does so only by serving. */
+function progressOf({ context, isCurrent }: SlotRules, slot: SlotStanding, task: Task): number {
+  const { status, meta, replacesTaskId, restarts } = task;
+  if (status.state === 'shutdown' || (slot.isCompleted && task === slot.ended)) return changedAtMs(task);
+  if (!isCurrent(task)) {
+    return status.prepull?.orderedAtMs === attemptStartedAtMs(context.service.updateStatus) ? meta.updatedAtMs : 0;
+  }
+  const before = slot.tasks.find(({ id }) => id === replacesTaskId);
+  const isRetry =
+    before === undefined
+      ? restarts !== undefined
+      : isCurrent(before) && (endedByItself(before) || before.status.state === 'rejected');
+  if (isRetry || status.causedByNode === true) return 0;
+  if (isUnassigned(task)) return createdAtMs(task);
+  return status.runningSinceMs ?? changedAtMs(task);
+}
+
+function servedUntilMs({ view, service }: ServiceContext, tasks: readonly Task[]): number {
+  const wantedAtMs = tasks.reduce((first, task) => Math.min(first, createdAtMs(task)), Infinity);
+  const endOf = (task: Task): number => {
+    if (task.status.runningSinceMs === undefined || closedPortsOf(view, service, task).length > 0) return 0;
+    if (isRunning(task)) return view.get('node', task.nodeId)?.status.sinceAtMs ?? 0;
+    if (!isTerminal(task.status.state)) return task.meta.updatedAtMs;
+    return endedByItself(task) && runTimeMs(task) < STABLE_RUN_MS ? 0 : changedAtMs(task);
+  };
+  return tasks.length === 0 ? service.meta.updatedAtMs : Math.max(wantedAtMs, latest(tasks, endOf));
+}
+
+export function changedAtMs({ status }: Task): number {
+  return status.appliedAtMs ?? status.timestampMs;
+}
+
+/** A wrong clock may have dated the task in the future, and creation times are never repaired. */
+export function createdAtMs(task: Task): number {
+  return Math.min(task.meta.createdAtMs, changedAtMs(task));
+}
+
+export function servingSinceMs(task: Task): number {
+  return task.status.runningSinceMs ?? changedAtMs(task);
+}
+
+/** How long an ended task was running. */
+export function runTimeMs(task: Task): number {
+  return changedAtMs(task) - (task.status.runningSinceMs ?? changedAtMs(task));
+}
+
+export function latest<T>(items: readonly T[], timeOf: (item: T) => number): number {
+  return items.reduce((last, item) => Math.max(last, timeOf(item)), -Infinity);
+}
+
+export function lastOf(tasks: readonly Task[]): Task | undefined {
+  return tasks.toSorted((a, b) => changedAtMs(a) - changedAtMs(b)).at(-1);
+}

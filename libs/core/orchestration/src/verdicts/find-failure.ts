@@ -1,0 +1,83 @@
+import type { ServiceFailure, Task, WatchedChange } from '@skep/contracts';
+import { STABLE_RUN_MS } from '../back-off.ts';
+import { hasHoldCode } from '../hold.ts';
+import { endedByItself, isRunning } from '../task-condition.ts';
+import { type Census, changedAtMs, lastOf, runTimeMs, servingSinceMs } from './census.ts';
+import { describeExit, isUpdating } from './find-wait.ts';
+import type { SlotStanding } from './slot-standing.ts';
+
+/** Exits of one replica that make a crash loop. One or two may be a slow dependency. */
+const EXITS_MAX = 3;
+/** A task that ends sooner never came up. It is retried until the timeout, as its peers may be starting. */
+const CAME_UP_MS = 1_000;
+/** Exits count towards an unstable service for this long. */
+export const RECENT_MS = 5 * 60_000;
+
+export interface Failure {
+  readonly failure: ServiceFailure;
+  readonly message: string;
+}
+
+/** What has gone wrong with a service other than a job, apart from a lack of progress. */
+export function findFailure(
+  census: Census,
+  change: WatchedChange,
+  sinceMs: number,
+  nowMs: number,
+): Failure | undefined {
+  const { service, isPaused } = census.rules.context;
+  const update = service.updateStatus;
+  const why = update?.message ? `: ${update.message}` : '';
+  if (isPaused && change.toleratesPause !== true) {
+    return { failure: 'paused', message: `its ${update?.state === 'paused' ? 'update' : 'rollback'} is paused${why}` };
+  }
+  if (update?.state === 'rollback-completed' && service.specVersion > change.specVersion) {
+    const cause = findSuspect(census, change);
+    const reason = cause === undefined ? why : `: task ${cause.id} failed: ${describeExit(cause)}`;
+    return { failure: 'rolled-back', message: `it was rolled back${reason}` };
+  }
+  // The update's own settings say which failures it tolerates.
+  if (isUpdating(update)) return undefined;
+  const givenUp = census.unsettled.find(({ isGivenUp }) => isGivenUp)?.ended;
+  if (givenUp !== undefined) {
+    const isExhausted = hasHoldCode('max-attempts', givenUp.holdReason);
+    const end = isExhausted ? 'has used up its restart attempts' : 'failed, and its restart condition is none';
+    return { failure: 'given-up', message: `task ${givenUp.id} ${end}` };
+  }
+  const cameUp = (task: Task): boolean => changedAtMs(task) >= sinceMs && runTimeMs(task) >= CAME_UP_MS;
+  const isLooping = (slot: SlotStanding): boolean =>
+    !isStable(slot, nowMs) && slot.exits.filter(census.rules.isCurrent).filter(cameUp).length >= EXITS_MAX;
+  if (!census.withExits.some(isLooping)) return undefined;
+  return { failure: 'crash-loop', message: `a replica started and then exited ${EXITS_MAX} times` };
+}
+
+export function isUnstable({ withExits }: Census, nowMs: number): boolean {
+  return withExits.some((slot) => {
+    const recentCount = slot.exits.filter((task) => nowMs - changedAtMs(task) < RECENT_MS).length;
+    const inARow = (slot.current ?? slot.previous)?.restarts?.inARow ?? 0;
+    return Math.max(recentCount, inARow) >= EXITS_MAX && !isStable(slot, nowMs);
+  });
+}
+
+function isStable({ current, previous }: SlotStanding, nowMs: number): boolean {
+  const task = current ?? previous;
+  return task !== undefined && isRunning(task) && nowMs - servingSinceMs(task) >= STABLE_RUN_MS;
+}
+
+export function lastExitOf({ withExits }: Census): Task | undefined {
+  return lastOf(withExits.flatMap(({ exits }) => exits));
+}
+
+/** The task whose log best explains a failure: the change's last one that exited, or else one that does not serve. */
+export function findSuspect(census: Census, { specVersion, iteration }: WatchedChange): Task | undefined {
+  const { view, service } = census.rules.context;
+  const isExit = (task: Task): boolean =>
+    endedByItself(task) && !(census.rules.mayComplete && task.status.state === 'complete');
+  const own = view
+    .tasksOfService(service.id)
+    .filter((task) => (iteration === undefined ? task.specVersion === specVersion : task.jobIteration === iteration));
+  const late = census.unsettled.find(
+    ({ current, closedPorts }) => closedPorts.length > 0 || current?.status.state === 'starting',
+  );
+  return lastOf(own.filter(isExit)) ?? (late?.current?.specVersion === specVersion ? late.current : undefined);
+}

@@ -1,0 +1,108 @@
+import type { ServiceWait, Task, UpdateStatus, VolumePin, WaitCause } from '@skep/contracts';
+import { hostnameIn } from '@skep/objects';
+import { findUnmetDependency } from '../dependency.ts';
+import { hasHoldCode } from '../hold.ts';
+import { isRunning } from '../task-condition.ts';
+import { pinsOf } from '../volumes/pinned-volumes.ts';
+import { type Census, changedAtMs, createdAtMs, lastOf } from './census.ts';
+import { errorOf, isOnDownNode, type SlotStanding } from './slot-standing.ts';
+
+export function isUpdating(status: UpdateStatus | undefined): boolean {
+  return status?.state === 'updating' || status?.state === 'rollback-started';
+}
+
+export function describeExit({ status }: Task): string {
+  return status.error || (status.state === 'complete' ? 'the task exited with 0' : status.state);
+}
+
+/** The most telling reason why the service's tasks are not as desired. Undefined if they are. */
+export function findWait(census: Census): ServiceWait | undefined {
+  const { desiredCount, settledCount, surplusCount } = census.counts;
+  if (settledCount >= desiredCount && surplusCount === 0) return undefined;
+  return findVolumeWait(census) ?? findPlacementWait(census) ?? findDependencyWait(census) ?? findTaskWait(census);
+}
+
+/** The pins of the volumes that unsettled slots need. */
+export function neededPins({ unsettled, rules: { context } }: Census): readonly VolumePin[] {
+  return unsettled.flatMap(({ tasks: [newest] }) => (newest === undefined ? [] : pinsOf(context.view, newest)));
+}
+
+function findVolumeWait(census: Census): ServiceWait | undefined {
+  const { view, service } = census.rules.context;
+  const update = service.updateStatus;
+  const stuck = stuckTasks(census).find(({ status }) => status.explanation?.reasons[0]?.code === 'local-volume');
+  const isHeld = isUpdating(update) && hasHoldCode('volume', update?.message);
+  const pins = neededPins(census);
+  for (const { id, nodeId, operation } of pins) {
+    if (operation === undefined || view.get('node', nodeId)?.status.state === 'down') continue;
+    if (!operation.stopsUsers && stuck === undefined && !isHeld) continue;
+    const text = `waiting for the ${operation.kind} of volume "${id}"`;
+    return { cause: 'volume-operation', text, sinceAtMs: operation.startedAtMs, nodeId };
+  }
+  if (stuck === undefined && !isHeld) return undefined;
+  const [pin] = stuck === undefined ? pins : pinsOf(view, stuck);
+  const text = stuck?.status.error ?? update?.message ?? '';
+  return { ...waitOf(census, 'volume', text, stuck), ...(pin && { nodeId: pin.nodeId }) };
+}
+
+function findPlacementWait(census: Census): ServiceWait | undefined {
+  const [stuck] = stuckTasks(census);
+  return stuck && waitOf(census, 'placement', stuck.status.error, stuck);
+}
+
+/** Only a first start and the next step of an update wait for other services. */
+function findDependencyWait(census: Census): ServiceWait | undefined {
+  const { view, service } = census.rules.context;
+  const held = census.unsettled.find(({ current }) => hasHoldCode('dependency', current?.holdReason))?.current;
+  const isUnderWay = census.unsettled.some(({ current, isGivenUp }) => current !== undefined || isGivenUp);
+  if (held === undefined && (isUnderWay || service.updateStatus?.state === 'rollback-started')) return undefined;
+  if (census.counts.settledCount >= census.counts.desiredCount) return undefined;
+  const unmet = findUnmetDependency(view, service);
+  return unmet && { ...waitOf(census, 'dependency', unmet.text, held), service: unmet.service };
+}
+
+function findTaskWait(census: Census): ServiceWait {
+  const { unsettled, rules, counts } = census;
+  const { context } = rules;
+  const givenUp = unsettled.find(({ isGivenUp }) => isGivenUp)?.ended;
+  if (givenUp !== undefined) return waitOf(census, 'ended', describeExit(givenUp), givenUp);
+  const closed = unsettled.find(({ closedPorts }) => closedPorts.length > 0);
+  if (closed?.current !== undefined) {
+    return { cause: 'closed-port', text: errorOf(closed), sinceAtMs: changedAtMs(closed.current) };
+  }
+  const exit = lastOf(unsettled.filter(isRestarting).flatMap(({ ended }) => ended ?? []));
+  if (exit !== undefined) return waitOf(census, 'restarting', describeExit(exit), exit);
+  const tasks = unsettled.flatMap(({ current }) => current ?? []);
+  const lost = tasks.find((task) => isOnDownNode(context, task));
+  if (lost !== undefined) {
+    const text = `a task is on node ${hostnameIn(context.view, lost.nodeId)}, which is down`;
+    return { ...waitOf(census, 'node-down', text, lost), nodeId: lost.nodeId };
+  }
+  const working = tasks.find(isRunning);
+  if (working !== undefined) return waitOf(census, 'working', 'a task is running to completion', working);
+  const [oldest] = tasks.sort((a, b) => a.meta.createdAtMs - b.meta.createdAtMs);
+  if (oldest !== undefined) {
+    const { error, warning, state } = oldest.status;
+    return waitOf(census, 'starting', error || oldest.holdReason || warning || `a task is ${state}`, oldest);
+  }
+  if (counts.surplusCount === 0) return waitOf(census, 'starting', 'its tasks are being created');
+  const isPulling = context.service.updateStatus?.prepulling === true;
+  return waitOf(census, 'updating', isPulling ? 'pulling the new image' : 'old tasks are still to be stopped');
+}
+
+function isRestarting({ current, previous, ended, exits }: SlotStanding): boolean {
+  const next = current ?? (previous?.specVersion === ended?.specVersion ? previous : undefined);
+  const hasFailed = ended !== undefined && (ended === exits[0] || ended.status.state === 'rejected');
+  return hasFailed && (next === undefined || !isRunning(next));
+}
+
+/** The tasks for which the scheduler has found no node. */
+function stuckTasks({ unsettled }: Census): readonly Task[] {
+  return unsettled
+    .flatMap(({ current, previous }) => current ?? previous ?? [])
+    .filter(({ status }) => status.state === 'pending' && status.error !== '');
+}
+
+function waitOf({ rules }: Census, cause: WaitCause, text: string, task?: Task): ServiceWait {
+  return { cause, text, sinceAtMs: task === undefined ? rules.context.service.meta.updatedAtMs : createdAtMs(task) };
+}

@@ -1,0 +1,84 @@
+import type { Release, ReleasedService, Service, ServiceState, Verdict } from '@skep/contracts';
+import { isJob, resolveReplicas } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { historyOf } from '../service-versions.ts';
+import { updateFailureOf } from '../update-status.ts';
+import { judgeChanges } from './judge-service.ts';
+
+export interface ReleaseVerdict {
+  readonly verdict: Verdict;
+  /** Why it has failed or is superseded. Otherwise empty. */
+  readonly error: string;
+  readonly suspectTaskId?: string | undefined;
+}
+
+export function toReleasedService(service: Service): ReleasedService {
+  const { id: serviceId, spec, specVersion } = service;
+  const replicas = spec.autoscale === undefined ? resolveReplicas(spec.mode) : undefined;
+  const { version } = historyOf(service);
+  return { serviceId, name: spec.annotations.name, version, specVersion, ...(replicas !== undefined && { replicas }) };
+}
+
+/** Whether somebody has changed, scaled or removed the service since. The rollback of a failed update is nobody's. */
+export function isChangedByOthers(view: StoreView, released: ReleasedService): boolean {
+  const service = view.get('service', released.serviceId);
+  if (service === undefined) return true;
+  const { version, replicas, specVersion } = toReleasedService(service);
+  if (version === released.version) return replicas !== released.replicas;
+  const { updateStatus, history } = service;
+  const isRollback =
+    version === released.version + 1 && specVersion > released.specVersion && history?.rolledBackTo !== undefined;
+  return !isRollback || updateStatus === undefined || updateFailureOf(updateStatus) === undefined;
+}
+
+/** A release fails with its first service, and succeeds when all have at the same time. `present` is its stack now. */
+export function judgeRelease(
+  view: StoreView,
+  { services, appliedAtMs }: Release,
+  present: readonly Service[],
+  { nowMs, timeoutMs }: { readonly nowMs: number; readonly timeoutMs: number },
+): ReleaseVerdict {
+  const interference = findInterference(view, services, present);
+  if (interference !== undefined) return { verdict: 'superseded', error: interference };
+  const changes = services.filter(({ unlisted }) => unlisted !== true);
+  const { states } = judgeChanges(view, { changes, sinceAtMs: appliedAtMs, timeoutMs }, nowMs);
+  const ended = states
+    .filter(({ verdict }) => verdict === 'failed' || verdict === 'superseded')
+    .sort((a, b) => Number(a.failure === 'blocked') - Number(b.failure === 'blocked'))
+    .flatMap((state) => present.filter(({ id }) => id === state.serviceId).map((service) => ({ state, service })));
+  const [first] = ended;
+  if (first === undefined) {
+    return { verdict: states.every(({ verdict }) => verdict === 'succeeded') ? 'succeeded' : 'progressing', error: '' };
+  }
+  const isOverruled = ended.some(
+    ({ state, service: { updateStatus } }) =>
+      state.verdict === 'superseded' ||
+      (state.failure === 'paused' && updateStatus && updateFailureOf(updateStatus) === undefined),
+  );
+  return {
+    verdict: isOverruled ? 'superseded' : 'failed',
+    error: ended.map(({ service, state }) => describeFailure(service, state)).join(' '),
+    suspectTaskId: first.state.suspectTaskId,
+  };
+}
+
+function findInterference(
+  view: StoreView,
+  released: readonly ReleasedService[],
+  present: readonly Service[],
+): string | undefined {
+  const changed = released.find((service) => isChangedByOthers(view, service));
+  if (changed !== undefined) {
+    return `Service ${changed.name} was ${view.get('service', changed.serviceId) ? 'changed' : 'removed'} meanwhile.`;
+  }
+  const known = new Set(released.map(({ serviceId }) => serviceId));
+  const added = present.find(({ id }) => !known.has(id));
+  return added && `Service ${added.spec.annotations.name} was added meanwhile.`;
+}
+
+/** One sentence that names the service and says what happened. It gives no advice, which could become outdated. */
+export function describeFailure({ spec }: Service, { message }: Pick<ServiceState, 'message'>): string {
+  const { name } = spec.annotations;
+  const subject = isJob(spec.mode) ? `Job ${name} has not completed` : `Service ${name} has not converged`;
+  return `${subject}: ${message.replace(/\.$/, '')}.`;
+}

@@ -1,0 +1,82 @@
+import type { Task } from '@skep/contracts';
+import { isTerminal } from '@skep/objects';
+import { hasHoldCode } from '../hold.ts';
+import { closedPortsOf, describeClosedPorts } from '../serving.ts';
+import { endedByItself, isOrderedToStop, isRunning, type ServiceContext } from '../task-condition.ts';
+
+/** What is the same for every slot of a service. */
+export interface SlotRules {
+  readonly context: ServiceContext;
+  /** Whether a task is of the version that its slot is to have. */
+  readonly isCurrent: (task: Task) => boolean;
+  /** Whether an exit with 0 settles a slot. */
+  readonly mayComplete: boolean;
+  /** Whether only that does. */
+  readonly mustComplete: boolean;
+  readonly restartsFailures: boolean;
+}
+
+export interface SlotStanding {
+  /** The slot's number, or the node's ID. */
+  readonly key: number | string;
+  /** Newest first. */
+  readonly tasks: readonly Task[];
+  /** The live task of the current version, and that of an earlier one. */
+  readonly current: Task | undefined;
+  readonly previous: Task | undefined;
+  /** The task that ended last, if it has the version that the slot is trying to run. */
+  readonly ended: Task | undefined;
+  /** The tasks of that version that ended by themselves and should not have, newest first. */
+  readonly exits: readonly Task[];
+  readonly closedPorts: readonly number[];
+  readonly isServing: boolean;
+  readonly isCompleted: boolean;
+  readonly isSettled: boolean;
+  readonly isGivenUp: boolean;
+}
+
+export function isWanted(task: Task): boolean {
+  return !isOrderedToStop(task) && !isTerminal(task.status.state);
+}
+
+export function isOnDownNode(context: ServiceContext, task: Task): boolean {
+  return context.nodeOf(task)?.status.state === 'down';
+}
+
+export function standingOf(rules: SlotRules, key: number | string, tasks: readonly Task[]): SlotStanding {
+  const { context, isCurrent, mayComplete, mustComplete, restartsFailures } = rules;
+  const { view, service } = context;
+  const runs = (task: Task): boolean => isRunning(task) && !isOnDownNode(context, task);
+  const serves = (task: Task): boolean => runs(task) && closedPortsOf(view, service, task).length === 0;
+  const live = tasks.filter(isWanted);
+  const ready = live.find((task) => isCurrent(task) && serves(task));
+  const current = ready ?? live.find(isCurrent);
+  const previous = live.find((task) => !isCurrent(task));
+  const tried = current ?? tasks.find(isCurrent) ?? previous;
+  const history = tasks.filter((task) => isTerminal(task.status.state) && task.specVersion === tried?.specVersion);
+  const exits = history.filter((task) => endedByItself(task) && !(mayComplete && task.status.state === 'complete'));
+  const [ended] = history;
+  const last = current === undefined && ended !== undefined && isCurrent(ended) ? ended : undefined;
+  const isCompleted = mayComplete && last?.status.state === 'complete';
+  return {
+    key,
+    tasks,
+    current,
+    previous,
+    ended,
+    exits,
+    closedPorts: ready === undefined && current && runs(current) ? closedPortsOf(view, service, current) : [],
+    isServing: ready !== undefined || live.some(serves),
+    isCompleted,
+    isSettled: isCompleted || (ready !== undefined && !mustComplete),
+    isGivenUp:
+      last !== undefined && last === exits[0] && (!restartsFailures || hasHoldCode('max-attempts', last.holdReason)),
+  };
+}
+
+/** Why the slot is not settled. Empty if nothing is known to be wrong. */
+export function errorOf({ current, ended, closedPorts, isSettled }: SlotStanding): string {
+  if (current !== undefined && closedPorts.length > 0) return describeClosedPorts(closedPorts, current);
+  if (isSettled || (current !== undefined && isRunning(current))) return '';
+  return current?.status.error || current?.holdReason || (ended?.status.error ?? '');
+}

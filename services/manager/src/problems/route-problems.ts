@@ -1,0 +1,32 @@
+import { isProxyNode } from '@skep/assignments';
+import type { Problem, Service, ServiceState } from '@skep/contracts';
+import { routeNameOf, routesOf, STACK_LABEL } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { toProblem } from './problem.ts';
+import { OUTAGE_MS } from './service-problems.ts';
+
+/** Routes that serve nobody although their service is as desired. */
+export function routeProblems(
+  view: StoreView,
+  service: Service,
+  state: ServiceState,
+  nowMs: number,
+): readonly Problem[] {
+  const { id, meta, spec, retiring } = service;
+  const { name, labels } = spec.annotations;
+  const routes = routesOf(spec);
+  if (routes.length === 0 || retiring === true) return [];
+  const report = (reason: string, command: string): readonly Problem[] => {
+    const about = { subject: 'service', subjectId: id, stack: labels[STACK_LABEL] ?? '' } as const;
+    const title = `Nothing serves ${routes.slice(0, 3).map(routeNameOf).join(', ')}`;
+    return [toProblem({ ...about, kind: 'route', severity: 'warning', title, reason, command })];
+  };
+  const proxy = view.cluster()?.proxy;
+  if (proxy?.enabled !== true) return report('The proxy is not enabled.', 'swarmctl proxy enable');
+  if (!view.list('node').some((node) => node.status.state !== 'down' && isProxyNode(proxy, node))) {
+    return report('No node runs the proxy.', 'swarmctl proxy status');
+  }
+  const needsTasks = routes.some(({ redirectTo }) => redirectTo === undefined);
+  if (!needsTasks || state.desiredCount > state.completedCount || nowMs - meta.updatedAtMs < OUTAGE_MS) return [];
+  return report(`Service ${name} is to run no task. Start it, or remove its routes.`, `swarmctl why ${name}`);
+}

@@ -1,0 +1,35 @@
+import { deploy } from '../src/dashboard/stack-files.ts';
+import { RevisionController } from '../src/revisions/revision-controller.ts';
+import { revisionsOf } from '../src/revisions/revision-history.ts';
+import { aCall, operatorApiOf } from './control-fixture.ts';
+import { DeployWorld } from './deploy-world.ts';
+import { silentLogger } from './silent-logger.ts';
+
+/** A DeployWorld with the whole operator API, the dashboard's deploy, and a leader that judges releases. */
+export class ReleaseWorld extends DeployWorld {
+  readonly logger = silentLogger();
+  readonly api = operatorApiOf(this.dependencies);
+  private readonly controller = new RevisionController({
+    ...this.fixture,
+    logger: this.logger,
+    control: this.api.Control,
+  });
+
+  get revisions() {
+    return revisionsOf(this.store.view, 'shop');
+  }
+
+  async pass(seconds) {
+    for (let second = 0; second < seconds; second += 1) {
+      await this.run(1_000);
+      await this.controller.reconcile(new AbortController().signal);
+    }
+  }
+
+  async deployFromDashboard(text) {
+    let outcome;
+    const call = { api: this.api, context: aCall(), clock: this.fixture.clock, send: async (sent) => (outcome = sent) };
+    await deploy({ stack: 'shop', text, attachments: [], prune: true, pinImages: false }, call);
+    return outcome;
+  }
+}
