@@ -94,8 +94,14 @@ function takeCensus(rules: SlotRules, run: JobRun | undefined): Census {
   const slots = fixedCount === undefined ? nodeSlots(rules, tasks) : numberedSlots(rules, tasks, fixedCount);
   const count = (test: (slot: SlotStanding) => boolean): number =>
     slots.reduce((sum, slot) => sum + Number(test(slot)), 0);
-  const live = tasks.filter((task) => isWanted(task) && !isOnDownNode(context, task));
-  const staying = slots.flatMap((slot) => slot.tasks.filter((task) => isWanted(task) && isCurrent(task)));
+  const liveCount = tasks.reduce((sum, task) => sum + Number(isWanted(task) && !isOnDownNode(context, task)), 0);
+  const warnings = new Set<string>();
+  let stayingCount = 0;
+  for (const slot of slots) {
+    const warning = (slot.current ?? slot.ended)?.status.warning;
+    if (warning !== undefined && warnings.size < WARNINGS_MAX) warnings.add(warning);
+    for (const task of slot.tasks) stayingCount += Number(task === slot.current || (isWanted(task) && isCurrent(task)));
+  }
   const ended = run?.state === 'running' ? undefined : run;
   const desiredCount = ended?.desiredTasks ?? fixedCount ?? slots.length;
   // The tasks of a run that is over may be gone, and a skipped one has none.
@@ -108,15 +114,12 @@ function takeCensus(rules: SlotRules, run: JobRun | undefined): Census {
       settledCount: recordedCount ?? count(({ isSettled }) => isSettled),
       servingCount,
       completedCount: recordedCount ?? count(({ isCompleted }) => isCompleted),
-      surplusCount: Math.max(0, live.length - staying.length),
+      surplusCount: Math.max(0, liveCount - stayingCount),
     },
     slots: slots.slice(0, SLOTS_LISTED_MAX),
     unsettled: recordedCount === desiredCount ? [] : slots.filter(({ isSettled }) => !isSettled),
     withExits: slots.filter(({ exits, isCompleted }) => exits.length > 0 && !isCompleted),
-    warnings: [...new Set(slots.flatMap(({ current, ended }) => (current ?? ended)?.status.warning ?? []))].slice(
-      0,
-      WARNINGS_MAX,
-    ),
+    warnings: [...warnings],
     settledAtMs: latest(slots, ({ current, isSettled }) =>
       isSettled && current ? servingSinceMs(current) : -Infinity,
     ),
@@ -127,9 +130,12 @@ function takeCensus(rules: SlotRules, run: JobRun | undefined): Census {
 
 /** After scaling down, the slots that stay need not have the lowest numbers. */
 function numberedSlots(rules: SlotRules, tasks: readonly Task[], count: number): readonly SlotStanding[] {
-  const groups = [...Map.groupBy(tasks, ({ slot }) => slot)];
-  if (groups.length > count) groups.sort(([, a], [, b]) => Number(b.some(isWanted)) - Number(a.some(isWanted)));
-  return groups.slice(0, count).map(([number, own]) => standingOf(rules, number, own.sort(compareNewestFirst)));
+  const byNumber = new Map<number, Task[]>();
+  for (const task of tasks) if (byNumber.get(task.slot)?.push(task) === undefined) byNumber.set(task.slot, [task]);
+  const slots: SlotStanding[] = [];
+  byNumber.forEach((own, number) => slots.push(standingOf(rules, number, own.sort(compareNewestFirst))));
+  if (slots.length <= count) return slots;
+  return slots.sort((a, b) => Number(b.tasks.some(isWanted)) - Number(a.tasks.some(isWanted))).slice(0, count);
 }
 
 /** The nodes that should run the service now, and those that keep a task of it. */

@@ -1,10 +1,10 @@
 import type { ServiceFailure, Task, WatchedChange } from '@skep/contracts';
 import { STABLE_RUN_MS } from '../back-off.ts';
 import { hasHoldCode } from '../hold.ts';
-import { endedByItself, isRunning } from '../task-condition.ts';
+import { isRunning } from '../task-condition.ts';
 import { type Census, changedAtMs, lastOf, runTimeMs, servingSinceMs } from './census.ts';
 import { describeExit, isUpdating } from './find-wait.ts';
-import type { SlotStanding } from './slot-standing.ts';
+import { isExit, type SlotStanding } from './slot-standing.ts';
 
 /** Exits of one replica that make a crash loop. One or two may be a slow dependency. */
 const EXITS_MAX = 3;
@@ -71,13 +71,14 @@ export function lastExitOf({ withExits }: Census): Task | undefined {
 /** The task whose log best explains a failure: the change's last one that exited, or else one that does not serve. */
 export function findSuspect(census: Census, { specVersion, iteration }: WatchedChange): Task | undefined {
   const { view, service } = census.rules.context;
-  const isExit = (task: Task): boolean =>
-    endedByItself(task) && !(census.rules.mayComplete && task.status.state === 'complete');
   const own = view
     .tasksOfService(service.id)
     .filter((task) => (iteration === undefined ? task.specVersion === specVersion : task.jobIteration === iteration));
   const late = census.unsettled.find(
     ({ current, closedPorts }) => closedPorts.length > 0 || current?.status.state === 'starting',
   );
-  return lastOf(own.filter(isExit)) ?? (late?.current?.specVersion === specVersion ? late.current : undefined);
+  return (
+    lastOf(own.filter((task) => isExit(census.rules, task))) ??
+    (late?.current?.specVersion === specVersion ? late.current : undefined)
+  );
 }

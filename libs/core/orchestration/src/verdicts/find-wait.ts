@@ -24,6 +24,7 @@ export function findWait(census: Census): ServiceWait | undefined {
 
 /** The pins of the volumes that unsettled slots need. */
 export function neededPins({ unsettled, rules: { context } }: Census): readonly VolumePin[] {
+  if (context.view.count('pin') === 0) return [];
   return unsettled.flatMap(({ tasks: [newest] }) => (newest === undefined ? [] : pinsOf(context.view, newest)));
 }
 
@@ -72,7 +73,7 @@ function findTaskWait(census: Census): ServiceWait {
   }
   const exit = lastOf(unsettled.filter(isRestarting).flatMap(({ ended }) => ended ?? []));
   if (exit !== undefined) return waitOf(census, 'restarting', describeExit(exit), exit);
-  const tasks = unsettled.flatMap(({ current }) => current ?? []);
+  const tasks = unsettled.map(({ current }) => current).filter((task) => task !== undefined);
   const lost = tasks.find((task) => isOnDownNode(context, task));
   if (lost !== undefined) {
     const text = `a task is on node ${hostnameIn(context.view, lost.nodeId)}, which is down`;
@@ -80,7 +81,7 @@ function findTaskWait(census: Census): ServiceWait {
   }
   const working = tasks.find(isRunning);
   if (working !== undefined) return waitOf(census, 'working', 'a task is running to completion', working);
-  const [oldest] = tasks.sort((a, b) => a.meta.createdAtMs - b.meta.createdAtMs);
+  const oldest = tasks.reduce((a, b) => (a && a.meta.createdAtMs <= b.meta.createdAtMs ? a : b), tasks[0]);
   if (oldest !== undefined) {
     const { error, warning, state } = oldest.status;
     return waitOf(census, 'starting', error || oldest.holdReason || warning || `a task is ${state}`, oldest);
@@ -99,8 +100,8 @@ function isRestarting({ current, previous, ended, exits }: SlotStanding): boolea
 /** The tasks for which the scheduler has found no node. */
 function stuckTasks({ unsettled }: Census): readonly Task[] {
   return unsettled
-    .flatMap(({ current, previous }) => current ?? previous ?? [])
-    .filter(({ status }) => status.state === 'pending' && status.error !== '');
+    .map(({ current, previous }) => current ?? previous)
+    .filter((task): task is Task => task?.status.state === 'pending' && task.status.error !== '');
 }
 
 function waitOf({ rules }: Census, cause: WaitCause, text: string, task?: Task): ServiceWait {

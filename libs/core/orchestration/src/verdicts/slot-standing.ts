@@ -4,6 +4,8 @@ import { hasHoldCode } from '../hold.ts';
 import { closedPortsOf, describeClosedPorts } from '../serving.ts';
 import { endedByItself, isOrderedToStop, isRunning, type ServiceContext } from '../task-condition.ts';
 
+const NONE: readonly never[] = [];
+
 /** What is the same for every slot of a service. */
 export interface SlotRules {
   readonly context: ServiceContext;
@@ -43,18 +45,39 @@ export function isOnDownNode(context: ServiceContext, task: Task): boolean {
   return context.nodeOf(task)?.status.state === 'down';
 }
 
+function runs(context: ServiceContext, task: Task): boolean {
+  return isRunning(task) && !isOnDownNode(context, task);
+}
+
+/** Whether the task ended by itself, and should not have. */
+export function isExit({ mayComplete }: SlotRules, task: Task): boolean {
+  return endedByItself(task) && !(mayComplete && task.status.state === 'complete');
+}
+
 export function standingOf(rules: SlotRules, key: number | string, tasks: readonly Task[]): SlotStanding {
   const { context, isCurrent, mayComplete, mustComplete, restartsFailures } = rules;
   const { view, service } = context;
-  const runs = (task: Task): boolean => isRunning(task) && !isOnDownNode(context, task);
-  const serves = (task: Task): boolean => runs(task) && closedPortsOf(view, service, task).length === 0;
-  const live = tasks.filter(isWanted);
-  const ready = live.find((task) => isCurrent(task) && serves(task));
-  const current = ready ?? live.find(isCurrent);
-  const previous = live.find((task) => !isCurrent(task));
+  let current: Task | undefined;
+  let previous: Task | undefined;
+  let isReady = false;
+  let isServing = false;
+  // This runs for each of up to 100,000 slots, most of which have one live task and no history.
+  for (const task of tasks) {
+    if (!isWanted(task)) continue;
+    const serves = runs(context, task) && closedPortsOf(view, service, task).length === 0;
+    isServing ||= serves;
+    if (!isCurrent(task)) previous ??= task;
+    else if (current === undefined || (serves && !isReady)) {
+      current = task;
+      isReady = serves;
+    }
+  }
   const tried = current ?? tasks.find(isCurrent) ?? previous;
-  const history = tasks.filter((task) => isTerminal(task.status.state) && task.specVersion === tried?.specVersion);
-  const exits = history.filter((task) => endedByItself(task) && !(mayComplete && task.status.state === 'complete'));
+  const isFirst = tasks.length === 1 && current !== undefined;
+  const history = isFirst
+    ? NONE
+    : tasks.filter((task) => isTerminal(task.status.state) && task.specVersion === tried?.specVersion);
+  const exits = isFirst ? NONE : history.filter((task) => isExit(rules, task));
   const [ended] = history;
   const last = current === undefined && ended !== undefined && isCurrent(ended) ? ended : undefined;
   const isCompleted = mayComplete && last?.status.state === 'complete';
@@ -65,10 +88,10 @@ export function standingOf(rules: SlotRules, key: number | string, tasks: readon
     previous,
     ended,
     exits,
-    closedPorts: ready === undefined && current && runs(current) ? closedPortsOf(view, service, current) : [],
-    isServing: ready !== undefined || live.some(serves),
+    closedPorts: !isReady && current && runs(context, current) ? closedPortsOf(view, service, current) : NONE,
+    isServing,
     isCompleted,
-    isSettled: isCompleted || (ready !== undefined && !mustComplete),
+    isSettled: isCompleted || (isReady && !mustComplete),
     isGivenUp:
       last !== undefined && last === exits[0] && (!restartsFailures || hasHoldCode('max-attempts', last.holdReason)),
   };
