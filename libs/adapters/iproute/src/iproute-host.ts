@@ -4,7 +4,7 @@ import { messageOf } from '@skep/base';
 import { CommandError, type CommandResult, type CommandRunner } from '@skep/ports';
 import { type ChainRule, commentsIn, deletionsFor } from './chain-rules.ts';
 import { type ConnectionMatch, conntrackWords, matchesAmong } from './connections.ts';
-import { countTcpSockets, countWaiting, parseListeners } from './listeners.ts';
+import { countTcpSockets, countWaiting, parseListeners, parseListeningAddresses } from './listeners.ts';
 import type {
   ContainerDevice,
   ForwardingEntry,
@@ -308,6 +308,12 @@ export class IprouteHost {
   async tcpSocketCount(pid: number): Promise<number> {
     const files = await Promise.all(['sockstat', 'sockstat6'].map((file) => readOrEmpty(`/proc/${pid}/net/${file}`)));
     return countTcpSockets(files.join('\n'));
+  }
+
+  /** Where a process's network namespace listens for TCP, such as "[::1]:80". Empty if the process has ended. */
+  async listeningAddresses(pid: number): Promise<string[]> {
+    const tables = await Promise.all(['tcp', 'tcp6'].map((file) => readOrEmpty(`/proc/${pid}/net/${file}`)));
+    return parseListeningAddresses(tables.join('\n'));
   }
 
   /** Whether a process's network namespace has a TCP listener on a non-loopback address. Undefined if it has ended. */

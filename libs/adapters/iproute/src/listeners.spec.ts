@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { countTcpSockets, countWaiting, parseListeners } from './listeners.ts';
+import { countTcpSockets, countWaiting, parseListeners, parseListeningAddresses } from './listeners.ts';
 
 const HEAD = '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode';
 
@@ -69,4 +69,12 @@ describe('countWaiting', () => {
 it('counts the TCP sockets of both families, and none for a process that is gone', () => {
   const statistics = ['sockets: used 9', 'TCP: inuse 2 orphan 0 tw 7 alloc 40 mem 1', 'UDP: inuse 1', 'TCP6: inuse 1'];
   expect([countTcpSockets(statistics.join('\n')), countTcpSockets('')]).toEqual([3, 0]);
+});
+
+describe('parseListeningAddresses', () => {
+  it('names each address once, in its own family', () => {
+    const locals = ['0100007F:0050', '0100007F:0050', `${'0'.repeat(32)}:0051`, `${'0'.repeat(24)}01000000:0052`];
+    const table = [HEAD, ...locals.map((local) => `0: ${local} 00000000:0000 0A`)].join('\n');
+    expect(parseListeningAddresses(table)).toEqual(['127.0.0.1:80', '[::1]:82', '[::]:81']);
+  });
 });

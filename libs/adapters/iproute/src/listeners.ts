@@ -31,6 +31,16 @@ export function parseListeners(
   });
 }
 
+/** The distinct addresses and ports of the listening sockets in /proc/net/tcp and tcp6, in order. */
+export function parseListeningAddresses(table: string): string[] {
+  const found = table.split('\n').flatMap((line) => {
+    const [ipv6] = parseListeners('tcp', line, 'ipv6');
+    if (ipv6 !== undefined) return `[${ipv6.address}]:${ipv6.port}`;
+    return parseListeners('tcp', line).map(({ address, port }) => `${address}:${port}`);
+  });
+  return [...new Set(found)].sort();
+}
+
 /**
  * Counts the connections in /proc/net/tcp or tcp6 that are not accepted yet: those in a listening socket's queue (its
  * rx_queue), and those whose handshake is in progress. They are reset if that socket closes.

@@ -5879,6 +5879,13 @@ export const descriptor = {
        }
       },
       "RoutePorts": {
+       "oneofs": {
+        "_changedAtMs": {
+         "oneof": [
+          "changedAtMs"
+         ]
+        }
+       },
        "fields": {
         "open": {
          "rule": "repeated",
@@ -5894,6 +5901,18 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 3
+        },
+        "lost": {
+         "rule": "repeated",
+         "type": "uint32",
+         "id": 730
+        },
+        "changedAtMs": {
+         "type": "int64",
+         "id": 731,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -6476,6 +6495,11 @@ export const descriptor = {
          "oneof": [
           "serving"
          ]
+        },
+        "_probesPorts": {
+         "oneof": [
+          "probesPorts"
+         ]
         }
        },
        "fields": {
@@ -6486,6 +6510,13 @@ export const descriptor = {
         "serving": {
          "type": "bool",
          "id": 560,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "probesPorts": {
+         "type": "bool",
+         "id": 730,
          "options": {
           "proto3_optional": true
          }

@@ -65,15 +65,18 @@ export interface DashboardBackend {
   readonly address: string;
 }
 
+/** Routes of a service that have the same backends. */
 export interface ServiceRoutes {
+  /** A service's further groups of routes have "/" and a number appended. */
   readonly serviceId: string;
   readonly serviceName: string;
   readonly routes: readonly Route[];
 }
 
 export interface ServiceBackends {
+  /** As in ServiceRoutes. */
   readonly serviceId: string;
-  /** The ports that the service's routes lead to. */
+  /** The ports that the routes lead to. */
   readonly ports: readonly number[];
   /** The tasks that receive new requests, ordered by ID. */
   readonly tasks: readonly RoutedTask[];
@@ -84,7 +87,7 @@ export interface RoutedTask {
   readonly nodeId: string;
   /** From 0 to 10,000. */
   readonly weight: number;
-  /** The `mesh_port` for each of the service's `ports`. */
+  /** The `mesh_port` for each of `ports`. It leads to a route's former port while the task serves the route there. */
   readonly meshPorts: readonly number[];
 }
 

@@ -115,7 +115,7 @@ export interface TaskStatus {
    * was stopped outside Skep, or the node could not prepare it. Such an end does not count towards `max_attempts`.
    */
   readonly causedByNode?: boolean;
-  /** Unset if the service has no route, or the node does not probe ports. */
+  /** Unset if the task has never had a route, or its node does not probe ports. */
   readonly routePorts?: RoutePorts;
 }
 
@@ -125,6 +125,10 @@ export interface RoutePorts {
   readonly closed: readonly number[];
   /** While a port is closed: where the task does listen, such as "127.0.0.1:8000". */
   readonly listeners: readonly string[];
+  /** Those of `closed` that have been open. Set by the leader. */
+  readonly lost: readonly number[];
+  /** When `open` last changed, by the leader's clock. Set by the leader. */
+  readonly changedAtMs?: number;
 }
 
 /** A node's report on a PrepullOrder. */
@@ -363,6 +367,8 @@ export interface ProxyDescription {
   readonly problem: string;
   /** Whether the node has been told to run a proxy, and has applied its first routes. */
   readonly serving?: boolean;
+  /** Whether the node reports `route_ports` for its tasks. */
+  readonly probesPorts?: boolean;
 }
 
 /** Why a worker exits. */

@@ -1,4 +1,4 @@
-import { aCluster, anId } from '@skep/objects/testing';
+import { aCluster, anId, aService } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { N1, N2, NODES, WEB, World } from '../testing/exposure-world.ts';
 import { aRoute, proxySettings } from '../testing/routing-world.ts';
@@ -74,6 +74,23 @@ describe('a task with routes that is told to stop', () => {
     stop(world, 'a');
     world.advance(LAST_TASK_DRAIN_MS + SETTLE_MAX_MS);
     expect(world.isWithheld('a')).toBe(false);
+  });
+
+  it.each([
+    ['web.test', 'draining'],
+    ['other.test', 'none'],
+  ])('of a removed service, beside a service of %s, has the stage %s', (host, stage) => {
+    const world = aWorld();
+    const service = world.store.get('service', WEB);
+    const next = aService({
+      id: anId('next'),
+      spec: { annotations: { name: 'next' }, routes: { items: [aRoute(host)] } },
+    });
+    world.apply({ action: 'create', kind: 'service', object: next }, { action: 'remove', kind: 'service', id: WEB });
+    world.exposures.followRemoval(world.store, service);
+    world.change('a', { desired: 'remove' });
+    acknowledgeKernels(world);
+    expect(world.stage('a')).toBe(stage);
   });
 
   it('does not drain while the proxy is disabled', () => {

@@ -1,7 +1,8 @@
-import type { Task } from '@skep/contracts';
+import type { Service, Task } from '@skep/contracts';
 import { compareTaskStates } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { drainLimitOf } from './drain-limit.ts';
+import { hasSuccessor } from './route-claims.ts';
 
 /** How long the others wait to be told of a new replica for its own node to let them through to it. */
 export const ENTER_BOUND_MS = 2_000;
@@ -104,6 +105,8 @@ export class ExposureController implements Exposures {
   private newest = 0;
   private readonly onTheWay = new Map<string, Exposure>();
   private readonly withheld = new Set<string>();
+  /** Removed services with a route that lives on in another service. */
+  private readonly handedOver = new Set<string>();
 
   get generation(): number {
     return this.newest;
@@ -138,6 +141,12 @@ export class ExposureController implements Exposures {
     return this.take(steps);
   }
 
+  /** Takes note of a removed service. If its site stays up, its tasks may finish their requests. */
+  followRemoval(view: StoreView, service: Service): void {
+    for (const id of this.handedOver) if (view.tasksOfService(id).length === 0) this.handedOver.delete(id);
+    if (hasSuccessor(view, service)) this.handedOver.add(service.id);
+  }
+
   /** Takes note of changes of tasks, which are applied already. */
   follow(view: StoreView, changes: readonly TaskChange[], nowMs: number): readonly ExposureStep[] {
     const since = this.newest + 1;
@@ -145,7 +154,8 @@ export class ExposureController implements Exposures {
     for (const change of changes) {
       const taskId = change.after?.id ?? change.before?.id ?? '';
       const before = this.onTheWay.get(taskId);
-      const after = followOne(before, view, change, { since, nowMs });
+      const isHandedOver = this.handedOver.has(change.after?.serviceId ?? '');
+      const after = followOne(before, view, change, { since, nowMs, isHandedOver });
       // At once: the same task may change twice in a commit.
       if (after !== before) steps.push(...this.take([{ taskId, before, after }]));
     }
@@ -219,7 +229,7 @@ function followOne(
   present: Exposure | undefined,
   view: StoreView,
   { before, after }: TaskChange,
-  { since, nowMs }: { readonly since: number; readonly nowMs: number },
+  { since, nowMs, isHandedOver }: { readonly since: number; readonly nowMs: number; readonly isHandedOver: boolean },
 ): Exposure | undefined {
   const from = { since, orderedAtMs: nowMs, nowMs };
   if (after?.status.state !== 'running') return undefined;
@@ -229,14 +239,14 @@ function followOne(
   const wasOpen = before?.status.state === 'running' && before.desiredState === 'running';
   if (!wasOpen || !isOrderedToStop(after)) return present;
   // Its addresses and ports have gone with the service.
-  if (view.get('service', after.serviceId) === undefined) return undefined;
+  if (view.get('service', after.serviceId) === undefined && !isHandedOver) return undefined;
   // They went when its node was lost, and nobody is there to keep the order from.
   if (view.get('node', after.nodeId)?.status.state === 'down') return undefined;
-  return withDrain(stageOf(after, present?.stage === 'entering' ? 'leaving' : 'held', from), view, after);
+  return withDrain(stageOf(after, present?.stage === 'entering' ? 'leaving' : 'held', from), view, after, isHandedOver);
 }
 
-function withDrain(exposure: Exposure, view: StoreView, task: Task): Exposure {
-  const drainMs = drainLimitOf(view, task);
+function withDrain(exposure: Exposure, view: StoreView, task: Task, isHandedOver = false): Exposure {
+  const drainMs = drainLimitOf(view, task, isHandedOver);
   return drainMs === undefined ? exposure : { ...exposure, drainMs };
 }
 

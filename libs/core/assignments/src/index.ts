@@ -34,7 +34,6 @@ export { affectedByStandby, standbyNetworkOf } from './standby-network.ts';
 export { omitKnownSpecs, restoreSpecs, type SentTasks } from './spec-sources.ts';
 export { volumeSecrets } from './volume-secrets.ts';
 export { isProxyNode } from './proxy-nodes.ts';
-export { routedPortKey } from './mesh-ports.ts';
 export {
   applyCredentialsChange,
   credentialsMessages,
@@ -42,4 +41,4 @@ export {
   type RoutingCredentials,
 } from './routing-change.ts';
 export { RoutingModel } from './routing-model.ts';
-export { supportsRoutes } from './routing-builders.ts';
+export { computeServedRoutes } from './served-routes.ts';

@@ -15,6 +15,11 @@ export class RoutedPorts {
   private readonly byNode = new Map<string, Map<string, RoutedPort>>();
   private readonly lists = new Map<string, readonly RoutedPort[]>();
 
+  /** The services that have ports. */
+  get serviceIds(): Pick<ReadonlyMap<string, unknown>, 'has' | 'keys'> {
+    return this.byService;
+  }
+
   /** The same list for as long as it is unchanged. */
   ofNode(nodeId: string): readonly RoutedPort[] {
     return this.lists.get(nodeId) ?? NO_PORTS;

@@ -7,58 +7,52 @@ import type {
   ProxyOptions,
   Route,
   RoutedPort,
-  Service,
   ServiceBackends,
   ServiceRoutes,
   Task,
 } from '@skep/contracts';
-import { isIpv4, predefinedNetworkOf, ROUTE_DEFAULTS, routesOf } from '@skep/objects';
-import type { StoreView } from '@skep/store';
+import { isIpv4, predefinedNetworkOf } from '@skep/objects';
+import { RouteReadiness, type StoreView } from '@skep/store';
 import { computeBalancing } from './balancing.ts';
-import type { Exposures } from './exposure.ts';
-import type { WantedPort } from './mesh-ports.ts';
-import { isPlaced, present, reachOf } from './network-builders.ts';
+import { present } from './network-builders.ts';
+import type { PlacedPort } from './routed-ports.ts';
+import { routableTasks, type ServedRoutes } from './served-routes.ts';
 
-/** Whether the node's worker is new enough to run a proxy, and to let proxies reach its tasks. */
-export function supportsRoutes(node: Node | undefined): boolean {
-  return node?.description?.proxy !== undefined;
-}
-
-/** The container ports that the service's routes lead to, in ascending order. */
-export function routedPortsOf({ spec }: Service): number[] {
-  const forwarding = routesOf(spec).filter(({ redirectTo }) => redirectTo === undefined);
-  return [...new Set(forwarding.map(({ port }) => port ?? ROUTE_DEFAULTS.port))].sort((a, b) => a - b);
-}
-
-/** The service's tasks to which proxies need a path, whether or not they receive requests now. */
-export function routableTasks(view: StoreView, service: Service): Task[] {
-  return view.tasksOfService(service.id).filter((task) => {
-    const isReachable = (predefinedNetworkOf(task.spec) ?? 'host') === 'host';
-    return isReachable && isPlaced(view, task) && supportsRoutes(view.get('node', task.nodeId));
+/** The paths to a service's tasks. They outlast the service, since a proxy may hear of its removal late. */
+export function placedPortsOf(view: StoreView, serviceId: string): PlacedPort[] {
+  const service = view.get('service', serviceId);
+  const readiness = service && new RouteReadiness(view, service);
+  return routableTasks(view, serviceId).flatMap((task) => {
+    const onHost = predefinedNetworkOf(task.spec) === 'host';
+    const ports = readiness?.portsOf(task) ?? task.status.routePorts?.open ?? [];
+    return ports.map((port) => ({ nodeId: task.nodeId, port: { taskId: task.id, port, onHost } }));
   });
 }
 
-export function wantedPortsOf({ id: taskId, spec }: Task, ports: readonly number[]): WantedPort[] {
-  return ports.map((port) => ({ taskId, port, onHost: predefinedNetworkOf(spec) === 'host' }));
+/** Each group of routes is sent as a service of its own, which workers of every release understand. */
+export function groupIdOf({ service, index }: ServedRoutes): string {
+  return index === 0 ? service.id : `${service.id}/${index}`;
 }
 
-/** A task receives requests exactly while it is behind its service's virtual IPs. */
+export function serviceOfGroup(groupId: string): string {
+  return groupId.split('/', 1)[0] ?? groupId;
+}
+
 export function buildBackends(
   view: StoreView,
-  service: Service,
-  exposures: Exposures,
+  group: ServedRoutes,
   pathOf: (task: Task, port: number) => RoutedPort | undefined,
 ): ServiceBackends {
-  const ports = routedPortsOf(service);
-  const meshPortsOf = (task: Task): number[] => ports.flatMap((port) => pathOf(task, port)?.meshPort ?? []);
-  const serving = (ports.length === 0 ? [] : routableTasks(view, service)).filter(
-    (task) => reachOf(view, task, exposures).virtualIps && meshPortsOf(task).length === ports.length,
-  );
-  const weights = computeBalancing(view, service, serving)?.weights ?? [];
-  const tasks = serving.map((task, index) => {
-    return { taskId: task.id, nodeId: task.nodeId, weight: weights[index] ?? 1, meshPorts: meshPortsOf(task) };
+  const serving = group.backends.flatMap(({ task, port }) => {
+    const path = port === undefined ? undefined : pathOf(task, port);
+    return path === undefined ? [] : [{ task, meshPorts: [path.meshPort] }];
   });
-  return { serviceId: service.id, ports, tasks };
+  const replicas = serving.map(({ task }) => task);
+  const weights = computeBalancing(view, group.service, replicas)?.weights ?? [];
+  const tasks = serving.map(({ task, meshPorts }, index) => {
+    return { taskId: task.id, nodeId: task.nodeId, weight: weights[index] ?? 1, meshPorts };
+  });
+  return { serviceId: groupIdOf(group), ports: group.port === undefined ? [] : [group.port], tasks };
 }
 
 export function buildProxyOptions(view: StoreView, cluster: Cluster): ProxyOptions {

@@ -9,25 +9,26 @@ import type {
   ServiceRoutes,
 } from '@skep/contracts';
 import { deepEqual, routesOf } from '@skep/objects';
-import { type EventOf, followKinds, type StoreView } from '@skep/store';
+import { type EventOf, followKinds, type StoreView, waitsForPorts } from '@skep/store';
 import type { Exposures, ExposureStep } from './exposure.ts';
 import { reachAt } from './network-builders.ts';
 import { kept } from './network-model.ts';
 import type { NetworkSelection } from './network-state.ts';
 import { replaced } from './ordered-lists.ts';
 import { isProxyNode } from './proxy-nodes.ts';
-import { type PlacedPort, RoutedPorts } from './routed-ports.ts';
+import { findRivals } from './route-claims.ts';
+import { RoutedPorts } from './routed-ports.ts';
 import {
   buildBackends,
   buildPasswordFiles,
   buildProxyOptions,
   dashboardAddressOf,
-  routableTasks,
-  routedPortsOf,
-  supportsRoutes,
-  wantedPortsOf,
+  groupIdOf,
+  placedPortsOf,
+  serviceOfGroup,
 } from './routing-builders.ts';
 import { hostOf, NO_CREDENTIALS, type RoutingCredentials, serviceIdOf } from './routing-change.ts';
+import { computeServedRoutes, supportsRoutes } from './served-routes.ts';
 import { isEquivalentInModel, isSameHost } from './task-relevance.ts';
 
 const NOTHING_TO_SERVE: Omit<Routing, 'ports'> = { routes: [], backends: [] };
@@ -41,6 +42,10 @@ export class RoutingModel {
   private settings: ProxySettings | undefined;
   /** The options depend on the cluster and on the managers. */
   private areOptionsDirty = true;
+  private waitsForPorts = false;
+  /** Services that share a route. A change of one can move a route to another. */
+  private rivalIds: readonly string[] = [];
+  private areRivalsDirty = true;
   private readonly dirtyServices = new Set<string>();
   private readonly dirtyNodes = new Set<string>();
   private readonly dirtyHosts = new Set<string>();
@@ -67,7 +72,10 @@ export class RoutingModel {
       service: (event) => this.followService(event),
       task: (event, view) => {
         if (!this.isEnabled) return;
-        const isSame = event.action === 'updated' && isEquivalentInModel(event.previous, event.object);
+        const isSame =
+          event.action === 'updated' &&
+          isEquivalentInModel(event.previous, event.object) &&
+          deepEqual(event.previous.status.routePorts, event.object.status.routePorts);
         if (!isSame) this.touch(event.object.serviceId, view);
       },
       node: (event, view) => this.followNode(event, view),
@@ -111,11 +119,13 @@ export class RoutingModel {
   }
 
   private touch(serviceId: string, view: StoreView): void {
-    if (hasRoutes(view.get('service', serviceId))) this.dirtyServices.add(serviceId);
+    if (hasRoutes(view.get('service', serviceId)) || this.ports.serviceIds.has(serviceId))
+      this.dirtyServices.add(serviceId);
   }
 
   private followService(event: EventOf<'service'>): void {
     const isRouted = hasRoutes(event.object) || (event.action === 'updated' && hasRoutes(event.previous));
+    this.areRivalsDirty ||= isRouted;
     if (this.isEnabled && isRouted) this.dirtyServices.add(event.object.id);
   }
 
@@ -135,7 +145,10 @@ export class RoutingModel {
     this.settings = cluster?.proxy?.enabled === true ? cluster.proxy : undefined;
     this.options = cluster && this.settings && kept(this.options, buildProxyOptions(view, cluster));
     this.areOptionsDirty = false;
-    if (deepEqual(before?.constraints, this.settings?.constraints)) return;
+    const waited = this.waitsForPorts;
+    this.waitsForPorts = waitsForPorts(view);
+    if (waited === this.waitsForPorts && deepEqual(before?.constraints, this.settings?.constraints)) return;
+    for (const id of this.ports.serviceIds.keys()) this.dirtyServices.add(id);
     for (const { id } of view.list('node')) this.dirtyNodes.add(id);
     for (const { id } of view.list('service').filter(hasRoutes)) this.dirtyServices.add(id);
     for (const { id } of view.list('certificate')) this.dirtyHosts.add(id);
@@ -153,20 +166,32 @@ export class RoutingModel {
 
   /** Returns the nodes whose own ports have changed. */
   private updateServices(view: StoreView, exposures: Exposures): ReadonlySet<string> {
+    if (this.dirtyServices.size === 0) return new Set();
+    this.touchRivals(view);
     const ids = takeAll(this.dirtyServices);
-    if (ids.length === 0) return new Set();
-    const services = this.isEnabled ? ids.flatMap((id) => view.get('service', id) ?? []).filter(hasRoutes) : [];
-    const wanted = new Map<string, readonly PlacedPort[]>(ids.map((id) => [id, []]));
-    for (const service of services) wanted.set(service.id, placedPortsOf(view, service));
+    const services = this.isEnabled ? ids.flatMap((id) => view.get('service', id) ?? []) : [];
+    const wanted = new Map(ids.map((id) => [id, this.isEnabled ? placedPortsOf(view, id) : []]));
     const changed = this.ports.replace(wanted);
-    const ofDirty = { isOld: (one: { readonly serviceId: string }) => wanted.has(one.serviceId), keyOf: serviceIdOf };
-    const routes = services.map(({ id, spec }): ServiceRoutes => {
-      return { serviceId: id, serviceName: spec.annotations.name, routes: routesOf(spec) };
+    const isOld = (one: { readonly serviceId: string }): boolean => wanted.has(serviceOfGroup(one.serviceId));
+    const ofDirty = { isOld, keyOf: serviceIdOf };
+    const groups = computeServedRoutes(view, services, exposures).toSorted((a, b) =>
+      compareText(groupIdOf(a), groupIdOf(b)),
+    );
+    const routes = groups.map((group): ServiceRoutes => {
+      return { serviceId: groupIdOf(group), serviceName: group.service.spec.annotations.name, routes: group.routes };
     });
-    const backends = services.map((one) => buildBackends(view, one, exposures, this.ports.find.bind(this.ports)));
+    const backends = groups.map((group) => buildBackends(view, group, this.ports.find.bind(this.ports)));
     this.routes = replaced(this.routes, routes, ofDirty);
     this.backends = replaced(this.backends, backends, ofDirty);
     return changed;
+  }
+
+  private touchRivals(view: StoreView): void {
+    const before = this.rivalIds;
+    if (this.areRivalsDirty) this.rivalIds = findRivals(view);
+    this.areRivalsDirty = false;
+    const ids = [...before, ...this.rivalIds];
+    if (ids.some((id) => this.dirtyServices.has(id))) for (const id of ids) this.dirtyServices.add(id);
   }
 
   /** A secret's content never changes, so password files change only with the routes. */
@@ -188,13 +213,6 @@ export class RoutingModel {
 
 function hasRoutes(service: Service | undefined): boolean {
   return service !== undefined && routesOf(service.spec).length > 0;
-}
-
-function placedPortsOf(view: StoreView, service: Service): PlacedPort[] {
-  const ports = routedPortsOf(service);
-  return routableTasks(view, service).flatMap((task) =>
-    wantedPortsOf(task, ports).map((port) => ({ nodeId: task.nodeId, port })),
-  );
 }
 
 /** Empties the set, and returns its members in order. */

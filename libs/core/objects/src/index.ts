@@ -254,6 +254,7 @@ export {
   routeNameOf,
   routesOf,
   secretsOfRoute,
+  targetPortOf,
   tlsOf,
 } from './routes.ts';
 export { validateProxySettings } from './validation/route-check.ts';

@@ -18,6 +18,11 @@ export function routesOf(spec: ServiceSpec): readonly Route[] {
   return spec.routes?.items ?? [];
 }
 
+/** The container's port that a route leads to. Undefined for a redirect. */
+export function targetPortOf({ port = ROUTE_DEFAULTS.port, redirectTo }: Route): number | undefined {
+  return redirectTo === undefined ? port : undefined;
+}
+
 export function tlsOf(route: Route): RouteTls {
   return route.tls ?? (route.certificate === undefined ? 'acme' : 'secret');
 }

@@ -65,3 +65,4 @@ export type {
 export { labelFilterOf, watchFilterOf } from './watch-selection.ts';
 export { isWrittenAlike } from './written-alike.ts';
 export { timeOfCommit } from './commit-time.ts';
+export { isProbed, RouteReadiness, type RouteTarget, waitsForPorts } from './route-readiness.ts';

@@ -213,6 +213,7 @@ export function moveTo(status: TaskStatus, move: Move): TaskStatus {
     ...(hostPorts === undefined ? {} : { hostPorts }),
     ...(status.warning === undefined ? {} : { warning: status.warning }),
     ...(status.prepull === undefined ? {} : { prepull: status.prepull }),
+    ...(status.routePorts === undefined ? {} : { routePorts: status.routePorts }),
     ...(move.causedByNode === true ? { causedByNode: true } : {}),
   };
 }

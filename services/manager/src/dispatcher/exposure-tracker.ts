@@ -71,6 +71,10 @@ export class ExposureTracker implements Runnable {
   /** Handles a commit. Call it synchronously when the commit is applied, before a session can send a stop order. */
   note(commit: CommitEvent): void {
     const { store, clock } = this.options;
+    for (const event of commit.events) {
+      if (event.kind === 'service' && event.action === 'removed')
+        this.controller.followRemoval(store.view, event.object);
+    }
     const changes = commit.events.flatMap((event) => (event.kind === 'task' ? [versionsOf(event)] : []));
     const steps = this.controller.follow(store.view, changes, clock.monotonicMs());
     if (steps.length === 0) return;

@@ -5,6 +5,7 @@ import type { Change, StoreView } from '@skep/store';
 import { ALL_KEYS, DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
+import { computeRoutePorts } from './route-ports.ts';
 
 /** Statuses that arrive within this time share a transaction. It is short, as it delays a replica joining its VIP. */
 const COLLECT_MS = 10;
@@ -95,9 +96,13 @@ export function computeStatusChanges(
   nowMs: number,
 ): readonly Change[] {
   const changes: Change[] = [];
-  for (const [taskId, { nodeId, status }] of batch) {
+  for (const [taskId, { nodeId, status: reported }] of batch) {
     const task = view.get('task', taskId);
-    if (task === undefined || task.nodeId !== nodeId || !changesStatus(task, status)) continue;
+    if (task === undefined || task.nodeId !== nodeId) continue;
+    const { routePorts: _, ...rest } = reported;
+    const routePorts = computeRoutePorts(view, task, reported, nowMs);
+    const status = routePorts === undefined ? rest : { ...rest, routePorts };
+    if (!changesStatus(task, status)) continue;
     changes.push({
       preconditions: [{ kind: 'task', id: task.id, versionIndex: task.meta.versionIndex }],
       actions: [{ action: 'update', kind: 'task', object: { ...task, status: withLeaderTimes(task, status, nowMs) } }],
@@ -117,10 +122,14 @@ function withLeaderTimes(task: Task, status: TaskStatus, nowMs: number): TaskSta
 function changesStatus(task: Task, status: TaskStatus): boolean {
   if (!agentMayWrite(status.state)) return false;
   if (task.status.state !== status.state) return canAdvance(task.status.state, status.state);
-  return changesOwnStatus(task.status, status) || !deepEqual(task.status.prepull, status.prepull);
+  return (
+    changesOwnStatus(task.status, status) ||
+    !deepEqual(task.status.prepull, status.prepull) ||
+    !deepEqual(task.status.routePorts, status.routePorts)
+  );
 }
 
-/** Whether a report says something new about the task itself, and not just about a pull for its replacement. */
+/** Whether a report says something new about the task itself, and not just about its ports or a pre-pull. */
 function changesOwnStatus({ state, message, error, pulledBytes }: TaskStatus, status: TaskStatus): boolean {
   return (
     state !== status.state || message !== status.message || error !== status.error || pulledBytes !== status.pulledBytes

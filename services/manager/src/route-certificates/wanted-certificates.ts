@@ -8,10 +8,11 @@ export function directoryOf(settings: ProxySettings | undefined): string {
   return settings?.acmeDirectory ?? LETS_ENCRYPT_DIRECTORY;
 }
 
-/** One route for each host that needs a certificate. The routes of a host agree on TLS. */
+/** One route for each host that needs a certificate. A host's routes agree on TLS, or a retiring service yields. */
 export function routesByHost(view: StoreView): ReadonlyMap<string, Route> {
   const dashboard = view.cluster()?.proxy?.dashboard;
-  const routes = [...view.list('service').flatMap(({ spec }) => routesOf(spec)), ...(dashboard ? [dashboard] : [])];
+  const services = view.list('service').toSorted((a, b) => Number(b.retiring === true) - Number(a.retiring === true));
+  const routes = [...services.flatMap(({ spec }) => routesOf(spec)), ...(dashboard ? [dashboard] : [])];
   return new Map(routes.filter((route) => tlsOf(route) !== 'off').map((route) => [route.host, route]));
 }
 

@@ -18,7 +18,15 @@ import { StopAnnouncer } from './stop-announcer.ts';
 export interface NodeAgentDependencies
   extends Pick<
       TaskExecutorDependencies,
-      'identity' | 'images' | 'fetcher' | 'hasProcess' | 'signalProcess' | 'diagnostics' | 'hooks' | 'outputs'
+      | 'identity'
+      | 'images'
+      | 'fetcher'
+      | 'hasProcess'
+      | 'signalProcess'
+      | 'diagnostics'
+      | 'hooks'
+      | 'outputs'
+      | 'probes'
     >,
     Pick<NodeDescriberOptions, 'hostname' | 'genericResources' | 'sysctl'>,
     Pick<
@@ -84,6 +92,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
   const tasks = new TaskExecutor({
     engine,
     network,
+    probes: parts.probes,
     diagnostics: parts.diagnostics,
     hooks: parts.hooks,
     outputs: parts.outputs,

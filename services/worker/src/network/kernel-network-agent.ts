@@ -47,6 +47,7 @@ import { NodeNames } from './dns/node-names.ts';
 import { PassLoop } from './pass-loop.ts';
 import type { PortConflict } from './mesh/published-ports.ts';
 import { createRelays, type RelaysByFamily } from './mesh/relays-by-family.ts';
+import { type PortProbes, probePort, probeTargetsOf } from './routing/port-probe.ts';
 import { ProxyDriver } from './routing/proxy-driver.ts';
 import { RoutePaths } from './routing/route-paths.ts';
 import { type RoutingInput, taskAddresses } from './routing/routing-input.ts';
@@ -117,6 +118,13 @@ export class KernelNetworkAgent implements NetworkAgent {
   readonly encryption: EncryptionPlane;
   private readonly paths: RoutePaths;
   readonly proxy: ProxyDriver | undefined;
+  readonly probes: PortProbes = {
+    // Paths that are built without knowing the local containers would cut those containers off.
+    targets: () => probeTargetsOf(this.areContainersKnown ? this.routingInput() : undefined),
+    connect: probePort,
+    listeners: (pid) => this.host.listeningAddresses(pid),
+    openPaths: (signal) => this.paths.reconcile(false, signal),
+  };
   private readonly file: StateFile<SavedNetworkState>;
   private readonly nodeNames: NodeNames;
   private readonly resolvConfs: ResolvConfFiles;

@@ -6,6 +6,7 @@ import type { CollectionOrder } from '../images/image-collector.ts';
 import type { ImageRecord } from '../images/image-record.ts';
 import { PullTraffic } from '../images/pull-traffic.ts';
 import type { NetworkAgent } from '../network/model/network-agent.ts';
+import type { PortProbes } from '../network/routing/port-probe.ts';
 import type { Reporter } from '../reporter/reporter.ts';
 import type { TaskFiles } from '../task-files/task-files.ts';
 import type { RunningTask } from '../usage/usage-meter.ts';
@@ -16,6 +17,7 @@ import { type WorkerIdentity } from './container-creation.ts';
 import type { StoppingTask } from './local-volumes.ts';
 import { sweepOrphans } from './orphan-sweep.ts';
 import type { ImageNeed } from './prepare-image.ts';
+import { PortProber } from './port-prober.ts';
 import { Prepuller } from './prepuller.ts';
 import { TaskRunner, type TaskRunnerDependencies } from './task-runner.ts';
 import type { ContainerNode } from './task-template.ts';
@@ -34,6 +36,8 @@ const SAVE_RETRY_MS = 5_000;
 export interface TaskExecutorDependencies {
   readonly engine: ContainerEngine;
   readonly network: NetworkAgent;
+  /** Absent if this node serves no routes. */
+  readonly probes?: PortProbes | undefined;
   readonly diagnostics?: TaskRunnerDependencies['diagnostics'];
   readonly hooks?: TaskRunnerDependencies['hooks'];
   readonly outputs?: TaskRunnerDependencies['outputs'];
@@ -67,6 +71,7 @@ export class TaskExecutor implements Runnable {
   private readonly parts: TaskExecutorDependencies;
   private readonly runnerParts: TaskRunnerDependencies;
   private readonly prepuller: Prepuller;
+  private readonly prober: PortProber | undefined;
   /** The assignments, as last heard. */
   private wanted = new Map<string, Task>();
   private readonly runners = new Map<string, TaskRunner>();
@@ -121,8 +126,16 @@ export class TaskExecutor implements Runnable {
       onStatus: (taskId, status) => this.runners.get(taskId)?.notePrepull(status),
       onFailure: this.failure.reject,
     });
+    this.prober = parts.probes && this.createProber(parts.probes);
     // Raced for in `run`; a failure before that must not count as unhandled.
     this.failure.promise.catch(() => undefined);
+  }
+
+  private createProber(probes: PortProbes): PortProber {
+    const { network, clock, logger } = this.parts;
+    const prober = new PortProber({ probes, taskOf: (taskId) => this.runners.get(taskId), clock, logger });
+    network.onAcknowledge(() => prober.wake());
+    return prober;
   }
 
   /** Takes up the assignments of an earlier life of this process. Called once, before `run`. */
@@ -247,6 +260,7 @@ export class TaskExecutor implements Runnable {
     this.followPrepulls();
     const ending = this.signal;
     const loops = [this.watchEngine(ending), this.resynchronise(ending), this.sweep(ending), this.save(ending)];
+    if (this.prober !== undefined) loops.push(this.prober.run(ending));
     try {
       await Promise.race([Promise.all(loops), this.failure.promise]);
     } finally {
@@ -294,6 +308,7 @@ export class TaskExecutor implements Runnable {
 
   private noteStatus(taskId: string, status: TaskStatus): void {
     this.parts.reporter.report(taskId, status);
+    if (status.state === 'running') this.prober?.wake();
     this.saveWake.raise();
   }
 

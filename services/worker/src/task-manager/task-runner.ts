@@ -1,5 +1,5 @@
 import { AssertionError, messageOf } from '@skep/base';
-import type { PrepullStatus, Task, TaskState, TaskStatus } from '@skep/contracts';
+import type { PrepullStatus, RoutePorts, Task, TaskState, TaskStatus } from '@skep/contracts';
 import { canRaiseDesired, compareTaskStates, isTerminal, resolveStopGracePeriodMs, TemplateError } from '@skep/objects';
 import { type ContainerInspection, EngineError, type Logger } from '@skep/ports';
 import {
@@ -168,6 +168,10 @@ export class TaskRunner {
   /** Reports on the pull of the image that is to replace this task's. */
   notePrepull(prepull: PrepullStatus): void {
     if (!isTerminal(this.current.state)) this.setStatus({ ...this.current, prepull });
+  }
+
+  notePorts(routePorts: RoutePorts): void {
+    if (this.current.state === 'running') this.setStatus({ ...this.current, routePorts });
   }
 
   /** Something may have happened to the container. */

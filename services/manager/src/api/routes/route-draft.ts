@@ -105,7 +105,7 @@ export function refuseBadSecrets(view: StoreView, route: Route, former: readonly
   }
 }
 
-/** Throws RpcError if the cluster cannot have routes, or if one of them belongs to somebody else. */
+/** Throws RpcError if the cluster cannot have routes, or if one of them is taken. A retiring service yields. */
 export function refuseTakenRoutes(view: StoreView, spec: ServiceSpec, serviceId: string): void {
   const routes = routesOf(spec);
   if (routes.length === 0) return;
@@ -127,7 +127,7 @@ export function refuseTakenRoutes(view: StoreView, spec: ServiceSpec, serviceId:
             'Choose another host, or remove that route first.',
         );
       }
-      if (!names.has(routeNameOf(held))) continue;
+      if (other.retiring === true || !names.has(routeNameOf(held))) continue;
       throw refusal(`The route ${routeNameOf(held)} already leads to service "${name}". Remove it there first.`);
     }
   }
@@ -142,9 +142,9 @@ export function routeWarnings(view: StoreView, spec: ServiceSpec): readonly stri
   const isOff = view.cluster()?.proxy?.enabled !== true;
   const warnings = isOff ? ['Its routes are not served until an admin runs "swarmctl proxy enable".'] : [];
   // Not an error, because a deploy that changes a host's TLS updates its services one after another.
-  for (const { spec: other } of view.list('service')) {
+  for (const { spec: other, retiring } of view.list('service')) {
     const { name } = other.annotations;
-    if (name === spec.annotations.name) continue;
+    if (retiring === true || name === spec.annotations.name) continue;
     const differing = routesOf(other).find((held) =>
       routes.some((route) => route.host === held.host && !hasSameTls(route, held)),
     );

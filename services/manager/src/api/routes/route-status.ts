@@ -1,7 +1,7 @@
-import { isProxyNode, supportsRoutes } from '@skep/assignments';
+import { computeServedRoutes, isProxyNode, NO_EXPOSURES } from '@skep/assignments';
 import { compareText } from '@skep/base';
 import type { Node, ProxyNode, ProxySettings, RouteStatus } from '@skep/contracts';
-import { hostnameOf, routesOf, STACK_LABEL } from '@skep/objects';
+import { hostnameOf, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { certificateStatusOf } from '../../route-certificates/certificate-status.ts';
 import { taskCounts } from '../base/service-status.ts';
@@ -10,18 +10,14 @@ const STARTING = 'The proxy is starting.';
 
 /** Every route of the cluster, ordered by host and path. */
 export function listRouteStatuses(view: StoreView, nowMs: number): readonly RouteStatus[] {
-  const statuses = view.list('service').flatMap((service): RouteStatus[] => {
-    const routes = routesOf(service.spec);
-    if (routes.length === 0) return [];
+  const groups = computeServedRoutes(view, view.list('service'), NO_EXPOSURES);
+  const statuses = groups.flatMap(({ service, routes, backends }): RouteStatus[] => {
     const { name, labels } = service.spec.annotations;
-    const healthy = view.tasksOfService(service.id).filter(({ desiredState, status, nodeId }) => {
-      return desiredState === 'running' && status.state === 'running' && supportsRoutes(view.get('node', nodeId));
-    });
     const shared = {
       serviceId: service.id,
       serviceName: name,
       stack: labels[STACK_LABEL] ?? '',
-      healthyBackends: healthy.length,
+      healthyBackends: backends.length,
       desiredBackends: taskCounts(view, service).desiredTasks,
     };
     return routes.map((route) => ({ route, ...shared, certificate: certificateStatusOf(view, route, nowMs) }));

@@ -5,6 +5,7 @@ import { aNode } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, operatorApiOf } from '../../../testing/control-fixture.ts';
+import { routesByHost } from '../../route-certificates/wanted-certificates.ts';
 
 const HASH = `$2y$05$${'a'.repeat(53)}`;
 const SETTINGS = { enabled: true, email: '', constraints: [], trustedProxies: [], accessLog: false };
@@ -133,6 +134,17 @@ describe("a service's routes", () => {
     await expect(cluster(8).create('web', routes('a.test'))).rejects.toThrow('give a service a route');
     await expect(cluster(8).enable()).rejects.toThrow('use the proxy');
     expect((await cluster().create('web', routes('a.test'))).warnings.items[0]).toContain('swarmctl proxy enable');
+  });
+
+  it('can be claimed within the stack while it is retiring, and are listed once', async () => {
+    const { create, update, list, store, stored } = cluster();
+    await create('shop_web', routes('a.test'));
+    store.seed({ action: 'update', kind: 'service', object: { ...stored('shop_web'), retiring: true } });
+    await expect(create('blog_web', routes('a.test'))).rejects.toThrow('a host belongs to one stack');
+    await create('shop_next', routes('a.test,tls=internal'));
+    expect(await list()).toMatchObject([{ serviceName: 'shop_next' }]);
+    expect(routesByHost(store.view).get('a.test').tls).toBe('internal');
+    await expect(update('shop_web', routes('a.test:81'))).rejects.toThrow('already leads to service "shop_next"');
   });
 
   it('are listed for those who see the service', async () => {

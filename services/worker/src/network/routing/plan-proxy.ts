@@ -1,4 +1,4 @@
-import { routedPortKey, type RoutingCredentials } from '@skep/assignments';
+import type { RoutingCredentials } from '@skep/assignments';
 import type { DashboardRoute, RoutedTask } from '@skep/contracts';
 import { ROUTE_DEFAULTS } from '@skep/objects';
 import type { PlannedBackend, PlannedRoute, ProxyCredentials, ProxyPlan } from '../../proxy/proxy-plan.ts';
@@ -12,22 +12,23 @@ export function planProxy(input: RoutingInput, credentials: ProxyCredentials | u
   const { routing } = state;
   if (routing?.proxy === undefined) return undefined;
   const meshIndexes = new Map(reachablePeers(state).map((peer) => [peer.nodeId, peer.meshIndex]));
-  const ownPorts = new Map(routing.ports.map((port) => [routedPortKey(port), port]));
-  const toBackend = ({ taskId, nodeId, weight }: RoutedTask, port: number, meshPort?: number): PlannedBackend[] => {
-    const own = ownPorts.get(routedPortKey({ taskId, port }));
-    if (own !== undefined) {
+  const ownPorts = new Map(routing.ports.map((port) => [port.meshPort, port]));
+  const toBackend = ({ taskId, nodeId, weight }: RoutedTask, meshPort?: number): PlannedBackend[] => {
+    if (meshPort === undefined) return [];
+    const own = ownPorts.get(meshPort);
+    if (own?.taskId === taskId) {
       const address = localAddressOf(own, input);
-      return address === undefined ? [] : [{ id: taskId, address, port, weight }];
+      return address === undefined ? [] : [{ id: taskId, address, port: own.port, weight }];
     }
     const meshIndex = meshIndexes.get(nodeId);
-    if (meshIndex === undefined || meshPort === undefined) return [];
+    if (meshIndex === undefined) return [];
     return [{ id: taskId, address: proxyDialAddress(meshIndex), port: meshPort, weight }];
   };
   const backendsOf = new Map(routing.backends.map((one) => [one.serviceId, one]));
   const routes = routing.routes.flatMap(({ serviceId, serviceName, routes: ofService }) => {
     const { ports = [], tasks = [] } = backendsOf.get(serviceId) ?? {};
     const byPort = new Map(
-      ports.map((port, at) => [port, withSomeWeight(tasks.flatMap((one) => toBackend(one, port, one.meshPorts[at])))]),
+      ports.map((port, at) => [port, withSomeWeight(tasks.flatMap((one) => toBackend(one, one.meshPorts[at])))]),
     );
     return ofService.map((route): PlannedRoute => {
       const backends = route.redirectTo === undefined ? byPort.get(route.port ?? ROUTE_DEFAULTS.port) : [];

@@ -39,6 +39,13 @@ describe("a proxy's plan", () => {
     ]);
   });
 
+  it("reaches a local task on the route's former port", () => {
+    const [backends] = anInput().state.routing.backends;
+    const routes = [{ serviceId: 'web', serviceName: 'web', routes: [{ ...route, port: 81 }] }];
+    const input = anInput({ routes, backends: [{ ...backends, ports: [81] }] });
+    expect(planProxy(input, undefined).routes[0].backends[0]).toMatchObject({ id: 'own', port: 80 });
+  });
+
   it('uses a task of weight 0 if no other is left', () => {
     const [backends] = anInput().state.routing.backends;
     const input = anInput({ backends: [{ ...backends, tasks: backends.tasks.slice(0, 2) }] });
