@@ -106,6 +106,20 @@ describe('a route', () => {
     expect((await fixture.running('web', 3)).map(containerOf)).toEqual(before);
   });
 
+  it('loses no request to a wrong port, or to a release that changes both ports', async () => {
+    const routeTo = (port) => ['--route-add', `host=web.test,port=${port},tls=off`];
+    await mustLoseNothing(async () => {
+      await update('--detach', ...routeTo(81), '--env-add', 'WEB_PORT=127.0.0.1:81', 'web');
+      await until('the new task says where it listens', async () => {
+        const reports = (await fixture.tasks('web')).map(({ status }) => status.routePorts);
+        expect(reports).toContainEqual({ open: [], closed: [81], lost: [], listeners: ['127.0.0.1:81'] });
+      });
+      expect(await swarmctl('route', 'ls')).toContain(' 2/3 ');
+      await update(...routeTo(82), '--env-add', 'WEB_PORT=82', 'web');
+    });
+    await everyNodeReaches('web.test', 3);
+  });
+
   it('loses no request to rolling updates or a drained node', async () => {
     await mustLoseNothing(async () => {
       await update('--update-order', 'stop-first', '--image', 'skep/web:2', 'web');

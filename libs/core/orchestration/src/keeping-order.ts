@@ -2,7 +2,7 @@ import { compareText, inSteps, type Steps } from '@skep/base';
 import type { Node, Task } from '@skep/contracts';
 import { spreadValueOf } from '@skep/objects';
 import { nodeAffinity, nodeFullnessPermille, type PlacementPreferences, preferencesOf } from '@skep/scheduling';
-import { isRunning, type ServiceContext } from './task-condition.ts';
+import type { ServiceContext } from './task-condition.ts';
 
 /** A running replica of a service. */
 interface Replica {
@@ -13,7 +13,7 @@ interface Replica {
 /**
  * Orders a service's slots for scaling down: the last is removed first. `slots` must be sorted by number.
  *
- * Slots without a running task are removed first, then those whose task is leaving its node or is on a down node. The
+ * Slots without a serving task are removed first, then those whose task is leaving its node or is on a down node. The
  * rest are removed in the reverse of the scheduler's order, so that the remaining tasks look as if they had just been
  * placed: by spread labels, then node affinity, then strategy. (Docker Swarm considers only the number of tasks per
  * node.) Ties remove the highest slot.
@@ -26,7 +26,7 @@ export function* inKeepingOrder(
   const leaving: number[] = [];
   const idle: number[] = [];
   yield* inSteps(slots, ({ slot, tasks }) => {
-    const running = tasks.find(isRunning);
+    const running = tasks.find((task) => context.worthOf(task) > 0);
     const node = running === undefined ? undefined : context.nodeOf(running);
     if (running === undefined) idle.push(slot);
     else if (node === undefined || node.status.state === 'down' || context.departureOf(running) !== undefined) {

@@ -21,7 +21,7 @@ interface Move {
  * Moves tasks to other nodes gracefully. The successor is prepared while the old task runs. They are then swapped in
  * the service's update order, as far as its disruption policy allows.
  *
- *      successor prepared ──► start-first: it starts ──► runs ──► the old one is stopped
+ *      successor prepared ──► start-first: it starts ──► serves ──► the old one is stopped
  *                        └──► stop-first, when the policy allows: the old one is stopped ──► it starts
  */
 export function stepMoves(context: ServiceContext, conditions: readonly SlotCondition[], plan: PlanBuilder): void {
@@ -47,7 +47,12 @@ class Allowance {
 
   constructor(context: ServiceContext, filled: readonly SlotCondition[]) {
     const limit = context.service.spec.disruption?.maxUnavailable ?? Number.POSITIVE_INFINITY;
-    const missing = filled.filter(({ slot }) => !slot.tasks.some((task) => isRunning(task) && context.isLive(task)));
+    const worths = filled.map(({ slot }) =>
+      Math.max(-1, ...slot.tasks.filter((task) => context.isLive(task)).map((task) => context.worthOf(task))),
+    );
+    // A port that no replica has open does not hold up moves.
+    const best = worths.reduce((most, worth) => Math.max(most, worth), 0);
+    const missing = worths.filter((worth) => worth < best);
     this.left = limit - missing.length;
   }
 

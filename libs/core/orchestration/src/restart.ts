@@ -2,7 +2,7 @@ import type { RestartRecord, Task } from '@skep/contracts';
 import { type ResolvedRestartPolicy, resolveRestartPolicy } from '@skep/objects';
 import { computeBackOff, inheritedRecord, RESTART_HISTORY_MAX } from './back-off.ts';
 import { durationText } from './duration-text.ts';
-import { holdReason } from './hold.ts';
+import { hasHoldCode, holdReason } from './hold.ts';
 import { endedByItself, type ServiceContext, stateSinceMs } from './task-condition.ts';
 
 /**
@@ -64,6 +64,21 @@ export function computeRestart(context: ServiceContext, history: readonly Task[]
   if (!isCrashLoop) return verdict;
   const sentence = `exited ${record.inARow} times in a row; backing off for ${durationText(waitMs)}`;
   return { ...verdict, holdReason: holdReason('crash-loop', sentence) };
+}
+
+/**
+ * A prepared task with its backoff reset, if a dependency has become healthy since the slot's last attempt began. It
+ * still waits for the policy's delay. Undefined if its wait stays as it is.
+ */
+export function withoutBackOff(context: ServiceContext, task: Task): Task | undefined {
+  const { restarts, startNotBeforeMs, meta } = task;
+  if (!hasHoldCode('crash-loop', task.holdReason) || !restarts || startNotBeforeMs === undefined) return undefined;
+  const failed = context.view.get('task', task.replacesTaskId);
+  const triedAtMs = failed?.status.runningSinceMs ?? failed?.startNotBeforeMs ?? meta.createdAtMs;
+  const healthyAtMs = context.dependencyHealthyAtMs;
+  if (healthyAtMs <= triedAtMs) return undefined;
+  const dueAtMs = Math.max(healthyAtMs, meta.createdAtMs + resolveRestartPolicy(context.service.spec.task).delayMs);
+  return { ...task, startNotBeforeMs: Math.min(startNotBeforeMs, dueAtMs), restarts: { ...restarts, inARow: 0 } };
 }
 
 function isLimitReached(context: ServiceContext, history: readonly Task[], policy: ResolvedRestartPolicy): boolean {

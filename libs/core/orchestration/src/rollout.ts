@@ -9,20 +9,21 @@ import {
 import { volumeObstacleOf } from '@skep/scheduling';
 import { durationText } from './duration-text.ts';
 import { holdReason } from './hold.ts';
+import { closedPortsOf, describeClosedPorts } from './serving.ts';
 import type { SlotCondition } from './slot-step.ts';
 import type { PlanBuilder } from './plan.ts';
 import { endedByItself, isRunning, isUnassigned, type ServiceContext, stateSinceMs } from './task-condition.ts';
 
 /**
  * The progress of an update, derived only from the tasks in the store: which slots have an outdated task, which new
- * tasks are running and since when, and which have failed.
+ * tasks are serving and since when, and which have failed.
  */
 export class Rollout {
   readonly isRollback: boolean;
   readonly config: ResolvedUpdateConfig;
   /** The slots that should have a task. */
   readonly filled: readonly SlotCondition[];
-  /** Those of `filled` that still need a task of the current spec. */
+  /** Those of `filled` that still need a task of the current spec. Those that serve the least come first. */
   readonly due: readonly SlotCondition[];
   /** When the update started or was last resumed. */
   readonly resumedAtMs: number;
@@ -35,7 +36,8 @@ export class Rollout {
     this.context = context;
     this.plan = plan;
     this.filled = filled;
-    this.due = filled.filter((condition) => isDue(context, condition));
+    const worthOf = ({ outdated: [best] }: SlotCondition): number => (best === undefined ? -1 : context.worthOf(best));
+    this.due = filled.filter((condition) => isDue(context, condition)).sort((a, b) => worthOf(a) - worthOf(b));
     this.isRollback = updateStatus?.state === 'rollback-started';
     this.config = resolveUpdateConfig(this.isRollback ? spec.rollback : spec.update);
     this.startedAtMs = updateStatus?.startedAtMs ?? 0;
@@ -89,7 +91,7 @@ export class Rollout {
         .flatMap(({ current }) => {
           if (current === undefined) return [];
           if (isPulling(current)) return [this.sinceMs(current)];
-          return isRunning(current) ? [this.sinceMs(current) + delayMs] : [];
+          return this.context.isServing(current) ? [this.sinceMs(current) + delayMs] : [];
         }),
     );
     const deadlineMs = progressAtMs + progressDeadlineMs + this.stopGraceMs(stuck);
@@ -100,7 +102,9 @@ export class Rollout {
     // Dependencies are not the cause if this is a rollback or a new task is stuck, since neither waits for them.
     const waitsForOthers = stuck.length === 0 && !this.isRollback;
     const what =
-      (waitsForOthers ? this.context.dependencyHold : undefined) ?? this.volumeHold ?? describeStuck(stuck[0]);
+      (waitsForOthers ? this.context.dependencyHold : undefined) ??
+      this.volumeHold ??
+      describeStuck(this.context, stuck[0]);
     return `after no progress for ${durationText(progressDeadlineMs)}${what === '' ? '' : `: ${what}`}`;
   }
 
@@ -111,12 +115,14 @@ export class Rollout {
 
   /** Whether all new tasks have run for the monitor time; requests a reconciliation for when they will have. */
   hasMonitorPeriodEnded(): boolean {
+    // No slot may be due at the moment, but the next task would get the old spec, so the update has not ended.
+    if (this.context.awaitsDependency && this.context.specBefore !== undefined) return false;
     const watched = this.updatedSlots();
-    if (watched.some((condition) => !runs(condition) && !this.isSkipped(condition))) return false;
+    if (watched.some((condition) => !serves(this.context, condition) && !this.isSkipped(condition))) return false;
     const endMs = Math.max(
       this.startedAtMs,
       ...watched.flatMap(({ current }) =>
-        current !== undefined && isRunning(current) ? [this.sinceMs(current) + this.config.monitorMs] : [],
+        current !== undefined && this.context.isServing(current) ? [this.sinceMs(current) + this.config.monitorMs] : [],
       ),
     );
     if (this.context.now >= endMs) return true;
@@ -130,9 +136,9 @@ export class Rollout {
     return Math.max(0, ...stopping.map((task) => this.context.stopTimeMs(task)));
   }
 
-  /** The slots whose new task is not running yet. */
+  /** The slots whose new task is not serving yet. */
   private underWay(): readonly SlotCondition[] {
-    return this.updatedSlots().filter((condition) => !runs(condition));
+    return this.updatedSlots().filter((condition) => !serves(this.context, condition));
   }
 
   private updatedSlots(): readonly SlotCondition[] {
@@ -153,7 +159,7 @@ export class Rollout {
     if (this.isSkipped(condition)) return true;
     // A slot whose first task cannot be scheduled was no better before the update, so it does not block it.
     if (isUnassigned(current) && slot.tasks.length === 1) return true;
-    if (!isRunning(current)) return false;
+    if (!this.context.isServing(current)) return false;
     if (current.meta.createdAtMs < this.startedAtMs) return true;
     const settledAtMs = this.sinceMs(current) + this.config.delayMs;
     if (settledAtMs <= this.context.now) return true;
@@ -167,7 +173,7 @@ export class Rollout {
     const { failureAction, progressDeadlineMs } = this.config;
     if (failureAction !== 'continue') return false;
     if (this.hasFailed(condition)) return true;
-    if (progressDeadlineMs === 0 || current === undefined || isRunning(current)) return false;
+    if (progressDeadlineMs === 0 || current === undefined || this.context.isServing(current)) return false;
     const pulledAtMs = isPulling(current) ? this.sinceMs(current) : 0;
     // A wrong clock may have dated the task in the future, and creation times are never repaired.
     const createdAtMs = Math.min(current.meta.createdAtMs, this.sinceMs(current));
@@ -182,7 +188,8 @@ export class Rollout {
   }
 
   private sinceMs(task: Task): number {
-    return stateSinceMs(task, this.context.now);
+    const { now } = this.context;
+    return Math.max(stateSinceMs(task, now), Math.min(now, task.status.routePorts?.changedAtMs ?? 0));
   }
 }
 
@@ -194,8 +201,8 @@ function isDue(context: ServiceContext, { slot, current, outdated, resting }: Sl
   return resting && newest !== undefined && context.isOutdated(newest);
 }
 
-function runs({ current }: SlotCondition): boolean {
-  return current !== undefined && isRunning(current);
+function serves(context: ServiceContext, { current }: SlotCondition): boolean {
+  return current !== undefined && context.isServing(current);
 }
 
 /** Whether the task's node reports pull progress. The status time is then the time of the latest progress. */
@@ -203,9 +210,11 @@ function isPulling({ status }: Task): boolean {
   return status.state === 'preparing' && status.pulledBytes !== undefined;
 }
 
-function describeStuck(condition: SlotCondition | undefined): string {
+function describeStuck({ view, service }: ServiceContext, condition: SlotCondition | undefined): string {
   const task = condition?.current;
   if (task === undefined) return '';
+  const closed = isRunning(task) ? closedPortsOf(view, service, task) : [];
+  if (closed.length > 0) return `task ${task.id} is running, but ${describeClosedPorts(closed, task)}`;
   const why = task.status.error || task.holdReason || '';
   return `task ${task.id} is ${task.status.state}${why === '' ? '' : ` (${why})`}`;
 }

@@ -1,21 +1,39 @@
 import type { Service, Task } from '@skep/contracts';
-import { ROUTE_DEFAULTS, routesOf } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_PORT_PROBES, type StoreView } from '@skep/store';
+import { predefinedNetworkOf, routesOf, targetPortOf } from '@skep/objects';
+import { isProbed, type StoreView, waitsForPorts } from '@skep/store';
 
 type ClusterView = Pick<StoreView, 'cluster' | 'get'>;
 
 /** The ports of the service's current routes on which a running task is not known to accept connections. */
-export function closedPortsOf(view: ClusterView, service: Service, { status }: Task): readonly number[] {
-  const { routePorts } = status;
-  if (routePorts === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_PORT_PROBES) return [];
-  const routes = routesOf(service.spec).filter(({ redirectTo }) => redirectTo === undefined);
-  const ports = new Set(routes.map(({ port = ROUTE_DEFAULTS.port }) => port));
-  return [...ports].filter((port) => !routePorts.open.includes(port));
+export function closedPortsOf(view: ClusterView, service: Service, task: Task): readonly number[] {
+  const routes = routesOf(service.spec);
+  const { routePorts } = task.status;
+  if (routes.length === 0 || !waitsForPorts(view) || (routePorts === undefined && !isProbed(view, task))) return [];
+  const ports = new Set(routes.flatMap((route) => targetPortOf(route) ?? []));
+  return [...ports].filter((port) => routePorts?.open.includes(port) !== true);
 }
 
-/** Names the closed ports, and where the task listens instead. */
-export function describeClosedPorts(ports: readonly number[], { status }: Task): string {
-  const listeners = status.routePorts?.listeners ?? [];
-  const instead = listeners.length === 0 ? 'no port' : listeners.join(', ');
-  return `port ${ports.join(', ')} of its route accepts no connection; the task listens on ${instead}`;
+/** Since when a running task has run with the ports that are open now, by the leader's clock. */
+export function servingSinceMs({ meta, status }: Task): number {
+  return Math.max(status.runningSinceMs ?? meta.updatedAtMs, status.routePorts?.changedAtMs ?? 0);
+}
+
+/** Names the closed ports, where the task listens instead, and the remedy. */
+export function describeClosedPorts(ports: readonly number[], { spec, status }: Task): string {
+  const { closed = [], listeners = [] } = status.routePorts ?? {};
+  const subject = `port ${ports.join(', ')} of its route`;
+  const port = ports.find((one) => closed.includes(one));
+  if (port === undefined) return `${subject} has not answered its node yet`;
+  const problem = `${subject} accepts no connection`;
+  if (predefinedNetworkOf(spec) === 'host') {
+    const remedy = `Make the application listen on 127.0.0.1:${port}, or change the route's port`;
+    return `${problem} on the host's network. ${remedy}`;
+  }
+  return `${problem}; the task listens on ${listeners.join(', ') || 'no port'}. ${remedyFor(port, listeners)}`;
+}
+
+function remedyFor(port: number, listeners: readonly string[]): string {
+  if (listeners.length === 0 || listeners.includes(`0.0.0.0:${port}`)) return "Check the application's logs";
+  const listen = `Make the application listen on 0.0.0.0:${port}`;
+  return listeners.some((one) => one.endsWith(`:${port}`)) ? listen : `${listen}, or change the route's port`;
 }

@@ -4,7 +4,8 @@ import { makeTask, type NewTaskOptions } from './new-task.ts';
 import type { Slot } from './slot.ts';
 import { ChangeDraft } from './plan.ts';
 import { hasHoldCode } from './hold.ts';
-import { computeRestart } from './restart.ts';
+import { computeRestart, withoutBackOff } from './restart.ts';
+import { rollbackTarget } from './service-versions.ts';
 import {
   compareByProgress,
   isOrderedToStop,
@@ -12,6 +13,7 @@ import {
   isSkipped,
   type ServiceContext,
   specOf,
+  stateSinceMs,
 } from './task-condition.ts';
 
 /**
@@ -25,7 +27,7 @@ export interface SlotCondition {
   readonly slot: Slot;
   /** The live task that matches the current spec, if any. */
   readonly current: Task | undefined;
-  /** The live tasks that do not match the current spec, the most advanced first. */
+  /** The live tasks that do not match the current spec, the one most worth keeping first. */
   readonly outdated: readonly Task[];
   /** A live task that is to move off its node. `successor` is its replacement, once created. */
   readonly leaving?: Task | undefined;
@@ -54,7 +56,9 @@ export function stepSlot(context: ServiceContext, slot: Slot): SlotCondition {
     return none;
   }
   const known = context.historyAmong(slot.tasks);
-  const live = known.filter((task) => context.isLive(task)).sort(compareByProgress);
+  const live = known
+    .filter((task) => context.isLive(task))
+    .sort((a, b) => context.worthOf(b) - context.worthOf(a) || compareByProgress(a, b));
   if (live.length > 0) return reconcileTasks(context, slot, live, draft);
   if (slot.purpose === 'keep') return none;
 
@@ -66,7 +70,7 @@ function refill(context: ServiceContext, slot: Slot, known: readonly Task[], dra
   const { service, now } = context;
   const none = { slot, current: undefined, outdated: [], resting: false, draft };
   const [newest] = known;
-  const spec = specToKeep(context, newest);
+  const spec = specToKeep(context, known);
   const verdict = computeRestart(context, known, spec?.version ?? service.specVersion);
   if (verdict.kind === 'rest') {
     retireGone(context, slot.tasks, draft, verdict.holdReason);
@@ -79,7 +83,7 @@ function refill(context: ServiceContext, slot: Slot, known: readonly Task[], dra
     return { ...none, requeueAtMs: verdict.notBeforeMs };
   }
   retireGone(context, slot.tasks, draft);
-  const dependency = isFirstStart(newest) ? context.startHold : undefined;
+  const dependency = isFirstStart(newest) && spec === undefined ? context.startHold : undefined;
   // This reads the tasks as they were before the draft. Those that it stops already count as stopping.
   const waits = isEarly || dependency !== undefined || slot.tasks.some((task) => context.isStopping(task));
   const task = makeTask(context, {
@@ -104,11 +108,27 @@ function isFirstStart(newest: Task | undefined): boolean {
  * The older spec for the slot's next task while the new spec is held back, so that a broken spec does not spread. It is
  * the predecessor's spec, or for an empty slot the spec of the slots that have not been updated.
  */
-function specToKeep(context: ServiceContext, predecessor: Task | undefined): NewTaskOptions['spec'] {
+function specToKeep(context: ServiceContext, known: readonly Task[]): NewTaskOptions['spec'] {
   if (!context.holdsSpecBack) return undefined;
-  if (predecessor === undefined) return context.specBefore;
+  if (context.awaitsDependency) return specBeforeDependency(context, known);
+  const [predecessor] = known;
+  if (predecessor === undefined) return context.startHold === undefined ? context.specBefore : undefined;
   if (isFirstStart(predecessor)) return undefined;
   return context.isOutdated(predecessor) ? specOf(predecessor) : undefined;
+}
+
+/** The spec of the slot's task that ended last. Its newest task may be a failed start-first attempt beside that one. */
+function specBeforeDependency(context: ServiceContext, known: readonly Task[]): NewTaskOptions['spec'] {
+  const { service, now } = context;
+  const started = known.filter((task) => !isFirstStart(task));
+  if (started[0]?.specVersion === service.specVersion) return undefined;
+  if (isFirstStart(known[0]) && context.awaitsRerun) return undefined;
+  const endOf = (task: Task): number => (isTerminal(task.status.state) ? stateSinceMs(task, now) : now);
+  const [last] = started.sort((a, b) => endOf(b) - endOf(a));
+  // A slot on a node that was away can have missed whole updates.
+  const oldestVersion = rollbackTarget(service, { replacesTasks: true })?.specVersion ?? 0;
+  if (last === undefined || last.specVersion < oldestVersion) return context.specBefore;
+  return context.isOutdated(last) ? specOf(last) : undefined;
 }
 
 /** Reconciles a slot with live tasks. It keeps one, or two during a start-first update or a move. */
@@ -121,12 +141,13 @@ function reconcileTasks(context: ServiceContext, slot: Slot, live: readonly Task
     desiredState === 'ready' && specVersion !== context.service.specVersion && outdated.some(isRunning);
   const present = live.filter((task) => !outdated.includes(task) && (move !== undefined || !isOvertaken(task)));
   const stays = (task: Task): boolean => context.departureOf(task) === undefined;
-  // A leaving task remains the slot's current task until its successor runs.
+  // A leaving task remains the slot's current task until its successor serves.
   const current = present.find((task) => task === move?.leaving) ?? present.find(stays) ?? present[0];
   const kept = new Set<Task>();
   if (current !== undefined) kept.add(current);
-  const bestOutdated = outdated.find((task) => isRunning(task) && stays(task)) ?? outdated[0];
-  if (bestOutdated !== undefined && (current === undefined || !isRunning(current))) kept.add(bestOutdated);
+  const bestOutdated =
+    outdated.find((task) => stays(task) && outdated.every((other) => canRelieve(context, task, other))) ?? outdated[0];
+  if (bestOutdated !== undefined && (current === undefined || !context.isServing(current))) kept.add(bestOutdated);
   if (move?.successor !== undefined) kept.add(move.successor);
   for (const task of live) {
     if (kept.has(task)) continue;
@@ -147,8 +168,13 @@ function reconcileTasks(context: ServiceContext, slot: Slot, live: readonly Task
   return waitUntilMs.length === 0 ? condition : { ...condition, requeueAtMs: Math.min(...waitUntilMs) };
 }
 
+/** Whether a task runs, and serves as many routes as the other one. */
+function canRelieve(context: ServiceContext, task: Task, other: Task): boolean {
+  return isRunning(task) && context.worthOf(task) >= context.worthOf(other);
+}
+
 /**
- * Finds a running task that is to move, and its successor if that is not running yet. An outdated task is left for the
+ * Finds a running task that is to move, and its successor if that is not serving yet. An outdated task is left for the
  * update to replace, unless the new spec is held back. It then moves with its old spec.
  */
 function moveAmong(
@@ -157,7 +183,7 @@ function moveAmong(
 ): { readonly leaving: Task; readonly successor?: Task } | undefined {
   const leaving = live.find((task) => isRunning(task) && context.departureOf(task) !== undefined);
   const successor = live.find((task) => context.departureOf(task) === undefined);
-  if (leaving === undefined || (successor !== undefined && isRunning(successor))) return undefined;
+  if (leaving === undefined || (successor !== undefined && canRelieve(context, successor, leaving))) return undefined;
   // An update has added a third task, so this is not a plain move.
   if (live.length > (successor === undefined ? 1 : 2)) return undefined;
   const leavesAsItIs = !context.isOutdated(leaving) || context.holdsSpecBack;
@@ -167,15 +193,16 @@ function moveAmong(
 }
 
 /** Promotes a prepared task if it may start. Otherwise returns when to retry, or undefined to wait for an event. */
-function maybePromote(context: ServiceContext, slot: Slot, task: Task, draft: ChangeDraft): number | undefined {
-  if (task.desiredState !== 'ready') return undefined;
+function maybePromote(context: ServiceContext, slot: Slot, prepared: Task, draft: ChangeDraft): number | undefined {
+  if (prepared.desiredState !== 'ready') return undefined;
+  const task = withoutBackOff(context, prepared) ?? prepared;
   const notBeforeMs = task.startNotBeforeMs ?? task.meta.createdAtMs;
   if (hasHoldCode('dependency', task.holdReason) && context.startHold !== undefined) {
     if (task.holdReason !== context.startHold) draft.hold(task, context.startHold);
     return undefined;
   }
   if (task.startNotBeforeMs !== undefined && context.now < notBeforeMs) return notBeforeMs;
-  const stopping = slot.tasks.filter((other) => other !== task && context.isStopping(other));
+  const stopping = slot.tasks.filter((other) => other !== prepared && context.isStopping(other));
   // Tasks with fencing must never overlap, so there is no timeout on waiting for one to stop.
   if (stopping.some((other) => other.spec.fenceAfterMs !== undefined)) return undefined;
   const graceMs = Math.max(0, ...stopping.map((other) => context.stopTimeMs(other)));

@@ -7,17 +7,20 @@ import {
   type ParsedConstraint,
   parseConstraint,
   PresentSpec,
+  resolveDependencies,
+  resolveRestartPolicy,
   resolveUpdateConfig,
   sameApartFromPlacement,
   drainTimeoutOf,
   resolveStopGracePeriodMs,
   routesOf,
 } from '@skep/objects';
-import type { StoreView } from '@skep/store';
+import { RouteReadiness, type StoreView } from '@skep/store';
 import { hasHoldCode } from './hold.ts';
 import { fenceHorizonMs, leavesAtShutdown, replacementDueAtMs, SHUTTING_DOWN } from './lost-node.ts';
 import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
 import { rollbackTarget } from './service-versions.ts';
+import { closedPortsOf } from './serving.ts';
 import { lostVolumeReason } from './volumes/lost-volume.ts';
 import { pinnedVolumeReason } from './volumes/pinned-volumes.ts';
 
@@ -92,7 +95,10 @@ export class ServiceContext {
   /** The hold reason if the first start and updates must wait for other services. Otherwise undefined. */
   readonly dependencyHold: string | undefined;
   private wakeMs: number | undefined;
-  private started: boolean | undefined;
+  private readiness: RouteReadiness | undefined;
+  private healthyAtMs: number | undefined;
+  private released: readonly Task[] | undefined;
+  private rerun: boolean | undefined;
   /** Caches `specBefore`. An empty object means that there is none. */
   private before: { readonly spec?: TaskVersion } | undefined;
   private readonly presentSpec: PresentSpec;
@@ -120,16 +126,57 @@ export class ServiceContext {
   /** Like `dependencyHold`, but for new tasks. Once a service has started, its further tasks do not wait. */
   get startHold(): string | undefined {
     if (this.dependencyHold === undefined) return undefined;
-    this.started ??= this.historyAmong(this.view.tasksOfService(this.service.id)).some(
+    return this.hasStarted && !this.awaitsRerun ? undefined : this.dependencyHold;
+  }
+
+  /** Whether an old spec has run to completion, and the current one has not started. New slots repeat no old work. */
+  get awaitsRerun(): boolean {
+    this.rerun ??=
+      resolveRestartPolicy(this.service.spec.task).condition !== 'any' &&
+      this.releasedTasks.some(({ status }) => status.state === 'complete') &&
+      this.releasedTasks.every((task) => this.isOutdated(task));
+    return this.rerun;
+  }
+
+  private get hasStarted(): boolean {
+    return this.releasedTasks.length > 0;
+  }
+
+  /** The tasks that no dependency holds. */
+  private get releasedTasks(): readonly Task[] {
+    this.released ??= this.historyAmong(this.view.tasksOfService(this.service.id)).filter(
       (task) => !hasHoldCode('dependency', task.holdReason),
     );
-    return this.started ? undefined : this.dependencyHold;
+    return this.released;
+  }
+
+  /** When a dependency last became healthy, which is when its oldest running task did. 0 if none is healthy. */
+  get dependencyHealthyAtMs(): number {
+    this.healthyAtMs ??= resolveDependencies(this.service.spec).reduce((latestMs, { service, condition }) => {
+      const other = condition === 'completed' ? undefined : this.view.byName('service', service);
+      const running = other === undefined ? [] : this.view.tasksOfService(other.id).filter(isRunning);
+      const sinceMs = running.reduce((ms, { status }) => Math.min(ms, status.runningSinceMs ?? 0), this.now);
+      return running.length === 0 ? latestMs : Math.max(latestMs, sinceMs);
+    }, 0);
+    return this.healthyAtMs;
   }
 
   /** How long a task may take to stop: to finish the proxies' requests, and then its stop grace period. */
   stopTimeMs(task: Task): number {
     const proxy = routesOf(this.service.spec).length === 0 ? undefined : this.view.cluster()?.proxy;
     return (proxy?.enabled === true ? drainTimeoutOf(proxy) : 0) + resolveStopGracePeriodMs(task.spec);
+  }
+
+  /** Whether the task runs, and has opened the ports of the service's current routes. */
+  isServing(task: Task): boolean {
+    return isRunning(task) && closedPortsOf(this.view, this.service, task).length === 0;
+  }
+
+  /** What stopping the task would cost: the share of routes that it serves on any port, or -1 if it does not run. */
+  worthOf(task: Task): number {
+    if (!isRunning(task)) return -1;
+    this.readiness ??= new RouteReadiness(this.view, this.service);
+    return this.readiness.servedShare(task);
   }
 
   /** Whether an update or a rollback waits for the user to resume it. */
@@ -140,9 +187,21 @@ export class ServiceContext {
 
   /**
    * Whether only the update itself may give a slot the new spec. Restarts and new slots then use the old spec, so a
-   * broken spec does not spread while an update is paused or its canaries are not yet promoted.
+   * broken spec does not spread, and a new one does not start before its migration.
    */
   get holdsSpecBack(): boolean {
+    return this.awaitsUser || this.awaitsDependency;
+  }
+
+  /** Whether a dependency holds an update, which may not have begun yet. It never holds a rollback. */
+  get awaitsDependency(): boolean {
+    if (this.dependencyHold === undefined) return false;
+    const state = this.service.updateStatus?.state;
+    return state === undefined ? this.hasStarted : state === 'updating' || state === 'paused';
+  }
+
+  /** Whether the update is paused, or its canaries are not yet promoted. */
+  private get awaitsUser(): boolean {
     const status = this.service.updateStatus;
     if (this.isPaused || status?.state === 'canary') return true;
     if (status !== undefined && status.state !== 'updating') return false;
@@ -150,8 +209,8 @@ export class ServiceContext {
   }
 
   /**
-   * The spec for a new slot while the current spec is held back: that of any live outdated task, or else of the
-   * rollback target. Undefined if there is neither.
+   * The spec for a new slot while the current spec is held back: that of the best live outdated task, or else of the
+   * rollback target. Undefined if there is neither, or if the update has already got past its dependencies.
    */
   get specBefore(): TaskVersion | undefined {
     this.before ??= this.findSpecBefore();
@@ -159,12 +218,18 @@ export class ServiceContext {
   }
 
   private findSpecBefore(): { readonly spec?: TaskVersion } {
-    const tasks = this.view.tasksOfService(this.service.id);
-    const model = tasks.find((task) => this.isLive(task) && this.isOutdated(task));
+    const tasks = this.historyAmong(this.view.tasksOfService(this.service.id));
+    const live = tasks.filter((task) => this.isLive(task));
+    const [model] = live.filter((task) => this.isOutdated(task)).sort((a, b) => this.worthOf(b) - this.worthOf(a));
     if (model !== undefined) return { spec: specOf(model) };
+    const hasBegun = live.length > 0 || tasks.some((task) => task.specVersion === this.service.specVersion);
+    if (hasBegun && !this.awaitsUser) return {};
     const target = rollbackTarget(this.service, { replacesTasks: true });
-    if (target === undefined || this.isUpToSkipped(target)) return {};
-    return { spec: { task: target.spec.task, version: target.specVersion } };
+    if (target !== undefined && !this.isUpToSkipped(target)) {
+      return { spec: { task: target.spec.task, version: target.specVersion } };
+    }
+    const [newest] = this.awaitsDependency ? tasks.sort(compareNewestFirst) : [];
+    return newest === undefined ? {} : { spec: specOf(newest) };
   }
 
   /** The tasks that decide what comes next in their slots: not those marked for removal, or before a skipped run. */

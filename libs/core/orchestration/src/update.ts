@@ -86,10 +86,10 @@ function* replaceSome(context: ServiceContext, rollout: Rollout): Steps<void> {
   });
 }
 
-/** Slots without a running task come first, since replacing them costs nothing. Then those whose task must move. */
+/** Slots without a serving task come first, since replacing them costs nothing. Then those whose task must move. */
 function inUpdateOrder(context: ServiceContext, due: readonly SlotCondition[]): SlotCondition[] {
   const turnOf = ({ outdated }: SlotCondition): number => {
-    if (!outdated.some(isRunning)) return 0;
+    if (!outdated.some((task) => context.worthOf(task) > 0)) return 0;
     return outdated.some((task) => context.departureOf(task) !== undefined) ? 1 : 2;
   };
   return [0, 1, 2].flatMap((turn) => due.filter((condition) => turnOf(condition) === turn));

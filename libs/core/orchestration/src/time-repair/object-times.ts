@@ -52,6 +52,9 @@ function repairRuns(status: JobStatus, now: number): JobStatus {
 /** Restart delays, back-off, the monitor time, delay and deadline of updates, and the window after a move. */
 export function repairTask(task: Task, service: Service | undefined, now: number): Task {
   let repaired = withRepaired(task, 'status', (status) => withPastTimes(status, now, 'appliedAtMs', 'runningSinceMs'));
+  repaired = withRepaired(repaired, 'status', (status) =>
+    withRepaired(status, 'routePorts', (ports) => withPastTimes(ports, now, 'changedAtMs')),
+  );
   repaired = withRepaired(repaired, 'relocation', (relocation) => withPastTimes(relocation, now, 'atMs'));
   if (task.status.prepull !== undefined) repaired = rewrittenIfInFuture(repaired, now);
   const startsAtMs = task.startNotBeforeMs ?? task.meta.createdAtMs;

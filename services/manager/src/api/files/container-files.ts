@@ -3,6 +3,7 @@ import { type FileKind, routesOf, serviceFilesOf } from '@skep/objects';
 import { rollbackTarget } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { Precondition, StoreView } from '@skep/store';
+import { heldSpecsOf } from '../base/held-specs.ts';
 import { withKnownSecrets } from '../routes/route-draft.ts';
 import { resolveConfig, resolveSecret } from '../base/references.ts';
 
@@ -60,7 +61,9 @@ export function servicesWithFile(view: StoreView, id: string): readonly string[]
 
 /** Names of the services that have used it, and whose update may yet be rolled back to where they did. */
 export function servicesReturningToFile(view: StoreView, id: string): readonly string[] {
-  return namesOf(view.list('service').filter((service) => mayReturnTo(service, id)));
+  return namesOf(
+    view.list('service').filter((service) => mayReturnTo(service, id) || mayRestartWith(view, service, id)),
+  );
 }
 
 function namesOf(services: readonly Service[]): readonly string[] {
@@ -73,6 +76,10 @@ function mayReturnTo(service: Service, id: string): boolean {
   if (state === undefined || state === 'completed' || state === 'rollback-completed') return false;
   const target = rollbackTarget(service, { replacesTasks: true });
   return target !== undefined && usesFile(target.spec, id);
+}
+
+function mayRestartWith(view: StoreView, service: Service, id: string): boolean {
+  return heldSpecsOf(view, service).some((task) => usesFile({ ...service.spec, task }, id));
 }
 
 function usesFile(spec: ServiceSpec, id: string): boolean {

@@ -19,6 +19,7 @@ import { RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_DOTTED_NETWORKS, LEVEL_OF_SHARED_ENGINES, type StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
+import { heldSpecsOf } from '../base/held-specs.ts';
 import { resolveNetwork } from '../base/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
@@ -177,7 +178,14 @@ function usersOf(view: StoreView, network: Network, ignoresLost: boolean): strin
   const containers = containersIn(view, network.id).map(
     ({ nodeId, attachment }) => `container ${attachment.name} on node ${hostnameIn(view, nodeId)}`,
   );
-  return [...services, ...tasks, ...containers];
+  const held = view
+    .list('service')
+    .filter((service) => !named.has(service.id))
+    .filter((service) =>
+      heldSpecsOf(view, service).some(({ networks }) => networks.some(({ target }) => target === network.id)),
+    )
+    .map(({ spec }) => `the previous version of service ${spec.annotations.name}`);
+  return [...services, ...held, ...tasks, ...containers];
 }
 
 function useOf(view: StoreView, network: Network): NetworkUse {

@@ -1,6 +1,6 @@
 import { inSteps, type Steps } from '@skep/base';
-import type { Task } from '@skep/contracts';
-import { isTerminal, TASK_STATE_RANK } from '@skep/objects';
+import type { RoutePorts, Task } from '@skep/contracts';
+import { isTerminal, routesOf, TASK_STATE_RANK, targetPortOf } from '@skep/objects';
 import {
   type Change,
   type ChangeEvent,
@@ -142,12 +142,18 @@ export class DryRun {
         appliedAtMs: this.nowMs,
         message: '',
         error: '',
-        ...(next === 'running' ? { runningSinceMs: this.nowMs } : {}),
+        ...(next === 'running' ? { runningSinceMs: this.nowMs, routePorts: this.openPortsOf(task) } : {}),
       };
       actions.push({ action: 'update', kind: 'task', object: { ...task, status } });
     });
     yield* inSteps(actions, (action) => this.apply({ preconditions: [], actions: [action] }));
     return actions.length > 0;
+  }
+
+  private openPortsOf({ serviceId }: Task): RoutePorts {
+    const spec = this.store.get('service', serviceId)?.spec;
+    const open = (spec === undefined ? [] : routesOf(spec)).flatMap((route) => targetPortOf(route) ?? []);
+    return { open, closed: [], listeners: [], lost: [] };
   }
 
   /** What a worker that does as it is told makes of the task; undefined when that is nothing new. */
