@@ -5927,6 +5927,13 @@ export const descriptor = {
        }
       },
       "RoutePorts": {
+       "oneofs": {
+        "_changedAtMs": {
+         "oneof": [
+          "changedAtMs"
+         ]
+        }
+       },
        "fields": {
         "open": {
          "rule": "repeated",
@@ -5942,6 +5949,18 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 3
+        },
+        "lost": {
+         "rule": "repeated",
+         "type": "uint32",
+         "id": 730
+        },
+        "changedAtMs": {
+         "type": "int64",
+         "id": 731,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -6524,6 +6543,11 @@ export const descriptor = {
          "oneof": [
           "serving"
          ]
+        },
+        "_probesPorts": {
+         "oneof": [
+          "probesPorts"
+         ]
         }
        },
        "fields": {
@@ -6534,6 +6558,13 @@ export const descriptor = {
         "serving": {
          "type": "bool",
          "id": 560,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "probesPorts": {
+         "type": "bool",
+         "id": 730,
          "options": {
           "proto3_optional": true
          }
