@@ -1,6 +1,7 @@
 import type { Service, Task } from '@skep/contracts';
 import { isJob, isTerminal, PresentSpec, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { closedPortsOf } from './serving.ts';
 import { endedByItself } from './task-condition.ts';
 
 /** The tasks that are running, are meant to be, and match the service's current spec. */
@@ -12,12 +13,13 @@ export function updatedTasks(view: StoreView, service: Service): readonly Task[]
   );
 }
 
-/** Whether every replica runs the current spec and none has failed with it. The monitor period need not be over. */
+/** Whether every replica serves the current spec and none has failed with it. The monitor period need not be over. */
 export function isRolledOut(view: StoreView, service: Service): boolean {
   if (isJob(service.spec.mode)) return false;
   const tasks = view.tasksOfService(service.id);
   if (tasks.some((task) => task.specVersion === service.specVersion && endedByItself(task))) return false;
   const liveCount = tasks.filter((task) => !isTerminal(task.desiredState)).length;
   const desiredCount = resolveReplicas(service.spec.mode) ?? Math.max(1, liveCount);
-  return liveCount === desiredCount && updatedTasks(view, service).length === desiredCount;
+  const serving = updatedTasks(view, service).filter((task) => closedPortsOf(view, service, task).length === 0);
+  return liveCount === desiredCount && serving.length === desiredCount;
 }

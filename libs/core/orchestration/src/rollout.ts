@@ -3,6 +3,7 @@ import {
   attemptStartedAtMs,
   isLocalVolume,
   type ResolvedUpdateConfig,
+  resolveDependencies,
   resolveRestartPolicy,
   resolveUpdateConfig,
 } from '@skep/objects';
@@ -13,6 +14,10 @@ import { closedPortsOf, describeClosedPorts } from './serving.ts';
 import type { SlotCondition } from './slot-step.ts';
 import type { PlanBuilder } from './plan.ts';
 import { endedByItself, isRunning, isUnassigned, type ServiceContext, stateSinceMs } from './task-condition.ts';
+import { pinsOf } from './volumes/pinned-volumes.ts';
+
+/** The deadline moves on while a volume is busy, and is checked at most this often. */
+const HELD_CHECK_MS = 1_000;
 
 /**
  * The progress of an update, derived only from the tasks in the store: which slots have an outdated task, which new
@@ -95,8 +100,9 @@ export class Rollout {
         }),
     );
     const deadlineMs = progressAtMs + progressDeadlineMs + this.stopGraceMs(stuck);
-    if (this.context.now < deadlineMs) {
-      this.plan.requeueAt(deadlineMs);
+    const heldMs = this.context.now < deadlineMs ? 0 : this.heldByVolumesMs(progressAtMs);
+    if (this.context.now < deadlineMs + heldMs) {
+      this.plan.requeueAt(heldMs === 0 ? deadlineMs : Math.max(deadlineMs + heldMs, this.context.now + HELD_CHECK_MS));
       return undefined;
     }
     // Dependencies are not the cause if this is a rollback or a new task is stuck, since neither waits for them.
@@ -128,6 +134,19 @@ export class Rollout {
     if (this.context.now >= endMs) return true;
     this.plan.requeueAt(endMs);
     return false;
+  }
+
+  /** For how long since then its volumes, or those of its dependencies, were being moved, backed up or restored. */
+  private heldByVolumesMs(sinceMs: number): number {
+    const { view, service, now } = this.context;
+    const others = resolveDependencies(service.spec).flatMap((one) => view.byName('service', one.service) ?? []);
+    const tasks = [service, ...others].flatMap(({ id }) => view.tasksOfService(id));
+    const pins = new Set(tasks.flatMap((task) => pinsOf(view, task)));
+    const operations = [...pins].flatMap(({ operation, history }) => [operation ?? [], history?.items ?? []].flat());
+    const spans = operations.map(
+      ({ id, startedAtMs, endedAtMs }) => [id, (endedAtMs || now) - Math.max(startedAtMs, sinceMs)] as const,
+    );
+    return [...new Map(spans).values()].reduce((sum, spanMs) => sum + Math.max(0, spanMs), 0);
   }
 
   /** The longest time to stop of the tasks that new ones wait for. It extends the progress deadline. */

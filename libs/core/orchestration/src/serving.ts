@@ -14,8 +14,11 @@ export function closedPortsOf(view: ClusterView, service: Service, task: Task): 
 }
 
 /** Since when a running task has run with the ports that are open now, by the leader's clock. */
-export function servingSinceMs({ meta, status }: Task): number {
-  return Math.max(status.runningSinceMs ?? meta.updatedAtMs, status.routePorts?.changedAtMs ?? 0);
+export function servingSinceMs({ status }: Task): number {
+  return Math.max(
+    status.runningSinceMs ?? status.appliedAtMs ?? status.timestampMs,
+    status.routePorts?.changedAtMs ?? 0,
+  );
 }
 
 /** Names the closed ports, where the task listens instead, and the remedy. */

@@ -174,7 +174,10 @@ describe('a service', () => {
       port === 80
         ? { open: [80], closed: [], listeners: [] }
         : { open: [], closed: [80], listeners: [`0.0.0.0:${port}`] };
-    const tasks = port === undefined ? [] : [task(1, 'running', { status: { state: 'running', routePorts } })];
+    const tasks =
+      port === undefined
+        ? []
+        : [task(1, 'running', { status: { state: 'running', routePorts: { ...routePorts, lost: [] } } })];
     const service = web({ spec: { routes, mode: { kind: 'replicated', replicas: tasks.length } } });
     const cluster = { featureLevel: 10, proxy: { enabled: true, constraints: [], ...proxy } };
     expect(linesOf([service, ...tasks], { cluster, laterMs: MINUTE })).toEqual(expected);

@@ -458,3 +458,26 @@ describe('a renamed service', () => {
     expect([world.status(running).runningTasks, world.revisions[0].state]).toEqual([1, state]);
   });
 });
+
+it('does not count the time behind a backup against a release, or against its update', async () => {
+  const world = new ReleaseWorld();
+  const { store, clock } = world.fixture;
+  const deploy = (tag) =>
+    world.deployFromDashboard(`
+      volumes: { rows: {} }
+      services:
+        db: { image: "db:${tag}", volumes: ["rows:/rows"] }
+        web: { image: "web:${tag}", depends_on: [db] }`);
+  await deploy(1);
+  await world.pass(20);
+  const pin = store.view.get('pin', 'shop_rows');
+  const operation = { id: 'o', kind: 'backup', stopsUsers: true, targetNodeId: '', startedAtMs: clock.nowMs };
+  store.seed({ action: 'update', kind: 'pin', object: { ...pin, operation } });
+  await deploy(2);
+  await world.pass(15 * 60);
+  expect([world.revisions[0].state, world.status('shop_db').runningTasks]).toEqual(['converging', 0]);
+  const history = { items: [{ ...operation, endedAtMs: clock.nowMs }] };
+  store.seed({ action: 'update', kind: 'pin', object: { ...pin, history } });
+  await world.pass(30);
+  expect(world.revisions[0]).toMatchObject({ state: 'succeeded', error: '' });
+});

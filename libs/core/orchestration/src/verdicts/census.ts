@@ -13,7 +13,7 @@ import type { StoreView } from '@skep/store';
 import { STABLE_RUN_MS } from '../back-off.ts';
 import { contextOf } from '../completion.ts';
 import { purposeOf } from '../global.ts';
-import { closedPortsOf } from '../serving.ts';
+import { servingSinceMs } from '../serving.ts';
 import {
   compareNewestFirst,
   endedByItself,
@@ -167,15 +167,21 @@ function progressOf({ context, isCurrent }: SlotRules, slot: SlotStanding, task:
   return status.runningSinceMs ?? changedAtMs(task);
 }
 
-function servedUntilMs({ view, service }: ServiceContext, tasks: readonly Task[]): number {
+function servedUntilMs(context: ServiceContext, tasks: readonly Task[]): number {
   const wantedAtMs = tasks.reduce((first, task) => Math.min(first, createdAtMs(task)), Infinity);
   const endOf = (task: Task): number => {
-    if (task.status.runningSinceMs === undefined || closedPortsOf(view, service, task).length > 0) return 0;
-    if (isRunning(task)) return view.get('node', task.nodeId)?.status.sinceAtMs ?? 0;
-    if (!isTerminal(task.status.state)) return task.meta.updatedAtMs;
-    return endedByItself(task) && runTimeMs(task) < STABLE_RUN_MS ? 0 : changedAtMs(task);
+    const { runningSinceMs, routePorts, state } = task.status;
+    if (runningSinceMs === undefined) return 0;
+    if (routePorts?.open.length === 0) return routePorts.changedAtMs ?? 0;
+    if (isRunning(task))
+      return (isOnDownNode(context, task) ? context.nodeOf(task)?.status.sinceAtMs : routePorts?.changedAtMs) ?? 0;
+    if (!isTerminal(state)) return task.meta.updatedAtMs;
+    // The short runs of a crash loop do not end an outage.
+    const isLooping =
+      endedByItself(task) && task.restarts !== undefined && changedAtMs(task) - runningSinceMs < STABLE_RUN_MS;
+    return isLooping ? 0 : changedAtMs(task);
   };
-  return tasks.length === 0 ? service.meta.updatedAtMs : Math.max(wantedAtMs, latest(tasks, endOf));
+  return tasks.length === 0 ? context.service.meta.updatedAtMs : Math.max(wantedAtMs, latest(tasks, endOf));
 }
 
 export function changedAtMs({ status }: Task): number {
@@ -185,15 +191,6 @@ export function changedAtMs({ status }: Task): number {
 /** A wrong clock may have dated the task in the future, and creation times are never repaired. */
 export function createdAtMs(task: Task): number {
   return Math.min(task.meta.createdAtMs, changedAtMs(task));
-}
-
-export function servingSinceMs(task: Task): number {
-  return task.status.runningSinceMs ?? changedAtMs(task);
-}
-
-/** How long an ended task was running. */
-export function runTimeMs(task: Task): number {
-  return changedAtMs(task) - (task.status.runningSinceMs ?? changedAtMs(task));
 }
 
 export function latest<T>(items: readonly T[], timeOf: (item: T) => number): number {

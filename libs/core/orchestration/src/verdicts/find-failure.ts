@@ -1,8 +1,9 @@
 import type { ServiceFailure, Task, WatchedChange } from '@skep/contracts';
 import { STABLE_RUN_MS } from '../back-off.ts';
 import { hasHoldCode } from '../hold.ts';
+import { servingSinceMs } from '../serving.ts';
 import { isRunning } from '../task-condition.ts';
-import { type Census, changedAtMs, lastOf, runTimeMs, servingSinceMs } from './census.ts';
+import { type Census, changedAtMs, lastOf } from './census.ts';
 import { describeExit, isUpdating } from './find-wait.ts';
 import { isExit, type SlotStanding } from './slot-standing.ts';
 
@@ -44,11 +45,17 @@ export function findFailure(
     const end = isExhausted ? 'has used up its restart attempts' : 'failed, and its restart condition is none';
     return { failure: 'given-up', message: `task ${givenUp.id} ${end}` };
   }
-  const cameUp = (task: Task): boolean => changedAtMs(task) >= sinceMs && runTimeMs(task) >= CAME_UP_MS;
+  const counts = (task: Task): boolean => census.rules.isCurrent(task) && changedAtMs(task) >= sinceMs && cameUp(task);
   const isLooping = (slot: SlotStanding): boolean =>
-    !isStable(slot, nowMs) && slot.exits.filter(census.rules.isCurrent).filter(cameUp).length >= EXITS_MAX;
+    !isStable(slot, nowMs) && slot.exits.filter(counts).length >= EXITS_MAX;
   if (!census.withExits.some(isLooping)) return undefined;
   return { failure: 'crash-loop', message: `a replica started and then exited ${EXITS_MAX} times` };
+}
+
+/** A task is reported as running only once it is healthy and reachable, so its life counts from when it could start. */
+function cameUp(task: Task): boolean {
+  const { status, meta, startNotBeforeMs = meta.createdAtMs } = task;
+  return status.runningSinceMs !== undefined && changedAtMs(task) - startNotBeforeMs >= CAME_UP_MS;
 }
 
 export function isUnstable({ withExits }: Census, nowMs: number): boolean {

@@ -2,9 +2,10 @@ import type { ServiceWait, Task, UpdateStatus, VolumePin, WaitCause } from '@ske
 import { hostnameIn } from '@skep/objects';
 import { findUnmetDependency } from '../dependency.ts';
 import { hasHoldCode } from '../hold.ts';
+import { servingSinceMs } from '../serving.ts';
 import { isRunning } from '../task-condition.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
-import { type Census, changedAtMs, createdAtMs, lastOf } from './census.ts';
+import { type Census, createdAtMs, lastOf } from './census.ts';
 import { errorOf, isOnDownNode, type SlotStanding } from './slot-standing.ts';
 
 export function isUpdating(status: UpdateStatus | undefined): boolean {
@@ -69,7 +70,8 @@ function findTaskWait(census: Census): ServiceWait {
   if (givenUp !== undefined) return waitOf(census, 'ended', describeExit(givenUp), givenUp);
   const closed = unsettled.find(({ closedPorts }) => closedPorts.length > 0);
   if (closed?.current !== undefined) {
-    return { cause: 'closed-port', text: errorOf(closed), sinceAtMs: changedAtMs(closed.current) };
+    const sinceAtMs = Math.max(servingSinceMs(closed.current), context.service.history?.sinceAtMs ?? 0);
+    return { cause: 'closed-port', text: errorOf(closed), sinceAtMs };
   }
   const exit = lastOf(unsettled.filter(isRestarting).flatMap(({ ended }) => ended ?? []));
   if (exit !== undefined) return waitOf(census, 'restarting', describeExit(exit), exit);

@@ -175,7 +175,12 @@ describe('ten minutes into a change with a timeout of two', () => {
     return `${failure ?? verdict} ${wait?.cause ?? ''}`.trim();
   };
   const exits = (runMs, state = 'failed') =>
-    [1, 2, 3].map((number) => attempt(number, state, 9 * MINUTE, { status: { runningSinceMs: 9 * MINUTE - runMs } }));
+    [1, 2, 3].map((number) =>
+      attempt(number, state, 9 * MINUTE, {
+        startNotBeforeMs: 9 * MINUTE - runMs,
+        status: { runningSinceMs: 9 * MINUTE - 100 },
+      }),
+    );
 
   it.each([
     ['a task that has just moved', [attempt(1, 'starting', 9 * MINUTE)], 'progressing starting'],

@@ -65,7 +65,8 @@ export function standingOf(rules: SlotRules, key: number | string, tasks: readon
   for (const task of tasks) {
     if (!isWanted(task)) continue;
     const serves = runs(context, task) && closedPortsOf(view, service, task).length === 0;
-    isServing ||= serves;
+    // It may still serve a route on that route's former port.
+    isServing ||= serves || (runs(context, task) && context.worthOf(task) > 0);
     if (!isCurrent(task)) previous ??= task;
     else if (current === undefined || (serves && !isReady)) {
       current = task;
