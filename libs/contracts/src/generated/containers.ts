@@ -133,6 +133,8 @@ export interface NodeRequirement {
   readonly nodeIds: readonly string[];
   /** Completes "the node must …" in error messages. */
   readonly reason: string;
+  /** Sentences that end the error if this requirement excluded a node. */
+  readonly remedy?: string;
 }
 
 /** A fixed IPv4 address on an attachable network. */

@@ -6821,6 +6821,16 @@ export const descriptor = {
          "oneof": [
           "prepulledAtMs"
          ]
+        },
+        "_failureReason": {
+         "oneof": [
+          "failureReason"
+         ]
+        },
+        "_holdReason": {
+         "oneof": [
+          "holdReason"
+         ]
         }
        },
        "fields": {
@@ -6867,6 +6877,20 @@ export const descriptor = {
         "prepulledAtMs": {
          "type": "int64",
          "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "failureReason": {
+         "type": "string",
+         "id": 740,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "holdReason": {
+         "type": "string",
+         "id": 741,
          "options": {
           "proto3_optional": true
          }
@@ -9555,6 +9579,13 @@ export const descriptor = {
        }
       },
       "NodeRequirement": {
+       "oneofs": {
+        "_remedy": {
+         "oneof": [
+          "remedy"
+         ]
+        }
+       },
        "fields": {
         "nodeIds": {
          "rule": "repeated",
@@ -9564,6 +9595,13 @@ export const descriptor = {
         "reason": {
          "type": "string",
          "id": 2
+        },
+        "remedy": {
+         "type": "string",
+         "id": 740,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -13503,6 +13541,19 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 3
+        },
+        "missingContainers": {
+         "type": "MissingContainers",
+         "id": 740
+        }
+       }
+      },
+      "MissingContainers": {
+       "fields": {
+        "taskIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },

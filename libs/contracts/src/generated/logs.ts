@@ -135,6 +135,13 @@ export interface LogBatch {
   readonly finishedTaskIds: readonly string[];
   /** Why some of this node's logs are unavailable. Each is one sentence without a final period. */
   readonly warnings: readonly string[];
+  /** Set if a warning is about a container that no longer exists. */
+  readonly missingContainers?: MissingContainers;
+}
+
+export interface MissingContainers {
+  /** One for each of the batch's warnings: the task whose container is gone, or empty for another kind of warning. */
+  readonly taskIds: readonly string[];
 }
 
 export interface PublishedLine {

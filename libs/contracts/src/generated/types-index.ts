@@ -448,6 +448,7 @@ export type {
   LogSubscriptionClosed,
   LogTask,
   LogsMethods,
+  MissingContainers,
   PublishLogsRequest,
   PublishLogsResponse,
   PublishedLine,

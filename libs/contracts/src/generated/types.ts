@@ -536,6 +536,13 @@ export interface UpdateStatus {
   readonly prepulling?: boolean;
   /** When the nodes had finished that. Unset if the update did not pull in advance. */
   readonly prepulledAtMs?: number;
+  /** The failure that paused the update or rolled it back, as in "due to …". Set from feature level 10 on. */
+  readonly failureReason?: string;
+  /**
+   * What the update waits for, or waited for until it was paused: `dependency: ` or `volume: `, and a sentence. Set
+   * from feature level 10 on.
+   */
+  readonly holdReason?: string;
 }
 
 export interface PlacementPreference {

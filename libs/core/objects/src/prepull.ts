@@ -19,7 +19,8 @@ export function hasFormerImage(service: Service, task: Task): boolean {
 /** What the task's node is to pull; undefined unless the service's update waits for pulls and will replace the task. */
 export function prepullOrderOf(service: Service, task: Task): PrepullOrder | undefined {
   const status = service.updateStatus;
-  if (status?.state !== 'updating' || status.prepulling !== true || !hasFormerImage(service, task)) return undefined;
+  const isUnderWay = status?.state === 'updating' || status?.state === 'rollback-started';
+  if (!isUnderWay || status.prepulling !== true || !hasFormerImage(service, task)) return undefined;
   const { image, imageId } = service.spec.task.container;
   return {
     taskId: task.id,

@@ -41,4 +41,4 @@ export { judgeRelease } from './judge-release.ts';
 export { completedReplicas, hasCompleted, hasFailed, isOneShot } from './completion.ts';
 export { withResumedWait, withRetry } from './retry.ts';
 export { withSkippedRun } from './skip-run.ts';
-export { updateFailureOf } from './update-status.ts';
+export { updateFailureOf, updateHoldOf } from './update-reasons.ts';

@@ -1,4 +1,6 @@
-import { LEVEL_OF_PREPULLS } from '@skep/store';
+import { prepullOrderOf } from '@skep/objects';
+import { aTask } from '@skep/objects/testing';
+import { LEVEL_OF_KEPT_IMAGES, LEVEL_OF_PREPULLS } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { NOW, planFor, summarise } from '../testing/plan-summary.ts';
 
@@ -122,5 +124,43 @@ describe('an update that is pre-pulling', () => {
       't1: shutdown',
       'slot 1: create ready',
     ]);
+  });
+});
+
+describe('an image that cannot be had', () => {
+  const level = LEVEL_OF_KEPT_IMAGES;
+  const ROLLBACK = {
+    state: 'rollback-started',
+    startedAtMs: STARTED,
+    message: 'rolled back',
+    failureReason: 'due to x',
+  };
+  const failureReason = `before any task was stopped: ${FAILED.error}`;
+
+  it('is looked for before a rollback stops a task, once all managers can', () => {
+    const started = plan({ level, status: ROLLBACK });
+    expect(summarise(started)).toEqual(['service: rollback-started app:2']);
+    const order = prepullOrderOf(started.changes[0].actions[0].object, aTask());
+    expect(order).toMatchObject({ image: 'app:2', orderedAtMs: STARTED });
+    expect(summarise(plan({ level, status: statusOf(started) }))).toEqual([]);
+    expect(summarise(plan({ status: ROLLBACK }))).toContain('t1: shutdown');
+  });
+
+  it('does not hold up a rollback whose nodes have theirs', () => {
+    const status = statusOf(plan({ level, status: { ...ROLLBACK, prepulling: true }, reports: [DONE, DONE] }));
+    expect(status).toEqual({ ...ROLLBACK, prepulledAtMs: NOW });
+    expect(summarise(plan({ level, status }))).toContain('t1: shutdown');
+  });
+
+  it.each([
+    ['a rollback', { status: { ...ROLLBACK, prepulling: true } }, 'rollback-paused'],
+    ['an update that continues after failures', { update: { failureAction: 'continue' } }, 'paused'],
+    ['an update that tolerates all failures', { update: { maxFailureRatio: 1 } }, 'paused'],
+    ['an update that moves all tasks', { task: { placement: { constraints: ['node.labels.a==b'] } } }, 'paused'],
+    ['an update that rolls back', { update: { failureAction: 'rollback' } }, 'rollback-started'],
+  ])('stops nothing in %s', (_, given, state) => {
+    const failed = plan({ level, status: PREPULLING, reports: [FAILED, FAILED], ...given });
+    expect(summarise(failed)).toHaveLength(1);
+    expect(statusOf(failed)).toMatchObject({ state, failureReason });
   });
 });

@@ -4,6 +4,7 @@ import type { StoreView } from '@skep/store';
 import { hasFailed } from './completion.ts';
 import { hasHoldCode } from './hold.ts';
 import { steerUpdate } from './steering.ts';
+import { updateHoldOf } from './update-reasons.ts';
 
 /** The spec with a forced update, if the service has failed and the spec would not run it again by itself. */
 export function withRetry(view: StoreView, service: Service, spec: ServiceSpec): ServiceSpec {
@@ -14,8 +15,7 @@ export function withRetry(view: StoreView, service: Service, spec: ServiceSpec):
 /** Resumes an update that missed its progress deadline only because it waited for a dependency. */
 export function withResumedWait(service: Service, now: number): Service {
   const status = service.updateStatus;
-  const cause = /^update paused after no progress for [^:]+: (.*)/.exec(status?.message ?? '')?.[1];
-  if (status?.state !== 'paused' || !hasHoldCode('dependency', cause)) return service;
+  if (status?.state !== 'paused' || !hasHoldCode('dependency', updateHoldOf(status))) return service;
   const verdict = steerUpdate(service, 'resume', now);
   return verdict.kind === 'steered' ? verdict.service : service;
 }

@@ -65,6 +65,13 @@ export class Rollout {
     return undefined;
   }
 
+  /** The hold that is to blame if the update misses its progress deadline. */
+  get stallHold(): string | undefined {
+    // Dependencies are not the cause if this is a rollback or a new task is stuck, since neither waits for them.
+    const waitsForOthers = this.underWay().length === 0 && !this.isRollback;
+    return (waitsForOthers ? this.context.dependencyHold : undefined) ?? this.volumeHold;
+  }
+
   /** Why the update has failed, as text that follows "update paused". Undefined if it has not failed. */
   failure(): string | undefined {
     if (this.config.failureAction === 'continue') return undefined;
@@ -97,10 +104,7 @@ export class Rollout {
       this.plan.requeueAt(deadlineMs);
       return undefined;
     }
-    // Dependencies are not the cause if this is a rollback or a new task is stuck, since neither waits for them.
-    const waitsForOthers = stuck.length === 0 && !this.isRollback;
-    const what =
-      (waitsForOthers ? this.context.dependencyHold : undefined) ?? this.volumeHold ?? describeStuck(stuck[0]);
+    const what = this.stallHold ?? describeStuck(stuck[0]);
     return `after no progress for ${durationText(progressDeadlineMs)}${what === '' ? '' : `: ${what}`}`;
   }
 

@@ -8,6 +8,7 @@ import {
   sameTasksServe,
   withSortedCredentials,
 } from '@skep/objects';
+import { withReasons } from './update-reasons.ts';
 
 /** The number of previous versions that a service keeps for rollbacks. */
 export const FORMER_VERSIONS_MAX = 10;
@@ -76,10 +77,15 @@ function advance(service: Service, spec: ServiceSpec, options: SpecChange): Serv
 /** Completes an update that had only its monitor period left. */
 function asCompleted(status: UpdateStatus | undefined, now: number): UpdateStatus | undefined {
   if (status?.state === 'updating') {
-    return { ...status, state: 'completed', message: 'update completed', completedAtMs: now };
+    return { ...withReasons(status, {}), state: 'completed', message: 'update completed', completedAtMs: now };
   }
   if (status?.state === 'rollback-started') {
-    return { ...status, state: 'rollback-completed', message: 'rollback completed', completedAtMs: now };
+    return {
+      ...withReasons(status, {}),
+      state: 'rollback-completed',
+      message: 'rollback completed',
+      completedAtMs: now,
+    };
   }
   return status;
 }

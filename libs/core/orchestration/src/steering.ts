@@ -1,5 +1,6 @@
 import type { Service, UpdateState, UpdateSteering } from '@skep/contracts';
 import { rollbackTarget, withRollback } from './service-versions.ts';
+import { withReasons } from './update-reasons.ts';
 import { inProgressMessage } from './update-status.ts';
 
 /**
@@ -33,7 +34,8 @@ export function steerUpdate(service: Service, steering: UpdateSteering, now: num
     return { kind: 'refused', reason: describeWrongState(service, steering) };
   }
   const steered = (state: UpdateState, message: string, more: Partial<typeof status> = {}): SteeringVerdict => {
-    return { kind: 'steered', service: { ...service, updateStatus: { ...status, ...more, state, message } } };
+    const updateStatus = withReasons({ ...status, ...more, state, message }, {});
+    return { kind: 'steered', service: { ...service, updateStatus } };
   };
   const isRollback = status.state === 'rollback-started' || status.state === 'rollback-paused';
   switch (steering) {

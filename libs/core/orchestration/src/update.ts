@@ -1,5 +1,4 @@
 import { inSteps, pauseAfter, type Steps } from '@skep/base';
-import { hasHoldCode } from './hold.ts';
 import { makeTask } from './new-task.ts';
 import { OverlapRoom } from './overlap-room.ts';
 import type { SlotCondition } from './slot-step.ts';
@@ -7,7 +6,15 @@ import type { ChangeDraft, PlanBuilder } from './plan.ts';
 import { needsPrepull, stepPrepull } from './prepull.ts';
 import { Rollout } from './rollout.ts';
 import { isRunning, isUnassigned, type ServiceContext } from './task-condition.ts';
-import { failUpdate, inProgressMessage, moveUpdate, rollbackCompletedMessage, startUpdate } from './update-status.ts';
+import { updateFailureOf, updateHoldOf } from './update-reasons.ts';
+import {
+  completeRollback,
+  failUpdate,
+  inProgressMessage,
+  moveUpdate,
+  startPrepull,
+  startUpdate,
+} from './update-status.ts';
 
 /**
  * One step of a rolling update. All its state is in the store (see Rollout), so it resumes after a leader change. It
@@ -22,8 +29,8 @@ import { failUpdate, inProgressMessage, moveUpdate, rollbackCompletedMessage, st
  *                                      failed, or ─┘  └─(resume)─ rollback-paused
  *                                      an operator
  *
- * An update that changes the image first waits for nodes to pull it (see stepPrepull). A paused update waits for the
- * user to resume it, abort it, or change the spec.
+ * An update or rollback that changes the image first waits for nodes to pull it (see stepPrepull). A paused one waits
+ * for the user to resume it, abort it, or change the spec.
  *
  * Returns a draft if the service itself changes. Other changes that depend on the service would conflict with it, so
  * they wait for the next run. Otherwise the update adds to the slots' own drafts.
@@ -33,7 +40,7 @@ export function* stepUpdate(
   conditions: readonly SlotCondition[],
   plan: PlanBuilder,
 ): Steps<ChangeDraft | undefined> {
-  const { service, now } = context;
+  const { service } = context;
   if (context.isPaused) return undefined;
   const filled = conditions.filter(({ slot }) => slot.purpose === 'fill');
   const rollout = new Rollout(context, filled, plan);
@@ -41,22 +48,23 @@ export function* stepUpdate(
   const state = status?.state;
   if (status === undefined || (state !== 'updating' && state !== 'rollback-started' && state !== 'canary')) {
     if (rollout.due.length === 0) return undefined;
-    return startUpdate(service, now, updatingMessage(context), needsPrepull(context, rollout));
+    return startUpdate(context, needsPrepull(context, rollout));
   }
   const { config, isRollback } = rollout;
   const failure = rollout.failure();
-  if (failure !== undefined) return failUpdate(service, now, config.failureAction === 'rollback', failure);
+  if (failure !== undefined) return failUpdate(context, config.failureAction === 'rollback', failure);
   if (state === 'canary') return undefined;
-  if (state === 'updating' && status.prepulling === true) return stepPrepull(context, rollout, plan);
+  if (status.prepulling === true) return stepPrepull(context, rollout, plan);
+  if (isRollback && status.prepulledAtMs === undefined && needsPrepull(context, rollout)) return startPrepull(service);
   const stall = rollout.stall();
-  if (stall !== undefined) return failUpdate(service, now, config.failureAction === 'rollback', stall);
+  if (stall !== undefined) return failUpdate(context, config.failureAction === 'rollback', stall, rollout.stallHold);
   yield* pauseAfter(filled);
   if (rollout.room > 0) {
     // A rollback does not wait for dependencies, because it returns to a spec that has run before.
     const hold = (isRollback ? undefined : context.dependencyHold) ?? rollout.volumeHold;
-    const wasHeld = hasHoldCode('dependency', status.message) || hasHoldCode('volume', status.message);
-    if (hold === undefined ? wasHeld : status.message !== hold) {
-      return moveUpdate(service, now, state, hold ?? inProgressMessage(service));
+    if (hold !== updateHoldOf(status)) {
+      const reasons = { failureReason: updateFailureOf(status), holdReason: hold };
+      return moveUpdate(context, state, hold ?? inProgressMessage(service), reasons);
     }
     if (hold !== undefined) return undefined;
     yield* replaceSome(context, rollout);
@@ -64,15 +72,11 @@ export function* stepUpdate(
   }
   if (!rollout.hasMonitorPeriodEnded()) return undefined;
   if (rollout.isCanary && rollout.filled.length > 0) {
-    return moveUpdate(service, now, 'canary', 'canary tasks are running; the update is waiting for promotion');
+    return moveUpdate(context, 'canary', 'canary tasks are running; the update is waiting for promotion');
   }
   return isRollback
-    ? moveUpdate(service, now, 'rollback-completed', rollbackCompletedMessage(service.updateStatus))
-    : moveUpdate(service, now, 'completed', 'update completed');
-}
-
-function updatingMessage(context: ServiceContext): string {
-  return context.dependencyHold ?? inProgressMessage(context.service);
+    ? completeRollback(context, updateFailureOf(status))
+    : moveUpdate(context, 'completed', 'update completed');
 }
 
 function* replaceSome(context: ServiceContext, rollout: Rollout): Steps<void> {

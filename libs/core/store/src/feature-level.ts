@@ -109,6 +109,9 @@ export const LEVEL_OF_STANDBY_NETWORK = 9;
 /** From this level on the leader alone judges a release, and a service can be retiring. */
 export const LEVEL_OF_VERDICTS = 10;
 
+/** From this level on needed images have a name of their own on the engines, and rollbacks pull their image first. */
+export const LEVEL_OF_KEPT_IMAGES = 10;
+
 /** From this level on routes and updates wait for a task's ports to open. */
 export const LEVEL_OF_PORT_PROBES = 10;
 

@@ -66,7 +66,7 @@ export class Prepuller {
         if (error instanceof AssertionError) throw error;
         if (!(error instanceof EngineError)) return '';
         if (error.retry === 'terminal') return error.message;
-        if (error.code !== 'pull-failed') return '';
+        if (error.code === 'unavailable') return '';
         if (attempt === PULL_ATTEMPTS_MAX) return `${error.message} (gave up after ${attempt} attempts)`;
       }
       await this.parts.clock.sleep(retryDelayMs(attempt), signal);

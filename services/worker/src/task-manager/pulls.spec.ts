@@ -159,10 +159,10 @@ describe("an order to pull a service's next image", () => {
     expect(report()).toMatchObject({ orderedAtMs: 9, done: true, error: '' });
   });
 
-  it('retries a registry that cannot be reached, and gives up in the end', async () => {
+  it.each(['pull-failed', 'failed'])('retries a temporary error (%s), and gives up in the end', async (code) => {
     const { world, order, report } = await aRunningTask();
     Object.assign(world.engine, {
-      pullImage: () => Promise.reject(new EngineError('pull-failed', 'no route', 'temporary')),
+      pullImage: () => Promise.reject(new EngineError(code, 'no route', 'temporary')),
     });
     await order({ orderedAtMs: 5 });
     await world.clock.advance(30_000);
