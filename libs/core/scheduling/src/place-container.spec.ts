@@ -66,3 +66,9 @@ describe('placing a standalone container', () => {
     expect(computePlacements(store, 0, undefined, index).explanations.size).toBe(0);
   });
 });
+
+it('ends a refusal with the remedy of a requirement that excluded a node', () => {
+  const met = { nodeIds: [anId('a'), anId('b')], reason: 'exist', remedy: 'Do nothing.' };
+  const unmet = { nodeIds: [], reason: 'have db', remedy: 'Move db.' };
+  expect(place({ requirements: [met, unmet] })).toMatch(/must have db.*\)\. Move db\.$/);
+});

@@ -55,7 +55,10 @@ export function placeContainer(view: StoreView, demands: ContainerDemands, index
   const ranks = best.map((candidate): Rank => ({ candidate, failures: 0, affinity: 0, copies: 0 }));
   const [first] = ranks.sort((a, b) => compareRanks(strategy, a, b));
   if (first !== undefined) return { kind: 'placed', nodeId: first.candidate.node.id };
-  return { kind: 'refused', problem: explainRefusal(filters, index.candidates()).summary };
+  const { summary } = explainRefusal(filters, index.candidates());
+  const refusers = new Set(index.candidates().map((one) => filters.find((filter) => !filter.accepts(one))));
+  const remedy = demands.requirements.find((one, at) => one.remedy !== undefined && refusers.has(own[at]))?.remedy;
+  return { kind: 'refused', problem: remedy === undefined ? summary : `${summary}. ${remedy}` };
 }
 
 /** On the node of the container that is replaced, only the difference must fit. */

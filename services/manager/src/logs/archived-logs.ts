@@ -6,6 +6,7 @@ import { resolveService, resolveTask } from '../api/base/references.ts';
 import { parseLine } from '../history/entry-codecs.ts';
 import type { HistoryReader } from '../history/history-reader.ts';
 import { hasLog } from './log-selection.ts';
+import type { LiveResponse } from './log-subscription.ts';
 import type { SentLines } from './subscribed-tasks.ts';
 
 const RESPONSE_BYTES_MAX = 256 * 1024;
@@ -117,9 +118,9 @@ export class ArchivedLogs {
   }
 
   /** A node's warning that it cannot read a task's container is replaced by the archived lines. */
-  private async relay(response: SubscribeLogsResponse): Promise<void> {
+  private async relay({ missingTaskId = '', ...response }: LiveResponse): Promise<void> {
     for (const { taskId } of response.lines) this.unsent.delete(taskId);
-    const task = this.unsent.get(/the container of task (\w+) no longer exists$/.exec(response.warning)?.[1] ?? '');
+    const task = this.unsent.get(missingTaskId);
     await (task === undefined ? this.out.write(response) : this.send(task));
   }
 

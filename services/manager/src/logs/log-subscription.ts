@@ -24,11 +24,16 @@ const IDLE_MS = 60_000;
 /** A node's warning is untrusted text, and is truncated to this length. */
 const WARNING_LENGTH_MAX = 512;
 
+export interface LiveResponse extends SubscribeLogsResponse {
+  /** Set if the warning says that this task's container no longer exists. */
+  readonly missingTaskId?: string | undefined;
+}
+
 /** What a subscription needs from the broker. */
 export interface LogSubscriptionDependencies {
   readonly view: StoreView;
   readonly clock: Clock;
-  readonly out: StreamOutput<SubscribeLogsResponse>;
+  readonly out: StreamOutput<LiveResponse>;
   readonly isListening: (nodeId: string) => boolean;
   /** Signals that `messageFor` has a message for the node. */
   readonly notify: (nodeId: string) => void;
@@ -204,9 +209,10 @@ export class LogSubscriptionStream {
     const lines = batch.lines.map((line) => ({ ...line, nodeId, serviceId: this.tasks.note(line) }));
     for (const taskId of batch.finishedTaskIds) this.tasks.finish(taskId);
     if (lines.length > 0) await this.dependencies.out.write({ lines, warning: '' });
-    for (const warning of batch.warnings) {
+    for (const [index, warning] of batch.warnings.entries()) {
       const text = `node ${this.nameOf(nodeId)}: ${warning.slice(0, WARNING_LENGTH_MAX)}`;
-      await this.dependencies.out.write({ lines: [], warning: text });
+      const missingTaskId = batch.finishedTaskIds.find((id) => id === batch.missingContainers?.taskIds[index]);
+      await this.dependencies.out.write({ lines: [], warning: text, missingTaskId });
     }
     // Wake the loop only now, so that it cannot end the stream before a finished task's last lines are written.
     if (batch.finishedTaskIds.length > 0) this.notify();

@@ -194,6 +194,7 @@ describe('the log agent', () => {
     expect(broker.texts()).toEqual(['a', 'b']);
     expect(engine.asked).toEqual([{ follow: false, tail: 5 }]);
     expect(broker.batches.flatMap(({ warnings }) => warnings)).toEqual(['the container of task gone no longer exists']);
+    expect(broker.batches.flatMap(({ missingContainers }) => missingContainers?.taskIds ?? [])).toEqual(['gone']);
     await broker.tell({ kind: 'closed', subscriptionId: 's1' });
     await expect.poll(() => broker.openPublications).toBe(0);
   });

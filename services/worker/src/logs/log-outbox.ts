@@ -1,4 +1,5 @@
 import type { LogBatch, PublishedLine } from '@skep/contracts';
+import type { LogGap } from './task-log-reader.ts';
 
 /** A batch is full at this size. Writers then wait until it has been taken. */
 const BATCH_BYTES_MAX = 64 * 1024;
@@ -21,7 +22,7 @@ export interface WeighedBatch {
 export class LogOutbox {
   private lines: PublishedLine[] = [];
   private finishedTaskIds: string[] = [];
-  private warnings: string[] = [];
+  private gaps: (LogGap & { readonly taskId: string })[] = [];
   private bytes = 0;
   private readonly roomWaiters = new Set<() => void>();
   private onContent: () => void = () => undefined;
@@ -35,10 +36,10 @@ export class LogOutbox {
     this.onContent();
   }
 
-  /** Marks the end of a task's log. `warning` says why lines are missing, if any are. */
-  finish(taskId: string, warning = ''): void {
+  /** Marks the end of a task's log. */
+  finish(taskId: string, gap?: LogGap): void {
     this.finishedTaskIds.push(taskId);
-    if (warning !== '') this.warnings.push(warning);
+    if (gap !== undefined) this.gaps.push({ ...gap, taskId });
     this.onContent();
   }
 
@@ -46,13 +47,15 @@ export class LogOutbox {
   async take(signal: AbortSignal): Promise<WeighedBatch | undefined> {
     while (this.isEmpty && !signal.aborted) await this.content(signal);
     if (signal.aborted) return undefined;
-    const { lines, finishedTaskIds, warnings, bytes } = this;
+    const { lines, finishedTaskIds, gaps, bytes } = this;
     this.lines = [];
     this.finishedTaskIds = [];
-    this.warnings = [];
+    this.gaps = [];
     this.bytes = 0;
     for (const wake of [...this.roomWaiters]) wake();
-    return { batch: { lines, finishedTaskIds, warnings }, bytes };
+    const taskIds = gaps.map(({ taskId, isContainerMissing }) => (isContainerMissing === true ? taskId : ''));
+    const missing = taskIds.some(Boolean) ? { missingContainers: { taskIds } } : {};
+    return { batch: { lines, finishedTaskIds, warnings: gaps.map(({ warning }) => warning), ...missing }, bytes };
   }
 
   private get isEmpty(): boolean {

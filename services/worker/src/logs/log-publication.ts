@@ -3,7 +3,7 @@ import type { LogBrokerMethods, LogTask } from '@skep/contracts';
 import type { RpcClient } from '@skep/ports';
 import { LogOutbox } from './log-outbox.ts';
 import type { RateLimit } from './rate-limit.ts';
-import { type LogReaderDependencies, readTaskLog } from './task-log-reader.ts';
+import { type LogGap, type LogReaderDependencies, readTaskLog } from './task-log-reader.ts';
 
 /** The dependencies that all log publications of a node share. */
 export interface LogPublicationDependencies extends LogReaderDependencies {
@@ -78,7 +78,7 @@ export class LogPublication {
 
   private async read(task: LogTask): Promise<void> {
     const { signal } = this.over;
-    const read = (): Promise<string> =>
+    const read = (): Promise<LogGap | undefined> =>
       readTaskLog(this.dependencies, {
         task,
         follow: this.follow,
@@ -86,20 +86,20 @@ export class LogPublication {
         put: (line) => this.outbox.put(line, signal),
       });
     try {
-      const warning = this.follow
+      const gap = this.follow
         ? await this.withFollowerLimit(task, read)
         : await this.dependencies.readers.hold(signal, read);
-      this.outbox.finish(task.taskId, warning);
+      this.outbox.finish(task.taskId, gap);
     } catch (error) {
       // Only the wait for a permit can fail, and only because the publication was closed.
       if (!signal.aborted) throw error;
     }
   }
 
-  private async withFollowerLimit(task: LogTask, read: () => Promise<string>): Promise<string> {
+  private async withFollowerLimit(task: LogTask, read: () => Promise<LogGap | undefined>): Promise<LogGap | undefined> {
     const { followers } = this.dependencies;
     if (followers.present >= followers.max) {
-      return `task ${task.taskId} is skipped because its node already follows ${followers.max} logs`;
+      return { warning: `task ${task.taskId} is skipped because its node already follows ${followers.max} logs` };
     }
     followers.present += 1;
     try {

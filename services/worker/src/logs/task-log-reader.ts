@@ -7,6 +7,12 @@ import { ResumePoint } from './resume-point.ts';
 /** The retry interval while the engine is unavailable. It takes seconds to restart. */
 const RETRY_MS = 1_000;
 
+/** Why lines of a task's log are missing. */
+export interface LogGap {
+  readonly warning: string;
+  readonly isContainerMissing?: boolean;
+}
+
 export interface LogReaderDependencies {
   readonly engine: Pick<ContainerEngine, 'listContainers' | 'logs'>;
   readonly clock: Clock;
@@ -14,7 +20,7 @@ export interface LogReaderDependencies {
 
 /**
  * Reads the log of a task's container and passes each line to `put`. With `follow`, it continues until the container
- * ends, even across an engine restart. Returns why lines are missing, or an empty string.
+ * ends, even across an engine restart. Returns why lines are missing, if any are.
  *
  * The container is found by its task label, so a manager cannot read containers that are not the cluster's.
  */
@@ -26,28 +32,32 @@ export async function readTaskLog(
     readonly put: (line: PublishedLine) => Promise<void>;
     readonly signal: AbortSignal;
   },
-): Promise<string> {
+): Promise<LogGap | undefined> {
   const { task, follow, put, signal } = options;
   const point = new ResumePoint(task);
   const wanted = { follow, ...(task.details === true ? { details: true } : {}) };
   for (;;) {
     try {
       const container = await findContainer(dependencies, task.taskId, signal);
-      if (container === undefined) return `the container of task ${task.taskId} no longer exists`;
+      if (container === undefined) {
+        return { warning: `the container of task ${task.taskId} no longer exists`, isContainerMissing: true };
+      }
       for await (const piece of dependencies.engine.logs(container.id, { ...wanted, ...point.begin() }, signal)) {
         if (!point.take(piece.timestampMs)) continue;
         await put({ taskId: task.taskId, ...piece });
-        if (signal.aborted) return '';
+        if (signal.aborted) return undefined;
       }
-      if (!follow) return '';
+      if (!follow) return undefined;
       // A graceful engine shutdown ends the stream just as a container's exit does, so check which it was.
-      if ((await findContainer(dependencies, task.taskId, signal))?.status !== 'running') return '';
+      if ((await findContainer(dependencies, task.taskId, signal))?.status !== 'running') return undefined;
     } catch (error) {
-      if (signal.aborted) return '';
-      if (!follow || !isTemporary(error)) return `cannot read the log of task ${task.taskId}: ${messageOf(error)}`;
+      if (signal.aborted) return undefined;
+      if (!follow || !isTemporary(error)) {
+        return { warning: `cannot read the log of task ${task.taskId}: ${messageOf(error)}` };
+      }
     }
     await dependencies.clock.sleep(RETRY_MS, signal);
-    if (signal.aborted) return '';
+    if (signal.aborted) return undefined;
   }
 }
 

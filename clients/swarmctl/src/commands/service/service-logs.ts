@@ -29,7 +29,8 @@ export function addServiceLogs(parent: Command, terminal: Terminal): void {
       try {
         await showLogs(connection, { flags, services }, terminal, (stream) => stream(request));
       } catch (error) {
-        const missing = unknown.find((reference) => String(error).includes(`"${reference}"`));
+        // Of several, only the manager knows which is not in the archive, and its error names that one.
+        const missing = unknown.length === 1 ? unknown[0] : undefined;
         if (missing === undefined || !failedWith(error, 'not-found')) throw error;
         throw new CliError(
           'failed',
